@@ -10,6 +10,8 @@ public struct BookieConfiguration: Sendable {
   public var bindAddress: String?
   /// The port to listen on; 0 picks a free one. (`bookiePort`)
   public var port: Int
+  /// The port on which its process is administered, for the region to tell operators; nil if there is none.
+  public var httpPort: Int?
   /// Where the journals are, one in each; best on devices of their own. A ledger's entries go to one of them by its number.
   /// Their number and order must stay what they were when the bookie was made. (`journalDirectories`)
   public var journalDirectories: [String]

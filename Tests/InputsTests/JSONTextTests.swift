@@ -77,4 +77,9 @@ import Testing
     }
     #expect(taken > 100)
   }
+
+  @Test func aMistakeShowsNoSecret() {
+    let mistake = JSONText.mistake(in: Array("{\n\"tlsKeyStorePassword\": hunter2}".utf8))
+    #expect(mistake == "line 2: a value is missing before column 24")
+  }
 }

@@ -1,10 +1,13 @@
 """Commands that are ended by Ctrl-C or SIGTERM, and servers that do not answer: nothing hangs, and each says what it did."""
 
+import fcntl
 import json
 import os
 import signal
 import socket
 import subprocess
+import sys
+import termios
 import time
 
 import pytest
@@ -30,6 +33,10 @@ def end(process, with_signal):
     code = process.wait(20)
     assert time.monotonic() - begun < 1, "it did not end within a second"
     return code, process.stdout.read(), process.stderr.read()
+
+
+def unread(pipe):
+    return int.from_bytes(fcntl.ioctl(pipe, termios.FIONREAD, bytes(4)), sys.byteorder)
 
 
 @pytest.fixture
@@ -79,8 +86,8 @@ def test_consume_ends_although_nobody_takes_what_it_prints(region, topic):
         [BINARY, "produce", topic, "--count", "200", "--size", "10kib", "--service-url", region.url], check=True
     )
     process = start("consume", topic, "--from", "earliest", MERIDIAN_SERVICE_URL=region.url)
-    assert process.stdout.read(1)
-    time.sleep(0.5)
+    nearly_all = fcntl.fcntl(process.stdout, fcntl.F_GETPIPE_SZ) * 3 // 4
+    eventually(lambda: unread(process.stdout) >= nearly_all, what="the pipe fills up")
     process.send_signal(signal.SIGINT)
     assert process.wait(1) == 130
     assert "printed" in process.stderr.read()
@@ -95,3 +102,26 @@ def test_a_timeout_that_ends_short_is_a_failure(region, topic):
     )
     assert (result.returncode, result.stderr) == (1, "0 of 3 messages came in time\n")
     assert 1 <= time.monotonic() - begun < 10
+
+
+def test_a_timeout_holds_for_a_server_that_never_answers(silent):
+    process = start("consume", "t", "--timeout", "2", MERIDIAN_SERVICE_URL=f"pulsar://{silent}")
+    assert process.wait(6) == 1
+    assert silent in process.stderr.read()
+
+
+def test_perf_replicate_ends_at_once_and_leaves_no_subscription(region, topic):
+    both = ["--source-url", region.url, "--destination-url", region.url]
+    process = start("perf", "replicate", topic, *both, "--rate", "20", "--no-limits")
+    path = topic.replace("://", "/")
+    eventually(lambda: region.admin("GET", f"{path}/stats")["msgInCounter"] > 0, what="it publishes")
+    refused = start("topics", "delete", topic, MERIDIAN_ADMIN_URL=region.admin_url)
+    assert "--force deletes it anyway" in refused.stderr.read() and refused.wait() == 1
+    assert end(process, signal.SIGINT)[0] == 130
+    eventually(lambda: region.admin("GET", f"{path}/subscriptions") == [], what="its subscription is gone")
+
+
+def test_lag_of_a_directory_without_a_mesh_asks_nobody_else(region, tmp_path):
+    process = start("lag", "--data", str(tmp_path), MERIDIAN_ADMIN_URL=region.admin_url)
+    assert f"no mesh has its data in {tmp_path}" in process.stderr.read()
+    assert process.wait() == 3

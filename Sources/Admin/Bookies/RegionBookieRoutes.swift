@@ -46,6 +46,7 @@ struct RegionBookieRoutes {
     var state: String
     var host: String?
     var port: Int?
+    var httpPort: Int?
     var rack: String?
     var group: String?
     var freeDiskBytes: Int64?
@@ -115,7 +116,8 @@ struct RegionBookieRoutes {
         Registered(
           bookieId: bookie.id,
           state: bookie.isDraining ? "draining" : bookie.isReadOnly ? "read-only" : "writable", host: bookie.host,
-          port: bookie.port, rack: bookie.rack, group: bookie.group, freeDiskBytes: bookie.freeDiskBytes,
+          port: bookie.port, httpPort: bookie.httpPort, rack: bookie.rack, group: bookie.group,
+          freeDiskBytes: bookie.freeDiskBytes,
           totalDiskBytes: bookie.totalDiskBytes, problem: bookie.problem, isLocal: local.contains(bookie.id))
       }
       all += try await operations.unavailableBookies().map {

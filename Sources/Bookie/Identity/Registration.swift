@@ -47,6 +47,7 @@ final class Registration: Sendable {
 
   private func value(_ problem: String?) async throws -> String {
     var text = "{\"host\":\"\(Self.escaped(configuration.host))\",\"port\":\(port)"
+    if let httpPort = configuration.httpPort { text += ",\"httpPort\":\(httpPort)" }
     if let location = configuration.networkLocation { text += ",\"networkLocation\":\"\(Self.escaped(location))\"" }
     let directories = configuration.ledgerDirectories
     let disks = try await blocking { directories.compactMap { try? PosixFiles().space($0) } }

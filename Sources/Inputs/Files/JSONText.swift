@@ -219,8 +219,15 @@ public struct JSONText {
 
   /// What comes next, up to the end of its line.
   private var found: String {
-    let rest = bytes[next...].prefix { $0 != 0x0A && $0 != 0x0D }.prefix(40)
-    return next == bytes.count ? "the end" : String(decoding: rest, as: UTF8.self).shown
+    guard next < bytes.count else { return "the end" }
+    let rest = bytes[next...].prefix { $0 != 0x0A && $0 != 0x0D }
+    let start = bytes[..<next].lastIndex { $0 == 0x0A || $0 == 0x0D }.map { $0 + 1 } ?? 0
+    let line = String(decoding: bytes[start..<rest.endIndex], as: UTF8.self).lowercased()
+    // Errors end up in logs, where no part of a secret belongs.
+    let maySaySecret = ["password", "secret", "token", "authentication", "credential", "@"].contains {
+      line.contains($0)
+    }
+    return maySaySecret ? "column \(next - start + 1)" : String(decoding: rest.prefix(40), as: UTF8.self).shown
   }
 
   private func line(of place: Int) -> Int {

@@ -6,6 +6,8 @@ public struct BookieInfo: Hashable, Sendable, Codable {
   public var host: String
   /// The port it listens on.
   public var port: Int
+  /// The port on which its process is administered, if it says so.
+  public var httpPort: Int?
   /// Its failure domain, if it told one (or an operator set one), as a path such as `/zone-a/rack-3`.
   public var networkLocation: String?
   /// The affinity group that an operator put it in, if any.
@@ -23,13 +25,14 @@ public struct BookieInfo: Hashable, Sendable, Codable {
 
   /// Makes a description of a bookie.
   public init(
-    id: String, host: String, port: Int, networkLocation: String? = nil, group: String? = nil,
+    id: String, host: String, port: Int, httpPort: Int? = nil, networkLocation: String? = nil, group: String? = nil,
     freeDiskBytes: Int64? = nil, totalDiskBytes: Int64? = nil, isReadOnly: Bool = false, problem: String? = nil,
     isDraining: Bool = false
   ) {
     self.id = id
     self.host = host
     self.port = port
+    self.httpPort = httpPort
     self.networkLocation = networkLocation
     self.group = group
     self.freeDiskBytes = freeDiskBytes

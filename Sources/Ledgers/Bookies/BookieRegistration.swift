@@ -23,6 +23,7 @@ enum BookieRegistration {
   private struct Value: Decodable {
     var host: String
     var port: Int
+    var httpPort: Int?
     var networkLocation: String?
     var freeDiskBytes: Int64?
     var totalDiskBytes: Int64?
@@ -46,7 +47,7 @@ enum BookieRegistration {
       let value = try? JSONDecoder().decode(Value.self, from: Data(record.value))
     else { return nil }
     return BookieInfo(
-      id: id, host: value.host, port: value.port, networkLocation: value.networkLocation,
+      id: id, host: value.host, port: value.port, httpPort: value.httpPort, networkLocation: value.networkLocation,
       freeDiskBytes: value.freeDiskBytes, totalDiskBytes: value.totalDiskBytes,
       isReadOnly: isDeeper || value.readOnly == true, problem: value.problem)
   }

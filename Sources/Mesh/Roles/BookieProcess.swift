@@ -46,6 +46,7 @@ public final class BookieProcess: Sendable {
   ) async throws -> BookieProcess {
     var configuration = configuration
     try configuration.validate()
+    configuration.bookie.httpPort = configuration.httpServerPort.flatMap { $0 > 0 ? $0 : nil }
     logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
     let metadata = try await MetadataStoreURL.open(
       configuration.metadataStoreURL, tls: configuration.metadataTLS, logger: logger)

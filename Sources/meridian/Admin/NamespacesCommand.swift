@@ -59,7 +59,7 @@ struct NamespacesCommand: AsyncParsableCommand {
     }
   }
 
-  struct Delete: AdminChange {
+  struct Delete: AdminDeletion {
     static let configuration = CommandConfiguration.verb(
       "delete", "Delete a namespace that has no topics.", example: "namespaces delete demo/orders")
     @OptionGroup var target: NamespaceTarget

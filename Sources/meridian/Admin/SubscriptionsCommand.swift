@@ -40,7 +40,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     }
   }
 
-  struct Delete: AdminChange {
+  struct Delete: AdminDeletion {
     static let configuration = CommandConfiguration.verb(
       "delete", "Delete a subscription.", example: "subscriptions delete demo/orders/created -s billing",
       aliases: ["unsubscribe"])

@@ -61,7 +61,7 @@ struct TenantsCommand: AsyncParsableCommand {
     }
   }
 
-  struct Delete: AdminChange {
+  struct Delete: AdminDeletion {
     static let configuration = CommandConfiguration.verb(
       "delete", "Delete a tenant that has no namespaces.", example: "tenants delete demo")
     @OptionGroup var target: TenantTarget

@@ -126,7 +126,7 @@ struct TopicsCommand: AsyncParsableCommand {
     var call: AdminCall { .get("\(target.path)/partitions") }
   }
 
-  struct Delete: AdminChange {
+  struct Delete: AdminDeletion {
     static let configuration = CommandConfiguration.verb(
       "delete", "Delete a topic.", example: "topics delete demo/orders/created")
     @OptionGroup var target: TopicTarget
@@ -135,7 +135,7 @@ struct TopicsCommand: AsyncParsableCommand {
     func call() -> AdminCall { .delete(target.path, query: Arguments.force(force)) }
   }
 
-  struct DeletePartitioned: AdminChange {
+  struct DeletePartitioned: AdminDeletion {
     static let configuration = CommandConfiguration.verb(
       "delete-partitioned-topic", "Delete a partitioned topic.",
       example: "topics delete-partitioned-topic demo/orders/created")

@@ -32,10 +32,10 @@ struct BookieTarget: ParsableArguments {
     let places = known.filter { other in
       other["host"] != .null && !other["isLocal"].isTrue && (bookie == nil || other["bookieId"].text == bookie)
     }.map { other in
-      "\(HostText(host: other["host"].text, port: 8000)) for \(other["bookieId"].text)"
+      "\(HostText(host: other["host"].text, port: Int(other["httpPort"].integerValue ?? 8000))) for \(other["bookieId"].text)"
     }
     guard !places.isEmpty else { return "" }
-    return "; ask the bookie's own process, at its --http-port, which is 8000 if it was given no other: "
+    return "; ask the bookie's own process, at its --http-port: "
       + "--admin-url http://\(places.prefix(3).joined(separator: ", http://"))"
   }
 

@@ -29,11 +29,14 @@ struct ClientOptions: ParsableArguments {
   }
 
   /// A client for the region.
-  func makeClient(group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton) throws -> PulsarClient {
+  /// - Parameter patience: how long the user wants to wait at most. Connecting always gets two seconds.
+  func makeClient(group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton, patience: TimeAmount? = nil) throws
+    -> PulsarClient
+  {
     var configuration = ClientConfiguration()
     // Somebody is waiting at the prompt.
-    configuration.operationTimeout = .seconds(10)
-    configuration.connectionTimeout = .seconds(5)
+    configuration.operationTimeout = min(.seconds(10), max(.seconds(2), patience ?? .seconds(10)))
+    configuration.connectionTimeout = min(.seconds(5), configuration.operationTimeout)
     if tlsTrust != nil || tlsCert != nil {
       configuration.tls = TLSConfiguration(
         certificateChainFile: tlsCert?.path, privateKeyFile: tlsKey?.path, trustRootsFile: tlsTrust?.path)

@@ -63,7 +63,7 @@ struct ConsumeCommand: AsyncParsableCommand {
     let interrupt = Interrupt.install()
     let printed = NIOLockedValueBox(0)
     let lastWord = LastWord { "Interrupted: \(Self.printed(printed.withLockedValue { $0 }))" }
-    let client = try connection.makeClient()
+    let client = try connection.makeClient(patience: timeout?.amount)
     do {
       let source = try await lastWord.connecting(to: connection.address) { try await open(client) }
       let ending = Task(on: MultiThreadedEventLoopGroup.singleton.next()) {

@@ -27,7 +27,7 @@ struct LagCommand: AsyncParsableCommand {
       valueName: "url"))
   var adminURLs: [String] = []
 
-  @Option(help: ArgumentHelp("Directory of a local mesh.", valueName: "dir")) var data = ".meridian"
+  @Option(help: ArgumentHelp("Directory of a local mesh.", valueName: "dir")) var data = Self.usualData
 
   @Option(help: ArgumentHelp("Show it anew at this interval (--watch alone: 1s).", valueName: "interval"))
   var watch: String?
@@ -40,6 +40,8 @@ struct LagCommand: AsyncParsableCommand {
   @Flag(help: "Show when links went down or came back, and why.") var history = false
   @Flag(name: .customLong("no-color"), help: "No colours (also NO_COLOR).") var noColor = false
   @Flag(help: "Signs of ASCII only.") var ascii = false
+
+  private static let usualData = ".meridian"
 
   /// The value of `--watch` may be left out: words with one in its place.
   static func withInterval(_ words: [String]) -> [String] {
@@ -162,7 +164,8 @@ struct LagCommand: AsyncParsableCommand {
       }
       return context.regions.map { .init(name: $0.name, adminURL: $0.adminUrl) }
     }
-    if let address = Arguments.environment("MERIDIAN_ADMIN_URL") {
+    // Who names a directory means that mesh, and no other.
+    if data == Self.usualData, let address = Arguments.environment("MERIDIAN_ADMIN_URL") {
       return ListText.read(address).map { .init(name: nil, adminURL: $0) }
     }
     throw CommandFailure(

@@ -17,6 +17,8 @@ struct PerfReplicateCommand: AsyncParsableCommand {
         meridian perf replicate demo/orders/perf --source-url pulsar://a:6650 --destination-url pulsar://b:6650
       """)
 
+  private static let subscription = "perf-" + String(UInt32.random(in: 0 ... .max), radix: 16)
+
   @Argument(help: "Topic.") var topic: String
   @Option(help: "Region of the mesh that publishes.") var from: String?
   @Option(help: "Region of the mesh that receives.") var to: String?
@@ -40,8 +42,9 @@ struct PerfReplicateCommand: AsyncParsableCommand {
 
   func run() async throws {
     let interrupt = Interrupt.install()
-    // Subscriptions that stay behind would keep everything: it has time to delete them.
-    let lastWord = LastWord(grace: .seconds(10)) { "Interrupted: what was measured is not complete" }
+    let lastWord = LastWord {
+      "Interrupted: what was measured is not complete; if the subscription \(Self.subscription) is left, delete it"
+    }
     let mesh = await options.meshStatus()
     let source = try sourceURL ?? url(of: from, mesh)
     let destination = try destinationURL ?? url(of: to, mesh)
@@ -78,7 +81,6 @@ struct PerfReplicateCommand: AsyncParsableCommand {
     let count = load.topics * load.producers
     var configuration = ConsumerConfiguration()
     configuration.receiverQueueSize = 5000
-    let run = String(UInt32.random(in: 0 ... .max), radix: 16)
     try await lastWord.connecting(to: "both regions") {
       for name in load.names(topic) {
         for _ in 0..<load.producers {
@@ -90,7 +92,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
         }
         receivers.append(
           (
-            try await consuming.consumer(topic: name, subscription: "perf-\(run)", configuration: configuration),
+            try await consuming.consumer(topic: name, subscription: Self.subscription, configuration: configuration),
             LatencyRecorder()
           ))
       }
@@ -121,7 +123,8 @@ struct PerfReplicateCommand: AsyncParsableCommand {
     let (seconds, processes) = try await options.measure(
       interrupt, mesh: mesh, recorders: senders + receivers.map(\.recorder))
     for task in running { task.cancel() }
-    for task in running { await task.value }
+    // After Ctrl-C the little time is for deleting the subscriptions, which would keep everything.
+    for task in running where !interrupt.isSet { await task.value }
     let failed = LatencyRecorder.merge(senders).failed
     let expected = published.withLockedValue { $0 } - failed
     let limit = ContinuousClock.now + .nanoseconds(DurationArgument(argument: drain)?.amount.nanoseconds ?? 0)
@@ -129,7 +132,9 @@ struct PerfReplicateCommand: AsyncParsableCommand {
       await interrupt.wait(atMost: .milliseconds(50))
     }
     for receiver in receivers {
-      try? await receiver.consumer.unsubscribe()
+      do { try await receiver.consumer.unsubscribe() } catch {
+        Output.note("the subscription \(Self.subscription) is left, delete it: \(error)\n")
+      }
       await receiver.consumer.close()
     }
     for task in receiving { await task.value }
@@ -144,7 +149,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
     report.received = .init(messages: received.count, bytes: received.bytes, seconds: seconds)
     report.publishLatencyMs = .init(sent.histogram)
     report.endToEndLatencyMs = .init(received.histogram)
-    report.lost = max(0, expected - arrived.withLockedValue { $0 })
+    report.lost = interrupt.isSet ? nil : max(0, expected - arrived.withLockedValue { $0 })
     report.failed = failed
     report.firstError = sent.firstError
     report.processes = processes

@@ -1,3 +1,4 @@
+import Admin
 import Commands
 
 /// One call of the admin API, below `/admin/v2/`, or anywhere if its path begins with `/`.
@@ -50,6 +51,30 @@ extension AdminChange {
   }
 
   func run(_ session: AdminSession) async throws { try await session.send(call()) }
+}
+
+/// A verb that deletes something, and with `--force` also what is in use.
+protocol AdminDeletion: AdminChange {
+  var force: Bool { get }
+}
+
+extension AdminDeletion {
+  func run() async throws {
+    let call = try call()
+    do {
+      try await target.options.withSession { try await $0.send(call) }
+    } catch let error as AdminClientError where !force && error.isAboutUse {
+      throw CommandFailure("\(error); --force deletes it anyway")
+    }
+  }
+}
+
+extension AdminClientError {
+  /// Whether something was kept because it is in use. The same statuses also refuse wrong names, which no force helps.
+  fileprivate var isAboutUse: Bool {
+    guard case .refused(let status, let reason, _) = self, [409, 412, 422].contains(status) else { return false }
+    return ["active", "connected", "empty", "replicated"].contains { reason.contains($0) }
+  }
 }
 
 /// A verb that prints a list of names.
