@@ -45,6 +45,23 @@ extension Replicator {
     wake()
   }
 
+  /// A region that loads its topic again forgets what it was told. Each report counts as a use there, so the pauses double until
+  /// one is long enough for the topic to end.
+  func repeatReport(now: NIODeadline) {
+    guard isAtRest, topic.policies.deletesCaughtUp else {
+      if !isReporting { nextReport = nil }
+      return
+    }
+    guard let last = nextReport else {
+      let pause = TimeAmount.seconds(4 * Int64(min(max(1, topic.policies.inactiveSeconds), 86_400)))
+      nextReport = (now + pause, pause)
+      return
+    }
+    guard now >= last.due else { return }
+    nextReport = (now + last.pause + last.pause, last.pause + last.pause)
+    reportRest()
+  }
+
   /// The region has no such topic any more. Returns false if it is needed again.
   func restAgain() -> Bool {
     isReporting = false

@@ -46,6 +46,8 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   var isAtRest = false
   /// Whether the stream is only opened to say again that nothing more comes.
   var isReporting = false
+  /// When to say that again, and the pause before it.
+  var nextReport: (due: NIODeadline, pause: TimeAmount)?
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
     self.topic = topic
@@ -126,6 +128,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     state.noteClock(now: now, nowMs: nowMs, head: topic.log.lastConfirmed)
     state.noteCaughtUp(head: topic.log.lastConfirmed, now: now)
     perform(state.tick(now: now))
+    repeatReport(now: now)
     lookAtOldest()
     pump()
   }

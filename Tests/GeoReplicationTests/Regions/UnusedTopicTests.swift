@@ -55,7 +55,8 @@ import Testing
     }
   }
 
-  @Test func itEndsThoughTheLinkBrokeSinceItWasSaidThatNothingMoreComes() async throws {
+  @Test(arguments: [false, true])
+  func itEndsThoughItWasForgottenThatNothingMoreComes(byUnloading: Bool) async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("broken")
       func deletesCaughtUp(in region: GeoRegion) async throws {
@@ -73,7 +74,11 @@ import Testing
       try await deletesCaughtUp(in: pair.us)
       let here = try await pair.us.broker.existingTopic(topic)
       await eventually { try await here.onLoop { $0.runningReplicators["eu"]?.isResting == true } }
-      for relay in [pair.toEU, pair.toUS] { try await relay.reset() }
+      if byUnloading {
+        try await pair.eu.broker.unloadTopic(topic)
+      } else {
+        for relay in [pair.toEU, pair.toUS] { try await relay.reset() }
+      }
       try await deletesCaughtUp(in: pair.eu)
       await eventually { try await !pair.eu.broker.exists(topic) }
       // When the link breaks again, the topic is not made anew there.
