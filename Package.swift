@@ -11,20 +11,25 @@ let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"]
 /// not copied into them, which would count below.
 let early: [SwiftSetting] = [.unsafeFlags(["-disable-cmo"], .when(configuration: .release))]
 
+/// For code that does little or nothing for a single message: it compiles sooner when it is made small instead of fast.
+let cold: [SwiftSetting] = early + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+
 /// What every floor above the ground may use.
 let ground = ["Bytes", "Queues", "EventLoops", "Telemetry"]
+
+func named(_ names: [String]) -> [Target.Dependency] { names.map { .init(stringLiteral: $0) } }
 
 /// A floor of the house: it may import only what is listed, and only floors below it (see ARCHITECTURE.md).
 func floor(_ name: String, _ dependencies: [String], exclude: [String] = [], _ settings: [SwiftSetting] = []) -> Target
 {
   .target(
-    name: name, dependencies: dependencies.map { .init(stringLiteral: $0) }, exclude: exclude,
+    name: name, dependencies: named(dependencies), exclude: exclude,
     swiftSettings: strict + unchecked + settings)
 }
 
 func tests(_ name: String, _ dependencies: [String]) -> Target {
   .testTarget(
-    name: "\(name)Tests", dependencies: ([name, "TestSupport"] + dependencies).map { .init(stringLiteral: $0) },
+    name: "\(name)Tests", dependencies: named([name, "TestSupport"] + dependencies),
     swiftSettings: strict)
 }
 
@@ -48,70 +53,94 @@ let targets: [Target] = [
   floor("EventLoops", ["CLinux", "Bytes", "Queues"]),
   floor("Telemetry", ["Bytes"]),
   floor("Protobuf", ["Bytes"]),
-  floor("Inputs", ["Bytes"]),
+  floor("Inputs", ["Bytes"], cold),
 
   // Floor 3
-  floor("Commands", ["Inputs"]),
+  floor("JSONCoding", ["Inputs"] + ground, cold),
+  floor("Commands", ["Inputs"], cold),
   floor("Transport", ["COpenSSL", "CLinux", "Inputs"] + ground),
-  floor("HTTP", ["CNghttp2", "Transport"] + ground),
+  floor("HTTP", ["CNghttp2", "Transport"] + ground, cold),
   floor("Checksums", ["CChecksums", "Bytes"]),
   floor("Compression", ["CZstd", "CLZ4", "CZlib"] + ground),
   floor("RocksDB", ["CRocksDB", "CChecksums"] + ground),
 
   // Floor 4
-  floor("MetadataStore", ["RocksDB", "Transport", "HTTP", "Protobuf", "Inputs"] + ground, exclude: ["Protos"]),
+  floor("MetadataStore", ["RocksDB", "Transport", "HTTP", "Protobuf", "Inputs"] + ground, exclude: ["Protos"], cold),
   floor("PulsarWire", ["Checksums", "Compression", "Protobuf"] + ground, exclude: ["Protos"]),
   floor("BookieWire", ["Checksums"] + ground),
 
   // Floor 5
+  floor("Catalog", ["Inputs", "JSONCoding", "MetadataStore"] + ground, cold),
   floor("Bookie", ["CLinux", "BookieWire", "Checksums", "MetadataStore", "Transport", "RocksDB"] + ground),
   floor(
     "Ledgers", ["BookieWire", "Checksums", "MetadataStore", "Transport", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 6
+  floor("Access", ["Catalog", "PulsarWire", "Transport"] + ground, early),
+  floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "PulsarWire"] + ground, cold),
+  floor("AdminClient", ["Catalog", "HTTP", "Inputs", "Transport"] + ground, cold),
   floor("TopicLog", ["Ledgers", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 7
-  floor(
-    "Broker",
-    [
-      "TopicLog", "Ledgers", "MetadataStore", "PulsarWire", "Transport", "Inputs", "Checksums", "Compression",
-      "Protobuf",
-    ] + ground, early),
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
+  floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
 
   // Floor 8
-  floor(
-    "GeoReplication",
-    [
-      "Broker", "PulsarClient", "TopicLog", "MetadataStore", "PulsarWire", "Transport", "Checksums", "Compression",
-      "Protobuf",
-    ] + ground, early),
+  floor("Subscriptions", ["Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
 
   // Floor 9
   floor(
-    "Admin",
+    "Topics",
     [
-      "GeoReplication", "Broker", "TopicLog", "Ledgers", "Bookie", "MetadataStore", "Transport", "HTTP", "PulsarWire",
-      "Compression", "Inputs",
+      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "TopicLog", "Transport",
     ] + ground, early),
 
   // Floor 10
   floor(
-    "Mesh",
+    "Broker",
     [
-      "Admin", "GeoReplication", "Broker", "PulsarClient", "Bookie", "Ledgers", "TopicLog", "MetadataStore",
-      "Transport", "Inputs", "CYaml",
+      "Access", "Catalog", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "TopicLog", "Topics", "Transport",
+    ] + ground, early),
+
+  floor(
+    "GeoReplication",
+    [
+      "Catalog", "MetadataStore", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics",
+      "Transport",
     ] + ground, early),
 
   // Floor 11
+  floor(
+    "Admin",
+    [
+      "Access", "Bookie", "Broker", "Catalog", "Compression", "HTTP", "Inputs", "Ledgers", "MetadataStore",
+      "PulsarWire", "Schemas", "Statistics", "TopicLog", "Transport",
+    ] + ground, cold),
+
+  // Floor 12
+  floor(
+    "Region",
+    [
+      "Admin", "Bookie", "Broker", "CYaml", "Catalog", "GeoReplication", "Inputs", "Ledgers", "MetadataStore", "Topics",
+      "Transport",
+    ] + ground, cold),
+
+  // Floor 13
+  floor(
+    "Mesh",
+    ["AdminClient", "Catalog", "GeoReplication", "Inputs", "Region", "Statistics", "Transport"] + ground, cold),
+
+  // Floor 14
   .executableTarget(
     name: "meridian",
-    dependencies: [
-      "Mesh", "Admin", "Bookie", "BookieWire", "Broker", "Checksums", "GeoReplication", "Ledgers", "MetadataStore",
-      "PulsarClient", "PulsarWire", "Transport", "Compression", "Commands", "Inputs", "Bytes", "Queues", "EventLoops",
-      "Telemetry",
-    ], swiftSettings: strict + unchecked),
+    dependencies: named(
+      [
+        "Admin", "AdminClient", "Bookie", "BookieWire", "Catalog", "Checksums", "Commands", "Compression",
+        "GeoReplication", "Inputs", "JSONCoding", "Ledgers", "Mesh", "MetadataStore", "PulsarClient", "PulsarWire",
+        "Region", "Topics", "Transport",
+      ] + ground), swiftSettings: strict + unchecked + cold),
 
   // Tests
   .target(
@@ -132,40 +161,49 @@ let targets: [Target] = [
   tests("MetadataStore", ["RocksDB", "HTTP", "Protobuf"] + ground),
   tests("PulsarWire", ["Checksums", "Compression", "Protobuf"] + ground),
   tests("BookieWire", ground),
+  tests("Catalog", ["JSONCoding", "MetadataStore", "Topics"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
   tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore"] + ground),
   tests(
     "Broker",
     [
-      "TopicLog", "Ledgers", "Bookie", "MetadataStore", "PulsarWire", "PulsarClient", "Transport", "Checksums",
-      "Protobuf",
+      "Access", "Bookie", "Catalog", "Checksums", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics",
+      "Subscriptions", "TopicLog", "Topics", "Transport",
     ] + ground),
   tests(
     "PulsarClient",
-    ["Broker", "Ledgers", "Bookie", "MetadataStore", "PulsarWire", "Compression", "Transport", "Protobuf"] + ground),
+    ["Bookie", "Broker", "Catalog", "Compression", "Ledgers", "MetadataStore", "PulsarWire", "Topics", "Transport"]
+      + ground),
   tests(
     "GeoReplication",
     [
-      "Broker", "PulsarClient", "TopicLog", "Ledgers", "Bookie", "MetadataStore", "PulsarWire", "Transport",
-      "Protobuf",
+      "Bookie", "Broker", "Catalog", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire", "Statistics", "TopicLog",
+      "Topics", "Transport",
     ] + ground),
   tests(
     "Admin",
     [
-      "Broker", "GeoReplication", "TopicLog", "Ledgers", "Bookie", "MetadataStore", "PulsarWire", "Transport", "HTTP",
+      "Access", "AdminClient", "Bookie", "Broker", "Catalog", "HTTP", "Ledgers", "MetadataStore", "PulsarWire",
+      "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
-  tests("Mesh", ["GeoReplication", "PulsarClient", "Admin", "Ledgers", "Transport", "Inputs"] + ground),
+  tests("Region", ["Catalog", "Inputs", "Ledgers", "Transport"] + ground),
+  tests("Mesh", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
   .testTarget(
     name: "FaultTests",
     dependencies: [
       "TestSupport", "Ledgers", "MetadataStore", "Checksums", "Transport", "Bytes", "Queues", "EventLoops",
       "Telemetry",
     ], swiftSettings: strict),
-  .testTarget(
-    name: "SimulationTests",
-    dependencies: ["Bookie", "Ledgers", "BookieWire", "Bytes", "Queues", "EventLoops", "Telemetry"],
-    swiftSettings: strict),
+  .target(
+    name: "Simulation",
+    dependencies: named(
+      [
+        "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "PulsarClient",
+        "PulsarWire", "Region", "TopicLog", "Topics", "Transport",
+      ] + ground), path: "Tests/Simulation", swiftSettings: strict),
+  .executableTarget(name: "Simulator", dependencies: ["Simulation"], path: "Tests/Simulator", swiftSettings: strict),
+  tests("Simulation", ["Bookie", "BookieWire", "Catalog", "Ledgers", "MetadataStore"] + ground),
 ]
 
 let package = Package(

@@ -81,6 +81,7 @@ public final class Bookie: BookieService, Sendable {
         throw error
       }
     } catch {
+      // The failure that led here is the one to report.
       try? await blocking { storage.close(checkpoint: true) }
       throw error
     }
@@ -118,6 +119,12 @@ public final class Bookie: BookieService, Sendable {
   public func shutdown() async throws {
     try await stop(checkpoint: true)
   }
+
+  /// Whether a storage without threads has been given something to do.
+  package var hasStorageWork: Bool { storage.workers.hasMail }
+
+  /// Lets a storage without threads do what it can. Returns when it wants to go on.
+  package func stepStorage() -> NIODeadline? { storage.step() }
 
   /// Ends like a process that dies: what is in memory is not flushed, and the next start replays the journal.
   package func abandon() async throws {

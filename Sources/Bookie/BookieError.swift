@@ -24,7 +24,7 @@ public enum BookieError: Error, Equatable, Sendable, CustomStringConvertible {
   case closed
 
   /// Whether the cause is that a disk is full: what was asked for was not done, and may be done later.
-  var isOutOfSpace: Bool {
+  package var isOutOfSpace: Bool {
     switch self {
     case .io(_, _, let errno): errno == ENOSPC || errno == EDQUOT
     // The library gives no number.

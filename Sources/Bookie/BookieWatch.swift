@@ -41,7 +41,7 @@ final class BookieWatch: Sendable {
     let loop = Task(on: eventLoop) { [self] in
       while !Task.isCancelled {
         await look()
-        try? await pause(for: storage.configuration.diskCheckInterval)
+        await pauseUnlessCancelled(for: storage.configuration.diskCheckInterval)
       }
     }
     task.withLockedValue { $0 = loop }

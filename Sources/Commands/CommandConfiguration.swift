@@ -11,21 +11,25 @@ public struct CommandConfiguration: Sendable {
   /// Whether lists show it.
   public var shouldDisplay: Bool
   /// The commands below it.
-  public var subcommands: [any ParsableCommand.Type]
+  public var subcommands: [Verb] { types.map { Verb($0) } + listed() }
+  private let types: [any ParsableCommand.Type]
+  private let listed: @Sendable () -> [Verb]
   /// Other words that call it.
   public var aliases: [String]
 
   /// Describes a command.
   public init(
     commandName: String? = nil, abstract: String = "", discussion: String = "", version: String = "",
-    shouldDisplay: Bool = true, subcommands: [any ParsableCommand.Type] = [], aliases: [String] = []
+    shouldDisplay: Bool = true, subcommands: [any ParsableCommand.Type] = [],
+    listed: @autoclosure @escaping @Sendable () -> [Verb] = [], aliases: [String] = []
   ) {
     self.commandName = commandName
     self.abstract = abstract
     self.discussion = discussion
     self.version = version
     self.shouldDisplay = shouldDisplay
-    self.subcommands = subcommands
+    types = subcommands
+    self.listed = listed
     self.aliases = aliases
   }
 }

@@ -8,7 +8,7 @@ struct CommandLineError: Error {
     case completionScript(shell: String?)
   }
 
-  var path: [any ParsableCommand.Type]
+  var path: [Verb]
   var reason: Reason
 
   /// What ends the process, and what it says before.

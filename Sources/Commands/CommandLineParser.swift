@@ -1,9 +1,9 @@
 /// Finds the command that a command line names, and fills its arguments.
 struct CommandLineParser {
   /// From the first command to the one that is meant.
-  private(set) var path: [any ParsableCommand.Type]
+  private(set) var path: [Verb]
 
-  init(root: any ParsableCommand.Type) {
+  init(root: Verb) {
     path = [root]
   }
 
@@ -28,7 +28,7 @@ struct CommandLineParser {
     return try fill(command, Array(words))
   }
 
-  private static func subcommand(_ word: String, of command: any ParsableCommand.Type) -> (any ParsableCommand.Type)? {
+  private static func subcommand(_ word: String, of command: Verb) -> Verb? {
     command.configuration.subcommands.first { $0.name == word || $0.configuration.aliases.contains(word) }
   }
 
@@ -39,9 +39,9 @@ struct CommandLineParser {
   /// `meridian help bookie run`: the help of the last command that exists.
   private mutating func showHelp(_ words: [String]) throws {
     try answerBuiltIn(words.filter { $0 != "-h" && $0 != "--help" })
-    if words.first == HelpCommand.name { path.append(HelpCommand.self) }
+    if words.first == HelpCommand.name { path.append(Verb(HelpCommand.self)) }
     if let option = words.first(where: { $0.hasPrefix("-") && $0 != "-h" && $0 != "--help" }) {
-      path.append(HelpCommand.self)
+      path.append(Verb(HelpCommand.self))
       throw failure(.parsing(.unknown(option)))
     }
     for word in words {
@@ -67,8 +67,8 @@ struct CommandLineParser {
     }
   }
 
-  private func fill(_ type: any ParsableCommand.Type, _ words: [String]) throws -> any ParsableCommand {
-    var command = type.init()
+  private func fill(_ verb: Verb, _ words: [String]) throws -> any ParsableCommand {
+    var command = verb.make()
     let declarations = Declarations(of: command)
     let definitions = declarations.arguments
     let matches = ArgumentMatcher.match(words, to: definitions)

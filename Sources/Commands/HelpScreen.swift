@@ -5,19 +5,19 @@ struct HelpScreen {
   /// A usage with more options than these names only those that must be given.
   private static let optionsInUsage = 12
 
-  let path: [any ParsableCommand.Type]
+  let path: [Verb]
   let columns: Int
   let arguments: [ArgumentDefinition]
 
   /// - Parameter path: from the first command to the one that is shown.
-  init(path: [any ParsableCommand.Type], columns: Int) {
+  init(path: [Verb], columns: Int) {
     self.path = path
     self.columns = columns
-    arguments = Declarations(of: path[path.count - 1].init()).arguments
+    arguments = Declarations(of: path[path.count - 1].make()).arguments
   }
 
-  private var command: any ParsableCommand.Type { path[path.count - 1] }
-  private var isHelpItself: Bool { command == HelpCommand.self }
+  private var command: Verb { path[path.count - 1] }
+  private var isHelpItself: Bool { command.name == HelpCommand.name }
 
   /// Everything there is to say.
   var text: String {

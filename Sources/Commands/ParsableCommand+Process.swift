@@ -5,7 +5,7 @@ extension ParsableCommand {
   /// - Parameter arguments: the words behind the name of the program; `nil` takes those of the process.
   /// - Returns: the command that is meant, with its arguments.
   public static func parseAsRoot(_ arguments: [String]? = nil) throws -> any ParsableCommand {
-    var parser = CommandLineParser(root: Self.self)
+    var parser = CommandLineParser(root: Verb(Self.self))
     return try parser.parse(arguments ?? Array(CommandLine.arguments.dropFirst()))
   }
 
@@ -39,23 +39,14 @@ extension ParsableCommand {
 
   /// What ended a command while it ran: if its arguments are wrong, that is told with its own usage.
   public static func failure(of command: any ParsableCommand, _ error: any Error) -> any Error {
-    guard error is ValidationError, let path = path(to: type(of: command)) else { return error }
+    guard error is ValidationError, let path = Verb(Self.self).path(to: command) else { return error }
     return CommandLineError(path: path, reason: .validation(error))
-  }
-
-  private static func path(to command: any ParsableCommand.Type) -> [any ParsableCommand.Type]? {
-    let path: [any ParsableCommand.Type] = [Self.self]
-    guard ObjectIdentifier(Self.self) != ObjectIdentifier(command) else { return path }
-    for subcommand in configuration.subcommands {
-      if let rest = subcommand.path(to: command) { return path + rest }
-    }
-    return nil
   }
 
   private static func outcome(of error: any Error) -> ProcessOutcome {
     if let code = error as? ExitCode { return ProcessOutcome(code: code, text: "") }
     // What no command has found wrong is told with the usage of the first one.
-    let mistake = (error as? ValidationError).map { CommandLineError(path: [Self.self], reason: .validation($0)) }
+    let mistake = (error as? ValidationError).map { CommandLineError(path: [Verb(Self.self)], reason: .validation($0)) }
     guard let mistake = mistake ?? error as? CommandLineError else {
       return ProcessOutcome(code: .failure, text: "Error: \(error)")
     }

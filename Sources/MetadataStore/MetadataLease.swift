@@ -77,6 +77,12 @@ public final class MetadataLease: Sendable {
     markExpired()
   }
 
+  /// Gives the lease up, also if the store does not answer.
+  public func release() async {
+    // A lease that cannot be revoked ends with its time to live.
+    try? await revoke()
+  }
+
   /// For stores: the lease has ended; tells the observers.
   public func markExpired() {
     let observers = state.withLockedValue { state in

@@ -17,7 +17,21 @@ extension Connection {
     serverHostname: String? = nil, options: Options = Options(),
     owner: @escaping @Sendable (Connection) -> any ConnectionOwner
   ) -> EventLoopFuture<Connection> {
-    connect(
+    if let network = VirtualProcess.currentNetwork {
+      let promise = eventLoop.makePromise(of: Connection.self)
+      network.connect(host: host, port: port, on: eventLoop, timeout: timeout) { result in
+        switch result {
+        case .success(let wire):
+          if let pause = options.longestRetransmission { wire.limitRetransmission(to: pause) }
+          open(
+            over: wire, on: eventLoop, tls: tls, serverHostname: serverHostname ?? host, options: options,
+            promise: promise, owner: owner)
+        case .failure(let error): promise.fail(error)
+        }
+      }
+      return promise.futureResult
+    }
+    return connect(
       on: eventLoop, timeout: timeout, tls: tls, serverHostname: serverHostname ?? host, options: options, owner: owner
     ) { connector in
       HostNames.resolve(host, port: port, on: eventLoop).whenComplete { result in

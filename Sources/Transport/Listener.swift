@@ -22,7 +22,8 @@ public final class Listener: @unchecked Sendable {
   /// Refused connections are told once in this time.
   private static let reportInterval = TimeAmount.seconds(60)
 
-  private let socket: Socket
+  /// Nil in a simulated network.
+  private let socket: Socket?
   private let eventLoop: any EventLoop
   private let group: any EventLoopGroup
   private let tls: TLSContext?
@@ -34,7 +35,8 @@ public final class Listener: @unchecked Sendable {
   private var nextReport = NIODeadline.distantPast
 
   private init(
-    _ socket: Socket, group: any EventLoopGroup, tls: TLSContext?, options: Connection.Options,
+    _ socket: Socket?, at address: SocketAddress?, group: any EventLoopGroup, tls: TLSContext?,
+    options: Connection.Options,
     owner: @escaping OwnerMaker
   ) {
     self.socket = socket
@@ -43,7 +45,7 @@ public final class Listener: @unchecked Sendable {
     self.options = options
     eventLoop = group.next()
     makeOwner = owner
-    localAddress = socket.localAddress
+    localAddress = address
     closePromise = eventLoop.makePromise(of: Void.self)
   }
 
@@ -62,6 +64,10 @@ public final class Listener: @unchecked Sendable {
     host: String, port: Int, group: any EventLoopGroup, backlog: Int = 1024, tls: TLSContext? = nil,
     options: Connection.Options = Connection.Options(), owner: @escaping OwnerMaker
   ) async throws -> Listener {
+    if let network = VirtualProcess.currentNetwork {
+      let address = try network.listen(port: port, group: group) { open($0, on: $1, tls, options, owner) }
+      return Listener(nil, at: address, group: group, tls: tls, options: options, owner: owner)
+    }
     let addresses = try await HostNames.resolve(host, port: port, on: group.next()).get()
     guard let address = addresses.first else { throw ConnectionError.unresolved(host: host, reason: "no address") }
     return try await bind(to: address, group: group, backlog: backlog, tls: tls, options: options, owner: owner)
@@ -84,7 +90,7 @@ public final class Listener: @unchecked Sendable {
       throw SystemError(errno, "bind")
     }
     guard listen(socket.descriptor, CInt(clamping: backlog)) == 0 else { throw SystemError(errno, "listen") }
-    let listener = Listener(socket, group: group, tls: tls, options: options, owner: owner)
+    let listener = Listener(socket, at: socket.localAddress, group: group, tls: tls, options: options, owner: owner)
     try await listener.eventLoop.submit { try listener.eventLoop.register(socket.descriptor, handler: listener) }.get()
     return listener
   }
@@ -95,8 +101,12 @@ public final class Listener: @unchecked Sendable {
     eventLoop.execute { [self] in
       guard !isClosed else { return }
       isClosed = true
-      eventLoop.deregister(socket.descriptor)
-      socket.close()
+      if let socket {
+        eventLoop.deregister(socket.descriptor)
+        socket.close()
+      } else {
+        VirtualProcess.currentNetwork?.stopListening(port: port)
+      }
       closePromise.succeed(())
     }
     return closeFuture
@@ -104,7 +114,7 @@ public final class Listener: @unchecked Sendable {
 
   private func accept() {
     for _ in 0..<Self.acceptsPerTurn {
-      guard !isClosed else { return }
+      guard !isClosed, let socket else { return }
       var descriptor: CInt = -1
       let remote = Socket.readAddress { address, length in
         descriptor = meridian_accept(socket.descriptor, address, length)
@@ -148,12 +158,16 @@ public final class Listener: @unchecked Sendable {
     socket.setConnectionOptions(remote ?? localAddress)
     let loop = group.next()
     loop.execute { [tls, options, makeOwner] in
-      let connection = Connection.open(
-        over: SocketWire(socket, remoteAddress: remote, eventLoop: loop), on: loop, tls: tls, options: options,
-        owner: makeOwner)
-      guard let limit = options.silenceTimeout else { return }
-      connection.closeIfSilent(after: tls == nil ? limit : limit + options.handshakeTimeout)
+      Self.open(SocketWire(socket, remoteAddress: remote, eventLoop: loop), on: loop, tls, options, makeOwner)
     }
+  }
+
+  private static func open(
+    _ wire: any Wire, on loop: any EventLoop, _ tls: TLSContext?, _ options: Connection.Options, _ owner: OwnerMaker
+  ) {
+    let connection = Connection.open(over: wire, on: loop, tls: tls, options: options, owner: owner)
+    guard let limit = options.silenceTimeout else { return }
+    connection.closeIfSilent(after: tls == nil ? limit : limit + options.handshakeTimeout)
   }
 }
 

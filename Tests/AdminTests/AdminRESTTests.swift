@@ -1,3 +1,6 @@
+@testable import Statistics
+@testable import Schemas
+@testable import Catalog
 import Bytes
 import PulsarWire
 import Testing

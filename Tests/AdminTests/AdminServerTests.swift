@@ -1,4 +1,5 @@
-import Broker
+@testable import AdminClient
+@testable import Catalog
 import EventLoops
 import Foundation
 import HTTP

@@ -1,3 +1,6 @@
+@testable import Statistics
+@testable import Schemas
+@testable import Catalog
 import Broker
 import Bytes
 import EventLoops

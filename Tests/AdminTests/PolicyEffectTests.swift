@@ -1,4 +1,4 @@
-import Broker
+@testable import Catalog
 import Foundation
 import Testing
 
@@ -33,7 +33,8 @@ struct PolicyEffectTests {
     let table = try #require(text.components(separatedBy: "## Stored without effect").dropFirst().first)
       .components(separatedBy: "\n## ")[0]
     let named = Set(table.components(separatedBy: "`").enumerated().filter { $0.offset % 2 == 1 }.map(\.element))
-    #expect(named == Set(MissingFeature.ofPolicies.keys))
+    let idle = PolicyTable.all.map(\.facts).filter { $0.missing != nil }
+    #expect(named == Set(idle.compactMap { $0.namespace?.path ?? $0.topic?.key }))
     let endpoints = NamespacePolicyEndpoint.all.map(\.path) + TopicPolicyEndpoint.all.map(\.path)
     #expect(named.subtracting(endpoints) == ["permissions"])
   }

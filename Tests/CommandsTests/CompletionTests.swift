@@ -7,7 +7,7 @@ import Testing
   /// What bash offers for a command line whose last word is not complete.
   private func bash(_ words: String...) throws -> [String] {
     let script =
-      BashCompletion.script(CompletionTable(root: Tool.self)) + """
+      BashCompletion.script(CompletionTable(root: Verb(Tool.self))) + """
 
         COMP_WORDS=("$@")
         COMP_CWORD=$(($# - 1))
@@ -39,7 +39,7 @@ import Testing
 
   @Test func everyShellGetsEveryVisibleCommand() {
     for shell in CompletionShell.allCases {
-      let script = shell.script(for: Tool.self)
+      let script = shell.script(for: Verb(Tool.self))
       #expect(script.contains("'tool remotes add'") && script.contains("'tool remotes new'"))
       #expect(!script.contains("ghost"))
     }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct HelpTests {
   @Test func showsWhatACommandTakes() {
-    let help = HelpScreen(path: [Tool.self, Tool.Copy.self], columns: 60)
+    let help = HelpScreen(path: [Verb(Tool.self), Verb(Tool.Copy.self)], columns: 60)
     #expect(
       help.text == """
         OVERVIEW: Copy files.
@@ -45,7 +45,7 @@ import Testing
 
   @Test func showsSubcommandsButHiddenOnes() {
     #expect(
-      HelpScreen(path: [Tool.self], columns: 80).text == """
+      HelpScreen(path: [Verb(Tool.self)], columns: 80).text == """
         OVERVIEW: A tool for tests.
 
         Example: tool copy a b

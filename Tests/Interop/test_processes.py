@@ -161,7 +161,8 @@ def test_a_region_of_processes_survives_its_parts(processes):
     # Who asks the broker for a bookie is told where it is.
     verb = [BINARY, "bookie", "state", "-b", "bookie-2", "--admin-url", f"http://127.0.0.1:{processes.admin_port}"]
     answer = subprocess.run(verb, capture_output=True, text=True, timeout=60)
-    assert answer.returncode == 1 and "--admin-url http://127.0.0.1:8000 for bookie-2" in answer.stderr
+    assert answer.returncode == 1
+    assert f"--admin-url http://127.0.0.1:{processes.http_ports[1]} for bookie-2" in answer.stderr
 
     # A bookie dies: the spare one takes its place. Then it is back with what it had.
     assert processes.end("bookie-2", signal.SIGKILL) == -signal.SIGKILL

@@ -1,3 +1,4 @@
+@testable import Simulation
 import Testing
 
 @Suite("Simulation: a whole region") struct RegionSimulationTests {

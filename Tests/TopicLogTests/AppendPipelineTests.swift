@@ -40,7 +40,6 @@ struct AppendPipelineTests {
     #expect(pipeline.ledgerFailed() == .closeFailedLedger)
     #expect(pipeline.ledgerFailed() == .nothing, "once")
     #expect(pipeline.append() == .nothing)
-    #expect(pipeline.ledgerOpened() == .nothing)
     _ = pipeline.confirmed()  // turned out to be stored
     #expect(pipeline.failedLedgerClosed(error: error) == .openLedger)
     #expect(pipeline.ledgerOpened() == .send(count: 3))

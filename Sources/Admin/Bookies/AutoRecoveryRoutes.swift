@@ -1,4 +1,3 @@
-import Broker
 import Ledgers
 
 /// Auto-recovery: `/api/v1/autorecovery/…`, and bookies that leave for good.
@@ -28,10 +27,10 @@ struct AutoRecoveryRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(BookieAdminRoutes.base)/autorecovery"
-    routes.get("\(base)/status") { _ in
+    routes.get("\(base)/status", needs: .observe) { _ in
       try .json(Status(enabled: try await services.operations.autoRecoveryStatus().isEnabled))
     }
-    routes.put("\(base)/status") { request in
+    routes.put("\(base)/status", needs: .operate) { request in
       guard request.query["enabled"] != nil else {
         throw AdminFailure(400, "The query lacks enabled=true or enabled=false")
       }
@@ -39,14 +38,15 @@ struct AutoRecoveryRoutes {
       try await services.operations.setAutoRecoveryEnabled(isEnabled)
       return try .json(Status(enabled: isEnabled))
     }
-    routes.get("\(base)/details") { _ in try .json(try await services.operations.autoRecoveryStatus()) }
-    routes.get("\(base)/who_is_auditor") { _ in
+    routes.get("\(base)/details", needs: .observe) { _ in try .json(try await services.operations.autoRecoveryStatus())
+    }
+    routes.get("\(base)/who_is_auditor", needs: .observe) { _ in
       guard let auditor = try await services.operations.autoRecoveryStatus().auditor else {
         throw AdminFailure(404, "No auditor elected")
       }
       return .text("Auditor: \(auditor)")
     }
-    routes.put("\(base)/trigger_audit") { _ in
+    routes.put("\(base)/trigger_audit", needs: .operate) { _ in
       try await services.operations.triggerAudit()
       return .text("Success send trigger audit.")
     }
@@ -56,7 +56,7 @@ struct AutoRecoveryRoutes {
 
   private func registerList(_ routes: inout RouteBuilder, _ base: String) {
     let services = services
-    routes.get("\(base)/list_under_replicated_ledger") { request in
+    routes.get("\(base)/list_under_replicated_ledger", needs: .observe) { request in
       let with = request.query["missingreplica"]
       let without = request.query["excludingmissingreplica"]
       let showsBookies = try request.flag("print_missing_replica")
@@ -77,7 +77,7 @@ struct AutoRecoveryRoutes {
       return try .json(
         Dictionary(found.map { ("\($0.ledgerID)", $0.bookies) }, uniquingKeysWith: { first, _ in first }))
     }
-    routes.get("\(base)/under_replicated") { request in
+    routes.get("\(base)/under_replicated", needs: .observe) { request in
       let after = try request.queryNumber("after").map(LedgerID.init)
       let limit = try request.limit(default: 1_000, maximum: 10_000)
       let ledgers = try await services.operations.underReplicated(after: after, limit: limit)
@@ -87,18 +87,18 @@ struct AutoRecoveryRoutes {
 
   private func registerLeaving(_ routes: inout RouteBuilder, _ base: String) {
     let services = services
-    routes.put("\(base)/decommission") { request in
+    routes.put("\(base)/decommission", needs: .operate) { request in
       let body = try request.json(Source.self, "{\"bookie_src\": \"bookie-1\"}")
       try await Self.requireKnown(body.bookie_src, services)
       return try .json(try await services.operations.decommission(body.bookie_src))
     }
-    routes.put("\(base)/recommission") { request in
+    routes.put("\(base)/recommission", needs: .operate) { request in
       let body = try request.json(Source.self, "{\"bookie_src\": \"bookie-1\"}")
       try await Self.requireKnown(body.bookie_src, services)
       try await services.operations.recommission(body.bookie_src)
       return .noContent
     }
-    routes.put("\(base)/bookie") { request in
+    routes.put("\(base)/bookie", needs: .operate) { request in
       let body = try request.json(Recovery.self, "{\"bookie_src\": [\"bookie-1\"], \"delete_cookie\": true}")
       guard !body.bookie_src.isEmpty else { throw AdminFailure(400, "bookie_src names no bookie") }
       guard body.bookie_dest?.isEmpty ?? true else {

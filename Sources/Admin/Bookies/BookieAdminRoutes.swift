@@ -27,8 +27,8 @@ struct BookieAdminRoutes {
   /// What BookKeeper has and has no meaning here says so.
   private func register(_ routes: inout RouteBuilder, notPossible path: String, _ reason: String) {
     let refuse: RouteBuilder.Handler = { _ in throw AdminFailure(501, reason) }
-    routes.get("\(Self.base)/\(path)", refuse)
-    routes.put("\(Self.base)/\(path)", refuse)
+    routes.get("\(Self.base)/\(path)", needs: .observe, refuse)
+    routes.put("\(Self.base)/\(path)", needs: .operate, refuse)
   }
 }
 

@@ -36,7 +36,7 @@ public final class BookieAdminServer: Sendable {
   ) async throws -> BookieAdminServer {
     var routes = RouteBuilder()
     if isForMetrics {
-      routes.get("/heartbeat") { _ in .text("OK\n") }
+      routes.get("/heartbeat", needs: .probe) { _ in .text("OK\n") }
     } else {
       BookieAdminRoutes(services: BookieAdminServices(sources: sources, logger: logger)).register(&routes)
     }
@@ -46,9 +46,10 @@ public final class BookieAdminServer: Sendable {
       for source in metrics { samples += await source() }
       return .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
     }
-    routes.get("/metrics", scrape)
+    routes.get("/metrics", needs: .observe, scrape)
     let responder = AdminResponder(
-      routes: routes.table, maximumBodySize: configuration.maximumBodySize, logger: logger)
+      routes: routes.table, authorizer: configuration.authorizer, maximumBodySize: configuration.maximumBodySize,
+      logger: logger)
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?
     do {

@@ -1,5 +1,4 @@
 import Bookie
-import Broker
 
 /// What one bookie is told to do with what it stores: garbage, compaction, verification, flushes.
 struct BookieMaintenanceRoutes {
@@ -63,16 +62,16 @@ struct BookieMaintenanceRoutes {
     registerCollection(&routes)
     registerSuspension(&routes)
     let services = services
-    routes.get("\(base)/scrub") { request in
+    routes.get("\(base)/scrub", needs: .observe) { request in
       let bookie = try services.bookie(request)
       return try .json(Self.verification(bookie, services.jobs))
     }
-    routes.put("\(base)/scrub") { request in
+    routes.put("\(base)/scrub", needs: .operate) { request in
       let bookie = try services.bookie(request)
       services.jobs.start(.verification, of: bookie, logger: services.logger) { await bookie.scrub() }
       return try .json(Self.verification(bookie, services.jobs))
     }
-    routes.put("\(base)/leave_limbo") { request in
+    routes.put("\(base)/leave_limbo", needs: .operate) { request in
       let bookie = try services.bookie(request)
       guard bookie.statistics().isInLimbo else {
         throw AdminFailure(409, "Bookie \(bookie.bookieID) is not in limbo")
@@ -85,7 +84,7 @@ struct BookieMaintenanceRoutes {
       try await bookie.leaveLimbo()
       return try .json(["ledgers": ledgers])
     }
-    routes.put("\(base)/flush") { request in
+    routes.put("\(base)/flush", needs: .operate) { request in
       let bookie = try services.bookie(request)
       await bookie.checkpoint()
       return try .json(bookie.lastLogMarks.mapValues { String($0) })
@@ -94,11 +93,11 @@ struct BookieMaintenanceRoutes {
 
   private func registerCollection(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(base)/gc") { request in
+    routes.get("\(base)/gc", needs: .observe) { request in
       let bookie = try services.bookie(request)
       return try .json(["is_in_force_gc": services.jobs.isCollecting(bookie) ? "true" : "false"])
     }
-    routes.get("\(base)/gc_details") { request in
+    routes.get("\(base)/gc_details", needs: .observe) { request in
       let bookie = try services.bookie(request)
       let figures = bookie.statistics()
       let running = bookie.runningCompaction
@@ -112,7 +111,7 @@ struct BookieMaintenanceRoutes {
           minorCompactionCounter: figures.minorCompactions)
       ])
     }
-    routes.put("\(base)/gc") { request in
+    routes.put("\(base)/gc", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let wish = request.isBodyEmpty ? nil : try request.json(Collection.self, "{\"forceMajor\": true}")
       guard wish?.setsLimits != true else {
@@ -155,14 +154,14 @@ struct BookieMaintenanceRoutes {
 
   private func registerSuspension(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(base)/gc/suspend_compaction") { request in
+    routes.get("\(base)/gc/suspend_compaction", needs: .observe) { request in
       let suspended = try services.bookie(request).suspendedCompactions
       return try .json([
         "isMajorGcSuspended": suspended.contains(.major) ? "true" : "false",
         "isMinorGcSuspended": suspended.contains(.minor) ? "true" : "false",
       ])
     }
-    routes.put("\(base)/gc/suspend_compaction") { request in
+    routes.put("\(base)/gc/suspend_compaction", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let wish = try request.json(Suspension.self, "{\"suspendMajor\": true, \"suspendMinor\": true}")
       let kinds = Self.kinds(major: wish.suspendMajor, minor: wish.suspendMinor)
@@ -170,7 +169,7 @@ struct BookieMaintenanceRoutes {
       for kind in kinds { bookie.suspendCompaction(kind, true) }
       return try .json(Self.sentence("Suspend", kinds, bookie))
     }
-    routes.put("\(base)/gc/resume_compaction") { request in
+    routes.put("\(base)/gc/resume_compaction", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let wish = try request.json(Resumption.self, "{\"resumeMajor\": true, \"resumeMinor\": true}")
       let kinds = Self.kinds(major: wish.resumeMajor, minor: wish.resumeMinor)

@@ -1,5 +1,5 @@
+import Catalog
 import Bookie
-import Broker
 import Ledgers
 
 /// What one bookie says of itself: `/heartbeat`, `/api/v1/bookie/…`, `/api/v1/config/server_config`.
@@ -32,11 +32,11 @@ struct BookieRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(prefix)/heartbeat") { request in
+    routes.get("\(prefix)/heartbeat", needs: .probe) { request in
       if request.parameters["bookie"] != nil { _ = try services.bookie(request) }
       return .text("OK\n")
     }
-    routes.get("\(base)/state") { request in
+    routes.get("\(base)/state", needs: .observe) { request in
       let bookie = try services.anyBookie(request)
       let mode = bookie.mode
       return try .json(
@@ -44,18 +44,18 @@ struct BookieRoutes {
           running: bookie.isRunning, readOnly: mode != .writable, shuttingDown: !bookie.isRunning,
           availableForHighPriorityWrites: mode != .noWrites))
     }
-    routes.get("\(base)/is_ready") { request in
+    routes.get("\(base)/is_ready", needs: .probe) { request in
       _ = try services.bookie(request)
       return .text("")
     }
-    routes.get("\(base)/sanity") { request in
+    routes.get("\(base)/sanity", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let isReadOnly = bookie.mode != .writable
       // One that takes no ordinary entries is not asked to take any.
       if !isReadOnly { try await services.operations.probe(bookie.bookieID) }
       return try .json(Sanity(passed: true, readOnly: isReadOnly))
     }
-    routes.get("\(prefix)\(BookieAdminRoutes.base)/config/server_config") { request in
+    routes.get("\(prefix)\(BookieAdminRoutes.base)/config/server_config", needs: .operate) { request in
       // Without a name, and several bookies, what they have in common.
       let bookies = request.parameters["bookie"] == nil ? services.sources.bookies : [try services.anyBookie(request)]
       var settings = bookies.first?.settings ?? [:]
@@ -65,7 +65,7 @@ struct BookieRoutes {
       }
       return try .json(settings.merging(services.sources.settings) { own, _ in own })
     }
-    routes.put("\(prefix)\(BookieAdminRoutes.base)/config/server_config") { _ in
+    routes.put("\(prefix)\(BookieAdminRoutes.base)/config/server_config", needs: .operate) { _ in
       throw AdminFailure(501, "Settings are given when a bookie is started; they cannot be changed while it runs")
     }
     registerMode(&routes)
@@ -75,10 +75,10 @@ struct BookieRoutes {
 
   private func registerMode(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(base)/state/readonly") { request in
+    routes.get("\(base)/state/readonly", needs: .observe) { request in
       try .json(ReadOnly(readOnly: try services.bookie(request).mode != .writable))
     }
-    routes.put("\(base)/state/readonly") { request in
+    routes.put("\(base)/state/readonly", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let wish = try request.json(ReadOnlyWish.self, "{\"readOnly\": true}").readOnly.isSet
       await bookie.setReadOnly(wish)
@@ -91,20 +91,20 @@ struct BookieRoutes {
 
   private func registerStorage(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(base)/info") { request in
+    routes.get("\(base)/info", needs: .observe) { request in
       let bookie = try services.bookie(request)
       let disks = try await bookie.diskUsage()
       let journals = Set(bookie.lastLogMarks.keys)
       return try .json(BookieSpace(disks.filter { !journals.contains($0.key) }))
     }
-    routes.get("\(base)/disk_usage") { request in
+    routes.get("\(base)/disk_usage", needs: .observe) { request in
       let bookie = try services.bookie(request)
       return try .json(BookieDisk.all(of: bookie, try await bookie.diskUsage()))
     }
-    routes.get("\(base)/last_log_mark") { request in
+    routes.get("\(base)/last_log_mark", needs: .observe) { request in
       try .json(try services.bookie(request).lastLogMarks.mapValues { String($0) })
     }
-    routes.get("\(base)/list_disk_file") { request in
+    routes.get("\(base)/list_disk_file", needs: .observe) { request in
       let bookie = try services.bookie(request)
       var kinds = BookieFileKind.allCases
       if let name = request.query["file_type"] {
@@ -126,10 +126,10 @@ struct BookieRoutes {
 
   private func registerContents(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("\(base)/details") { request in
+    routes.get("\(base)/details", needs: .observe) { request in
       try .json(BookieReport(try services.bookie(request)))
     }
-    routes.get("\(base)/ledgers") { request in
+    routes.get("\(base)/ledgers", needs: .observe) { request in
       let bookie = try services.bookie(request)
       let after = try request.queryNumber("after").map(Int64.init) ?? -1
       let limit = try request.limit(default: 1_000, maximum: 100_000)
@@ -140,7 +140,7 @@ struct BookieRoutes {
           ledgers: page.map { BookieLedgerReport($0) }, next: ids.count > limit ? ids[limit - 1] : nil,
           total: bookie.ledgerIDs.count))
     }
-    routes.get("\(base)/ledger_entries") { request in
+    routes.get("\(base)/ledger_entries", needs: .operate) { request in
       let bookie = try services.bookie(request)
       let id = try request.ledgerID
       guard let ledger = bookie.ledger(id) else {
@@ -152,11 +152,11 @@ struct BookieRoutes {
           ledger: BookieLedgerReport(ledger),
           entries: ranges.map { BookieLedgerEntries.Range(first: $0.lowerBound, last: $0.upperBound) }))
     }
-    routes.get("\(base)/damaged") { request in
+    routes.get("\(base)/damaged", needs: .observe) { request in
       let bookie = try services.bookie(request)
       return try .json(bookie.damagedEntries.map { DamageReport(ledgerId: $0.ledgerID, entries: $0.entryIDs) })
     }
-    routes.get("\(base)/limbo") { request in
+    routes.get("\(base)/limbo", needs: .observe) { request in
       let bookie = try services.bookie(request)
       return try .json(
         LimboReport(inLimbo: bookie.statistics().isInLimbo, ledgers: bookie.ledgersInLimbo.sorted()))

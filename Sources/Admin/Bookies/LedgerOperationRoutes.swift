@@ -1,4 +1,3 @@
-import Broker
 import Bytes
 import FoundationEssentials
 import Ledgers
@@ -28,12 +27,12 @@ struct LedgerOperationRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(BookieAdminRoutes.base)/ledger"
-    routes.get("\(base)/page") { request in
+    routes.get("\(base)/page", needs: .observe) { request in
       let after = try request.queryNumber("after").map(LedgerID.init)
       let limit = try request.limit(default: 1_000, maximum: 10_000)
       return try .json(try await services.operations.list(after: after, limit: limit))
     }
-    routes.get("\(base)/entries") { request in
+    routes.get("\(base)/entries", needs: .operate) { request in
       let id = try request.ledgerID
       let from = try request.queryNumber("from").map(EntryID.init) ?? 0
       let through = try request.queryNumber("through").map(EntryID.init) ?? EntryID.max
@@ -50,7 +49,7 @@ struct LedgerOperationRoutes {
       let last = found.last?.entryID ?? through
       return try .json(Entries(ledgerId: id, entries: entries, next: last < through ? last + 1 : nil))
     }
-    routes.get("\(base)/verify") { request in
+    routes.get("\(base)/verify", needs: .operate) { request in
       let id = try request.ledgerID
       let percentage = try request.queryNumber("percentage") ?? 100
       guard (0...100).contains(percentage) else {
@@ -62,7 +61,7 @@ struct LedgerOperationRoutes {
         try await services.operations.verify(
           id, percentage: percentage, marks: try request.flag("mark", default: true), bytesPerSecond: rate))
     }
-    routes.put("\(base)/recover") { request in
+    routes.put("\(base)/recover", needs: .operate) { request in
       let id = try request.ledgerID
       let operations = try services.operations
       let ledger = try await operations.show(id)
@@ -73,14 +72,14 @@ struct LedgerOperationRoutes {
       }
       return try .json(try await operations.recover(id))
     }
-    routes.put("\(base)/retry") { request in
+    routes.put("\(base)/retry", needs: .operate) { request in
       let id = try request.ledgerID
       let operations = try services.operations
       _ = try await operations.show(id)
       try await operations.retry(id)
       return .noContent
     }
-    routes.put("\(base)/format") { request in
+    routes.put("\(base)/format", needs: .operate) { request in
       guard let confirmation = request.query["confirm"] else {
         throw AdminFailure(
           400,

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Bytes
 import Ledgers
 
@@ -20,7 +20,7 @@ struct LedgerRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(BookieAdminRoutes.base)/ledger"
-    routes.delete("\(base)/delete") { request in
+    routes.delete("\(base)/delete", needs: .operate) { request in
       let id = try request.ledgerID
       let operations = try services.operations
       _ = try await operations.show(id)
@@ -30,11 +30,11 @@ struct LedgerRoutes {
       try await operations.delete(id, confirmation: confirmation)
       return try .json(Deleted(deleted: id))
     }
-    routes.get("\(base)/metadata") { request in
+    routes.get("\(base)/metadata", needs: .observe) { request in
       let id = try request.ledgerID
       return try .json(["\(id)": try await services.operations.show(id)])
     }
-    routes.get("\(base)/list") { request in
+    routes.get("\(base)/list", needs: .observe) { request in
       let showsMetadata = try request.flag("print_metadata")
       let page = try request.page
       let operations = try services.operations
@@ -54,7 +54,7 @@ struct LedgerRoutes {
           ?? true
       return try .json(answer)
     }
-    routes.get("\(base)/read") { request in
+    routes.get("\(base)/read", needs: .operate) { request in
       let id = try request.ledgerID
       var first = try request.queryNumber("start_entry_id").map(EntryID.init) ?? 0
       var last = try request.queryNumber("end_entry_id").map(EntryID.init) ?? -1

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Bytes
 import Ledgers
 
@@ -20,12 +20,12 @@ struct OrphanRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(BookieAdminRoutes.base)/ledger"
-    routes.get("\(base)/orphaned") { request in
+    routes.get("\(base)/orphaned", needs: .operate) { request in
       let topic = try request.query["topic"].map { Name(try TopicName($0).description) }
       let found = try await Self.search(services).all().map(\.report)
       return try .json(Orphans(ledgers: found.filter { topic == nil || $0.topic.map { Name($0) } == topic }))
     }
-    routes.put("\(base)/adopt") { request in
+    routes.put("\(base)/adopt", needs: .operate) { request in
       guard let text = request.query["topic"] else { throw AdminFailure(400, "The query lacks topic") }
       let topic = try TopicName(text)
       let source = try request.query["of"].map { try TopicName($0) } ?? topic

@@ -1,3 +1,4 @@
+import HTTP
 import Bytes
 import EventLoops
 import Ledgers

@@ -1,4 +1,3 @@
-import Broker
 import Ledgers
 
 /// What is known of all bookies of the region, whichever process is asked.
@@ -68,8 +67,8 @@ struct RegionBookieRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(BookieAdminRoutes.base)/bookie"
-    routes.get("/bookies") { _ in try .json(Local(bookies: services.sources.bookies.map(\.bookieID))) }
-    routes.get("\(base)/list_bookies") { request in
+    routes.get("/bookies", needs: .observe) { _ in try .json(Local(bookies: services.sources.bookies.map(\.bookieID))) }
+    routes.get("\(base)/list_bookies", needs: .observe) { request in
       let type = request.query["type"] ?? "rw"
       guard ["rw", "ro", "all"].contains(type) else {
         throw AdminFailure(400, "\"\(type)\" is no type of bookie; there are rw, ro and all")
@@ -82,7 +81,7 @@ struct RegionBookieRoutes {
       }
       return try .json(found)
     }
-    routes.get("\(base)/list_bookie_info") { _ in
+    routes.get("\(base)/list_bookie_info", needs: .observe) { _ in
       let bookies = try await services.operations.bookies()
       guard !bookies.isEmpty else { throw AdminFailure(404, "No bookie is registered") }
       var answer: [String: SpaceOrSums] = [:]
@@ -96,7 +95,7 @@ struct RegionBookieRoutes {
       answer["clusterInfo"] = .sums(sums)
       return try .json(answer)
     }
-    routes.get("\(base)/cluster_info") { _ in
+    routes.get("\(base)/cluster_info", needs: .observe) { _ in
       let operations = try services.operations
       let bookies = try await operations.bookies()
       let status = try await operations.autoRecoveryStatus()
@@ -109,7 +108,7 @@ struct RegionBookieRoutes {
           totalBookiesCount: bookies.count + gone, writableBookiesCount: bookies.count - readOnly,
           readonlyBookiesCount: readOnly, unavailableBookiesCount: gone))
     }
-    routes.get("\(base)/list_all") { _ in
+    routes.get("\(base)/list_all", needs: .observe) { _ in
       let operations = try services.operations
       let local = Set(services.sources.bookies.map(\.bookieID))
       var all = try await operations.bookies().map { bookie in
@@ -125,7 +124,7 @@ struct RegionBookieRoutes {
       }
       return try .json(all.sorted { $0.bookieId < $1.bookieId })
     }
-    routes.put("\(base)/rack") { request in
+    routes.put("\(base)/rack", needs: .operate) { request in
       let body = try request.json(RackBody.self, "{\"bookie\": \"bookie-1\", \"rack\": \"/zone-a/rack-3\"}")
       try await services.operations.setRack(body.rack, group: body.group, of: body.bookie)
       return .noContent

@@ -1,4 +1,5 @@
-import Broker
+import HTTP
+import Catalog
 import Inputs
 
 /// One request to the admin API, taken apart: what handlers see.

@@ -1,5 +1,6 @@
+import Access
+import Catalog
 import Bookie
-import Broker
 import Bytes
 import EventLoops
 import HTTP
@@ -11,7 +12,8 @@ import Telemetry
 struct AdminResponder: Sendable {
   typealias Handler = @Sendable (AdminRequest) async throws -> AdminResponse
 
-  var routes: RouteTable<Handler>
+  var routes: RouteTable<Route>
+  var authorizer: any Authorizer
   var maximumBodySize: Int
   var logger: Logger
   /// When it begins to answer; requests that come earlier wait. nil: at once.
@@ -45,7 +47,12 @@ struct AdminResponder: Sendable {
       var answer = AdminResponse.failure(405, "\(method) is not possible here, only \(methods.joined(separator: ", "))")
       answer.headers.append(("Allow", methods.joined(separator: ", ")))
       return answer
-    case .found(let handler, let parameters):
+    case .found(let route, let parameters):
+      do {
+        try authorizer.require(route.permission(parameters), of: Principal(certificate: request.peer))
+      } catch {
+        return .failure(error.status, error.message)
+      }
       let body: ByteBuffer
       do {
         body = try await request.body.collect(upTo: maximumBodySize)
@@ -57,7 +64,7 @@ struct AdminResponder: Sendable {
       let call = AdminRequest(
         method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView))
       do {
-        let answer = try await handler(call)
+        let answer = try await route.handler(call)
         if method != "GET" && method != "HEAD" {
           noteChange("\(method) /\(target.components.joined(separator: "/"))", request)
         }

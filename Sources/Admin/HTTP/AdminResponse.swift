@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 /// What a handler answers.
 struct AdminResponse: Sendable {

@@ -1,4 +1,5 @@
-import Broker
+import Telemetry
+import Statistics
 
 /// `/metrics` in Prometheus' text format.
 struct MetricsRoutes {
@@ -19,12 +20,13 @@ struct MetricsRoutes {
           "pulsar_version_info", 1,
           labels: [.init("cluster", services.localCluster), .init("version", services.configuration.version)])
       ]
+      samples.append(MetricSample("meridian_illegal_events_total", Double(IllegalEvent.count), kind: .counter))
       samples += metrics.samples
       if let storage { samples += await storage.samples() }
       for source in services.sources.metrics { samples += await source() }
       return .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
     }
-    routes.get("/metrics", scrape)
-    routes.get("/metrics/", scrape)
+    routes.get("/metrics", needs: .observe, scrape)
+    routes.get("/metrics/", needs: .observe, scrape)
   }
 }

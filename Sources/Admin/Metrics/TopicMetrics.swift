@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 
 /// Pulsar's metrics of topics, subscriptions and replicators, made from stats.
 struct TopicMetrics {

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 /// Properties of topics that their namespace wants as labels of metrics (`allowedTopicPropertyKeysForMetrics`).
 enum TopicPropertyLabels {

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Telemetry
 
 /// All routes of the admin server, by area.
@@ -6,7 +6,7 @@ enum AdminRoutes {
   /// The base of Pulsar's admin API.
   static let base = "/admin/v2"
 
-  static func table(_ services: AdminServices, logger: Logger) -> RouteTable<AdminResponder.Handler> {
+  static func table(_ services: AdminServices, logger: Logger) -> RouteTable<Route> {
     var routes = RouteBuilder()
     ClusterRoutes(services: services).register(&routes)
     TenantRoutes(services: services).register(&routes)
@@ -28,23 +28,5 @@ enum AdminRoutes {
       BookieAdminRoutes(services: BookieAdminServices(sources: storage, logger: logger)).register(&routes)
     }
     return routes.table
-  }
-}
-
-/// Collects routes with their handlers.
-struct RouteBuilder {
-  typealias Handler = AdminResponder.Handler
-
-  var table = RouteTable<Handler>()
-
-  mutating func get(_ path: String, _ handler: @escaping Handler) { table.add("GET", path, handler) }
-  mutating func put(_ path: String, _ handler: @escaping Handler) { table.add("PUT", path, handler) }
-  mutating func post(_ path: String, _ handler: @escaping Handler) { table.add("POST", path, handler) }
-  mutating func delete(_ path: String, _ handler: @escaping Handler) { table.add("DELETE", path, handler) }
-
-  /// Pulsar sets some policies with POST and some with PUT; both are taken everywhere.
-  mutating func set(_ path: String, _ handler: @escaping Handler) {
-    post(path, handler)
-    put(path, handler)
   }
 }

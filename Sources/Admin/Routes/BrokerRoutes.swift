@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 import Bytes
 import Ledgers
 import MetadataStore
@@ -34,13 +35,13 @@ struct BrokerRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(AdminRoutes.base)/brokers"
-    routes.get(base) { _ in try .json([services.brokerID()]) }
-    routes.get("\(base)/:cluster") { request in
+    routes.get(base, needs: .observe) { _ in try .json([services.brokerID()]) }
+    routes.get("\(base)/:cluster", needs: .observe) { request in
       let cluster = try request.parameter("cluster")
       _ = try await services.policies.cluster(cluster)
       return try .json(cluster == services.localCluster ? [services.brokerID()] : [])
     }
-    routes.get("\(base)/:cluster/:broker/ownedNamespaces") { request in
+    routes.get("\(base)/:cluster/:broker/ownedNamespaces", needs: .observe) { request in
       guard try request.parameter("broker") == services.brokerID() else {
         throw PolicyError(.notFound, "There is no broker \(try request.parameter("broker")) here")
       }
@@ -53,7 +54,7 @@ struct BrokerRoutes {
       }
       return try .json(owned)
     }
-    routes.get("\(base)/leaderBroker") { _ in
+    routes.get("\(base)/leaderBroker", needs: .observe) { _ in
       try .json(Leader(brokerId: services.brokerID(), serviceUrl: "http://\(services.brokerID())"))
     }
     let ready: RouteBuilder.Handler = { _ in
@@ -65,22 +66,24 @@ struct BrokerRoutes {
       return .text("ok")
     }
     // Who restarts what is not ready does not help a full disk.
-    routes.get("\(base)/ready", ready)
-    routes.get("/status.html", ready)
+    routes.get("\(base)/ready", needs: .probe, ready)
+    routes.get("/status.html", needs: .probe, ready)
     let check = HealthCheck(services)
-    routes.get("\(base)/health") { request in
+    routes.get("\(base)/health", needs: .probe) { request in
       _ = try await ready(request)
       let health = await check.health()
       guard health.isWhole else { throw AdminFailure(503, health.text) }
       // Pulsar's own tools take anything but `ok` for a failure.
       return .text(try request.flag("details") ? health.text : "ok")
     }
-    routes.get("\(base)/version") { _ in .text(services.configuration.version) }
+    routes.get("\(base)/version", needs: .observe) { _ in .text(services.configuration.version) }
     // No setting can be changed while the broker runs.
-    routes.get("\(base)/configuration") { _ in try .json([String]()) }
-    routes.get("\(base)/configuration/values") { _ in try .json([String: String]()) }
-    routes.get("\(base)/configuration/runtime") { _ in try .json(services.configuration.runtimeConfiguration) }
-    routes.get("\(base)/internal-configuration") { _ in
+    routes.get("\(base)/configuration", needs: .operate) { _ in try .json([String]()) }
+    routes.get("\(base)/configuration/values", needs: .operate) { _ in try .json([String: String]()) }
+    routes.get("\(base)/configuration/runtime", needs: .operate) { _ in
+      try .json(services.configuration.runtimeConfiguration)
+    }
+    routes.get("\(base)/internal-configuration", needs: .operate) { _ in
       // One store has everything; there are no functions, so nothing keeps their state.
       let store = services.configuration.metadataStoreURL
       return try .json([
@@ -88,16 +91,16 @@ struct BrokerRoutes {
         "stateStorageServiceUrl": "",
       ])
     }
-    routes.get("\(base)/backlog-quota-check") { _ in
+    routes.get("\(base)/backlog-quota-check", needs: .operate) { _ in
       services.broker.checkBacklogQuotas()
       return .text("ok")
     }
-    routes.get("\(AdminRoutes.base)/bookies/all") { _ in
+    routes.get("\(AdminRoutes.base)/bookies/all", needs: .observe) { _ in
       let prefix = "/bookies/available/"
       let keys = try await services.metadata.keys(prefix: prefix)
       return try .json(Bookies(bookies: keys.map { BookieInfo(bookieId: String($0.dropFirst(prefix.count))) }))
     }
-    routes.get("\(AdminRoutes.base)/bookies/racks-info") { _ in
+    routes.get("\(AdminRoutes.base)/bookies/racks-info", needs: .observe) { _ in
       guard let ledgers = services.sources.storage?.ledgers else { return try .json([String: String]()) }
       var groups: [String: [String: RackInfo]] = [:]
       for bookie in try await LedgerOperator(client: ledgers).bookies() {
@@ -106,13 +109,13 @@ struct BrokerRoutes {
       }
       return try .json(groups)
     }
-    routes.get("\(AdminRoutes.base)/broker-stats/topics") { _ in
+    routes.get("\(AdminRoutes.base)/broker-stats/topics", needs: .observe) { _ in
       var byNamespace: [String: NameMap<TopicStats>] = [:]
       for (topic, stats) in await services.broker.loadedTopicStats(StatsOptions()) {
         byNamespace[topic.namespace.description, default: [:]][topic.description] = stats
       }
       return try .json(byNamespace)
     }
-    routes.get("\(AdminRoutes.base)/resourcegroups") { _ in try .json([String]()) }
+    routes.get("\(AdminRoutes.base)/resourcegroups", needs: .observe) { _ in try .json([String]()) }
   }
 }

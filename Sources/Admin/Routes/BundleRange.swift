@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 /// The topics that a call on one bundle of a namespace means: those whose names' hashes lie in its range.
 struct BundleRange: Hashable {

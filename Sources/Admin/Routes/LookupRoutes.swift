@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 /// `/lookup/v2/topic/{domain}/{tenant}/{namespace}/{topic}`: where clients with an HTTP service URL find a topic's broker.
 struct LookupRoutes {
@@ -18,14 +18,14 @@ struct LookupRoutes {
     let services = services
     let domain = domain
     let one = "/lookup/v2/topic/\(domain.rawValue)/:tenant/:namespace/:topic"
-    routes.get(one) { request in
+    routes.get(one, needs: .lookUp) { request in
       let address = try await services.broker.lookup(try request.topic(domain))
       return try .json(
         Answer(
           brokerUrl: address.serviceURL, brokerUrlTls: address.serviceURLTLS, httpUrl: address.webServiceURL,
           httpUrlTls: address.webServiceURLTLS, nativeUrl: address.serviceURL))
     }
-    routes.get("\(one)/bundle") { request in
+    routes.get("\(one)/bundle", needs: .lookUp) { request in
       let policies = try await services.policies.policies(for: try request.namespace)
       let bounds = policies.bundles?.boundaries ?? []
       let hash = Self.hash(try request.topic(domain).description)

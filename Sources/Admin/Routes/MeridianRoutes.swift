@@ -1,4 +1,3 @@
-import Broker
 import EventLoops
 
 /// Meridian's own reports: `/meridian/v1/{region,lag,links}`
@@ -7,7 +6,7 @@ struct MeridianRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     let services = services
-    routes.get("/meridian/v1/region") { _ in
+    routes.get("/meridian/v1/region", needs: .observe) { _ in
       let now = WallClock.nowMs()
       return try .json(
         RegionReport(
@@ -17,7 +16,7 @@ struct MeridianRoutes {
     }
     let sources = services.sources
     for (path, source) in [("lag", sources.lag), ("links", sources.links)] {
-      routes.get("/meridian/v1/\(path)") { _ in
+      routes.get("/meridian/v1/\(path)", needs: .observe) { _ in
         guard let source else {
           throw AdminFailure(503, "Region \(services.localCluster) runs no replication service")
         }

@@ -1,3 +1,4 @@
+import Statistics
 import Broker
 import Bytes
 import HTTP

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Bytes
 import PulsarWire
 import TopicLog

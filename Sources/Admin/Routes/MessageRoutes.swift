@@ -1,3 +1,4 @@
+import Catalog
 import Broker
 import Bytes
 import Compression
@@ -17,7 +18,7 @@ struct MessageRoutes {
     let domain = domain
     let one = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace/:topic"
 
-    routes.get("\(one)/subscription/:subscription/position/:index") { request in
+    routes.get("\(one)/subscription/:subscription/position/:index", needs: .consume) { request in
       let topic = try request.topic(domain)
       let index = try request.number("index")
       guard index > 0, index <= 100_000 else {
@@ -27,17 +28,17 @@ struct MessageRoutes {
       return try Self.response(
         try await services.broker.peekMessage(Int(index), of: try request.parameter("subscription"), on: topic))
     }
-    routes.get("\(one)/ledger/:ledger/entry/:entry") { request in
+    routes.get("\(one)/ledger/:ledger/entry/:entry", needs: .consume) { request in
       let position = Position(ledgerID: try request.number("ledger"), entryID: try request.number("entry"))
       return try Self.response(try await services.broker.message(at: position, of: try request.topic(domain)))
     }
-    routes.get("\(one)/examinemessage") { request in
+    routes.get("\(one)/examinemessage", needs: .consume) { request in
       let fromLatest = try request.word("initialPosition", of: ["earliest", "latest"]) != "earliest"
       let number = try request.queryNumber("messagePosition") ?? 1
       return try Self.response(
         try await services.broker.examineMessage(number, fromLatest: fromLatest, of: try request.topic(domain)))
     }
-    routes.get("\(one)/getMessageIdByIndex") { request in
+    routes.get("\(one)/getMessageIdByIndex", needs: .consume) { request in
       let topic = try request.topic(domain)
       guard let text = request.query["index"], let index = Int64(text), index >= 0 else {
         throw PolicyError(.badRequest, "The index of a message is a whole number from 0 (index)")
@@ -47,7 +48,7 @@ struct MessageRoutes {
       }
       return try .json(MessageIDBody(position, of: topic))
     }
-    routes.get("\(one)/messageid/:timestamp") { request in
+    routes.get("\(one)/messageid/:timestamp", needs: .consume) { request in
       let topic = try request.topic(domain)
       let since = try request.number("timestamp")
       guard let position = try await services.broker.position(storedSinceMs: since, in: topic) else {

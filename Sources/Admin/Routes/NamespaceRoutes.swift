@@ -1,3 +1,4 @@
+import Catalog
 import Broker
 import Bytes
 
@@ -11,13 +12,13 @@ struct NamespaceRoutes {
     let base = AdminRoutes.base + "/namespaces"
     let one = "\(base)/:tenant/:namespace"
 
-    routes.get("\(base)/:tenant") { request in
+    routes.get("\(base)/:tenant", needs: .administer) { request in
       let tenant = try request.parameter("tenant")
       _ = try await policies.tenant(tenant)
       return try .json(policies.namespaces(of: tenant).map(\.description))
     }
-    routes.get(one) { request in try .json(await policies.policies(for: try request.namespace)) }
-    routes.put(one) { request in
+    routes.get(one, needs: .administer) { request in try .json(await policies.policies(for: try request.namespace)) }
+    routes.put(one, needs: .administer) { request in
       var body =
         request.isBodyEmpty ? NamespacePolicies() : try request.json(NamespacePolicies.self, "namespace policies")
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {
@@ -30,11 +31,11 @@ struct NamespaceRoutes {
       try await policies.createNamespace(try request.namespace, body)
       return .noContent
     }
-    routes.delete(one) { request in
+    routes.delete(one, needs: .administer) { request in
       try await services.broker.deleteNamespace(try request.namespace, force: try request.flag("force"))
       return .noContent
     }
-    routes.get("\(one)/topics") { request in
+    routes.get("\(one)/topics", needs: .administer) { request in
       let shown: TopicListMode
       switch try request.word("mode", of: ["PERSISTENT", "NON_PERSISTENT", "ALL"]) {
       case "NON_PERSISTENT": shown = .nonPersistent
@@ -45,23 +46,23 @@ struct NamespaceRoutes {
       let topics = try await Self.topics(in: try request.namespace, shown, services)
       return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
     }
-    routes.get("\(one)/bundles") { request in
+    routes.get("\(one)/bundles", needs: .administer) { request in
       try .json(
         await policies.policies(for: try request.namespace).bundles
           ?? BundlesData(count: PolicyStore.defaultNumberOfNamespaceBundles))
     }
-    routes.put("\(one)/unload") { request in
+    routes.put("\(one)/unload", needs: .administer) { request in
       try await Self.forEachTopic(in: try request.namespace, services) { try await services.broker.unloadTopic($0) }
       return .noContent
     }
-    routes.put("\(one)/:bundle/unload") { request in
+    routes.put("\(one)/:bundle/unload", needs: .administer) { request in
       let bundle = try BundleRange(request)
       try await Self.forEachTopic(in: try request.namespace, services) { topic in
         if bundle.contains(topic) { try await services.broker.unloadTopic(topic) }
       }
       return .noContent
     }
-    routes.put("\(one)/:bundle/split") { request in
+    routes.put("\(one)/:bundle/split", needs: .administer) { request in
       _ = try await policies.policies(for: try request.namespace)
       throw AdminFailure(405, "Bundles are not split: one broker serves the whole namespace")
     }
@@ -94,26 +95,26 @@ struct NamespaceRoutes {
       }
       return .noContent
     }
-    routes.post("\(one)/clearBacklog", clear)
-    routes.post("\(one)/clearBacklog/:subscription", clear)
-    routes.post("\(one)/:bundle/clearBacklog", clear)
-    routes.post("\(one)/:bundle/clearBacklog/:subscription", clear)
-    routes.post("\(one)/unsubscribe/:subscription", unsubscribe)
-    routes.post("\(one)/:bundle/unsubscribe/:subscription", unsubscribe)
+    routes.post("\(one)/clearBacklog", needs: .administer, clear)
+    routes.post("\(one)/clearBacklog/:subscription", needs: .administer, clear)
+    routes.post("\(one)/:bundle/clearBacklog", needs: .administer, clear)
+    routes.post("\(one)/:bundle/clearBacklog/:subscription", needs: .administer, clear)
+    routes.post("\(one)/unsubscribe/:subscription", needs: .administer, unsubscribe)
+    routes.post("\(one)/:bundle/unsubscribe/:subscription", needs: .administer, unsubscribe)
   }
 
   private func registerQuotas(_ routes: inout RouteBuilder, _ one: String) {
     let policies = services.policies
-    routes.get("\(one)/backlogQuotaMap") { request in
+    routes.get("\(one)/backlogQuotaMap", needs: .administer) { request in
       try .json(await policies.policies(for: try request.namespace).backlogQuotaMap)
     }
-    routes.set("\(one)/backlogQuota") { request in
+    routes.set("\(one)/backlogQuota", needs: .administer) { request in
       let type = try Self.quotaType(request)
       let quota = try request.json(BacklogQuota.self, "backlog quota")
       try await policies.updateNamespace(try request.namespace) { $0.backlogQuotaMap[type] = quota }
       return .noContent
     }
-    routes.delete("\(one)/backlogQuota") { request in
+    routes.delete("\(one)/backlogQuota", needs: .administer) { request in
       let type = try Self.quotaType(request)
       try await policies.updateNamespace(try request.namespace) { $0.backlogQuotaMap[type] = nil }
       return .noContent
@@ -122,10 +123,10 @@ struct NamespaceRoutes {
 
   private func registerPermissions(_ routes: inout RouteBuilder, _ one: String) {
     let policies = services.policies
-    routes.get("\(one)/permissions") { request in
+    routes.get("\(one)/permissions", needs: .administer) { request in
       try .json(await policies.policies(for: try request.namespace).authPolicies?.namespaceAuth ?? [:])
     }
-    routes.set("\(one)/permissions/:role") { request in
+    routes.set("\(one)/permissions/:role", needs: .administer) { request in
       let role = try request.parameter("role")
       let actions = try Self.actions(request)
       try await policies.updateNamespace(try request.namespace) { present in
@@ -133,9 +134,9 @@ struct NamespaceRoutes {
         auth.namespaceAuth[role] = actions
         present.authPolicies = auth
       }
-      return .stored("permissions")
+      return .stored(PolicyTable.shared.permissions.facts)
     }
-    routes.delete("\(one)/permissions/:role") { request in
+    routes.delete("\(one)/permissions/:role", needs: .administer) { request in
       let role = try request.parameter("role")
       try await policies.updateNamespace(try request.namespace) { present in
         present.authPolicies?.namespaceAuth[role] = nil

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 extension AdminServices {
   /// The topics that a call on `topic` concerns: its partitions if it is a partitioned topic, else itself.

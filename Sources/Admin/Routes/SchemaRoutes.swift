@@ -1,4 +1,5 @@
-import Broker
+import Schemas
+import Catalog
 import Inputs
 import PulsarWire
 
@@ -41,43 +42,43 @@ struct SchemaRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let one = "\(AdminRoutes.base)/schemas/:tenant/:namespace/:topic"
-    routes.get("\(one)/schema") { request in
+    routes.get("\(one)/schema", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       return try .json(try Self.answer(try await services.broker.schema(of: topic, version: nil), topic))
     }
-    routes.get("\(one)/schema/:version") { request in
+    routes.get("\(one)/schema/:version", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let version = try request.number("version")
       return try .json(try Self.answer(try await services.broker.schema(of: topic, version: version), topic))
     }
-    routes.get("\(one)/schemas") { request in
+    routes.get("\(one)/schemas", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let records = try await services.broker.schemaVersions(of: topic)
       return try .json(Answers(getSchemaResponses: try records.map { try Self.answer($0, topic) }))
     }
-    routes.post("\(one)/schema") { request in
+    routes.post("\(one)/schema", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let record = try await services.broker.postSchema(try Self.definition(request), to: topic)
       return try .json(NestedVersion(version: Version(version: record.version)))
     }
-    routes.delete("\(one)/schema") { request in
+    routes.delete("\(one)/schema", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let force = try request.flag("force")
       return try .json(Version(version: try await services.broker.deleteSchema(of: topic, force: force) ?? -1))
     }
-    routes.post("\(one)/compatibility") { request in
+    routes.post("\(one)/compatibility", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let (reason, strategy) = try await services.broker.schemaObjection(to: try Self.definition(request), of: topic)
       return try .json(Compatibility(compatibility: reason == nil, schemaCompatibilityStrategy: strategy.rawValue))
     }
-    routes.post("\(one)/version") { request in
+    routes.post("\(one)/version", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let wanted = try Self.definition(request)
       let records = try await services.broker.schemaVersions(of: topic)
       let found = records.last { $0.schema.type == wanted.type && $0.schema.data == wanted.data }
       return try .json(Version(version: found?.version ?? -1))
     }
-    routes.get("\(one)/metadata") { request in
+    routes.get("\(one)/metadata", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let records = try await services.broker.schemaVersions(of: topic)
       guard let last = records.last else { throw Self.missing(topic) }

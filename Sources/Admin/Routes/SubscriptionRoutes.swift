@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 import Bytes
 import TopicLog
 
@@ -13,14 +14,14 @@ struct SubscriptionRoutes {
     let topic = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace/:topic"
     let one = "\(topic)/subscription/:subscription"
 
-    routes.get("\(topic)/subscriptions") { request in
+    routes.get("\(topic)/subscriptions", needs: .consume) { request in
       var names: Set<Name> = []
       try await services.forEachPart(of: try request.topic(domain)) { part in
         names.formUnion(try await services.broker.subscriptions(of: part).lazy.map(Name.init))
       }
       return try .json(names.sorted().map(\.text))
     }
-    routes.put(one) { request in
+    routes.put(one, needs: .consume) { request in
       let topic = try request.topic(domain)
       let name = try request.parameter("subscription")
       let start = request.isBodyEmpty ? nil : try request.json(MessageIDBody.self, "message id")
@@ -40,7 +41,7 @@ struct SubscriptionRoutes {
       if let conflict, !created { throw conflict }
       return .noContent
     }
-    routes.delete(one) { request in
+    routes.delete(one, needs: .consume) { request in
       let force = try request.flag("force")
       let name = try request.parameter("subscription")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
@@ -55,7 +56,7 @@ struct SubscriptionRoutes {
   private func registerPositions(_ routes: inout RouteBuilder, _ topic: String, _ one: String) {
     let services = services
     let domain = domain
-    routes.post("\(one)/resetcursor") { request in
+    routes.post("\(one)/resetcursor", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let body = try request.json(MessageIDBody.self, "message id")
       let topic = try request.topic(domain)
@@ -68,7 +69,7 @@ struct SubscriptionRoutes {
       }
       return .noContent
     }
-    routes.post("\(one)/resetcursor/:timestamp") { request in
+    routes.post("\(one)/resetcursor/:timestamp", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let timestamp = try request.number("timestamp")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
@@ -76,7 +77,7 @@ struct SubscriptionRoutes {
       }
       return .noContent
     }
-    routes.post("\(one)/skip/:count") { request in
+    routes.post("\(one)/skip/:count", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let count = try request.number("count")
       guard count >= 0 else { throw PolicyError(.preconditionFailed, "The number of messages must not be negative") }
@@ -87,14 +88,14 @@ struct SubscriptionRoutes {
       try await services.broker.skip(Int(clamping: count), of: name, on: topic)
       return .noContent
     }
-    routes.post("\(one)/skip_all") { request in
+    routes.post("\(one)/skip_all", needs: .consume) { request in
       let name = try request.parameter("subscription")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
         try await services.broker.skipAll(of: name, on: part)
       }
       return .noContent
     }
-    routes.post("\(one)/expireMessages") { request in
+    routes.post("\(one)/expireMessages", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let body = try request.json(MessageIDBody.self, "message id")
       let topic = try request.topic(domain)
@@ -107,7 +108,7 @@ struct SubscriptionRoutes {
       }
       return .noContent
     }
-    routes.post("\(one)/expireMessages/:seconds") { request in
+    routes.post("\(one)/expireMessages/:seconds", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let seconds = try Self.age(request)
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
@@ -115,7 +116,7 @@ struct SubscriptionRoutes {
       }
       return .noContent
     }
-    routes.post("\(topic)/all_subscription/expireMessages/:seconds") { request in
+    routes.post("\(topic)/all_subscription/expireMessages/:seconds", needs: .consume) { request in
       let seconds = try Self.age(request)
       try await services.forEachPart(of: try request.topic(domain)) { part in
         try await services.broker.expireMessages(olderThanSeconds: seconds, of: nil, on: part)
@@ -135,7 +136,7 @@ struct SubscriptionRoutes {
   private func registerProperties(_ routes: inout RouteBuilder, _ one: String) {
     let services = services
     let domain = domain
-    routes.get("\(one)/properties") { request in
+    routes.get("\(one)/properties", needs: .consume) { request in
       let name = try request.parameter("subscription")
       var properties: NameMap<String> = [:]
       try await services.forEachPart(of: try request.topic(domain)) { part in
@@ -147,7 +148,7 @@ struct SubscriptionRoutes {
       }
       return try .json(properties)
     }
-    routes.get("\(one)/replicatedSubscriptionStatus") { request in
+    routes.get("\(one)/replicatedSubscriptionStatus", needs: .consume) { request in
       let name = try request.parameter("subscription")
       var answer: [String: Bool] = [:]
       try await services.forEachPart(of: try request.topic(domain)) { part in
@@ -159,7 +160,7 @@ struct SubscriptionRoutes {
       }
       return try .json(answer)
     }
-    routes.post("\(one)/replicatedSubscriptionStatus") { request in
+    routes.post("\(one)/replicatedSubscriptionStatus", needs: .consume) { request in
       guard try request.json(Bool.self, "true or false") == false else {
         throw AdminFailure(405, "Meridian does not replicate subscriptions yet")
       }

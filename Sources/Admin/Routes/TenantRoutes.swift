@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 
 /// `/admin/v2/tenants`
 struct TenantRoutes {
@@ -8,19 +8,19 @@ struct TenantRoutes {
     let policies = services.policies
     let base = AdminRoutes.base + "/tenants"
     let services = services
-    routes.get(base) { _ in try .json(policies.tenants()) }
-    routes.get("\(base)/:tenant") { request in
+    routes.get(base, needs: .operate) { _ in try .json(policies.tenants()) }
+    routes.get("\(base)/:tenant", needs: .operate) { request in
       try .json(await policies.tenant(try request.parameter("tenant")))
     }
-    routes.put("\(base)/:tenant") { request in
+    routes.put("\(base)/:tenant", needs: .operate) { request in
       try await policies.createTenant(try request.parameter("tenant"), try request.json(TenantInfo.self, "tenant info"))
       return .noContent
     }
-    routes.post("\(base)/:tenant") { request in
+    routes.post("\(base)/:tenant", needs: .operate) { request in
       try await policies.updateTenant(try request.parameter("tenant"), try request.json(TenantInfo.self, "tenant info"))
       return .noContent
     }
-    routes.delete("\(base)/:tenant") { request in
+    routes.delete("\(base)/:tenant", needs: .operate) { request in
       try await services.broker.deleteTenant(try request.parameter("tenant"), force: try request.flag("force"))
       return .noContent
     }

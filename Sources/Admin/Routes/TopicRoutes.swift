@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Bytes
 import TopicLog
 
@@ -13,23 +13,23 @@ struct TopicRoutes {
     let namespace = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace"
     let one = "\(namespace)/:topic"
 
-    routes.get(namespace) { request in
+    routes.get(namespace, needs: .lookUp) { request in
       let topics = try await NamespaceRoutes.topics(
         in: try request.namespace, domain == .persistent ? .persistent : .nonPersistent, services)
       let system = try request.flag("includeSystemTopic", default: true)
       return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
     }
-    routes.get("\(namespace)/partitioned") { request in
+    routes.get("\(namespace)/partitioned", needs: .lookUp) { request in
       let name = try request.namespace
       _ = try await services.policies.policies(for: name)
       return try .json(services.policies.partitionedTopics(in: name, domain: domain).map(\.description))
     }
-    routes.put(one) { request in
+    routes.put(one, needs: .administer) { request in
       let properties = request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "topic properties")
       try await services.broker.createTopic(try request.topic(domain), properties: properties)
       return .noContent
     }
-    routes.delete(one) { request in
+    routes.delete(one, needs: .administer) { request in
       let topic = try request.topic(domain)
       if try await services.policies.partitions(of: topic) != nil {
         throw PolicyError(.notFound, "\(topic) is a partitioned topic: delete it at …/partitions")
@@ -37,18 +37,18 @@ struct TopicRoutes {
       try await services.broker.deleteTopic(topic, force: try request.flag("force"))
       return .noContent
     }
-    routes.put("\(one)/unload") { request in
+    routes.put("\(one)/unload", needs: .administer) { request in
       try await services.forEachPart(of: try request.topic(domain)) { try await services.broker.unloadTopic($0) }
       return .noContent
     }
-    routes.post("\(one)/terminate") { request in
+    routes.post("\(one)/terminate", needs: .administer) { request in
       let topic = try request.topic(domain)
       if try await services.policies.partitions(of: topic) != nil {
         throw AdminFailure(405, "Termination of a partitioned topic is not allowed: use …/terminate/partitions")
       }
       return try .json(MessageIDBody(try await services.broker.terminateTopic(topic), of: topic))
     }
-    routes.post("\(one)/terminate/partitions") { request in
+    routes.post("\(one)/terminate/partitions", needs: .administer) { request in
       let topic = try request.topic(domain)
       _ = try await services.partitionedTopic(topic)
       var ends: [String: MessageIDBody] = [:]
@@ -57,11 +57,11 @@ struct TopicRoutes {
       }
       return try .json(ends)
     }
-    routes.post("\(one)/trim") { request in
+    routes.post("\(one)/trim", needs: .administer) { request in
       try await services.forEachPart(of: try request.topic(domain)) { try await services.broker.trimTopic($0) }
       return .noContent
     }
-    routes.delete("\(one)/truncate") { request in
+    routes.delete("\(one)/truncate", needs: .administer) { request in
       try await services.forEachPart(of: try request.topic(domain)) { part in
         for name in try await services.broker.durableSubscriptions(of: part) {
           try await services.broker.skipAll(of: name, on: part)
@@ -79,14 +79,14 @@ struct TopicRoutes {
   private func registerPartitions(_ routes: inout RouteBuilder, _ one: String) {
     let services = services
     let domain = domain
-    routes.get("\(one)/partitions") { request in
+    routes.get("\(one)/partitions", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       let create = try request.flag("checkAllowAutoCreation")
       let count = try await services.broker.partitions(of: topic, allowAutoCreation: create)
       let metadata = count > 0 ? try await services.policies.partitions(of: topic) : nil
       return try .json(PartitionsAnswer(metadata ?? PartitionedTopicMetadata(partitions: count)))
     }
-    routes.put("\(one)/partitions") { request in
+    routes.put("\(one)/partitions", needs: .administer) { request in
       let topic = try request.topic(domain)
       let wanted = try PartitionsBody(request)
       guard topic.partition == nil else {
@@ -96,18 +96,18 @@ struct TopicRoutes {
         topic, partitions: wanted.partitions, properties: wanted.properties)
       return .noContent
     }
-    routes.post("\(one)/partitions") { request in
+    routes.post("\(one)/partitions", needs: .administer) { request in
       let wanted = try PartitionsBody(request)
       let topic = try request.topic(domain)
       _ = try await services.partitionedTopic(topic)
       try await services.broker.updatePartitions(topic, to: wanted.partitions)
       return .noContent
     }
-    routes.delete("\(one)/partitions") { request in
+    routes.delete("\(one)/partitions", needs: .administer) { request in
       try await services.broker.deletePartitionedTopic(try request.topic(domain), force: try request.flag("force"))
       return .noContent
     }
-    routes.post("\(one)/createMissedPartitions") { request in
+    routes.post("\(one)/createMissedPartitions", needs: .administer) { request in
       let topic = try request.topic(domain)
       _ = try await services.partitionedTopic(topic)
       try await services.broker.createMissingPartitions(of: topic)
@@ -118,13 +118,13 @@ struct TopicRoutes {
   private func registerProperties(_ routes: inout RouteBuilder, _ one: String) {
     let domain = domain
     let policies = services.policies
-    routes.get("\(one)/properties") { request in
+    routes.get("\(one)/properties", needs: .administer) { request in
       let topic = try request.topic(domain)
       let partitioned = try await policies.partitions(of: topic.partitionedTopic)?.properties
       let own = try await policies.topicPolicies(for: topic).effective.properties
       return try .json((partitioned ?? [:]).merging(own ?? [:]) { $1 })
     }
-    routes.put("\(one)/properties") { request in
+    routes.put("\(one)/properties", needs: .administer) { request in
       let topic = try request.topic(domain)
       let properties = try request.json(NameMap<String>.self, "topic properties")
       if try await policies.partitions(of: topic) != nil {
@@ -138,7 +138,7 @@ struct TopicRoutes {
       }
       return .noContent
     }
-    routes.delete("\(one)/properties") { request in
+    routes.delete("\(one)/properties", needs: .administer) { request in
       let topic = try request.topic(domain)
       guard let key = request.query["key"] else { throw PolicyError(.badRequest, "Name the property: ?key=…") }
       if try await policies.partitions(of: topic) != nil {
@@ -156,13 +156,13 @@ struct TopicRoutes {
   private func registerPermissions(_ routes: inout RouteBuilder, _ one: String) {
     let domain = domain
     let policies = services.policies
-    routes.get("\(one)/permissions") { request in
+    routes.get("\(one)/permissions", needs: .administer) { request in
       let topic = try request.topic(domain)
       let auth = try await policies.policies(for: topic.namespace).authPolicies ?? AuthPolicies()
       let own = auth.topicAuth[topic.partitionedTopic.description] ?? [:]
       return try .json(auth.namespaceAuth.merging(own) { Set($0).union($1).sorted() })
     }
-    routes.set("\(one)/permissions/:role") { request in
+    routes.set("\(one)/permissions/:role", needs: .administer) { request in
       let topic = try request.topic(domain).partitionedTopic
       let role = try request.parameter("role")
       let actions = try NamespaceRoutes.actions(request)
@@ -171,9 +171,9 @@ struct TopicRoutes {
         auth.topicAuth[topic.description, default: [:]][role] = actions
         present.authPolicies = auth
       }
-      return .stored("permissions")
+      return .stored(PolicyTable.shared.permissions.facts)
     }
-    routes.delete("\(one)/permissions/:role") { request in
+    routes.delete("\(one)/permissions/:role", needs: .administer) { request in
       let topic = try request.topic(domain).partitionedTopic
       let role = try request.parameter("role")
       try await policies.updateNamespace(topic.namespace) { present in
@@ -187,8 +187,10 @@ struct TopicRoutes {
 
   private func registerAbsent(_ routes: inout RouteBuilder, _ one: String) {
     for what in ["compaction", "offload"] {
-      routes.get("\(one)/\(what)") { _ in try .json(["status": "NOT_RUN", "lastError": ""]) }
-      routes.put("\(one)/\(what)") { _ in throw AdminFailure(405, "Meridian does not do \(what) yet") }
+      routes.get("\(one)/\(what)", needs: .administer) { _ in try .json(["status": "NOT_RUN", "lastError": ""]) }
+      routes.put("\(one)/\(what)", needs: .administer) { _ in
+        throw AdminFailure(405, "Meridian does not do \(what) yet")
+      }
     }
   }
 }

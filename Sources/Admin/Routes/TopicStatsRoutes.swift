@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 import Bytes
 import TopicLog
 
@@ -12,12 +13,12 @@ struct TopicStatsRoutes {
     let domain = domain
     let one = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace/:topic"
 
-    routes.get("\(one)/stats") { request in
+    routes.get("\(one)/stats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-stats", services)
       return try .json(await services.broker.topicStats(topic, try Self.options(request)))
     }
-    routes.get("\(one)/partitioned-stats") { request in
+    routes.get("\(one)/partitioned-stats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       let metadata = try await services.partitionedTopic(topic)
       let options = try Self.options(request)
@@ -29,12 +30,12 @@ struct TopicStatsRoutes {
         PartitionedTopicStats(
           metadata: metadata, partitions: stats, perPartition: try request.flag("perPartition", default: true)))
     }
-    routes.get("\(one)/internalStats") { request in
+    routes.get("\(one)/internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
       return try .json(await services.broker.topicInternalStats(topic))
     }
-    routes.get("\(one)/partitioned-internalStats") { request in
+    routes.get("\(one)/partitioned-internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       let metadata = try await services.partitionedTopic(topic)
       var stats: [String: TopicInternalStats] = [:]
@@ -43,17 +44,17 @@ struct TopicStatsRoutes {
       }
       return try .json(PartitionedTopicInternalStats(metadata: metadata, partitions: stats))
     }
-    routes.get("\(one)/internal-info") { request in
+    routes.get("\(one)/internal-info", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
       return try .json(InternalInfo(try await services.broker.topicInternalStats(topic)))
     }
-    routes.get("\(one)/lastMessageId") { request in
+    routes.get("\(one)/lastMessageId", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "lastMessageId of a partition", services)
       return try .json(MessageIDBody(try await services.broker.lastMessageID(of: topic)))
     }
-    routes.put("\(one)/backlogSize") { request in
+    routes.put("\(one)/backlogSize", needs: .lookUp) { request in
       let from = try request.json(MessageIDBody.self, "message id")
       return try .json(await services.broker.backlogSize(of: try request.topic(domain), from: from.position))
     }

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import EventLoops
 import MetadataStore
 import Telemetry
@@ -36,7 +36,8 @@ public final class AdminServer: Sendable {
       broker: broker, policies: policies, metadata: metadata, sources: sources, configuration: configuration,
       startedAtMs: WallClock.nowMs(), loop: group.next(), brokerID: { brokerID.withLockedValue { $0 } })
     let responder = AdminResponder(
-      routes: AdminRoutes.table(services, logger: logger), maximumBodySize: configuration.maximumBodySize,
+      routes: AdminRoutes.table(services, logger: logger), authorizer: configuration.authorizer,
+      maximumBodySize: configuration.maximumBodySize,
       logger: logger, opening: opening)
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?

@@ -1,3 +1,4 @@
+import Access
 import EventLoops
 import Transport
 
@@ -13,6 +14,8 @@ public struct AdminServerConfiguration: Sendable {
   public var tls: TLSConfiguration?
   /// Largest body of a request, in bytes; beyond it the answer is 413.
   public var maximumBodySize = 2 << 20
+  /// Decides what each caller may do.
+  public var authorizer: any Authorizer = Everybody()
   /// Host and port of this broker as other processes reach its admin API, for `/brokers`; nil: host and port of the server.
   public var brokerID: String?
   /// Which life of the region this is.

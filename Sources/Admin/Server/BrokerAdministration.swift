@@ -1,3 +1,6 @@
+import Statistics
+import Schemas
+import Catalog
 import Broker
 import Bytes
 import PulsarWire

@@ -39,7 +39,7 @@ extension GarbageCollector {
         try await pause(for: Self.restTime)
       }
     } catch {
-      try? await lease.revoke()
+      await lease.release()
       throw error
     }
     try await lease.revoke()
@@ -96,6 +96,7 @@ extension GarbageCollector {
       if isFree { isFree = try await isElsewhere(id) }
       if isFree { isFree = !lease.isExpired ? await storage.vacate([id]) > 0 : false }
     } catch {
+      // The lock ends with its lease at the latest.
       try? await metadata.delete(lock, expected: .exactly(version))
       throw error
     }

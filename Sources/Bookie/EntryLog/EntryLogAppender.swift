@@ -51,6 +51,7 @@ final class EntryLogAppender {
     current = nil
     for writer in touched {
       guard writer.hasCommitted else {
+        // A log that the index does not name is garbage, which the next start finds.
         try? logs.remove(writer.logID)
         continue
       }

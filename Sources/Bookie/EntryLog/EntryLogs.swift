@@ -71,6 +71,7 @@ final class EntryLogs: Sendable {
     do throws(BookieError) {
       return try EntryLogWriter(file, directory: directory, logID: id, environment: environment)
     } catch {
+      // The failure that led here is the one to report.
       try? remove(id)
       throw error
     }

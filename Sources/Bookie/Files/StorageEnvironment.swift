@@ -1,13 +1,5 @@
 import EventLoops
 
-#if canImport(Glibc)
-  import Glibc
-#elseif canImport(Musl)
-  import Musl
-#elseif canImport(Darwin)
-  import Darwin
-#endif
-
 /// Everything by which the storage touches the world: disks, clocks, chance and threads. What decides lies in values that
 /// know none of these; what carries decisions out gets them from here, so that the real storage runs under a simulator.
 package struct StorageEnvironment: Sendable {
@@ -38,9 +30,5 @@ package struct StorageEnvironment: Sendable {
   /// This machine.
   package static let real = StorageEnvironment(
     files: PosixFiles(), now: { .now() },
-    wallClock: {
-      var time = timespec()
-      clock_gettime(CLOCK_REALTIME, &time)
-      return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
-    }, random: { UInt64.random(in: 1...UInt64.max) }, hasThreads: true)
+    wallClock: WallClock.nowMs, random: { Chance.number(in: 1...UInt64.max) }, hasThreads: true)
 }

@@ -1,3 +1,4 @@
+import EventLoops
 import MetadataStore
 
 /// What ties directories and a bookie's name together: the same random instance in every directory and in metadata.
@@ -66,7 +67,7 @@ struct Identity {
       stored = cookie
     }
     guard try await blocking({ [stored] in try self.isFirstStart(stored: stored) }) else { return }
-    let instance = String(UInt64.random(in: 1...UInt64.max), radix: 16)
+    let instance = String(Chance.number(in: 1...UInt64.max), radix: 16)
     let cookie = try await blocking { try self.create(instance: instance) }
     try await register(cookie, metadata)
   }
@@ -191,7 +192,8 @@ struct Identity {
 
 /// Runs disk work on a thread of its own.
 func blocking<R: Sendable>(_ body: @escaping @Sendable () throws -> R) async throws -> R {
-  try await withCheckedThrowingContinuation { continuation in
+  if VirtualProcess.current != nil { return try body() }
+  return try await withCheckedThrowingContinuation { continuation in
     _ = WorkerThread(name: "bookie-start") { continuation.resume(with: Result { try body() }) }
   }
 }

@@ -223,6 +223,7 @@ public enum JournalBenchmark {
       journal.mailbox.close()
       workers.join("journal-bench")
       let files = PosixFiles()
+      // Files that stay behind do not spoil the measurement.
       for name in (try? files.list(directory)) ?? [] { try? files.remove(directory + "/" + name) }
       rmdir(directory)
     }

@@ -41,7 +41,7 @@ final class BookieServer: Sendable {
 
   /// Stops listening and closes every connection.
   func close() async {
-    try? await listener.close().get()
+    await listener.close().settled()
     await clients.close()
   }
 
@@ -66,7 +66,7 @@ final class BookieServer: Sendable {
         return Array(state.open.values)
       }
       for connection in open { connection.close() }
-      for connection in open { try? await connection.closeFuture.get() }
+      for connection in open { await connection.closeFuture.settled() }
     }
   }
 }

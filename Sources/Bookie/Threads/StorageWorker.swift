@@ -102,6 +102,9 @@ final class StorageWorkers: Sendable {
     }
   }
 
+  /// Whether a worker without a thread has messages.
+  var hasMail: Bool { stepped.withLockedValue { $0 }.contains { $0.hasMail() } }
+
   /// Gives turns to those that have messages, or whose time has come, until every worker waits. Returns when the first one
   /// wants its next, nil if none does.
   func step(now: NIODeadline) -> NIODeadline? {

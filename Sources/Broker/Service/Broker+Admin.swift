@@ -1,3 +1,8 @@
+import Topics
+import Subscriptions
+import Statistics
+import Schemas
+import Catalog
 import Bytes
 import EventLoops
 import PulsarWire
@@ -334,10 +339,6 @@ extension Broker {
     let reason = try await schemas.objection(name, to: schema, strategy: policies.schemaCompatibility)
     return (reason, policies.schemaCompatibility)
   }
-}
-
-extension Topic {
-  static func isReplicatorCursor(_ name: String) -> Bool { cluster(ofCursor: name) != nil }
 }
 
 extension BrokerError {

@@ -1,3 +1,5 @@
+import Topics
+import Catalog
 import EventLoops
 import MetadataStore
 import Telemetry
@@ -60,7 +62,7 @@ extension Broker {
           logger.warning("a deletion cannot be finished yet", metadata: ["of": "\(deletion)", "reason": "\(error)"])
         }
       }
-      try? await pause(for: Self.deletionInterval)
+      await pauseUnlessCancelled(for: Self.deletionInterval)
     }
   }
 
@@ -110,8 +112,8 @@ extension Broker {
   /// Nobody writes to one topic while another one is removed, which may take long or fail.
   private func sendClientsAway(from names: [TopicName]) async {
     for case .persistent(let topic)? in names.map({ directory.loaded($0) }) {
-      _ = try? await topic.onLoop { topic in
-        topic.isDeleted = true
+      await topic.perform { topic in
+        topic.lifecycle.isDeleted = true
         topic.beginClosing(.subscriptionDeleted)
       }
     }
@@ -156,7 +158,7 @@ extension Broker {
         case .persistent(let topic):
           try await topic.onLoop { topic in
             try topic.requireUnused()
-            topic.isReserved = true
+            topic.lifecycle.isReserved = true
           }
           reserved.append(topic)
         }
@@ -169,6 +171,6 @@ extension Broker {
   }
 
   private func release(_ topics: [Topic]) async {
-    for topic in topics { _ = try? await topic.onLoop { $0.isReserved = false } }
+    for topic in topics { await topic.perform { $0.lifecycle.isReserved = false } }
   }
 }

@@ -1,3 +1,4 @@
+import Catalog
 import MetadataStore
 
 /// Which topics exist, and which may come into being.
@@ -31,7 +32,7 @@ extension Broker {
   }
 
   func requireRoom(in namespace: NamespaceName, _ policies: NamespacePolicies, adding: Int = 1) async throws {
-    let limit = policies.maxTopicsPerNamespace ?? configuration.maxTopicsPerNamespace
+    let limit = policies.maxTopicsPerNamespace ?? configuration.defaults.maxTopicsPerNamespace
     guard limit > 0 else { return }
     let count = try await listTopics(in: namespace, mode: .all).count
     guard count + adding <= limit else {

@@ -1,3 +1,7 @@
+import Topics
+import Subscriptions
+import Statistics
+import Catalog
 import EventLoops
 import Telemetry
 import TopicLog
@@ -30,12 +34,15 @@ extension Broker {
       configuration.retentionCheckInterval, configuration.messageExpiryCheckInterval,
       configuration.backlogQuotaCheckInterval, .seconds(60))
     while !Task.isCancelled {
-      let names = await storedTopicsNotPresent()
-      idleTopics.keep(Set(names))
-      // What can be told of each comes first: it is quick.
-      await forEach(names) { await $0.look(at: $1) }
-      await forEach(names) { await $0.lookAfter($1) }
-      try? await pause(for: max(interval, .milliseconds(100)))
+      // If metadata do not answer, what is known of the topics stays.
+      await logger.attempt("look for topics that are not loaded", level: .debug) {
+        let names = try await storedTopicsNotPresent()
+        idleTopics.keep(Set(names))
+        // What can be told of each comes first: it is quick.
+        await forEach(names) { await $0.look(at: $1) }
+        await forEach(names) { await $0.lookAfter($1) }
+      }
+      await pauseUnlessCancelled(for: max(interval, .milliseconds(100)))
     }
   }
 
@@ -45,10 +52,10 @@ extension Broker {
     await topic.close { self.idleTopics.left(topic.name, $0.map { IdleTopic($0, idleSinceMs: WallClock.nowMs()) }) }
   }
 
-  private func storedTopicsNotPresent() async -> [TopicName] {
+  private func storedTopicsNotPresent() async throws -> [TopicName] {
     var names: [TopicName] = []
     for namespace in policies.namespaces() {
-      names += (try? await storedTopics(in: namespace))?.filter { !directory.isPresent($0) } ?? []
+      names += try await storedTopics(in: namespace).filter { !directory.isPresent($0) }
     }
     return names
   }
@@ -81,7 +88,7 @@ extension Broker {
       let namespace = policies.cachedPolicies(for: name.namespace),
       let effective = try? await effectivePolicies(name, namespace),
       // Those that are replicated are kept loaded.
-      effective.remoteClusters.isEmpty || replicatorFactory == nil
+      effective.plan.remoteClusters.isEmpty || replicatorFactory == nil
     else { return }
     switch topic.need(effective, configuration, nowMs: WallClock.nowMs()) {
     case .nothing: return
@@ -128,7 +135,7 @@ extension Broker {
       logger.debug("a topic could not be looked after", metadata: ["topic": "\(name)", "reason": "\(error)"])
     }
     await directory.remove(name, unlessWanted: true) { await self.close($0) }
-    _ = try? await visited?.onLoop { $0.log.trimFloor = nil }
+    await visited?.perform { $0.log.trimFloor = nil }
     idleTopics.update(name) { topic in
       topic = IdleTopic(topic.log, idleSinceMs: known.idleSinceMs)
       topic.visitedMs = WallClock.nowMs()

@@ -1,19 +1,8 @@
+import Catalog
 import EventLoops
 import PulsarWire
 import Telemetry
 import TopicLog
-
-/// Properties of a stream's PRODUCER command, between regions.
-public enum ReplicatorStreamProperty {
-  /// Partitions of the partitioned topic that the stream's topic is a partition of.
-  public static let partitions = "meridian.partitions"
-  /// What the receiver will never get: see ``ReplicationGaps/text``.
-  public static let gaps = "meridian.gaps"
-  /// Why, for each: see ``ReplicationGaps/reasons``.
-  public static let gapReasons = "meridian.gap-reasons"
-  /// Present if the stream only says that nothing more comes: a topic that does not exist is not made for that.
-  public static let onlyExisting = "meridian.only-existing"
-}
 
 /// What replication needs of a broker besides topics that are in use.
 extension Broker {
@@ -26,23 +15,28 @@ extension Broker {
   /// go out also if no client ever asks for them again.
   func keepReplicatedTopicsLoaded() async {
     while !Task.isCancelled {
-      let missing = await replicatedTopicsNotLoaded()
-      var remaining = missing.count
-      replicatorFactory?.topicsLoading(remaining)
-      await withTaskGroup(of: Void.self) { group in
-        for (index, name) in missing.enumerated() {
-          if index >= Self.loadWidth {
-            await group.next()
-            remaining -= 1
-            replicatorFactory?.topicsLoading(remaining)
-          }
-          if Task.isCancelled { break }
-          group.addTask { await self.loadForReplication(name) }
-        }
-      }
-      if !missing.isEmpty { replicatorFactory?.topicsLoading(await replicatedTopicsNotLoaded().count) }
-      try? await pause(for: Self.lookInterval)
+      // If metadata do not answer, the lag stays as unknown as it was.
+      await logger.attempt("look for replicated topics", level: .debug) { try await loadReplicatedTopics() }
+      await pauseUnlessCancelled(for: Self.lookInterval)
     }
+  }
+
+  private func loadReplicatedTopics() async throws {
+    let missing = try await replicatedTopicsNotLoaded()
+    var remaining = missing.count
+    replicatorFactory?.topicsLoading(remaining)
+    await withTaskGroup(of: Void.self) { group in
+      for (index, name) in missing.enumerated() {
+        if index >= Self.loadWidth {
+          await group.next()
+          remaining -= 1
+          replicatorFactory?.topicsLoading(remaining)
+        }
+        if Task.isCancelled { break }
+        group.addTask { await self.loadForReplication(name) }
+      }
+    }
+    if !missing.isEmpty { replicatorFactory?.topicsLoading(try await replicatedTopicsNotLoaded().count) }
   }
 
   private func loadForReplication(_ name: TopicName) async {
@@ -55,15 +49,12 @@ extension Broker {
   }
 
   /// Stored topics of which some policy names another region, and that are not loaded.
-  private func replicatedTopicsNotLoaded() async -> [TopicName] {
+  private func replicatedTopicsNotLoaded() async throws -> [TopicName] {
     var names: [TopicName] = []
     for namespace in policies.namespaces() {
-      guard let own = policies.cachedPolicies(for: namespace),
-        let stored = try? await listTopics(in: namespace, mode: .persistent)
-      else { continue }
-      for name in stored where directory.loaded(name) == nil {
-        let effective = try? await effectivePolicies(name, own)
-        if effective?.remoteClusters.isEmpty == false { names.append(name) }
+      for name in try await storedTopics(in: namespace) where !policies.isBeingDeleted(name) {
+        guard policies.replicationPlan(of: name)?.remoteClusters.isEmpty == false else { continue }
+        if directory.loaded(name) == nil { names.append(name) }
       }
     }
     return names
@@ -72,7 +63,7 @@ extension Broker {
   /// Throws unless the policies of a topic let another region's messages in.
   func requireAccepted(_ region: String, of name: TopicName) async throws {
     try await effectivePolicies(name, namespacePolicies(name.namespace))
-      .requireAccepted(region, name, local: configuration.clusterName)
+      .plan.requireAccepted(region, name)
   }
 
   /// Gives a partition that another region sends the partitioned topic around it, with at least as many partitions as

@@ -1,3 +1,5 @@
+import Topics
+import Catalog
 import Bytes
 import MetadataStore
 import PulsarWire
@@ -162,6 +164,7 @@ extension Broker {
     let prefix = "/topics/\(namespace)/persistent/"
     return try await metadata.keys(prefix: prefix).compactMap { key in
       TopicName.decodeLocalName(key.dropFirst(prefix.count)).flatMap {
+        // A key that is no name is no topic.
         try? TopicName(domain: .persistent, namespace: namespace, localName: $0)
       }
     }
@@ -216,7 +219,9 @@ extension Broker {
     if name.partition == nil {
       try await schemas.delete(name, force: true)
       // Other regions may use it still, and would not tell again what holds everywhere.
-      try? await policies.deleteTopicPolicies(name, keepingGlobal: end == .forsaken)
+      await logger.attempt("delete the policies of \(name)") {
+        try await policies.deleteTopicPolicies(name, keepingGlobal: end == .forsaken)
+      }
     }
   }
 

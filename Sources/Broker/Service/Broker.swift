@@ -1,3 +1,6 @@
+import Topics
+import Schemas
+import Catalog
 import EventLoops
 import Ledgers
 import MetadataStore
@@ -17,7 +20,7 @@ public final class Broker: Sendable {
 
   let metadata: any MetadataStore
   let group: any EventLoopGroup
-  let directory: TopicDirectory
+  package let directory: TopicDirectory
   let deletions = Deletions()
   let idleTopics = IdleTopics()
   /// What all clients have published and bookies have not stored.
@@ -43,6 +46,7 @@ public final class Broker: Sendable {
   }
 
   private let state = NIOLockedValueBox(State())
+  let sessionNumber = ManagedAtomic<UInt64>(1)
   private let producerNumber = ManagedAtomic<UInt64>(0)
 
   /// A broker that keeps its topics in `ledgers` and what it knows about them in `metadata`. It serves after `start`.
@@ -86,7 +90,7 @@ public final class Broker: Sendable {
     do {
       try await startListening()
     } catch {
-      for listener in state.withLockedValue({ [$0.plain, $0.tls] }) { try? await listener?.close().get() }
+      for listener in state.withLockedValue({ [$0.plain, $0.tls] }) { await listener?.close().settled() }
       throw error
     }
     let changes = policies.changes()
@@ -165,11 +169,11 @@ public final class Broker: Sendable {
       return ([state.plain, state.tls].compactMap { $0 }, Array(state.sessions.values), state.changes)
     }
     changes?.cancel()
-    for listener in listeners { try? await listener.close().get() }
+    for listener in listeners { await listener.close().settled() }
     directory.close()
     await closeTopics()
     for session in sessions { session.connection.close() }
-    for session in sessions { try? await session.connection.closeFuture.get() }
+    for session in sessions { await session.connection.closeFuture.settled() }
   }
 
   /// Closes every topic. What has not closed in time is recovered by who opens it next.
@@ -281,7 +285,11 @@ public final class Broker: Sendable {
       loop.execute {
         topic.onInactive = { [weak self] topic in
           guard let self else { return }
-          Task(on: loop) { try? await self.deleteTopic(topic.name, force: false) }
+          Task(on: loop) {
+            await self.logger.attempt("delete \(name)", level: .debug) {
+              try await self.deleteTopic(topic.name, force: false)
+            }
+          }
         }
         topic.start()
       }
@@ -309,7 +317,7 @@ public final class Broker: Sendable {
       throw error
     }
     // Policies that changed while the topic was being loaded.
-    if let now = try? await effectivePolicies(name, namespacePolicies(name.namespace)) { await topic.apply(now) }
+    await refresh(.persistent(topic))
     return .persistent(topic)
   }
 

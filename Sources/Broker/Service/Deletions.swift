@@ -1,3 +1,4 @@
+import Catalog
 import EventLoops
 
 /// The deletions that are being carried out: each once, however many ask for it.

@@ -1,3 +1,5 @@
+import Topics
+import Catalog
 import Bytes
 import EventLoops
 import PulsarWire
@@ -54,6 +56,7 @@ final class HealthTopic: Sendable {
       state.isClosed = true
       return state.log.take()
     }
+    // The next check recovers a log that is left open.
     try? await log?.close()
   }
 
@@ -71,6 +74,7 @@ final class HealthTopic: Sendable {
       return state.isClosed
     }
     if isClosed {
+      // The next check recovers a log that is left open.
       try? await log.close()
       throw BrokerError.notReady("The broker is shutting down")
     }

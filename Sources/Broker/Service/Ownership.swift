@@ -1,3 +1,4 @@
+import Catalog
 /// Decides which broker serves a topic. The broker asks before it loads one and when a client looks one up.
 public protocol Ownership: Sendable {
   /// The owner of `topic`; nil if it is this broker.

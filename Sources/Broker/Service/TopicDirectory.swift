@@ -1,7 +1,9 @@
+import Topics
+import Catalog
 import EventLoops
 
 /// The topics that this broker has loaded or is loading. Each is loaded once, however many ask for it at the same time.
-final class TopicDirectory: Sendable {
+package final class TopicDirectory: Sendable {
   private struct Slot {
     var number: UInt64
     var task: Task<LoadedTopic, any Error>
@@ -45,7 +47,7 @@ final class TopicDirectory: Sendable {
   }
 
   /// Every topic that is loaded.
-  var all: [LoadedTopic] {
+  package var all: [LoadedTopic] {
     state.withLockedValue { $0.slots.values.compactMap(\.loaded) }
   }
 

@@ -1,3 +1,6 @@
+import Schemas
+import Access
+import Catalog
 import Bytes
 import EventLoops
 import FoundationEssentials
@@ -191,10 +194,18 @@ extension ClientSession {
   }
 
   /// Runs `body` off the loop, and `done` with its result on the loop, unless the connection has ended.
+  ///
+  /// This is a session's one way to the broker, so every request names its permission. Messages, permits and acknowledgements go
+  /// to a producer or consumer that was let in here.
   func run<T: Sendable>(
-    _ body: @escaping @Sendable () async throws -> T,
+    needing permission: @autoclosure () throws -> Permission, _ body: @escaping @Sendable () async throws -> T,
     then done: @escaping @Sendable (ClientSession, Result<T, any Error>) -> Void
   ) {
+    do {
+      try broker.configuration.authorizer.require(permission(), of: Principal(certificate: connection.peer))
+    } catch {
+      return done(self, .failure(error))
+    }
     requestBegan()
     Task(on: eventLoop) { [self] in
       let result: Result<T, any Error>
@@ -213,16 +224,16 @@ extension ClientSession {
   /// As `run`, for requests that need no producer or consumer: the broker works on so many of them at once and refuses
   /// what comes beyond.
   func runLookup<T: Sendable>(
-    _ body: @escaping @Sendable () async throws -> T,
+    needing permission: @autoclosure () throws -> Permission, _ body: @escaping @Sendable () async throws -> T,
     then done: @escaping @Sendable (ClientSession, Result<T, any Error>) -> Void
   ) {
     guard broker.lookups.begin() else {
       return done(self, .failure(BrokerError(.tooManyRequests, "Failed due to too many pending lookup requests")))
     }
-    run {
-      defer { self.broker.lookups.end() }
-      return try await body()
+    run(needing: try permission()) {
+      try await body()
     } then: { session, result in
+      session.broker.lookups.end()
       done(session, result)
     }
   }

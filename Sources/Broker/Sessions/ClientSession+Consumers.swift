@@ -1,3 +1,9 @@
+import Topics
+import Subscriptions
+import Statistics
+import Schemas
+import Access
+import Catalog
 import Bytes
 import EventLoops
 import PulsarWire
@@ -25,7 +31,7 @@ extension ClientSession {
     consumers[id] = .opening(isCancelled: false)
     let sink = SessionConsumerSink(consumerID: id, partition: Int32(topicName.partition ?? -1), session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
-    run {
+    run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
       let topic = try await self.broker.topic(topicName, createIfMissing: creates)
       return (topic, try await topic.subscribe(spec, sink: sink))
     } then: { session, result in
@@ -188,7 +194,7 @@ extension ClientSession {
     }
     flushOutboxes()
     let id = command.consumerID
-    run {
+    run(needing: Permission(.consume, topic.name, subscription: subscription)) {
       try await topic.unsubscribe(consumer, from: subscription)
     } then: { session, result in
       switch result {
@@ -211,7 +217,7 @@ extension ClientSession {
       return send(.error(requestID, .notAllowedError, "Seek not supported on non-persistent topic"))
     }
     flushOutboxes()
-    run {
+    run(needing: Permission(.consume, loaded.name, subscription: name)) {
       let subscription = try await topic.existingSubscription(name)
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
@@ -239,7 +245,7 @@ extension ClientSession {
       return send(.error(requestID, .notAllowedError, "GetLastMessageId not supported on non-persistent topic"))
     }
     flushOutboxes()
-    run {
+    run(needing: Permission(.consume, loaded.name, subscription: name)) {
       let last = try await topic.lastMessageID()
       let markDelete = try await topic.onLoop { $0.subscriptions[name]?.markDelete }
       return (last, markDelete)
@@ -268,7 +274,7 @@ extension ClientSession {
           requestID, failure: BrokerError(.consumerNotFound, "Consumer \(command.consumerID) not found")))
     }
     let consumerName = consumer.name
-    run {
+    run(needing: Permission(.consume, loaded.name, subscription: name)) {
       let stats = try await loaded.stats(StatsOptions())
       guard let subscription = stats.subscriptions[name],
         let of = subscription.consumers.first(where: { $0.consumerName == consumerName })

@@ -1,3 +1,6 @@
+import Schemas
+import Access
+import Catalog
 import FoundationEssentials
 import PulsarWire
 
@@ -7,7 +10,7 @@ extension ClientSession {
   func handle(_ command: ProtoCommandPartitionedTopicMetadata) {
     let requestID = command.requestID
     let autoCreates = command.hasMetadataAutoCreationEnabled ? command.metadataAutoCreationEnabled : true
-    runLookup {
+    runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
       try await self.broker.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
     } then: { session, result in
       var response = ProtoCommandPartitionedTopicMetadataResponse()
@@ -28,7 +31,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandLookupTopic) {
     let requestID = command.requestID
-    runLookup {
+    runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
       try await self.broker.lookup(try TopicName(command.topic))
     } then: { session, result in
       var response = ProtoCommandLookupTopicResponse()
@@ -51,7 +54,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetTopicsOfNamespace) {
     let requestID = command.requestID
-    runLookup {
+    runLookup(needing: Permission(.lookUp, try NamespaceName(command.namespace))) {
       let namespace = try NamespaceName(command.namespace)
       let mode: TopicListMode =
         switch command.mode {
@@ -74,7 +77,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetSchema) {
     let requestID = command.requestID
-    run { () -> (TopicName, SchemaRecord) in
+    run(needing: Permission(.lookUp, try TopicName(command.topic))) { () -> (TopicName, SchemaRecord) in
       let topic = try TopicName(command.topic)
       var version: Int64?
       if command.hasSchemaVersion, !command.schemaVersion.isEmpty {
@@ -102,7 +105,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetOrCreateSchema) {
     let requestID = command.requestID
-    run { () -> SchemaRecord in
+    run(needing: Permission(.produce, try TopicName(command.topic))) { () -> SchemaRecord in
       guard let schema = SchemaDefinition(command.schema) else {
         throw BrokerError.badRequest("A schema of type None cannot be registered")
       }

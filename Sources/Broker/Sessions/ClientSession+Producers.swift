@@ -1,3 +1,7 @@
+import Topics
+import Schemas
+import Access
+import Catalog
 import Bytes
 import EventLoops
 import FoundationEssentials
@@ -29,7 +33,7 @@ extension ClientSession {
     } catch {
       return send(.error(requestID, error))
     }
-    if let refusal = replicatorAdmission.refusal(of: spec) {
+    if let refusal = replicatorAdmission.refusal(of: spec.stream, pulsarCluster: spec.pulsarCluster) {
       logger.warning(
         "a stream of another region is refused",
         metadata: ["producer": "\(spec.name)", "topic": "\(topicName)", "reason": "\(refusal)"])
@@ -39,7 +43,7 @@ extension ClientSession {
       return take(policies, from: stream.region, for: spec)
     }
     producers[id] = .opening(life: spec.life, requestID: requestID, isCancelled: false)
-    run {
+    run(needing: Permission(spec.isFromReplicator ? .replicate : .produce, topicName)) {
       if let region = spec.sendingRegion { try await self.broker.requireAccepted(region, of: topicName) }
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
       if spec.isFromReplicator, isNeeded {
@@ -57,7 +61,7 @@ extension ClientSession {
 
   /// Another region tells what it has set for all: there is nothing to open.
   private func take(_ policies: String, from region: String, for spec: ProducerSpec) {
-    run {
+    run(needing: Permission(.replicate, path: [])) {
       try await self.broker.takeGlobalPolicies(policies, from: region)
     } then: { session, result in
       switch result {

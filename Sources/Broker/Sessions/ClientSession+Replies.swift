@@ -1,3 +1,4 @@
+import Topics
 import Bytes
 import EventLoops
 import PulsarWire

@@ -1,3 +1,5 @@
+import Topics
+import Subscriptions
 import Bytes
 import EventLoops
 import PulsarWire
@@ -28,7 +30,6 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
     case open(LoadedTopic, subscription: String, SubscriptionConsumer, SessionConsumerSink, TopicOutbox)
   }
 
-  private static let nextID = ManagedAtomic<UInt64>(1)
   /// Payloads up to this size are copied into the write buffer: cheaper than a buffer of their own.
   private static let copyLimit = 8 * 1024
 
@@ -46,7 +47,7 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
   let address: String
   /// The machine at the other end.
   let host: String
-  var outboxes: [ObjectIdentifier: TopicOutbox] = [:]
+  var outboxes: [Int: TopicOutbox] = [:]
   private var decoder: PulsarFrameDecoder
   let pending: PendingPublishes
   var pendingRequests = 0
@@ -70,7 +71,7 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
   private(set) var isClosed = false
 
   init(broker: Broker, connection: Connection, isTLS: Bool, logger: Logger) {
-    self.id = Self.nextID.loadThenWrappingIncrement(ordering: .relaxed)
+    self.id = broker.sessionNumber.loadThenWrappingIncrement(ordering: .relaxed)
     self.broker = broker
     self.connection = connection
     eventLoop = connection.eventLoop
@@ -227,21 +228,21 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
 
   /// Asks the other end for a sign of life. Without one in time the connection is closed.
   func isAlive() async -> Bool {
-    let before = try? await eventLoop.submit { () -> UInt64? in
+    let before = await eventLoop.perform { () -> UInt64? in
       guard !self.isClosed else { return nil }
       var buffer = ByteBuffer()
       PulsarFrameEncoder.encodePing(into: &buffer)
       self.write(buffer)
       return self.reads
-    }.get()
+    }
     guard let before else { return false }
     let deadline = NIODeadline.now() + TimeAmount(broker.configuration.connectionLivenessCheckTimeout)
     while NIODeadline.now() < deadline {
-      try? await pause(for: .milliseconds(50))
-      let answer = try? await eventLoop.submit { () -> (reads: UInt64, isUnread: Bool)? in
+      await pauseUnlessCancelled(for: .milliseconds(50))
+      let answer = await eventLoop.perform { () -> (reads: UInt64, isUnread: Bool)? in
         // What is not read because we do not want to says nothing about the other end.
         self.isClosed ? nil : (self.reads, !self.gate.reasons.subtracting(.unwritable).isEmpty)
-      }.get()
+      }
       guard let answer else { return false }
       if answer.reads != before || answer.isUnread { return true }
     }
@@ -253,7 +254,7 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
 
   /// The way to the topics on a loop.
   func outbox(for loop: any EventLoop) -> TopicOutbox {
-    if let outbox = outboxes[ObjectIdentifier(loop)] { return outbox }
+    if let outbox = outboxes[loop.id] { return outbox }
     let port = SessionPort(
       eventLoop: loop, sessionLoop: eventLoop, connection: id,
       probe: { [weak self] in await self?.isAlive() ?? false },
@@ -262,7 +263,7 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
         self?.receive(replies)
       })
     let outbox = TopicOutbox(eventLoop: loop, port: port)
-    outboxes[ObjectIdentifier(loop)] = outbox
+    outboxes[loop.id] = outbox
     return outbox
   }
 

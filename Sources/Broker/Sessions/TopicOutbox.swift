@@ -1,3 +1,5 @@
+import Topics
+import Subscriptions
 import EventLoops
 import PulsarWire
 import TopicLog

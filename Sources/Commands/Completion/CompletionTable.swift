@@ -19,14 +19,14 @@ struct CompletionTable {
   let name: String
   private(set) var commands: [Command] = []
 
-  init(root: any ParsableCommand.Type) {
+  init(root: Verb) {
     name = root.name
     add(root, paths: [name], isRoot: true)
   }
 
-  private mutating func add(_ command: any ParsableCommand.Type, paths: [String], isRoot: Bool) {
+  private mutating func add(_ command: Verb, paths: [String], isRoot: Bool) {
     let visible = command.configuration.subcommands.filter { $0.configuration.shouldDisplay }
-    let arguments = Declarations(of: command.init()).arguments
+    let arguments = Declarations(of: command.make()).arguments
     var entry = Command(paths: paths, subcommands: [], flags: [], options: [], values: [])
     entry.subcommands = visible.map { Entry(word: $0.name, description: $0.configuration.abstract) }
     if isRoot {
@@ -61,7 +61,7 @@ struct CompletionTable {
 enum CompletionShell: String, CaseIterable {
   case zsh, bash, fish
 
-  func script(for root: any ParsableCommand.Type) -> String {
+  func script(for root: Verb) -> String {
     let table = CompletionTable(root: root)
     return switch self {
     case .bash: BashCompletion.script(table)

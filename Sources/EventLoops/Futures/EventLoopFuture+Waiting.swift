@@ -25,3 +25,10 @@ extension EventLoopFuture {
     return try result.get()
   }
 }
+
+extension EventLoopFuture {
+  /// Waits for the end of something that is over either way, such as the closing of a connection.
+  public func settled() async {
+    await withUnsafeContinuation { continuation in whenComplete { _ in continuation.resume() } }
+  }
+}

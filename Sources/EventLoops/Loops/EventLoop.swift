@@ -7,6 +7,8 @@ public protocol EventLoop: EventLoopGroup, SerialExecutor, TaskExecutor {
   var now: NIODeadline { get }
   /// Whether this is a loop of a `World` that nobody runs at the moment: whoever holds it may act as if on it.
   var isAtRest: Bool { get }
+  /// Tells it from other loops. Unlike its address, it is the same in each run of a `World`.
+  var id: Int { get }
 
   /// Runs `task` after everything that was handed over before. Any thread.
   func execute(_ task: @escaping @Sendable () -> Void)

@@ -29,15 +29,24 @@ final class Loop: EventLoop, @unchecked Sendable {
   @exclusivity(unchecked) private var isEnding = false
   private let descriptors: Descriptors?
   private unowned let world: World?
+  /// The simulated process that it belongs to.
+  unowned let process: VirtualProcess?
+  let id: Int
+  /// Loops in real time count downwards, those of a world upwards.
+  private static let lastID = Atomic(0)
 
   /// A loop in real time; `start` gives it a thread.
   init() {
     descriptors = Descriptors()
     world = nil
+    process = nil
+    id = Self.lastID.subtract(1, ordering: .relaxed).newValue
   }
 
   /// A loop that `world` runs.
-  init(world: World) {
+  init(world: World, id: Int, process: VirtualProcess?) {
+    self.id = id
+    self.process = process
     descriptors = nil
     self.world = world
   }
@@ -72,7 +81,9 @@ final class Loop: EventLoop, @unchecked Sendable {
     let needsServing = isClosed && !isServed
     if needsServing { isServed = true }
     lock.unlock()
-    if needsServing {
+    if let world {
+      world.wake(self)
+    } else if needsServing {
       SystemThread(name: "loop-ended") { self.serveAfterEnd() }
     } else if isAsleep.load(ordering: .sequentiallyConsistent),
       isAsleep.exchange(false, ordering: .sequentiallyConsistent)

@@ -25,6 +25,7 @@ final class TaskTimer: LoopTimer {
 
   override func fire(on loop: Loop) {
     let task = task.take()
+    // Nobody waits for the result of a timer.
     try? task?()
   }
   override func drop() { task = nil }

@@ -29,8 +29,9 @@ public final class MultiThreadedEventLoopGroup: EventLoopGroup {
     cores <= 4 ? max(1, cores) : max(4, cores * 3 / 4)
   }
 
-  /// Each loop in its turn.
+  /// Each loop in its turn. A simulated process gets its own, so that what uses the shared loops stays in its world.
   public func next() -> any EventLoop {
+    if let process = VirtualProcess.current { return process.next() }
     let number = turn.wrappingAdd(1, ordering: .relaxed).oldValue
     return loops[Int(UInt(bitPattern: number) % UInt(loops.count))]
   }

@@ -25,6 +25,12 @@ nonisolated(nonsending) public func pause(for time: Duration) async throws {
   try await pause(for: TimeAmount(time))
 }
 
+/// Waits for `time`, or less if the task is cancelled: for loops that ask `Task.isCancelled` themselves.
+nonisolated(nonsending) public func pauseUnlessCancelled(for time: Duration) async {
+  // Cancellation is all that a pause throws.
+  try? await pause(for: time)
+}
+
 extension Loop {
   /// The loop that the caller is on.
   @inline(never) static var current: Loop? {

@@ -19,3 +19,11 @@ extension Task where Failure == Never {
     self.init(executorPreference: loop, priority: priority, operation: operation)
   }
 }
+
+extension EventLoop {
+  /// Runs `body` on the loop and waits for it. This cannot fail: a loop that has ended still runs what it is given.
+  @discardableResult
+  public func perform<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async -> Value {
+    await withUnsafeContinuation { continuation in execute { continuation.resume(returning: body()) } }
+  }
+}

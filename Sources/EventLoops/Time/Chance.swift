@@ -5,6 +5,18 @@ public struct Chance: RandomNumberGenerator, Sendable {
   /// A source of random numbers; all are the same.
   public init() {}
 
+  /// A number of the range.
+  public static func number<Number: FixedWidthInteger>(in range: ClosedRange<Number>) -> Number {
+    var chance = Chance()
+    return Number.random(in: range, using: &chance)
+  }
+
+  /// The elements in any order.
+  public static func shuffled<Element>(_ elements: [Element]) -> [Element] {
+    var chance = Chance()
+    return elements.shuffled(using: &chance)
+  }
+
   /// 64 random bits.
   public mutating func next() -> UInt64 {
     if let world = meridian_current_world() { return meridian_chance(world) }

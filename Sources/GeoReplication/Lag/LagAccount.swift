@@ -1,5 +1,3 @@
-import Broker
-
 /// Adds up the samples of replicators to what is reported of links and namespaces.
 enum LagAccount {
   /// What a link's report says, and its journal takes note of it.

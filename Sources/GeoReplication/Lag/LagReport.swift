@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import Transport
 
 /// What one region knows of its outgoing links: the answer to `GET /meridian/v1/lag`.

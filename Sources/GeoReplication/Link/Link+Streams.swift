@@ -1,4 +1,7 @@
-import Broker
+import Topics
+import Statistics
+import Schemas
+import Catalog
 import Bytes
 import EventLoops
 import PulsarClient

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import EventLoops
 import PulsarClient
 import PulsarWire
@@ -21,8 +21,8 @@ final class Link: @unchecked Sendable {
     var endpoint: Endpoint?
     var isUp = false
     var status = LinkStatus()
-    var connections: [ObjectIdentifier: LinkConnections] = [:]
-    var replicators: [ObjectIdentifier: Replicator] = [:]
+    var connections: [Int: LinkConnections] = [:]
+    var replicators: [TopicName: Replicator] = [:]
     /// Topics that were closed and are to be loaded again, with what waited in them and when that was.
     var absent: [TopicName: (lag: LagState.Figures?, at: NIODeadline)] = [:]
     /// Which life of the remote region the last control connection led to; nil: it is no Meridian region.
@@ -83,12 +83,12 @@ final class Link: @unchecked Sendable {
 
   /// Closes every connection; returns when the control side has ended.
   func stop() async {
-    try? await eventLoop.submit { [self] in
+    await eventLoop.perform { [self] in
       heartbeat?.cancel()
       heartbeat = nil
       closeSpares()
       perform(state.stop())
-    }.get()
+    }
   }
 
   /// The cluster's record may have changed.
@@ -117,7 +117,7 @@ final class Link: @unchecked Sendable {
 
   func register(_ replicator: Replicator) {
     shared.withLockedValue {
-      $0.replicators[ObjectIdentifier(replicator)] = replicator
+      $0.replicators[replicator.topic.name] = replicator
       $0.absent[replicator.topic.name] = nil
     }
   }
@@ -127,9 +127,9 @@ final class Link: @unchecked Sendable {
   ///   - comesBack: whether the topic is to be loaded again, and is owed that much until then.
   func unregister(_ replicator: Replicator, leaving lag: LagState.Figures?, comesBack: Bool) {
     shared.withLockedValue {
-      guard $0.replicators.removeValue(forKey: ObjectIdentifier(replicator)) != nil else { return }
-      let isReplaced = $0.replicators.values.contains { $0.topic.name == replicator.topic.name }
-      $0.absent[replicator.topic.name] = comesBack && !isReplaced ? (lag, .now()) : nil
+      guard $0.replicators[replicator.topic.name] === replicator else { return }
+      $0.replicators[replicator.topic.name] = nil
+      $0.absent[replicator.topic.name] = comesBack ? (lag, .now()) : nil
     }
   }
 
@@ -150,9 +150,7 @@ final class Link: @unchecked Sendable {
   }
 
   private func isReplicated(_ topic: TopicName) -> Bool {
-    guard let namespace = policies.cachedPolicies(for: topic.namespace) else { return false }
-    let clusters = policies.cachedTopicPolicies(for: topic)?.replicationClusters ?? namespace.replicationClusters
-    return clusters.contains(remote) && !namespace.residencyDeny.contains(remote)
+    policies.replicationPlan(of: topic)?.remoteClusters.contains(remote) == true
   }
 
   /// Throws unless a stream's connection leads to the region that the link is to.
@@ -182,8 +180,8 @@ final class Link: @unchecked Sendable {
   func entrance(on loop: any EventLoop) throws(LinkError) -> (Endpoint, LinkConnections) {
     let (endpoint, connections, status) = shared.withLockedValue { shared in
       let connections =
-        shared.connections[ObjectIdentifier(loop)] ?? LinkConnections(eventLoop: loop, logger: logger)
-      shared.connections[ObjectIdentifier(loop)] = connections
+        shared.connections[loop.id] ?? LinkConnections(eventLoop: loop, logger: logger)
+      shared.connections[loop.id] = connections
       return (shared.isUp ? shared.endpoint : nil, connections, shared.status)
     }
     guard let endpoint else { throw LinkError(status.reason.isEmpty ? "connecting" : status.reason) }
@@ -193,7 +191,7 @@ final class Link: @unchecked Sendable {
   // MARK: Control
 
   private func tick() {
-    perform(state.tick(remote: remoteDescription, now: .now(), nowMs: wallClockMs()))
+    perform(state.tick(remote: remoteDescription, now: .now(), nowMs: WallClock.nowMs()))
     publish()
   }
 
@@ -214,7 +212,7 @@ final class Link: @unchecked Sendable {
       case .announceUp: announceUp()
       case .ping(let number): control?.ping(clockMs: Int64(number))
       case .retry(let failures):
-        var generator = SystemRandomNumberGenerator()
+        var generator = Chance()
         let pause = configuration.reconnectBackoff.delay(attempt: failures, using: &generator)
         retry(after: min(TimeAmount(pause), state.patience))
       }
@@ -313,7 +311,7 @@ final class Link: @unchecked Sendable {
       connection.close(.connection(reason))
       return perform(state.failed(attempt: attempt, reason: reason))
     }
-    var actions = state.connected(attempt: attempt, now: .now(), nowMs: wallClockMs())
+    var actions = state.connected(attempt: attempt, now: .now(), nowMs: WallClock.nowMs())
     guard let first = actions.first else {
       if state.phase == .up { closeSpares() }
       return connection.close(.connection("it is not needed any more"))
@@ -356,7 +354,7 @@ final class Link: @unchecked Sendable {
 
   private func announceUp() {
     publish()
-    let byLoop = Dictionary(grouping: replicators) { ObjectIdentifier($0.eventLoop) }
+    let byLoop = Dictionary(grouping: replicators) { $0.eventLoop.id }
     for group in byLoop.values {
       group.first?.eventLoop.execute { for replicator in group { replicator.linkIsUp() } }
     }

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import EventLoops
 import PulsarClient
 import PulsarWire

@@ -1,4 +1,4 @@
-import Broker
+import Topics
 import Queues
 
 /// Messages that wait for a moment until they can go to another region. What does not fit is dropped and counted: the newest,

@@ -1,4 +1,6 @@
-import Broker
+import Topics
+import Statistics
+import Catalog
 import Bytes
 import EventLoops
 import PulsarClient
@@ -218,7 +220,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
         connection.register(self, id: producerID)
         link.openStream(
           of: topic, partitions: partitions, gaps: ReplicationGaps(), producerID: producerID,
-          epoch: UInt64(max(0, wallClockMs())), on: connection
+          epoch: UInt64(max(0, WallClock.nowMs())), on: connection
         ).whenComplete { [weak self] result in
           guard let self, isOpening(attempt) else { return Self.close(producerID, on: connection) }
           switch result {
@@ -227,7 +229,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
             fail(ErrorText.describe(error))
           case .success:
             lastFailure = ""
-            stream = .open(connection, producerID: producerID, sinceMs: wallClockMs())
+            stream = .open(connection, producerID: producerID, sinceMs: WallClock.nowMs())
             drain()
           }
         }

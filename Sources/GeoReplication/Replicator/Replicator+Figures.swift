@@ -1,10 +1,10 @@
-import Broker
+import Statistics
 import EventLoops
 
 extension Replicator {
   /// The less comes between two notes, the fewer entries may have been stored before or after the clock was set.
   func noteClock() {
-    state.noteClock(now: .now(), nowMs: wallClockMs(), head: topic.log.lastConfirmed)
+    state.noteClock(now: .now(), nowMs: WallClock.nowMs(), head: topic.log.lastConfirmed)
   }
 
   /// What the admin API reports, under Pulsar's names.

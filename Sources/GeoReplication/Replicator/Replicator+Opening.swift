@@ -1,4 +1,3 @@
-import Broker
 import EventLoops
 import PulsarWire
 import Telemetry
@@ -38,7 +37,7 @@ extension Replicator {
     }
     // An operator who was told to delete the topic there wants it to be as it is here.
     guard isRemoteNew(stream) || state.isStuck else { return opened(stream, at: nil, owed: .backlog(.deleted)) }
-    guard topic.policies.replicationStartAt == .earliest else {
+    guard topic.policies.applied.replicationStartAt == .earliest else {
       return opened(stream, at: nil, owed: .backlog(.startsAtLatest))
     }
     topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { [weak self] result in

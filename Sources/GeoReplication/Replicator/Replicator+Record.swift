@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import EventLoops
 import Telemetry
 import TopicLog
@@ -31,7 +31,7 @@ extension Replicator {
     logger.error(
       "the remote region lacks messages for good",
       metadata: ["why": "\(reason.rawValue)", "behind": "\(from)", "through": "\(through)"])
-    gaps.add(ReplicationGap(from: from, through: through, recordedAtMs: wallClockMs(), reason: reason))
+    gaps.add(ReplicationGap(from: from, through: through, recordedAtMs: WallClock.nowMs(), reason: reason))
     untoldGap = true
     saveProperties()
     flushProperties()

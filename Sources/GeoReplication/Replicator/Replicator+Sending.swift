@@ -1,3 +1,4 @@
+import Topics
 import Bytes
 import EventLoops
 import PulsarWire
@@ -9,8 +10,6 @@ extension Replicator {
   private static let copyLimit = 8 * 1024
   /// What a frame takes besides the entry, at most.
   private static let frameOverhead = 256
-  /// The property in which a Pulsar cluster expects the position in the source.
-  private static let sourcePosition = "__MSG_PROP_REPL_SOURCE_POSITION"
 
   /// Reads on, if entries wait and the window, the link and the connection have room.
   func pump() {
@@ -113,7 +112,7 @@ extension Replicator {
     }
     let position = facts.position
     let property =
-      stream.mode == .watermark ? nil : (Self.sourcePosition, "\(position.ledgerID):\(position.entryID)")
+      stream.mode == .watermark ? nil : (SourcePositions.property, "\(position.ledgerID):\(position.entryID)")
     let parts = try MetadataRewriter.rewrite(
       header, replicatedFrom: link.region, schemaVersion: schemaVersion, appendingProperty: property)
     let limit = stream.connection.maxMessageSize

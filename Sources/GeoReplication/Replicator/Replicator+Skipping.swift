@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import EventLoops
 import Telemetry
 import TopicLog
@@ -29,7 +29,7 @@ extension Replicator {
     if state.phase == .streaming || state.phase == .waitingForSchema {
       fail(state.epoch, "an operator skips messages", isOfTopic: false)
     }
-    pendingSkip = PendingSkip(order: SkipOrder(count, nowMs: wallClockMs()), promise: promise)
+    pendingSkip = PendingSkip(order: SkipOrder(count, nowMs: WallClock.nowMs()), promise: promise)
     retryNow()
   }
 

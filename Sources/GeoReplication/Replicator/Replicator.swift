@@ -1,4 +1,5 @@
-import Broker
+import Topics
+import Statistics
 import Bytes
 import EventLoops
 import PulsarClient
@@ -64,7 +65,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     gaps = ReplicationGaps(properties: properties, region: link.remote)
     remoteIncarnation = properties[CursorProperty.incarnation].map { UInt64(bitPattern: $0) }
     hasBegun = CursorProperty.mayHaveBegun(properties)
-    let nowMs = wallClockMs()
+    let nowMs = WallClock.nowMs()
     state = ReplicatorState(
       markDelete: cursor.markDelete, lastStored: CursorProperty.read(CursorProperty.stored, from: properties),
       head: topic.log.lastConfirmed, dropped: CursorProperty.read(CursorProperty.dropped, from: properties),
@@ -92,7 +93,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     endStream()
     settle()
     // A topic that comes back is still owed what waits in it: nothing is added to that before it is loaded again.
-    let comesBack = !topic.isDeleted && topic.policies.remoteClusters.contains(link.remote)
+    let comesBack = !topic.lifecycle.isDeleted && topic.policies.plan.remoteClusters.contains(link.remote)
     link.unregister(self, leaving: comesBack ? state.figures(head: head, now: .now()) : nil, comesBack: comesBack)
     completion()
   }
@@ -155,7 +156,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   private func retry(after pause: TimeAmount) {
     guard !isStopped else { return }
     // Up to a third more or less, so that topics that failed together do not come back together.
-    let nanoseconds = pause.nanoseconds * Int64.random(in: 67...133) / 100
+    let nanoseconds = pause.nanoseconds * Chance.number(in: 67...133) / 100
     retryTimer?.cancel()
     retryTimer = eventLoop.scheduleTask(in: .nanoseconds(nanoseconds)) { [weak self] in
       guard let self, !isStopped else { return }

@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 
 /// What a replicator counts and remembers for its reports; nothing depends on it.
 struct ReplicatorFigures {

@@ -1,3 +1,4 @@
+import EventLoops
 import PulsarClient
 import PulsarWire
 
@@ -32,7 +33,7 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
     self.connection = connection
     self.producerID = connection.makeID()
     self.replicator = replicator
-    self.openedAtMs = wallClockMs()
+    self.openedAtMs = WallClock.nowMs()
     if connection.peer != nil {
       mode = .watermark
     } else {

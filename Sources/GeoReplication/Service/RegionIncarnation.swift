@@ -1,3 +1,4 @@
+import EventLoops
 import MetadataStore
 
 /// Which life of a region this is: chosen once at random, kept in its metadata. A region that is rebuilt from nothing
@@ -15,7 +16,7 @@ public enum RegionIncarnation {
   public static func loadOrCreate(in metadata: any MetadataStore) async throws -> UInt64 {
     if let known = try await read(metadata) { return known }
     // Kept within what every JSON reader takes as an exact number.
-    let fresh = UInt64.random(in: 1...(1 << 53) - 1)
+    let fresh: UInt64 = Chance.number(in: 1...(1 << 53) - 1)
     do {
       try await metadata.put(key, Array(String(fresh).utf8), expected: .absent)
       return fresh

@@ -1,4 +1,5 @@
-import Broker
+import Topics
+import Catalog
 import EventLoops
 import PulsarClient
 import Telemetry
@@ -63,7 +64,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     }
     let sampler = Task(on: group.next()) { [weak self] in
       while !Task.isCancelled {
-        try? await pause(for: .seconds(1))
+        await pauseUnlessCancelled(for: .seconds(1))
         guard let self, !Task.isCancelled else { return }
         _ = await self.collect(isTick: true)
         for link in self.state.withLockedValue({ Array($0.links.values) }) {
@@ -138,9 +139,8 @@ public final class ReplicationService: TopicReplicatorFactory {
       guard let own = policies.cachedPolicies(for: namespace), own.replicationClusters.contains(region) else {
         continue
       }
-      named.formUnion(Set(own.replicationClusters).subtracting(own.residencyDeny))
+      named.formUnion(ReplicationPlan(namespace: own, local: region).remoteClusters)
     }
-    named.remove(region)
     for remote in named.sorted() { _ = link(to: remote) }
     let idle = state.withLockedValue { state in
       let idle = state.links.filter { !named.contains($0.key) && $0.value.replicators.isEmpty }
@@ -158,7 +158,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     var namespaces: [NamespaceLag] = []
     for (remote, link) in links.sorted(by: { $0.key < $1.key }) {
       let samples = await Self.samples(of: link, isTick: isTick) + link.absentTopics(now: .now())
-      let nowMs = wallClockMs()
+      let nowMs = WallClock.nowMs()
       reports.append(
         link.journal.withLockedValue { journal in
           LagAccount.link(
@@ -166,23 +166,22 @@ public final class ReplicationService: TopicReplicatorFactory {
         })
       namespaces += LagAccount.namespaces(to: remote, samples)
     }
-    return (reports, namespaces, wallClockMs())
+    return (reports, namespaces, WallClock.nowMs())
   }
 
   private static func samples(of link: Link, isTick: Bool) async -> [ReplicatorSample] {
-    let byLoop = Dictionary(grouping: link.replicators) { ObjectIdentifier($0.eventLoop) }
+    let byLoop = Dictionary(grouping: link.replicators) { $0.eventLoop.id }
     var samples: [ReplicatorSample] = []
     for group in byLoop.values {
       guard let loop = group.first?.eventLoop else { continue }
-      let some = try? await loop.submit {
+      samples += await loop.perform {
         let now = NIODeadline.now()
-        let nowMs = wallClockMs()
+        let nowMs = WallClock.nowMs()
         return group.map { replicator in
           if isTick { replicator.tick(now: now, nowMs: nowMs) }
           return replicator.sample(now: now)
         }
-      }.get()
-      samples += some ?? []
+      }
     }
     return samples
   }

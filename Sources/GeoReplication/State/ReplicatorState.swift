@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Telemetry
 import EventLoops
 import Queues
 import TopicLog
@@ -281,7 +282,7 @@ public struct ReplicatorState: Sendable {
 
   /// An entry needs a schema that the remote does not have yet: nothing is sent until ``schemaReady(epoch:now:)``.
   public mutating func waitForSchema(now: NIODeadline) {
-    guard phase == .streaming else { return }
+    guard phase == .streaming else { return IllegalEvent.note(in: phase) }
     phase = .waitingForSchema
     lastProgress = now
   }

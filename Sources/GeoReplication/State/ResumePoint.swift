@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import TopicLog
 
 /// Where a stream goes on in the log, by what the remote says that it has, and what the remote lacks for good.

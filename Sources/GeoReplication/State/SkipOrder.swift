@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import TopicLog
 
 /// An operator's order to pass over the next entries that a region is owed, and the record of those that were.

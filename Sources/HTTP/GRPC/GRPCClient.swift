@@ -85,14 +85,14 @@ public final class GRPCClient: @unchecked Sendable {
 
   /// Ends every call and the connection; later calls fail.
   public func close() async {
-    let ends = try? await eventLoop.submit { [self] in
+    let ends = await eventLoop.perform { [self] in
       if case .connecting(let calls) = link { for call in calls { call.finish(Self.closed) } }
       link = .closed
       let all = Array(connections.values)
       for (connection, _) in all { connection.close(Self.closed) }
       return all.map { $0.1 }
-    }.get()
-    for end in ends ?? [] { try? await end.get() }
+    }
+    for end in ends { await end.settled() }
   }
 
   private static let closed = GRPCError(.cancelled, "The client is closed")
@@ -145,7 +145,7 @@ public final class GRPCClient: @unchecked Sendable {
         for call in calls { opened.start(call) }
       } catch {
         let reason = "\(configuration.authority) cannot be reached: \(ErrorText.describe(error))"
-        var random = SystemRandomNumberGenerator()
+        var random = Chance()
         link = .pausing(until: eventLoop.now + TimeAmount(backoff.next(using: &random)), reason: reason)
         for call in calls { call.finish(GRPCError(.unavailable, reason)) }
       }

@@ -59,12 +59,12 @@ public final class HTTPServer: Sendable {
       state.isStopping = true
       return Array(state.connections.values)
     }
-    try? await listener.close().get()
+    await listener.close().settled()
     for connection in connections { connection.stop() }
     let deadline = group.next().scheduleTask(in: grace) {
       for connection in connections { connection.abort() }
     }
-    for connection in connections { try? await connection.finished.get() }
+    for connection in connections { await connection.finished.settled() }
     deadline.cancel()
   }
 }

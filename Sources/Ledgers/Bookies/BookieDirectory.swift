@@ -101,7 +101,7 @@ final class BookieDirectory: Sendable {
               self.noteChange()
             }
             // The store can no longer vouch for completeness: it is watched, and read, anew.
-            try? await pause(for: Self.retryPause)
+            await pauseUnlessCancelled(for: Self.retryPause)
             guard self != nil, !Task.isCancelled else { return }
             guard let next = try? await metadata.watch(prefix: BookieRegistration.root) else { continue }
             events = next
@@ -129,7 +129,7 @@ final class BookieDirectory: Sendable {
       state.reader = Task(on: loop) { [weak self] in
         while let self, self.takeStale() {
           await self.readUntilDone()
-          try? await pause(for: Self.rest)
+          await pauseUnlessCancelled(for: Self.rest)
         }
       }
     }
@@ -151,7 +151,7 @@ final class BookieDirectory: Sendable {
       } catch {
         logger.warning("The list of bookies could not be read; trying again.", metadata: ["error": "\(error)"])
       }
-      try? await pause(for: Self.retryPause)
+      await pauseUnlessCancelled(for: Self.retryPause)
     }
   }
 

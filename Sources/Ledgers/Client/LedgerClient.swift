@@ -8,7 +8,7 @@ import Transport
 /// One client serves a process. Ledgers on one event loop share one connection per bookie.
 public final class LedgerClient: Sendable {
   private struct State {
-    var loops: [ObjectIdentifier: LoopBookies] = [:]
+    var loops: [Int: LoopBookies] = [:]
     var deletions = 0
     var isShutDown = false
   }
@@ -71,7 +71,7 @@ public final class LedgerClient: Sendable {
     let bookies = try bookies(on: loop)
     if options.password.isEmpty {
       // Metadata that were restored may give a number again: a bookie that has the older ledger then refuses the new one.
-      options.password = (0..<16).map { _ in UInt8.random(in: 0...255) }
+      options.password = (0..<16).map { _ in Chance.number(in: 0...UInt8.max) }
     }
     while true {
       let ensemble = try await selector.newEnsemble(
@@ -82,7 +82,7 @@ public final class LedgerClient: Sendable {
       let id = try await store.nextID()
       let metadata = LedgerMetadata(
         options: actual, ensemble: ensemble, createdMs: WallClock.nowMs(),
-        creatorToken: Int64.random(in: Int64.min...Int64.max))
+        creatorToken: Chance.number(in: Int64.min...Int64.max))
       // An id that is taken (a store restored from an old copy) is passed over.
       guard let version = try await store.create(id, metadata) else { continue }
       let ledger = WritableLedger(
@@ -132,7 +132,7 @@ public final class LedgerClient: Sendable {
         guard restarts < 100 else {
           throw LedgerError.metadata("the metadata of ledger \(id) keeps changing while it is being recovered.")
         }
-        try await pause(for: .milliseconds(Int.random(in: 1...20)))
+        try await pause(for: .milliseconds(Chance.number(in: 1...20)))
       } catch let error as LedgerError where error.mayPass && attempt < configuration.recoveryAttempts {
         logger.warning(
           "Ledger could not be recovered; trying again.", metadata: ["ledger": "\(id)", "reason": "\(error)"])
@@ -249,12 +249,12 @@ public final class LedgerClient: Sendable {
     var isNew = false
     let found: LoopBookies? = state.withLockedValue { state in
       if state.isShutDown { return nil }
-      if let known = state.loops[ObjectIdentifier(loop)] { return known }
+      if let known = state.loops[loop.id] { return known }
       let made = LoopBookies(
         eventLoop: loop, directory: directory, configuration: configuration, repairs: repairs,
         readAheadBudget: readAheadBudget, logger: logger)
       isNew = true
-      state.loops[ObjectIdentifier(loop)] = made
+      state.loops[loop.id] = made
       return made
     }
     guard let found else { throw .shutDown }

@@ -10,7 +10,7 @@ extension LedgerOperator {
     let id = try await client.store.nextID()
     let metadata = LedgerMetadata(
       options: LedgerOptions(ensembleSize: 1, writeQuorumSize: 1, ackQuorumSize: 1), ensemble: [bookie],
-      createdMs: WallClock.nowMs(), creatorToken: Int64.random(in: Int64.min...Int64.max))
+      createdMs: WallClock.nowMs(), creatorToken: Chance.number(in: Int64.min...Int64.max))
     guard let version = try await client.store.create(id, metadata) else {
       throw LedgerError.metadata("ledger \(id), meant for a check of \(bookie), exists already; try again.")
     }

@@ -28,7 +28,7 @@ public struct OrphanedLedger: Hashable, Sendable {
     }
     var metadata = LedgerMetadata(
       options: options, ensemble: ensemble, createdMs: createdMs,
-      creatorToken: Int64.random(in: Int64.min...Int64.max))
+      creatorToken: Chance.number(in: Int64.min...Int64.max))
     metadata.state = .closed
     metadata.lastEntry = last
     metadata.length = length

@@ -1,3 +1,4 @@
+import EventLoops
 /// Picks bookies for ensembles from those that are registered, by the placement policy and the ledger's affinity.
 struct EnsembleSelector: Sendable {
   let directory: BookieDirectory
@@ -63,7 +64,7 @@ struct EnsembleSelector: Sendable {
     for slots: [Int], in start: [String], of metadata: LedgerMetadata, returning: Set<String> = [],
     suspects: Set<String>? = nil
   ) -> (ensemble: [String], slots: [Int]) {
-    var generator = SystemRandomNumberGenerator()
+    var generator = Chance()
     let suspects = suspects ?? directory.suspects
     let candidates = candidates(
       BookieAffinity(customMetadata: metadata.customMetadata), needed: metadata.ensembleSize + slots.count)
@@ -90,7 +91,7 @@ struct EnsembleSelector: Sendable {
   }
 
   private func attempt(_ options: LedgerOptions, _ size: Int, without excluded: Set<String>) -> [String]? {
-    var generator = SystemRandomNumberGenerator()
+    var generator = Chance()
     let usable = directory.available.filter { !excluded.contains($0.id) }
     return placement.newEnsemble(
       size: size, writeQuorum: options.writeQuorumSize,

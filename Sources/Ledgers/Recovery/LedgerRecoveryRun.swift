@@ -170,6 +170,7 @@ final class LedgerRecoveryRun: @unchecked Sendable {
   private func changeEnsemble(_ change: LedgerWriter.EnsembleChange) {
     for slot in change.slots { bookies.directory.noteFailure(of: change.ensemble[slot]) }
     Task(on: bookies.eventLoop) { [self] in
+      // Without a fresh list the last one serves.
       try? await bookies.directory.refresh()
       let (ensemble, replaced) = selector.replacements(for: change, of: metadata)
       bookies.eventLoop.execute { [self] in

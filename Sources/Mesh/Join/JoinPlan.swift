@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Inputs
 
 /// What has to change so that regions replicate namespaces to each other. When it is done, nothing is left to change.

@@ -1,5 +1,5 @@
-import Admin
-import Broker
+import AdminClient
+import Catalog
 import EventLoops
 import GeoReplication
 import Inputs

@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import GeoReplication
 
 /// The lag of a mesh as lines of text: a headline, a matrix of seconds behind, the links, and the namespaces behind.

@@ -31,6 +31,7 @@ struct ControlClient: Sendable {
       connection.close()
     }
     guard let question = try? ControlServer.encode(ControlRequest.hello) else { return false }
+    // If this fails, so does the read.
     try? await connection.send(question)
     guard let answer = try? await stream.read() else { return false }
     return answer.readableBytes > 0
@@ -62,6 +63,7 @@ struct ControlClient: Sendable {
       stream.connection.close()
     }
     defer { watch.cancel() }
+    // If this fails, so does the read.
     try? await stream.connection.send(ControlServer.encode(request))
     var received = ByteBuffer()
     while let bytes = try? await stream.read() {

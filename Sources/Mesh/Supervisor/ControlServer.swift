@@ -23,6 +23,7 @@ struct ControlServer {
     ) { connection in
       let stream = ConnectionStream(connection)
       Task(on: connection.eventLoop) {
+        // The other side sees the connection close.
         try? await answer(stream, handler)
         connection.close()
       }
@@ -38,6 +39,7 @@ struct ControlServer {
       guard let end = received.readableBytesView.firstIndex(of: UInt8(ascii: "\n")) else { continue }
       let line = Data(received.readableBytesView[..<end])
       let send: @Sendable (ControlResponse) async -> Void = { response in
+        // A command that has gone needs no answer.
         if let bytes = try? encode(response) { try? await stream.connection.send(bytes) }
       }
       let request: ControlRequest

@@ -51,6 +51,7 @@ public struct LocalMesh: Sendable {
       state.supervisor = nil
       state.processes = [:]
       try MeshStateFile(directory: directory).save(state)
+      // The next start replaces a socket that is left.
       try? FileManager.default.removeItem(atPath: directory.controlSocket)
     }
   }

@@ -1,3 +1,4 @@
+import Region
 import EventLoops
 import FoundationEssentials
 import Glibc
@@ -40,6 +41,7 @@ public struct MeshLauncher: Sendable {
       if let supervisor {
         // This task may have been cancelled, and could not wait then.
         let mesh = LocalMesh(directory: directory, group: group)
+        // The failure that led here is the one to report.
         try? await Task(on: group.next()) { try await mesh.down() }.value
         if isNew { await removeUnused(supervisor) }
       }
@@ -120,7 +122,7 @@ public struct MeshLauncher: Sendable {
   private func removeUnused(_ supervisor: ProcessIdentity) async {
     let deadline = ContinuousClock.now + .seconds(5)
     while supervisor.isRunning, ContinuousClock.now < deadline {
-      try? await pause(for: .milliseconds(20))
+      await pauseUnlessCancelled(for: .milliseconds(20))
     }
     let files = (try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []
     guard Set(files).isSubset(of: ["lock", "mesh.json", "mesh.log", "mesh.sock"]) else { return }

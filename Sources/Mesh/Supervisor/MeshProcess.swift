@@ -44,7 +44,7 @@ enum MeshProcess {
     while true {
       let running = processes.filter { $0.value.isRunning }
       if running.isEmpty || ContinuousClock.now >= deadline { return running }
-      try? await pause(for: .milliseconds(20))
+      await pauseUnlessCancelled(for: .milliseconds(20))
     }
   }
 }

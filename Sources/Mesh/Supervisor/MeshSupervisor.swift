@@ -1,3 +1,4 @@
+import Region
 import EventLoops
 import FoundationEssentials
 import GeoReplication
@@ -65,8 +66,9 @@ public actor MeshSupervisor {
     }
     defer { renewal.cancel() }
     for await _ in stopped { break }
-    try? await server.close().get()
+    await server.close().settled()
     await wan.stop()
+    // The next start replaces a socket that is left.
     try? FileManager.default.removeItem(atPath: directory.controlSocket)
   }
 
@@ -78,6 +80,7 @@ public actor MeshSupervisor {
       logger.warning("region \(name) did not stop within 10 s and was killed")
     }
     state.processes = [:]
+    // A stale record does no harm: a process is signalled only if it proves to be ours.
     try? save()
   }
 
@@ -131,6 +134,7 @@ public actor MeshSupervisor {
     } catch {
       await MeshProcess.stop(state.processes.filter { started.contains($0.key) })
       for name in started { state.processes[name] = nil }
+      // A stale record does no harm: a process is signalled only if it proves to be ours.
       try? save()
       throw error
     }

@@ -1,4 +1,4 @@
-import Admin
+import AdminClient
 import EventLoops
 import FoundationEssentials
 import GeoReplication

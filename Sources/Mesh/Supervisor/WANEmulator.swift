@@ -54,11 +54,12 @@ final class WANEmulator: @unchecked Sendable {
   }
 
   func shape(from: String, to: String) async -> WANShape? {
-    (try? await eventLoop.submit { self.paths[Self.key(from, to)]?.shape }.get()) ?? nil
+    await eventLoop.perform { self.paths[Self.key(from, to)]?.shape }
   }
 
   func stop() async {
-    let proxies = (try? await eventLoop.submit { Array(self.proxies.values) }.get()) ?? []
+    let proxies = await eventLoop.perform { Array(self.proxies.values) }
+    // Its port is closed either way.
     for proxy in proxies { try? await proxy.stop() }
   }
 

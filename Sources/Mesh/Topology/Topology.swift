@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import EventLoops
 
 /// A mesh as its topology file declares it.

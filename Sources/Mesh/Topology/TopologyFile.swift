@@ -1,4 +1,5 @@
-import Broker
+import Region
+import Catalog
 import EventLoops
 import Inputs
 

@@ -31,6 +31,7 @@ public final class EmulatedLink: Sendable {
 
   /// Ends it, and resets what goes through it.
   public func stop() async {
+    // Its port is closed either way.
     try? await proxy.stop()
   }
 }

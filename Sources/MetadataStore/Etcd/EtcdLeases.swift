@@ -31,6 +31,7 @@ final class EtcdLeases: Sendable {
       id: answer.id, ttl: granted,
       // Who is cancelled gives back what it had, and its keys with it.
       revoke: { [self] id in try await Task(on: client.eventLoop) { try await end(id) }.value },
+      // What cannot be revoked ends with its time to live.
       abandon: { [self] id in Task(on: client.eventLoop) { try? await end(id) } })
     lease.extend(until: asked + granted)
     registry.add(lease)
@@ -66,6 +67,7 @@ final class EtcdLeases: Sendable {
   func close() async {
     let ids = keepers.withLockedValue { Array($0.keys) }
     await withTaskGroup(of: Void.self) { group in
+      // What cannot be revoked ends with its time to live.
       for id in ids { group.addTask { try? await self.end(id) } }
     }
     registry.expireAll()

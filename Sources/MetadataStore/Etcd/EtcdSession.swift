@@ -38,7 +38,7 @@ final class EtcdSession: Sendable {
       return true
     }
     // Several may have found the session ended; one lease is enough.
-    if !isNeeded { try? await lease.revoke() }
+    if !isNeeded { await lease.release() }
     guard let slot = takeKnown() else { throw MetadataError.storage("The session with etcd ended at once.") }
     return slot
   }

@@ -128,7 +128,7 @@ final class EtcdWatches: Sendable {
         isStarted = true
         wait = .milliseconds(20)
       }
-      try? await pause(for: wait)
+      await pauseUnlessCancelled(for: wait)
       wait = min(wait * 2, .seconds(1))
     }
     start.finish()

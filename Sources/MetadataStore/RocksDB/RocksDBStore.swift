@@ -60,6 +60,7 @@ public final class RocksDBStore: MetadataStore {
       reading.start()
       return RocksDBStore(database: database, writer: writer, hub: hub, writing: writing, reading: reading)
     } catch {
+      // The failure that led here is the one to report.
       try? await writing.shutdownGracefully()
       throw Self.storageError(error)
     }
@@ -106,7 +107,7 @@ public final class RocksDBStore: MetadataStore {
       logger?.info("Removed ephemeral metadata keys of a former process", metadata: ["keys": "\(removed)"])
     }
     // Numbers of leases must not repeat those that a holder of a former instance may still present.
-    return StoreState(revision: revision, firstLease: Int64.random(in: 1 << 32...1 << 62))
+    return StoreState(revision: revision, firstLease: Chance.number(in: 1 << 32...1 << 62))
   }
 
   // MARK: MetadataStore

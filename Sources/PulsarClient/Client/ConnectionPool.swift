@@ -6,7 +6,7 @@ import Transport
 final class ConnectionPool: Sendable {
   private struct Key: Hashable {
     var address: ServiceAddress
-    var loop: ObjectIdentifier
+    var loop: Int
     var slot: Int
   }
 
@@ -23,7 +23,7 @@ final class ConnectionPool: Sendable {
   }
 
   func connection(to address: ServiceAddress, on loop: any EventLoop, slot: Int) -> EventLoopFuture<PulsarConnection> {
-    let key = Key(address: address, loop: ObjectIdentifier(loop), slot: slot % connectionsPerBroker)
+    let key = Key(address: address, loop: loop.id, slot: slot % connectionsPerBroker)
     let promise = loop.makePromise(of: PulsarConnection.self)
     let known: EventLoopFuture<PulsarConnection>? = state.withLockedValue { state in
       if state.isClosed { return loop.makeFailedFuture(PulsarClientError.closed) }
@@ -53,7 +53,7 @@ final class ConnectionPool: Sendable {
     for future in connections {
       guard let connection = try? await future.get() else { continue }
       connection.eventLoop.execute { connection.close() }
-      try? await connection.closeFuture.get()
+      await connection.closeFuture.settled()
     }
   }
 

@@ -49,7 +49,7 @@ public final class Consumer: Sendable {
         isOpen = false
       }
       if isOpen, list.append([partition]) { continue }
-      try? await partition.eventLoop.flatSubmit { partition.close() }.get()
+      await partition.eventLoop.flatSubmit { partition.close() }.settled()
       return !isOpen
     }
     return true
@@ -234,7 +234,7 @@ public final class Consumer: Sendable {
   public func close() async {
     client.forget(id)
     queue.fail(.closed)
-    for partition in list.close() { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+    for partition in list.close() { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
   }
 
   private func partition(of id: MessageID) -> PartitionConsumer? {
@@ -283,7 +283,7 @@ extension PulsarClient {
         try await group.waitForAll()
       }
     } catch {
-      for partition in partitions { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+      for partition in partitions { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
       throw error
     }
     return Consumer(source: source, first: first, partitions: partitions)

@@ -52,11 +52,11 @@ public final class Producer: Sendable {
       for partition in added { try await partition.open() }
     } catch {
       client.logger.debug("the partitions that \(topic) got cannot be published to yet: \(error)")
-      for partition in added { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+      for partition in added { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
       return true
     }
     guard list.append(added) else {
-      for partition in added { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+      for partition in added { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
       return false
     }
     router.withLockedValue { $0.partitions = count }
@@ -142,7 +142,7 @@ public final class Producer: Sendable {
   /// Flushes and closes it; later messages fail.
   public func close() async {
     client.forget(id)
-    for partition in list.close() { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+    for partition in list.close() { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
   }
 
   private func route(_ message: Message) -> PartitionProducer {
@@ -175,7 +175,7 @@ extension PulsarClient {
         try await group.waitForAll()
       }
     } catch {
-      for partition in partitions { try? await partition.eventLoop.flatSubmit { partition.close() }.get() }
+      for partition in partitions { await partition.eventLoop.flatSubmit { partition.close() }.settled() }
       throw error
     }
     return Producer(client: self, topic: topic, first: first, partitions: partitions, configuration: configuration)

@@ -85,6 +85,7 @@ final class CursorStore: @unchecked Sendable {
     }
     writer = next
     openedAt = .now()
+    // The new ledger has replaced it.
     if let old { Task(on: log.eventLoop) { _ = try? await old.close() } }
     return true
   }
@@ -99,6 +100,7 @@ final class CursorStore: @unchecked Sendable {
   /// its ledger, if `isSaved` says that it is there.
   func saveFinally(_ snapshot: CursorSnapshot, isSaved: Bool) async throws {
     if isSaved, listedLedger != nil, !Self.fits(snapshot) {
+      // Whoever opens the cursor next recovers a ledger that is left open.
       _ = try? await writer?.close()
     } else {
       _ = try await putWhatFits(snapshot)

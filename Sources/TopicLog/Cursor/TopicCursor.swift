@@ -256,6 +256,7 @@ public final class TopicCursor: @unchecked Sendable {
   /// Saves the state where the next owner finds it without recovering a ledger. The last call.
   func saveFinally() async throws {
     guard let store, let rounds else { return }
+    // If this fails, the state goes into the metadata below.
     if state.generation != savedGeneration { try? await rounds.request() }
     isStopped = true
     let isSaved = state.generation == savedGeneration

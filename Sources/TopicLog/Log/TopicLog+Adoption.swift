@@ -61,6 +61,7 @@ extension TopicLog {
     do {
       try await insert(ledgers, name, metadata, nowMs)
     } catch {
+      // The failure that led here is the one to report.
       try? await metadata.delete(key, expected: .exactly(version))
       throw error
     }
@@ -88,7 +89,7 @@ extension TopicLog {
       record.condemnedLedgers.removeAll { id in ledgers.contains { $0.ledgerID == id } }
       // Another owner: who has the log open must not write over this.
       record.epoch += 1
-      record.owner = UInt64.random(in: 1 ... .max)
+      record.owner = Chance.number(in: 1 ... .max)
       do {
         try await metadata.put(
           key, try record.serializedBytes(), expected: present.map { .exactly($0.version) } ?? .absent)

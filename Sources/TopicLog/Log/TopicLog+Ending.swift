@@ -71,7 +71,7 @@ extension TopicLog {
 
   /// Closes the ledger that is written, and lets go of the prepared one. Nothing is in flight.
   private func closeWriters() async throws {
-    _ = try? await preparation?.value
+    _ = await preparation?.result
     if let next = prepared.writer {
       prepared = .none
       condemned.insert(next.id)
@@ -104,7 +104,7 @@ extension TopicLog {
       perform(pipeline.stop(.deleted(topic: name)))
       maintenance?.cancel()
       defer { end(.deleted(topic: name)) }
-      _ = try? await preparation?.value
+      _ = await preparation?.result
       if let next = prepared.writer { condemned.insert(next.id) }
       prepared = .none
       for cursor in cursors.values { cursor.stop() }

@@ -28,6 +28,7 @@ extension TopicLog {
     do {
       try await log.eventLoop.run { try await log.takeOver() }
     } catch {
+      // The failure that led here is the one to report.
       try? await log.eventLoop.run { log.end(.closed(topic: name)) }
       throw error as? TopicLogError ?? .metadata(topic: name, reason: "\(error)")
     }

@@ -1,3 +1,5 @@
+import Telemetry
+
 /// Decides what happens to appends while ledgers open, fill up, fail and are replaced.
 ///
 /// Appends form one queue. Its front part is in flight: sent to the one ledger that is written. The rest waits. Only the
@@ -74,7 +76,7 @@ struct AppendPipeline: Sendable {
 
   /// A ledger is ready to be written.
   mutating func ledgerOpened() -> Action {
-    guard phase == .opening || phase == .draining else { return .nothing }
+    guard phase == .opening || phase == .draining else { return unasked() }
     phase = .writing
     guard waiting > 0 else { return .nothing }
     let count = waiting
@@ -86,7 +88,7 @@ struct AppendPipeline: Sendable {
   /// No ledger could be created, after all attempts. Nothing is in flight: the failed entries are stored nowhere, and
   /// the next append may try again.
   mutating func openingFailed(_ error: TopicLogError) -> Action {
-    guard phase == .opening else { return .nothing }
+    guard phase == .opening else { return unasked() }
     phase = .idle
     failedLedgers += maximumFailedLedgers - failedLedgers % maximumFailedLedgers
     return drop(error)
@@ -119,7 +121,7 @@ struct AppendPipeline: Sendable {
   /// The failed ledger is closed. Those in flight that it holds have been reported by `confirmed`; the others are not
   /// in it and go to the next ledger.
   mutating func failedLedgerClosed(error: TopicLogError) -> Action {
-    guard phase == .replacing else { return .nothing }
+    guard phase == .replacing else { return unasked() }
     waiting += inFlight
     inFlight = 0
     if failedLedgers > 0, failedLedgers % maximumFailedLedgers == 0 {
@@ -132,7 +134,7 @@ struct AppendPipeline: Sendable {
 
   /// The failed ledger could not be closed: what is in it will be known when the topic is opened again.
   mutating func closingFailed(_ error: TopicLogError) -> Action {
-    guard phase == .replacing else { return .nothing }
+    guard phase == .replacing else { return unasked() }
     return stop(error)
   }
 
@@ -147,6 +149,12 @@ struct AppendPipeline: Sendable {
     phase = .stopped
     refusal = error
     return drop(error)
+  }
+
+  /// An answer to something that was not asked for. After the end, late ones are usual.
+  private func unasked(event: String = #function) -> Action {
+    if phase != .stopped { IllegalEvent.note(in: phase, event: event) }
+    return .nothing
   }
 
   private mutating func drop(_ error: TopicLogError) -> Action {

@@ -1,3 +1,4 @@
+import JSONCoding
 import Bytes
 import Commands
 
@@ -6,14 +7,14 @@ struct NamespacesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "namespaces", abstract: "Manage namespaces and their policies.",
     discussion: "Example: meridian namespaces set-clusters demo/orders --clusters us,eu",
-    subcommands: Array(verbs.joined()))
+    subcommands: Array(verbs.joined()), listed: PolicyCommands<NamespaceTarget>.all)
 
   private static let verbs: [[any ParsableCommand.Type]] = [
     [
       List.self, Policies.self, Create.self, Delete.self, Topics.self, Unload.self, GetClusters.self,
       SetClusters.self, GetAllowedClusters.self, SetAllowedClusters.self, GetResidencyDeny.self, SetResidencyDeny.self,
     ],
-    NamespaceSubscriptionVerbs.all, PolicyCommands<NamespaceTarget>.all, BacklogQuotaVerbs<NamespaceTarget>.all,
+    NamespaceSubscriptionVerbs.all, BacklogQuotaVerbs<NamespaceTarget>.all,
     BookieAffinityVerbs.all,
   ]
 

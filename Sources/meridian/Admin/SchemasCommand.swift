@@ -1,4 +1,5 @@
-import Broker
+import Catalog
+import JSONCoding
 import Bytes
 import Commands
 import Inputs

@@ -1,3 +1,4 @@
+import JSONCoding
 /// The stats of a topic for a person: totals, then a row for each subscription and each replicator.
 enum TopicStatsOutput {
   static func print(_ stats: JSONValue, json: Bool) throws {

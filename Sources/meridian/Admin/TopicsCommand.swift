@@ -1,3 +1,4 @@
+import JSONCoding
 import Bytes
 import Commands
 import Inputs
@@ -7,7 +8,7 @@ struct TopicsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "topics", abstract: "Manage topics and their subscriptions.",
     discussion: "Example: meridian topics stats demo/orders/created",
-    subcommands: Array(verbs.joined()))
+    subcommands: Array(verbs.joined()), listed: PolicyCommands<TopicTarget>.all)
 
   private static let verbs: [[any ParsableCommand.Type]] = [
     [
@@ -16,7 +17,7 @@ struct TopicsCommand: AsyncParsableCommand {
       Terminate.self, TerminatePartitioned.self, Trim.self, GetClusters.self, SetClusters.self, RemoveClusters.self,
       Subscriptions.self, CreateSubscription.self, Unsubscribe.self,
     ],
-    SubscriptionVerbs.all, TopicReports.all, PropertyVerbs.all, PolicyCommands<TopicTarget>.all,
+    SubscriptionVerbs.all, TopicReports.all, PropertyVerbs.all,
     BacklogQuotaVerbs<TopicTarget>.all,
   ]
 

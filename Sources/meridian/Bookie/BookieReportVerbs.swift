@@ -1,4 +1,5 @@
-import Admin
+import AdminClient
+import JSONCoding
 import Commands
 import Mesh
 

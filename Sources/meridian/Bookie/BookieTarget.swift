@@ -1,4 +1,5 @@
-import Admin
+import AdminClient
+import JSONCoding
 import Bytes
 import Commands
 import Inputs
@@ -55,7 +56,7 @@ struct BookieTarget: ParsableArguments {
 
   /// Prints what bookies answered as a JSON object by their ids.
   static func printJSON(_ answers: [(bookie: String, answer: JSONValue)]) throws {
-    try JSONOutput.print(.object(NameMap(answers.map { ($0.bookie, $0.answer) })))
+    try JSONOutput.print(JSONValue.object(NameMap(answers.map { ($0.bookie, $0.answer) })))
   }
 }
 

@@ -1,4 +1,4 @@
-import Broker
+import Topics
 import Commands
 import EventLoops
 import Glibc

@@ -1,4 +1,4 @@
-import Admin
+import AdminClient
 import FoundationEssentials
 import GeoReplication
 import Glibc

@@ -27,6 +27,7 @@ struct LagMemoryFile {
   func save(_ memory: LagCollector.Memory) {
     guard let bytes = try? JSONEncoder().encode(memory) else { return }
     let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+    // The lag is shown also where it cannot be remembered.
     try? FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     try? bytes.write(to: URL(fileURLWithPath: path), options: .atomic)
   }

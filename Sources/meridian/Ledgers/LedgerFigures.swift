@@ -1,3 +1,4 @@
+import JSONCoding
 /// How a ledger's metadata is shown to people.
 enum LedgerFigures {
   /// Number of entries; `?` while it is not closed.

@@ -1,3 +1,4 @@
+import JSONCoding
 import Commands
 import FoundationEssentials
 import Glibc

@@ -1,3 +1,4 @@
+import JSONCoding
 import Commands
 
 /// Verbs of `meridian ledgers` that check and change a ledger.

@@ -1,3 +1,4 @@
+import JSONCoding
 import Commands
 
 /// Verbs of `meridian ledgers` that only look.
@@ -43,7 +44,7 @@ enum LedgerReportVerbs {
         } while after != nil && found.count < limit ?? Int.max
         found = Array(found.prefix(limit ?? Int.max))
         found.sort { $0["ledgerID"].integerValue ?? 0 < $1["ledgerID"].integerValue ?? 0 }
-        if options.json { return try JSONOutput.print(.array(found)) }
+        if options.json { return try JSONOutput.print(JSONValue.array(found)) }
         var table = Table([
           ("LEDGER", .right), ("STATE", .left), ("ENTRIES", .right), ("SIZE", .right), ("E/W/A", .left),
           ("SEGMENTS", .right), ("CREATED", .left), ("OWNER", .left),
@@ -117,7 +118,7 @@ enum LedgerReportVerbs {
           after = page["next"] == .null ? nil : page["next"]
         } while after != nil
         found.sort { $0["ledgerID"].integerValue ?? 0 < $1["ledgerID"].integerValue ?? 0 }
-        if options.json { return try JSONOutput.print(.array(found)) }
+        if options.json { return try JSONOutput.print(JSONValue.array(found)) }
         guard !found.isEmpty else { return print("no ledger waits for repair") }
         var table = Table([
           ("LEDGER", .right), ("NOTICED", .left), ("LOST BOOKIES", .left), ("COPIES IN DOUBT", .left),

@@ -1,3 +1,4 @@
+import JSONCoding
 import Commands
 
 /// `meridian ledgers`: look into ledgers, repair them, and take bookies out of service.

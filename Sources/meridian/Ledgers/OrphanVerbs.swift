@@ -1,4 +1,5 @@
-import Admin
+import AdminClient
+import JSONCoding
 import Commands
 
 /// Verbs of `meridian ledgers` about ledgers that belong to no topic any more.

@@ -38,6 +38,7 @@ struct MeshUpCommand: AsyncParsableCommand {
       do {
         try await Demo(status: status, topologyFile: topology, interrupt: interrupt).run()
       } catch {
+        // The failure that led here is the one to report.
         _ = try? await mesh.local.down()
         throw error
       }
@@ -48,7 +49,7 @@ struct MeshUpCommand: AsyncParsableCommand {
       await interrupt.wait()
     }
     Output.note("stopping\n")
-    _ = try? await mesh.local.down()
+    do { _ = try await mesh.local.down() } catch { Output.note("\(error)\n") }
   }
 
   /// What other commands need to find the mesh.

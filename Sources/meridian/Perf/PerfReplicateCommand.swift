@@ -114,6 +114,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
     let running = generators.map { generator in
       Task(on: MultiThreadedEventLoopGroup.singleton.next()) {
         await generator.run()
+        // The recorder has counted what failed.
         try? await generator.producer.flush()
         let last = (try? await generator.producer.lastSequenceID) ?? -1
         published.withLockedValue { $0 += Int(last + 1) }

@@ -12,6 +12,7 @@ enum TLSStreamProbe {
   static func bytesPerSecond(shape: WANShape, for time: TimeAmount) async throws -> Double {
     let directory = FileManager.default.temporaryDirectory.path + "/meridian-tls-probe-\(getpid())"
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    // Files that stay behind do not spoil the measurement.
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let authority = try CertificateAuthority(commonName: "measurement", days: 1)
     let files = try authority.issueFiles(
@@ -49,7 +50,7 @@ enum TLSStreamProbe {
     let after = arrived.withLockedValue { $0 }
     let seconds = (ContinuousClock.now - start).inSeconds
     connection.close()
-    try? await connection.closeFuture.get()
+    await connection.closeFuture.settled()
     await link.stop()
     return Double(after - before) / seconds
   }

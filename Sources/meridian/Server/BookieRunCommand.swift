@@ -1,8 +1,8 @@
+import Region
 import Commands
 import EventLoops
 import Glibc
 import Inputs
-import Mesh
 import Telemetry
 import Transport
 

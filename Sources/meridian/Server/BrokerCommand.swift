@@ -1,7 +1,7 @@
+import Region
 import Commands
 import EventLoops
 import Glibc
-import Mesh
 import Telemetry
 import Transport
 

@@ -1,6 +1,6 @@
+import Region
 import Commands
 import Inputs
-import Mesh
 
 /// What every process with a broker takes.
 struct BrokerOptions: ParsableArguments {

@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Commands
 import FoundationEssentials
 import Inputs

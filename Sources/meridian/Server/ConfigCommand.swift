@@ -1,6 +1,7 @@
+import Region
+import JSONCoding
 import Bytes
 import Commands
-import Mesh
 
 /// `meridian config`: what configuration files can say, and what comes of them.
 struct ConfigCommand: AsyncParsableCommand {
@@ -43,7 +44,7 @@ struct ConfigCommand: AsyncParsableCommand {
       let configuration = try EffectiveConfiguration(role: role.role, file: config)
       let entries = try keys.isEmpty ? configuration.entries : keys.map { try configuration.entry($0) }
       if json {
-        return try JSONOutput.print(.object(NameMap(entries.map { ($0.key, JSONValue.string($0.value)) })))
+        return try JSONOutput.print(JSONValue.object(NameMap(entries.map { ($0.key, JSONValue.string($0.value)) })))
       }
       if keys.count == 1 { return print(entries[0].value) }
       var table = Table("KEY", "VALUE")

@@ -1,3 +1,4 @@
+import JSONCoding
 import Commands
 
 /// `meridian health`: whether a region serves, as an exit code.
@@ -22,14 +23,14 @@ struct HealthCommand: AsyncParsableCommand {
     do {
       let answer = try await session.send(.get("brokers/health", query: [("details", "true")]))
       if options.json {
-        try JSONOutput.print(.object(["healthy": .bool(true), "adminUrl": .string(address), "state": answer]))
+        try JSONOutput.print(JSONValue.object(["healthy": .bool(true), "adminUrl": .string(address), "state": answer]))
       } else {
         print(answer.text)
       }
     } catch {
       if options.json {
         try JSONOutput.print(
-          .object(["healthy": .bool(false), "adminUrl": .string(address), "state": .string("\(error)")]))
+          JSONValue.object(["healthy": .bool(false), "adminUrl": .string(address), "state": .string("\(error)")]))
       }
       throw CommandFailure("\(address) is not healthy: \(error)")
     }

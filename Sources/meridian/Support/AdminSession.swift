@@ -1,5 +1,6 @@
-import Admin
-import Broker
+import AdminClient
+import Catalog
+import JSONCoding
 import Commands
 import EventLoops
 import Glibc

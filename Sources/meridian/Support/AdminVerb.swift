@@ -1,4 +1,5 @@
-import Admin
+import AdminClient
+import JSONCoding
 import Commands
 
 /// One call of the admin API, below `/admin/v2/`, or anywhere if its path begins with `/`.

@@ -1,4 +1,5 @@
-import Broker
+import Catalog
+import JSONCoding
 import Bytes
 import Glibc
 import Mesh
@@ -7,11 +8,6 @@ import Mesh
 enum JSONOutput {
   static func print(_ value: some Encodable) throws {
     Swift.print(String(decoding: try PolicyJSON.encode(value, isIndented: true), as: UTF8.self))
-  }
-
-  /// Prints what a region answered, as it is or re-indented.
-  static func print(_ body: JSONValue) throws {
-    Swift.print(String(decoding: try PolicyJSON.encode(body, isIndented: true), as: UTF8.self))
   }
 
   /// A document on one line, for streams of them.
@@ -25,46 +21,7 @@ enum JSONOutput {
 }
 
 /// Any JSON value: what a region answers, kept as it came.
-enum JSONValue: Codable, Sendable, Equatable {
-  case null
-  case bool(Bool)
-  case integer(Int64)
-  case number(Double)
-  case string(String)
-  case array([JSONValue])
-  case object(NameMap<JSONValue>)
-
-  init(from decoder: any Decoder) throws {
-    let container = try decoder.singleValueContainer()
-    if container.decodeNil() {
-      self = .null
-    } else if let value = try? container.decode(Bool.self) {
-      self = .bool(value)
-    } else if let value = try? container.decode(Int64.self) {
-      self = .integer(value)
-    } else if let value = try? container.decode(Double.self) {
-      self = .number(value)
-    } else if let value = try? container.decode(String.self) {
-      self = .string(value)
-    } else if let value = try? container.decode([JSONValue].self) {
-      self = .array(value)
-    } else {
-      self = .object(try container.decode(NameMap<JSONValue>.self))
-    }
-  }
-
-  func encode(to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
-    switch self {
-    case .null: try container.encodeNil()
-    case .bool(let value): try container.encode(value)
-    case .integer(let value): try container.encode(value)
-    case .number(let value): try container.encode(value)
-    case .string(let value): try container.encode(value)
-    case .array(let value): try container.encode(value)
-    case .object(let value): try container.encode(value)
-    }
-  }
+extension JSONValue {
 
   subscript(_ key: String) -> JSONValue {
     if case .object(let fields) = self { return fields[key] ?? .null }

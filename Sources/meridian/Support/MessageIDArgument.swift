@@ -1,3 +1,4 @@
+import JSONCoding
 import Bytes
 import Commands
 import Inputs

@@ -1,3 +1,4 @@
+@testable import AdminClient
 import Bookie
 import Bytes
 import EventLoops

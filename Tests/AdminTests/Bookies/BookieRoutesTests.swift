@@ -1,3 +1,4 @@
+@testable import AdminClient
 import EventLoops
 import Foundation
 import Ledgers

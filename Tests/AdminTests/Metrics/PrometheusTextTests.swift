@@ -1,4 +1,5 @@
-import Broker
+@testable import Statistics
+@testable import Catalog
 import Testing
 
 @testable import Admin

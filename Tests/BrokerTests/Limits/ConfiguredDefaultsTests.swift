@@ -1,3 +1,5 @@
+@testable import Topics
+@testable import Catalog
 import Testing
 
 @testable import Broker
@@ -14,24 +16,24 @@ import Testing
 
   @Test func holdWhereNoPolicySaysOtherwise() {
     let defaults = policies { configuration, _ in
-      configuration.maxConsumersPerTopic = 3
-      configuration.maxSubscriptionsPerTopic = 4
+      configuration.defaults.maxConsumersPerTopic = 3
+      configuration.defaults.maxSubscriptionsPerTopic = 4
       configuration.backlogQuotaDefaultLimitBytes = 1000
       configuration.subscriptionTypesEnabled = ["Shared"]
       configuration.schemaCompatibilityStrategy = .backward
     }
-    #expect(defaults.maxConsumers == 3 && defaults.maxSubscriptions == 4)
+    #expect(defaults.applied.maxConsumersPerTopic == 3 && defaults.applied.maxSubscriptionsPerTopic == 4)
     #expect(defaults.backlogQuotas[BacklogQuota.destinationStorage]?.limitSize == 1000)
     #expect(defaults.subscriptionTypes == ["Shared"] && defaults.schemaCompatibility == .backward)
 
     let own = policies { configuration, namespace in
-      configuration.maxConsumersPerTopic = 3
+      configuration.defaults.maxConsumersPerTopic = 3
       configuration.backlogQuotaDefaultLimitBytes = 1000
       namespace.maxConsumersPerTopic = 0
       namespace.backlogQuotaMap[BacklogQuota.destinationStorage] = BacklogQuota(
         limitSize: 7, policy: .producerException)
     }
-    #expect(own.maxConsumers == 0 && own.backlogQuotas[BacklogQuota.destinationStorage]?.limitSize == 7)
+    #expect(own.applied.maxConsumersPerTopic == 0 && own.backlogQuotas[BacklogQuota.destinationStorage]?.limitSize == 7)
   }
 
   /// A namespace cannot give up what the broker demands.

@@ -1,3 +1,5 @@
+@testable import Topics
+@testable import Catalog
 import EventLoops
 import PulsarWire
 import TestSupport
@@ -95,8 +97,8 @@ import Testing
     try await TestRegion.with { region in
       let name = try TopicName(topic)
       try await region.broker.createTopic(name)
-      try await region.policies.updateTopicPolicies(name) { $0.maxConsumerPerTopic = 2 }
-      let before = try await region.policies.updateTopicPolicies(name, isGlobal: true) { $0.maxProducerPerTopic = 3 }
+      try await region.policies.updateTopicPolicies(name) { $0.maxConsumersPerTopic = 2 }
+      let before = try await region.policies.updateTopicPolicies(name, isGlobal: true) { $0.maxProducersPerTopic = 3 }
       let loaded = try #require(region.broker.loadedTopic(name))
       await region.broker.deleteInactive(loaded)
       #expect(try await !region.broker.exists(name))

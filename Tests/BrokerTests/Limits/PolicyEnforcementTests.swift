@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Subscriptions
+@testable import Catalog
 import EventLoops
 import Ledgers
 import PulsarWire
@@ -28,7 +31,7 @@ import TopicLog
   @Test(arguments: ["persistent", "non-persistent"])
   func whoPublishesFasterThanTheTopicsRateIsReadLater(domain: String) async throws {
     try await TestRegion.with { region in
-      try await set(region) { $0.publishMaxMessageRate["eu"] = PublishRate(publishThrottlingRateInByte: 1000) }
+      try await set(region) { $0.publishRate["eu"] = PublishRate(publishThrottlingRateInByte: 1000) }
       let name = "\(domain)://public/default/t"
       let client = try await region.connect()
       try await client.producer(name)
@@ -40,10 +43,10 @@ import TopicLog
         #expect(try await region.broker.topicStats(try TopicName(name)).publishRateLimitedTimes > 0)
       }
       // At a byte a second the next would be due in a minute, but the operator changes his mind.
-      try await set(region) { $0.publishMaxMessageRate["eu"] = PublishRate(publishThrottlingRateInByte: 1) }
+      try await set(region) { $0.publishRate["eu"] = PublishRate(publishThrottlingRateInByte: 1) }
       try await publish(client, 1, from: 2)
       let next = Task { try await publish(client, 1, from: 3) }
-      try await set(region) { $0.publishMaxMessageRate = [:] }
+      try await set(region) { $0.publishRate = [:] }
       try await next.value
       try await client.close()
     }
@@ -135,7 +138,7 @@ import TopicLog
   @Test func consumersThatSubscribeTooOftenAreRefused() async throws {
     try await TestRegion.with { region in
       try await set(region) {
-        $0.clusterSubscribeRate["eu"] = SubscribeRate(subscribeThrottlingRatePerConsumer: 1, ratePeriodInSecond: 3600)
+        $0.subscribeRate["eu"] = SubscribeRate(subscribeThrottlingRatePerConsumer: 1, ratePeriodInSecond: 3600)
       }
       let client = try await region.connect()
       try await client.subscribe(topic, "s", id: 1) { $0.consumerName = "c" }

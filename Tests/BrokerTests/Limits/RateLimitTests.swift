@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Subscriptions
+@testable import Catalog
 import EventLoops
 import Testing
 

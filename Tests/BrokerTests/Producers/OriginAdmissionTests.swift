@@ -1,3 +1,4 @@
+@testable import Access
 import PulsarWire
 import Testing
 

@@ -1,3 +1,5 @@
+@testable import Topics
+@testable import Access
 import Bytes
 import PulsarWire
 import Testing
@@ -97,9 +99,9 @@ import Testing
     buffer.writeInteger(Int64(4))
     buffer.writeInteger(UInt32(0))
     let progress = try #require(TopicProgress(maximumProducers: 10, snapshot: Array(buffer.readableBytesView)))
-    #expect(progress.origins.persisted == [us: at(3, 4)] && progress.counters.localBytes == 7)
+    #expect(progress.judge.origins.persisted == [us: at(3, 4)] && progress.counters.localBytes == 7)
     let again = try #require(TopicProgress(maximumProducers: 10, snapshot: progress.encode()))
-    #expect(again.origins.persisted == progress.origins.persisted)
+    #expect(again.judge.origins.persisted == progress.judge.origins.persisted)
   }
 
   /// Whatever is sent, repeated, lost or failed: what is stored is the chain without gaps and without repetitions.

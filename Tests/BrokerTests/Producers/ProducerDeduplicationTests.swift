@@ -1,3 +1,4 @@
+@testable import Topics
 import Bytes
 import Testing
 

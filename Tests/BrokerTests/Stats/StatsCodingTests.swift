@@ -1,3 +1,5 @@
+@testable import Statistics
+@testable import Catalog
 import Testing
 
 @testable import Broker

@@ -1,3 +1,4 @@
+@testable import Broker
 import Bytes
 import EventLoops
 import Ledgers

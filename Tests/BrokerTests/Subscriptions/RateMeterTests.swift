@@ -1,3 +1,4 @@
+@testable import Statistics
 import EventLoops
 import Testing
 

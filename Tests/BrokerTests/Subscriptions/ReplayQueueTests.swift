@@ -1,3 +1,4 @@
+@testable import Subscriptions
 import Testing
 import TopicLog
 

@@ -1,3 +1,4 @@
+@testable import Subscriptions
 import TestSupport
 import Testing
 import TopicLog

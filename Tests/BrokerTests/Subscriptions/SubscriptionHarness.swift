@@ -1,3 +1,4 @@
+@testable import Subscriptions
 import Bytes
 import EventLoops
 import MetadataStore

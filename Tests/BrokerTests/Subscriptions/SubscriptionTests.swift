@@ -1,3 +1,4 @@
+@testable import Subscriptions
 import Bytes
 import TestSupport
 import Testing

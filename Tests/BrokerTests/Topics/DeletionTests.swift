@@ -1,3 +1,4 @@
+@testable import Catalog
 import MetadataStore
 import PulsarWire
 import TestSupport

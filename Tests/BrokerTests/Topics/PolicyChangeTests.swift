@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Statistics
+@testable import Catalog
 import EventLoops
 import TestSupport
 import Testing
@@ -42,9 +45,9 @@ private final class SlowReplicators: TopicReplicatorFactory {
       try await region.broker.createSubscription("s", on: name, at: .earliest)
       let topic = try #require(region.broker.loadedTopic(name))
       var with = try await topic.onLoop { $0.policies }
-      with.remoteClusters = ["us"]
+      with.plan.remoteClusters = ["us"]
       var without = with
-      without.remoteClusters = []
+      without.plan.remoteClusters = []
       await topic.apply(with)
       #expect(try await topic.onLoop { $0.runningReplicators.count } == 1)
       let (taken, given) = (without, with)
@@ -54,7 +57,7 @@ private final class SlowReplicators: TopicReplicatorFactory {
       // The second change must wait, however often it could have had its turn.
       for _ in 0..<200 {
         await Task.yield()
-        #expect(try await topic.onLoop { $0.policies.remoteClusters } == [])
+        #expect(try await topic.onLoop { $0.policies.plan.remoteClusters } == [])
       }
       try await topic.onLoop { _ in replicators.release() }
       await removal.value

@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Statistics
+@testable import Catalog
 import EventLoops
 import PulsarWire
 import TestSupport
@@ -37,7 +40,7 @@ private final class RestingReplicators: TopicReplicatorFactory {
       try await client.producer(name.description)
       let topic = try #require(broker.loadedTopic(name))
       var policies = try await topic.onLoop { $0.policies }
-      policies.remoteClusters = ["us"]
+      policies.plan.remoteClusters = ["us"]
       policies.inactiveSeconds = 1
       await topic.apply(policies)
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
@@ -66,14 +69,14 @@ private final class RestingReplicators: TopicReplicatorFactory {
       try await region.broker.createSubscription("s", on: name, at: .earliest)
       let topic = try #require(region.broker.loadedTopic(name))
       var policies = try await topic.onLoop { $0.policies }
-      policies.remoteClusters = ["us"]
+      policies.plan.remoteClusters = ["us"]
       policies.deletesCaughtUp = true
       // The topic itself deletes nothing during the test.
       policies.inactiveSeconds = 3600
       await topic.apply(policies)
       func isForsaken() async throws -> Bool {
         try await topic.onLoop { topic in
-          topic.replicators["us"]?.replicator?.rest()
+          topic.runningReplicators["us"]?.rest()
           #expect(topic.useElsewhere == nil)
           return topic.isForsaken(nowMs: .max / 2)
         }

@@ -1,3 +1,5 @@
+@testable import Schemas
+@testable import Catalog
 import PulsarWire
 import TestSupport
 import Testing

@@ -1,3 +1,5 @@
+@testable import Topics
+@testable import Catalog
 import PulsarWire
 import TestSupport
 import Testing

@@ -1,3 +1,4 @@
+@testable import Catalog
 import Bytes
 import PulsarWire
 import TestSupport

@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Statistics
+@testable import Catalog
 import PulsarWire
 import Testing
 import TopicLog

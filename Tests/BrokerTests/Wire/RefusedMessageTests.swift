@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Schemas
+@testable import Catalog
 import Bytes
 import Checksums
 import PulsarWire

@@ -1,3 +1,6 @@
+@testable import Topics
+@testable import Statistics
+@testable import Catalog
 import PulsarWire
 import TestSupport
 import Testing
@@ -31,7 +34,7 @@ import TopicLog
       #expect(try await loaded.onLoop { $0.log.cursors["pulsar.repl.us"]?.properties } == ["new": 1])
       // This one may have been sent the message before it was taken back.
       var policies = try await loaded.onLoop { $0.policies }
-      policies.remoteClusters.insert("ap")
+      policies.plan.remoteClusters.insert("ap")
       await loaded.apply(policies)
       #expect(try await loaded.onLoop { $0.log.cursors["pulsar.repl.ap"]?.properties } == [:])
       try await client.close()

@@ -1,3 +1,4 @@
+@testable import Catalog
 import PulsarWire
 import TestSupport
 import Testing

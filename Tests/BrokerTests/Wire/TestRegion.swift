@@ -1,3 +1,5 @@
+@testable import Topics
+@testable import Catalog
 import Bookie
 import EventLoops
 import Ledgers

@@ -1,4 +1,4 @@
-import Broker
+@testable import Catalog
 import EventLoops
 import Testing
 

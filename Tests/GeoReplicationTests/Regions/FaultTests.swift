@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 import GeoReplication
 import TestSupport
 import Testing

@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import GeoReplication
 import TestSupport
 import Testing

@@ -1,4 +1,5 @@
-import Broker
+import Statistics
+import Catalog
 import GeoReplication
 import TestSupport
 import Testing
@@ -24,19 +25,21 @@ import Testing
   @Test func whatIsSetForAllRegionsReachesThem() async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("global")
-      func maximum(_ region: GeoRegion) -> Int? { region.policies.cachedTopicPolicies(for: topic)?.maxConsumerPerTopic }
+      func maximum(_ region: GeoRegion) -> Int? {
+        region.policies.cachedTopicPolicies(for: topic)?.maxConsumersPerTopic
+      }
       // Set while the regions do not reach each other: the later one counts, and a region's own goes before both.
       try await pair.toEU.setRefusing(true)
       try await pair.toEU.reset()
-      try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumerPerTopic = 5 }
+      try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumersPerTopic = 5 }
       await eventually { maximum(pair.us) == 5 }
       #expect(maximum(pair.eu) == nil)
       try await pair.toEU.setRefusing(false)
       await eventually { maximum(pair.eu) == 5 }
-      try await pair.eu.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumerPerTopic = 6 }
+      try await pair.eu.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumersPerTopic = 6 }
       await eventually { maximum(pair.us) == 6 }
-      try await pair.us.policies.updateTopicPolicies(topic) { $0.maxConsumerPerTopic = 7 }
-      try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumerPerTopic = nil }
+      try await pair.us.policies.updateTopicPolicies(topic) { $0.maxConsumersPerTopic = 7 }
+      try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumersPerTopic = nil }
       await eventually { maximum(pair.eu) == nil }
       #expect(maximum(pair.us) == 7)
     }
@@ -50,7 +53,7 @@ import Testing
       try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.replicationClusters = ["us"] }
       for region in [pair.us, pair.eu] {
         let loaded = try #require(region.broker.loadedTopic(topic))
-        await eventually(on: loaded.eventLoop) { loaded.policies.remoteClusters.isEmpty }
+        await eventually(on: loaded.eventLoop) { loaded.policies.plan.remoteClusters.isEmpty }
       }
     }
   }

@@ -1,4 +1,4 @@
-import Broker
+@testable import Topics
 import Bytes
 import PulsarWire
 import Testing

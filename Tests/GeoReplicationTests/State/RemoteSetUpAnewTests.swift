@@ -1,4 +1,4 @@
-import Broker
+@testable import Statistics
 import EventLoops
 import Testing
 import TopicLog

@@ -1,4 +1,4 @@
-import Broker
+import Statistics
 import EventLoops
 import GeoReplication
 import Testing

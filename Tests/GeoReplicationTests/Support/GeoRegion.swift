@@ -1,3 +1,5 @@
+import Topics
+import Catalog
 import Bookie
 import Broker
 import EventLoops

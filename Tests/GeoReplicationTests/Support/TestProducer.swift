@@ -1,4 +1,4 @@
-import Broker
+import Catalog
 import Bytes
 import EventLoops
 import PulsarClient

@@ -1,4 +1,4 @@
-import Broker
+@testable import Statistics
 import GeoReplication
 import Testing
 

@@ -1,4 +1,3 @@
-import Broker
 import Bytes
 import Compression
 import EventLoops

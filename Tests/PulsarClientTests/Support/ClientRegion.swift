@@ -1,3 +1,5 @@
+import Topics
+import Catalog
 import Bookie
 import Broker
 import EventLoops
@@ -93,7 +95,7 @@ final class ClientRegion: Sendable {
   ) -> Broker {
     var configuration = BrokerConfiguration(clusterName: "eu")
     configuration.brokerServicePort = port
-    configuration.brokerDeduplicationEnabled = deduplicates
+    configuration.defaults.deduplicationEnabled = deduplicates
     return Broker(
       configuration: configuration, metadata: store, ledgers: ledgers, policies: policies, group: group, logger: logger)
   }

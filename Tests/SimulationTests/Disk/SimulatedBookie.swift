@@ -1,3 +1,4 @@
+@testable import Simulation
 import BookieWire
 import EventLoops
 import Telemetry
@@ -45,7 +46,7 @@ final class SimulatedBookie {
   private var reports: [String] = []
 
   init(
-    id: String, chance: Chance, tally: Tally, clock: SimulatedClock,
+    id: String, chance: Dice, tally: Tally, clock: SimulatedClock,
     _ change: (inout BookieConfiguration) -> Void = { _ in }
   ) throws {
     self.id = id

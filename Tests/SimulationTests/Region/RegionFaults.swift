@@ -1,3 +1,4 @@
+@testable import Simulation
 extension RegionSimulation {
   /// One fault of any kind.
   func fault() {

@@ -1,3 +1,4 @@
+@testable import Simulation
 extension RegionSimulation {
   /// Deliberate mistakes, to prove that the checks find them.
   enum Mutation: String, CaseIterable, Sendable {

@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Bookie
 @testable import Ledgers
 
@@ -23,7 +24,7 @@ struct RegionShape {
   /// How long a repair waits for the writer of a ledger that misses a bookie.
   let graceMs: Int64
 
-  init(_ chance: Chance) {
+  init(_ chance: Dice) {
     let (size, writeQuorum, ackQuorum) = chance.pick([
       (3, 2, 2), (3, 3, 2), (3, 3, 3), (5, 3, 2), (4, 2, 1), (1, 1, 1), (5, 3, 3), (2, 2, 2), (4, 3, 2), (3, 3, 2),
     ])

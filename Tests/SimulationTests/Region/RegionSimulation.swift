@@ -1,3 +1,4 @@
+@testable import Simulation
 import BookieWire
 import Bytes
 
@@ -8,7 +9,7 @@ import Bytes
 /// bookies with their real storage on simulated disks. First faults of every kind, then none, and everything must come to its
 /// end.
 final class RegionSimulation {
-  let chance: Chance
+  let chance: Dice
   let tally: Tally
   let network: SimulatedNetwork
   let metadata: SimulatedMetadata
@@ -22,7 +23,7 @@ final class RegionSimulation {
   private var auditor: SimulatedAuditor?
 
   init(seed: UInt64, tally: Tally = Tally(), mutation: Mutation? = nil) throws {
-    chance = Chance(seed)
+    chance = Dice(seed)
     self.tally = tally
     self.mutation = mutation
     shape = RegionShape(chance)

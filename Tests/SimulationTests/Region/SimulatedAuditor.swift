@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Ledgers
 
 /// Looks for bookies that are gone and journals that are damaged, and has workers repair the ledgers concerned.

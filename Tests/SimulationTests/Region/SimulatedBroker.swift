@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Ledgers
 
 /// Takes the topic over: ends the last ledgers of its chain, puts a new one behind them, and writes to it. Several of these

@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Ledgers
 
 /// The metadata of a simulated region: ledgers, one topic's chain of them, what is to be repaired. Answers get lost, whether or

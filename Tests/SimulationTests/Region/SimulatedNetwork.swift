@@ -1,3 +1,4 @@
+@testable import Simulation
 import BookieWire
 import EventLoops
 
@@ -20,7 +21,7 @@ final class SimulatedNetwork {
 
   static let millisecond: UInt64 = 1_000_000
 
-  let chance: Chance
+  let chance: Dice
   let tally: Tally
   var faults = Faults()
   /// Whether messages are parts of streams.
@@ -38,7 +39,7 @@ final class SimulatedNetwork {
   /// Differs if anything happened differently.
   private(set) var trace: UInt64 = 0xCBF2_9CE4_8422_2325
 
-  init(chance: Chance, tally: Tally) {
+  init(chance: Dice, tally: Tally) {
     self.chance = chance
     self.tally = tally
   }

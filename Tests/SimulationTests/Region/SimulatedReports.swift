@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Ledgers
 
 /// What one client has to tell auto-recovery of a ledger, and when the metadata store has it.

@@ -1,3 +1,4 @@
+@testable import Simulation
 import BookieWire
 
 @testable import Bookie

@@ -1,3 +1,4 @@
+@testable import Simulation
 @testable import Bookie
 @testable import Ledgers
 

@@ -1,3 +1,4 @@
+@testable import Simulation
 import BookieWire
 import Bytes
 
@@ -22,7 +23,7 @@ final class StorageSimulation {
     var entry: Int64
   }
 
-  let chance: Chance
+  let chance: Dice
   let tally: Tally
   private let bookie: SimulatedBookie
   private var acknowledged: Set<ID> = []
@@ -39,7 +40,7 @@ final class StorageSimulation {
   private var nextLedger: Int64 = 6
 
   init(seed: UInt64, tally: Tally = Tally(), mutation: Mutation? = nil) throws {
-    chance = Chance(seed)
+    chance = Dice(seed)
     self.tally = tally
     bookie = try SimulatedBookie(id: "b", chance: chance, tally: tally, clock: SimulatedClock()) {
       if mutation == .deletedLedgersAreForgotten { $0.deletedLedgerMemory = .zero }

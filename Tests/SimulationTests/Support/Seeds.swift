@@ -1,3 +1,4 @@
+@testable import Simulation
 import EventLoops
 import Foundation
 import Testing

@@ -17,12 +17,17 @@ struct Auditor {
 
   /// Runs until the task is cancelled.
   func run() async {
+    let role = LeasedKey(
+      UnderReplicationStore.auditor, value: Array(name.utf8), .exclusive, ttl: configuration.leaseTTL, in: metadata)
     while !Task.isCancelled {
-      var lease: MetadataLease?
       do {
-        let granted = try await metadata.grantLease(ttl: configuration.leaseTTL)
-        lease = granted
-        if try await elect(granted) { try await audit(granted) }
+        while true {
+          let other = try await role.take()
+          statistics.add { $0.electionAttempts += 1 }
+          if other == nil { break }
+          try await pause(for: configuration.pollInterval)
+        }
+        if let lease = role.lease { try await audit(lease) }
       } catch is CancellationError {
       } catch {
         if !Task.isCancelled {
@@ -30,20 +35,9 @@ struct Auditor {
         }
       }
       statistics.add { $0.isAuditor = false }
-      try? await lease?.revoke()
-      try? await pause(for: configuration.pollInterval)
+      await role.release()
+      await pauseUnlessCancelled(for: configuration.pollInterval)
     }
-  }
-
-  /// Waits until this is the auditor; false if the lease ended before.
-  private func elect(_ lease: MetadataLease) async throws -> Bool {
-    while !lease.isExpired {
-      let key = try await client.marks.acquire(UnderReplicationStore.auditor, holder: name, lease: lease)
-      statistics.add { $0.electionAttempts += 1 }
-      if key != nil { return true }
-      try await pause(for: configuration.pollInterval)
-    }
-    return false
   }
 
   private func audit(_ lease: MetadataLease) async throws {

@@ -1,3 +1,4 @@
+import EventLoops
 import Bytes
 
 /// What a check of a ledger's copies found.
@@ -63,7 +64,7 @@ struct LedgerVerifier {
       var chunk: [EntryID] = []
       var average = 64 << 10
       var incomplete: Set<String> = []
-      let samples = Set((0..<Self.samples).map { _ in EntryID.random(in: fragment.firstEntry...fragment.lastEntry) })
+      let samples = Set((0..<Self.samples).map { _ in Chance.number(in: fragment.firstEntry...fragment.lastEntry) })
       for entry in fragment.firstEntry...fragment.lastEntry where isChosen(entry, fragment, samples) {
         chunk.append(entry)
         guard chunk.count >= max(1, min(maximumEntries, (4 << 20) / average)) else { continue }
@@ -88,7 +89,7 @@ struct LedgerVerifier {
     // Each place's first and last entries are among the first and last ones of the fragment.
     let edge = EntryID(fragment.striping.ensembleSize)
     if entry - fragment.firstEntry < edge || fragment.lastEntry - entry < edge { return true }
-    return samples.contains(entry) || (percentage > 0 && Int.random(in: 0..<100) < percentage)
+    return samples.contains(entry) || (percentage > 0 && Chance.number(in: 0...99) < percentage)
   }
 
   /// Returns the mean size of the entries.

@@ -33,7 +33,7 @@ struct ReplicationWorker {
         let page = try await marks.list(after: after, limit: 500)
         after = page.count < 500 ? nil : page.last?.ledger.ledgerID
         let now = UnderReplicationStore.nowMs()
-        for mark in page.shuffled() where isDue(mark.ledger, now) {
+        for mark in Chance.shuffled(page) where isDue(mark.ledger, now) {
           if lease?.isExpired != false { lease = try await metadata.grantLease(ttl: configuration.leaseTTL) }
           if let lease { try await work(on: mark.ledger.ledgerID, lease) }
         }
@@ -44,7 +44,7 @@ struct ReplicationWorker {
         logger.warning("The repair of ledgers was interrupted; trying again.", metadata: ["error": "\(error)"])
       }
     }
-    try? await lease?.revoke()
+    await lease?.release()
   }
 
   /// An attempt that is further away than any pause was put off by another clock.
@@ -59,6 +59,7 @@ struct ReplicationWorker {
       // It may have been repaired between the listing and the lock.
       if let mark = try await marks.read(id) { try await repair(mark.ledger, lease) }
     } catch {
+      // The lock ends with its lease at the latest.
       try? await marks.release(lock, version)
       throw error
     }

@@ -23,6 +23,7 @@ extension BookieMeasurements {
       try await fill(filled, ledgerID: Self.coldLedger, entries: coldEntries, payloadBytes: options.readSize.bytes)
       try await filled.stop()
     } catch {
+      // The failure that led here is the one to report.
       try? await filled.stop()
       throw error
     }

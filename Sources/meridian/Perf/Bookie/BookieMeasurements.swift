@@ -26,9 +26,11 @@ final class BookieMeasurements {
     do {
       let result = try await body(bookie)
       try await bookie.stop()
+      // Files that stay behind do not spoil the measurement.
       try? FileManager.default.removeItem(atPath: directory)
       return result
     } catch {
+      // The failure that led here is the one to report.
       try? await bookie.stop()
       throw error
     }
@@ -42,10 +44,10 @@ final class BookieMeasurements {
     let gate = MeasureGate()
     return try await withThrowingTaskGroup(of: AddStream.Outcome.self) { group in
       for stream in streams { group.addTask { try await onThread { try stream.run(gate) } } }
-      try? await pause(for: warmup)
+      await pauseUnlessCancelled(for: warmup)
       gate.set(.measuring)
       let (start, cpu) = (ContinuousClock.now, CPUTime.process)
-      try? await pause(for: measured)
+      await pauseUnlessCancelled(for: measured)
       gate.set(.over)
       let (seconds, used) = ((ContinuousClock.now - start).inSeconds, CPUTime.process - cpu)
       var sum = AddStream.Outcome()

@@ -84,6 +84,7 @@ struct PerfBookieCommand: AsyncParsableCommand {
 
   func run() async throws {
     let root = "\(directory)/.meridian-perf-\(getpid())"
+    // Files that stay behind do not spoil the measurement.
     defer { try? FileManager.default.removeItem(atPath: root) }
     try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
     let run = BookieMeasurements(options: self, root: root, group: MultiThreadedEventLoopGroup.sized(threads))

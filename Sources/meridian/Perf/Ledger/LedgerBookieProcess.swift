@@ -56,6 +56,7 @@ struct LedgerBookieProcess: AsyncParsableCommand {
 
     /// Makes each sync of its journal take so much longer.
     func slowDown(microseconds: Int) {
+      // A bookie that has ended is as slow as can be.
       try? process.write("slow \(microseconds)\n")
     }
 
@@ -68,6 +69,7 @@ struct LedgerBookieProcess: AsyncParsableCommand {
     func end() {
       pause(false)
       process.send(SIGTERM)
+      // How it ends does not matter.
       _ = try? process.end.wait()
     }
   }

@@ -43,6 +43,7 @@ struct PerfLedgerCommand: AsyncParsableCommand {
 
   func run() async throws {
     let root = "\(directory)/.meridian-perf-\(getpid())"
+    // Files that stay behind do not spoil the measurement.
     defer { try? FileManager.default.removeItem(atPath: root) }
     try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
     let metadata = try await RocksDBStore.open(path: root + "/metadata")

@@ -1,0 +1,23 @@
+import Catalog
+/// A policy of ``PolicyTable`` as REST shows it below a topic.
+struct TopicPolicyEndpoint: Sendable {
+  static let all = PolicyTable.all.compactMap { TopicPolicyEndpoint($0) }
+
+  let path: String
+  let facts: PolicyFacts
+  /// The answer to GET; the namespace's policies are given if what applies is asked for.
+  let get: @Sendable (TopicPolicies, NamespacePolicies?, _ cluster: String) throws -> AdminResponse
+  /// Applies a body.
+  let set: @Sendable (inout TopicPolicies, AdminRequest) throws -> Void
+  /// Back to "not set".
+  let clear: @Sendable (inout TopicPolicies) -> Void
+
+  private init?(_ field: some PolicyDeclaration) {
+    guard let path = field.facts.topic?.path else { return nil }
+    self.path = path
+    facts = field.facts
+    get = { own, inherited, cluster in try .optional(own[field] ?? inherited?[field, in: cluster]) }
+    set = { policies, request in policies[field] = try request.value(of: field, path) }
+    clear = { $0[field] = nil }
+  }
+}

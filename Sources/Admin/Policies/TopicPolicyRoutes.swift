@@ -1,0 +1,100 @@
+import Catalog
+
+/// `…/{topic}/{policy}?isGlobal&applied`: the table of topic policies, and the few that need more than a field.
+struct TopicPolicyRoutes {
+  var services: AdminServices
+  var domain: TopicDomain
+
+  func register(_ routes: inout RouteBuilder) {
+    let one = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace/:topic"
+    for endpoint in TopicPolicyEndpoint.all { register(endpoint, &routes, one) }
+    // Routes below replace those of the table.
+
+    let policies = services.policies
+    let domain = domain
+    routes.set("\(one)/messageTTL", needs: .administer) { request in
+      // Pulsar's tools name the value in the query.
+      let seconds = try request.queryNumber("messageTTL") ?? request.value(Int.self, "messageTTL")
+      try await policies.updateTopicPolicies(try request.topic(domain), isGlobal: try request.flag("isGlobal")) {
+        $0.messageTTLInSeconds = seconds
+      }
+      return .noContent
+    }
+    routes.set("\(one)/backlogQuota", needs: .administer) { request in
+      let type = try NamespaceRoutes.quotaType(request)
+      let quota = try request.json(BacklogQuota.self, "backlog quota")
+      try await policies.updateTopicPolicies(try request.topic(domain), isGlobal: try request.flag("isGlobal")) {
+        $0.backlogQuotaMap = ($0.backlogQuotaMap ?? [:]).merging([type: quota]) { $1 }
+      }
+      return .noContent
+    }
+    routes.delete("\(one)/backlogQuota", needs: .administer) { request in
+      let type = try NamespaceRoutes.quotaType(request)
+      try await policies.updateTopicPolicies(try request.topic(domain), isGlobal: try request.flag("isGlobal")) {
+        $0.backlogQuotaMap?[type] = nil
+        if $0.backlogQuotaMap?.isEmpty == true { $0.backlogQuotaMap = nil }
+      }
+      return .noContent
+    }
+    routes.delete("\(one)/policies", needs: .administer) { request in
+      try await policies.clearTopicPolicies(try request.topic(domain))
+      return .noContent
+    }
+    registerReplication(&routes, one)
+  }
+
+  private func registerReplication(_ routes: inout RouteBuilder, _ one: String) {
+    let policies = services.policies
+    let domain = domain
+    routes.set("\(one)/replication", needs: .administer) { request in
+      let topic = try request.topic(domain)
+      let clusters = request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters")
+      guard !clusters.isEmpty else {
+        throw PolicyError(.preconditionFailed, "ClusterIds should not be null or empty")
+      }
+      try policies.validate(clusters: clusters, of: topic.namespace)
+      let allowed = try await policies.policies(for: topic.namespace).allowedClusters
+      if !allowed.isEmpty, let outside = clusters.first(where: { !allowed.contains($0) }) {
+        throw PolicyError(
+          .badRequest, "Cluster [\(outside)] is not in the list of allowed clusters of namespace \(topic.namespace)")
+      }
+      try await policies.updateTopicPolicies(topic, isGlobal: try request.flag("isGlobal")) {
+        $0.replicationClusters = clusters
+      }
+      return .noContent
+    }
+  }
+
+  private func register(
+    _ endpoint: TopicPolicyEndpoint, _ routes: inout RouteBuilder, _ one: String
+  ) {
+    let policies = services.policies
+    let cluster = services.localCluster
+    let domain = domain
+    let services = services
+    routes.get("\(one)/\(endpoint.path)", needs: .administer) { request in
+      let topic = try request.topic(domain)
+      let inherited = try await policies.policies(for: topic.namespace)
+      let record = try await policies.topicPolicies(for: topic)
+      if try request.flag("applied") {
+        return try endpoint.get(record.effective, inherited, cluster)
+      }
+      return try endpoint.get(try request.flag("isGlobal") ? record.global : record.local, nil, cluster)
+    }
+    routes.delete("\(one)/\(endpoint.path)", needs: .administer) { request in
+      try await policies.updateTopicPolicies(try request.topic(domain), isGlobal: try request.flag("isGlobal")) {
+        endpoint.clear(&$0)
+      }
+      return .noContent
+    }
+    routes.set("\(one)/\(endpoint.path)", needs: .administer) { request in
+      if endpoint.path == "persistence" {
+        try await services.check(try request.value(PersistencePolicies.self, endpoint.path))
+      }
+      try await policies.updateTopicPolicies(try request.topic(domain), isGlobal: try request.flag("isGlobal")) {
+        try endpoint.set(&$0, request)
+      }
+      return .stored(endpoint.facts)
+    }
+  }
+}

@@ -1,0 +1,305 @@
+import Catalog
+import Bytes
+import EventLoops
+import HTTP
+import Transport
+
+/// A client of the admin API: JSON in, JSON out, errors as one sentence with the server's own reason.
+///
+/// Connections are kept alive and reused; a call that finds none idle opens one. Calls may run at once.
+public final class AdminClient: Sendable {
+  /// What the server answered: status below 300, headers, body.
+  public struct Response: Sendable {
+    /// HTTP status.
+    public var status: Int
+    /// Headers in order.
+    public var headers: [(name: String, value: String)]
+    /// The body, empty for 204.
+    public var body: [UInt8]
+
+    /// The first header of the name, whatever its case.
+    public func header(_ name: String) -> String? {
+      headers.first { $0.name.lowercased() == name.lowercased() }?.value
+    }
+  }
+
+  /// Answers beyond this are refused.
+  public static let maximumAnswer = 256 << 20
+  private static let maximumRedirects = 5
+
+  /// The address, as given.
+  public let url: String
+  private let address: AdminURL
+  private let tls: TLSContext?
+  private let tlsConfiguration: TLSConfiguration
+  private let timeout: Duration
+  private let group: any EventLoopGroup
+  private let idle = NIOLockedValueBox<[HTTPClientConnection]>([])
+
+  /// Prepares a client; nothing is connected yet.
+  /// - Parameters:
+  ///   - url: `http://host:port` or `https://host:port`.
+  ///   - tls: certificates for `https`; nil: the system's trust roots and host name verification.
+  ///   - timeout: for each call, connecting included.
+  /// - Throws: `AdminClientError.badURL`, or what reading the certificates fails with.
+  public init(
+    url: String, tls: TLSConfiguration? = nil, timeout: Duration = .seconds(30),
+    group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+  ) throws {
+    self.url = url
+    address = try AdminURL(url)
+    tlsConfiguration = tls ?? TLSConfiguration()
+    self.tls = address.isTLS ? try TLSContext(tlsConfiguration, role: .client) : nil
+    self.timeout = timeout
+    self.group = group
+  }
+
+  /// Closes the idle connections. The client may still be used.
+  public func close() {
+    let connections = idle.withLockedValue { idle in
+      defer { idle = [] }
+      return idle
+    }
+    for connection in connections { connection.close() }
+  }
+
+  deinit {
+    close()
+  }
+
+  /// A path of percent-encoded components below `prefix`: `path("/admin/v2/tenants", "a/b")` is `/admin/v2/tenants/a%2Fb`.
+  public static func path(_ prefix: String, _ components: String...) -> String {
+    components.reduce(prefix) { $0 + "/" + PercentCoding.encode($1) }
+  }
+
+  /// The path of a topic below `/admin/v2`: `/admin/v2/persistent/tenant/namespace/topic`.
+  public static func path(of topic: TopicName) -> String {
+    path("/admin/v2/\(topic.domain.rawValue)", topic.namespace.tenant, topic.namespace.localName, topic.localName)
+  }
+
+  /// GET, decoded.
+  public func get<Value: Decodable>(
+    _ path: String, query: [String: String] = [:], as type: Value.Type = Value.self
+  ) async throws(AdminClientError) -> Value {
+    let response = try await send("GET", path, query: query)
+    return try decode(type, response, "GET \(path)")
+  }
+
+  /// GET of something that may not be set: nil for 204.
+  public func getOptional<Value: Decodable>(
+    _ path: String, query: [String: String] = [:], as type: Value.Type = Value.self
+  ) async throws(AdminClientError) -> Value? {
+    let response = try await send("GET", path, query: query)
+    return response.body.isEmpty ? nil : try decode(type, response, "GET \(path)")
+  }
+
+  /// GET as text.
+  public func text(_ path: String, query: [String: String] = [:]) async throws(AdminClientError) -> String {
+    String(decoding: try await send("GET", path, query: query).body, as: UTF8.self)
+  }
+
+  /// PUT with a JSON body.
+  @discardableResult
+  public func put(
+    _ path: String, query: [String: String] = [:], _ body: some Encodable & Sendable
+  ) async throws(AdminClientError) -> Response {
+    try await send("PUT", path, query: query, body: try encode(body, path))
+  }
+
+  /// PUT without a body.
+  @discardableResult
+  public func put(_ path: String, query: [String: String] = [:]) async throws(AdminClientError) -> Response {
+    try await send("PUT", path, query: query)
+  }
+
+  /// POST with a JSON body.
+  @discardableResult
+  public func post(
+    _ path: String, query: [String: String] = [:], _ body: some Encodable & Sendable
+  ) async throws(AdminClientError) -> Response {
+    try await send("POST", path, query: query, body: try encode(body, path))
+  }
+
+  /// POST without a body.
+  @discardableResult
+  public func post(_ path: String, query: [String: String] = [:]) async throws(AdminClientError) -> Response {
+    try await send("POST", path, query: query)
+  }
+
+  /// DELETE.
+  @discardableResult
+  public func delete(_ path: String, query: [String: String] = [:]) async throws(AdminClientError) -> Response {
+    try await send("DELETE", path, query: query)
+  }
+
+  /// Sends a request and returns the answer; a status of 400 or above is thrown as `refused` with the server's reason.
+  ///
+  /// Another broker may own what the path names: the request follows with method and body to where a 307 or 308 sends it.
+  /// Any other redirect is thrown as `refused` too, with the address that it names.
+  /// - Parameter path: percent-encoded, see `path(_:_:)`.
+  public func send(
+    _ method: String, _ path: String, query: [String: String] = [:], body: [UInt8]? = nil
+  ) async throws(AdminClientError) -> Response {
+    var target = path
+    if !query.isEmpty {
+      target +=
+        "?"
+        + query.sorted { $0.key < $1.key }
+        .map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.joined(separator: "&")
+    }
+    let deadline = ContinuousClock.now + timeout
+    var address = address
+    var redirects = 0
+    while true {
+      let answer = try await ask(address, method, target, body, deadline)
+      let (status, bytes) = (answer.head.status, Array(answer.body.readableBytesView))
+      if status < 300 {
+        return Response(status: status, headers: answer.head.headers.fields.map { ($0.name, $0.value) }, body: bytes)
+      }
+      guard status < 400 else {
+        throw .refused(status: status, reason: Self.reason(bytes), request: "\(method) \(path)")
+      }
+      let location = answer.head.headers["Location"]
+      let next = location.flatMap { AdminRedirect($0, from: address) }
+      // What was meant for TLS does not go on without it.
+      guard status == 307 || status == 308, let next, next.address.isTLS || !address.isTLS,
+        redirects < Self.maximumRedirects
+      else {
+        throw .refused(
+          status: status,
+          reason: "\(address) did nothing and points to \(location ?? "no other address"): use the address that serves",
+          request: "\(method) \(path)")
+      }
+      redirects += 1
+      (address, target) = (next.address, next.target)
+    }
+  }
+
+  private func ask(
+    _ address: AdminURL, _ method: String, _ target: String, _ body: [UInt8]?, _ deadline: ContinuousClock.Instant
+  ) async throws(AdminClientError) -> HTTPAnswer {
+    var headers = [("Host", address.host), ("Accept", "application/json, */*"), ("User-Agent", "meridian")]
+    if let body {
+      headers.append(("Content-Type", "application/json"))
+      headers.append(("Content-Length", String(body.count)))
+    } else if method != "GET" {
+      headers.append(("Content-Length", "0"))
+    }
+    let head = HTTPRequestHead(method: method, target: target, headers: HTTPHeaders(headers))
+    do {
+      return try await exchange(head, body.map { ByteBuffer(bytes: $0) }, with: address, deadline)
+    } catch let error as AdminClientError {
+      throw error
+    } catch {
+      throw .unreachable(url: address.description, reason: Self.sentence(error))
+    }
+  }
+
+  private func exchange(
+    _ request: HTTPRequestHead, _ body: ByteBuffer?, with address: AdminURL, _ deadline: ContinuousClock.Instant
+  ) async throws -> HTTPAnswer {
+    if address == self.address, let connection = idle.withLockedValue({ $0.popLast() }) {
+      do {
+        return try await exchange(request, body, on: connection, address, deadline)
+      } catch let error as AdminClientError {
+        throw error
+      } catch  where request.method == "GET" {
+        // The server closes idle connections; a question may be asked again on a new one.
+      } catch {
+        // Whether a change was made before the connection broke is unknown, unless it never left.
+        guard Self.neverLeft(error) else { throw error }
+      }
+    }
+    return try await exchange(request, body, on: connect(to: address, deadline), address, deadline)
+  }
+
+  /// A connection to the first of the hosts that can be reached; each has its share of the time.
+  private func connect(to address: AdminURL, _ deadline: ContinuousClock.Instant) async throws -> HTTPClientConnection {
+    let tls = address.isTLS ? try self.tls ?? TLSContext(tlsConfiguration, role: .client) : nil
+    var hosts = address.endpoints[...]
+    while true {
+      let left = deadline - .now
+      let share = max(.milliseconds(1), left / hosts.count)
+      let host = hosts.removeFirst()
+      do {
+        return try await HTTPClientConnection.connect(
+          host: host.host, port: host.port, tls: tls, on: group.next(), timeout: TimeAmount(share),
+          maximumAnswer: Self.maximumAnswer)
+      } catch {
+        guard hosts.isEmpty else { continue }
+        if case .connectTimeout = error as? ConnectionError {
+          throw AdminClientError.timeout(url: address.description, after: timeout)
+        }
+        throw error
+      }
+    }
+  }
+
+  private func exchange(
+    _ request: HTTPRequestHead, _ body: ByteBuffer?, on connection: HTTPClientConnection, _ address: AdminURL,
+    _ deadline: ContinuousClock.Instant
+  ) async throws -> HTTPAnswer {
+    let isLate = NIOLockedValueBox(false)
+    let alarm = connection.eventLoop.scheduleTask(in: TimeAmount(max(.zero, deadline - .now))) {
+      isLate.withLockedValue { $0 = true }
+      connection.close()
+    }
+    defer { alarm.cancel() }
+    do {
+      let answer = try await withTaskCancellationHandler {
+        try await connection.send(request, body: body)
+      } onCancel: {
+        connection.close()
+      }
+      if answer.isReusable, address == self.address {
+        idle.withLockedValue { $0.append(connection) }
+      } else {
+        connection.close()
+      }
+      return answer
+    } catch {
+      connection.close()
+      if isLate.withLockedValue({ $0 }) {
+        throw AdminClientError.timeout(url: address.description, after: timeout)
+      }
+      throw error
+    }
+  }
+
+  private func encode(_ body: some Encodable, _ path: String) throws(AdminClientError) -> [UInt8] {
+    do {
+      return try PolicyJSON.encode(body)
+    } catch {
+      throw .badAnswer(request: path, reason: "the body cannot be written as JSON: \(error)")
+    }
+  }
+
+  private func decode<Value: Decodable>(
+    _ type: Value.Type, _ response: Response, _ request: String
+  ) throws(AdminClientError) -> Value {
+    do {
+      return try PolicyJSON.decode(type, from: response.body, what: "answer")
+    } catch {
+      throw .badAnswer(request: request, reason: error.reason)
+    }
+  }
+
+  private struct Refusal: Decodable {
+    var reason: String?
+  }
+
+  private static func reason(_ body: [UInt8]) -> String {
+    if let refusal = try? PolicyJSON.decode(Refusal.self, from: body, what: "refusal"), let reason = refusal.reason {
+      return reason
+    }
+    return String(decoding: body.prefix(500), as: UTF8.self)
+  }
+
+  private static func neverLeft(_ error: any Error) -> Bool {
+    error as? ConnectionError == .closed
+  }
+
+  private static func sentence(_ error: any Error) -> String {
+    ErrorText.describe(error)
+  }
+}

@@ -1,0 +1,13 @@
+/// What policies ask for that this version does not have. Such a policy is kept and shown, as callers set it with other
+/// things, but nothing acts on it: whoever sets one is told so, and `docs/policies.md` lists them.
+public enum MissingFeature: String, Sendable {
+  case compaction = "topics are not compacted"
+  case tieredStorage = "there is no tiered storage"
+  case entryFilters = "the broker runs no filters"
+  case shadowTopics = "there are no shadow topics"
+  case resourceGroups = "there are no resource groups"
+  case authorization = "clients are not authenticated"
+  case balancing = "one broker serves all of a region's topics"
+  case pausing = "deliveries do not pause until acknowledgements are saved"
+
+}

@@ -1,0 +1,43 @@
+/// What is known of a policy whatever its type.
+public struct PolicyFacts: Sendable {
+  /// Its names for namespaces, or for topics.
+  public struct Place: Sendable {
+    /// In the stored record. Part of the format of stored data.
+    public let key: String
+    /// Below the namespace or topic in REST; nil if it has no route, or one that is written by hand.
+    public let path: String?
+  }
+
+  /// What it says, to follow "Show" and "Set".
+  public let summary: String
+  /// Nil: namespaces do not have it.
+  public var namespace: Place?
+  /// Nil: topics do not have it.
+  public var topic: Place?
+  /// Nil: the table gives it no verbs.
+  public var verb: PolicyVerb?
+  /// Why it has no effect; nil if it has one.
+  public var missing: MissingFeature?
+}
+
+/// How the command line sets a policy. The names are pulsar-admin's.
+public struct PolicyVerb: Sendable {
+  /// The flags that make up a value.
+  public enum Flags: Sendable {
+    /// One number, behind this letter or the verb's name.
+    case limit(Character)
+    /// `--enable` or `--disable`: the value itself, or this field of it.
+    case toggle(field: String? = nil)
+    case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
+    case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes
+  }
+
+  /// Behind `get-`, `set-` and `remove-` of `meridian namespaces`.
+  public let name: String
+  /// The same of `meridian topics`.
+  public let topicName: String
+  /// What `set-` takes.
+  public let flags: Flags
+  /// Flags for the example in its help.
+  public let example: String
+}

@@ -1,0 +1,41 @@
+/// What consists of many records and goes as one.
+package enum Deletion: Hashable, Sendable {
+  case partitionedTopic(TopicName)
+  case namespace(NamespaceName)
+  case tenant(String)
+}
+
+/// Deletions begin with a mark in the record of what goes: with that one write it is gone for everybody. What is left of it
+/// is removed behind the mark, the marked record last, so that it is known after a crash what is to be removed.
+extension PolicyStore {
+  /// Marks something as deleted. Nothing happens if it is marked already; throws `notFound`.
+  package func mark(_ deletion: Deletion) async throws {
+    switch deletion {
+    case .partitionedTopic(let topic):
+      try await update(.partitionedTopic(topic), PartitionedTopicMetadata.self) { present in
+        guard var metadata = present else {
+          throw PolicyError(.notFound, "Partitioned topic does not exist: \(topic)")
+        }
+        metadata.deleted = true
+        return metadata
+      }
+    case .namespace(let namespace):
+      try await update(.namespace(namespace), NamespacePolicies.self) { present in
+        guard var policies = present else { throw Self.missing(namespace) }
+        policies.isBeingDeleted = true
+        return policies
+      }
+    case .tenant(let tenant):
+      try await update(.tenant(tenant), TenantInfo.self) { present in
+        guard var info = present else { throw PolicyError(.notFound, "Tenant does not exist: \(tenant)") }
+        info.isBeingDeleted = true
+        return info
+      }
+    }
+  }
+
+  /// The partitions of a topic, also of one that is being deleted; nil if there is no record.
+  package func storedPartitions(of topic: TopicName) async throws -> Int? {
+    try await read(.partitionedTopic(topic), PartitionedTopicMetadata.self)?.partitions
+  }
+}

@@ -1,0 +1,92 @@
+extension PolicyStore {
+  /// What is set on a topic itself, in both scopes; for a partition that of its partitioned topic.
+  public func topicPolicies(for topic: TopicName) async throws -> TopicPolicyRecord {
+    try await read(.topicPolicies(topic.partitionedTopic), TopicPolicyRecord.self) ?? TopicPolicyRecord()
+  }
+
+  /// Changes what is set on a topic itself, in one scope. Throws `notFound` for the namespace, what `change` throws, and
+  /// `preconditionFailed` for values that make no sense.
+  @discardableResult
+  public func updateTopicPolicies(
+    _ topic: TopicName, isGlobal: Bool = false, _ change: (inout TopicPolicies) throws -> Void
+  ) async throws -> TopicPolicyRecord {
+    let topic = topic.partitionedTopic
+    guard cachedPolicies(for: topic.namespace) != nil else { throw Self.missing(topic.namespace) }
+    let changed = try await update(.topicPolicies(topic), TopicPolicyRecord.self) { present in
+      var record = present ?? TopicPolicyRecord()
+      let before = isGlobal ? record.global : record.local
+      var policies = before
+      try change(&policies)
+      try policies.check(insteadOf: before)
+      if isGlobal { record.setGlobal(policies, in: localCluster) } else { record.local = policies }
+      return record.isEmpty ? nil : record
+    }
+    return changed ?? TopicPolicyRecord()
+  }
+
+  /// Takes back everything set on a topic itself, for all regions too; no error if nothing is.
+  public func clearTopicPolicies(_ topic: TopicName) async throws {
+    try await update(.topicPolicies(topic.partitionedTopic), TopicPolicyRecord.self) { present in
+      guard var record = present else { return nil }
+      record.local = TopicPolicies()
+      record.setGlobal(TopicPolicies(), in: localCluster)
+      return record.isEmpty ? nil : record
+    }
+  }
+
+  /// Forgets what is set on a topic that is being deleted here, with `keepingGlobal` only what holds in this region; no error
+  /// if nothing is.
+  public func deleteTopicPolicies(_ topic: TopicName, keepingGlobal: Bool = false) async throws {
+    try await update(.topicPolicies(topic.partitionedTopic), TopicPolicyRecord.self) { present in
+      guard keepingGlobal, var record = present else { return nil }
+      record.local = TopicPolicies()
+      return record.isEmpty ? nil : record
+    }
+  }
+
+  /// The partitions of a topic; nil if it is not a partitioned topic, or is being deleted.
+  public func partitions(of topic: TopicName) async throws -> PartitionedTopicMetadata? {
+    try await read(.partitionedTopic(topic), PartitionedTopicMetadata.self).flatMap { $0.deleted ? nil : $0 }
+  }
+
+  /// Records a partitioned topic; throws `conflict` if there is one. Whether a plain topic of the name exists is the caller's
+  /// to check.
+  public func createPartitionedTopic(_ topic: TopicName, _ metadata: PartitionedTopicMetadata) async throws {
+    guard metadata.partitions > 0 else {
+      throw PolicyError(.preconditionFailed, "Number of partitions should be more than 0")
+    }
+    guard topic.partition == nil else {
+      throw PolicyError(.preconditionFailed, "Partitioned Topic Name should not contain '-partition-': \(topic)")
+    }
+    try PolicyCheck.properties(metadata.properties ?? [:])
+    try await update(.partitionedTopic(topic), PartitionedTopicMetadata.self) { present in
+      guard present?.deleted != true else {
+        throw PolicyError(.conflict, "Topic \(topic) is being deleted: try again")
+      }
+      guard present == nil else { throw PolicyError(.conflict, "This topic already exists: \(topic)") }
+      return metadata
+    }
+  }
+
+  /// Changes the record of a partitioned topic; throws `notFound`.
+  @discardableResult
+  public func updatePartitionedTopic(
+    _ topic: TopicName, _ change: (inout PartitionedTopicMetadata) throws -> Void
+  ) async throws -> PartitionedTopicMetadata {
+    let changed = try await update(.partitionedTopic(topic), PartitionedTopicMetadata.self) { present in
+      guard var metadata = present, !metadata.deleted else {
+        throw PolicyError(.notFound, "Partitioned topic does not exist: \(topic)")
+      }
+      let before = metadata.properties
+      try change(&metadata)
+      if metadata.properties != before { try PolicyCheck.properties(metadata.properties ?? [:]) }
+      return metadata
+    }
+    return changed ?? PartitionedTopicMetadata(partitions: 0)
+  }
+
+  /// Removes the record of a partitioned topic; no error if there is none.
+  public func removePartitionedTopic(_ topic: TopicName) async throws {
+    try await update(.partitionedTopic(topic), PartitionedTopicMetadata.self) { _ in nil }
+  }
+}

@@ -1,0 +1,111 @@
+import Admin
+import Bookie
+import EventLoops
+import Ledgers
+import MetadataStore
+import Telemetry
+import Transport
+
+/// One bookie as a process of its own: it registers in a metadata store that the region shares, serves the BookKeeper port,
+/// and takes its part in keeping ledgers in as many copies as they want.
+public struct BookieProcess: Sendable {
+  /// The bookie.
+  public let bookie: Bookie
+
+  private let metadata: any MetadataStore
+  private let admin: BookieAdminServer?
+  private let parts: Assembly
+
+  /// Starts everything; returns when the bookie serves and is registered.
+  public static func start(
+    _ configuration: BookieProcessConfiguration, group: any EventLoopGroup, logger: Logger
+  ) async throws -> BookieProcess {
+    var configuration = configuration
+    try configuration.validate()
+    configuration.bookie.httpPort = configuration.httpServerPort.flatMap { $0 > 0 ? $0 : nil }
+    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
+    let metadata = try await MetadataStoreURL.open(
+      configuration.metadataStoreURL, tls: configuration.metadataTLS, logger: logger)
+    return try await Assembly.start(logger) { parts in
+      parts.add("the metadata store") { try await metadata.close() }
+      let bookie = try await Bookie.start(
+        configuration: configuration.bookie, metadata: metadata, group: group, logger: logger)
+      parts.add("the bookie") { try await bookie.shutdown() }
+      var client = LedgerClientConfiguration()
+      let registry = LocalBookieRegistry()
+      registry.register(bookie)
+      client.localBookies = registry
+      if let certificate = configuration.bookie.tlsCertificatePath {
+        // One bookie is another one's client when it repairs ledgers.
+        client.tls = try TLSContext(
+          TLSConfiguration(
+            certificateChainFile: certificate, privateKeyFile: configuration.bookie.tlsKeyPath,
+            trustRootsFile: configuration.bookie.tlsTrustPath, verification: .certificate), role: .client)
+      }
+      client.placement = configuration.placement.placement
+      client.maximumFrameSize = configuration.bookie.maximumFrameSize
+      let ledgers = LedgerClient(metadata: metadata, group: group, configuration: client, logger: logger)
+      parts.add("the ledger client") { try await ledgers.shutdown() }
+      var autoRecovery: AutoRecovery?
+      if configuration.autoRecoveryDaemonEnabled {
+        autoRecovery = AutoRecovery.start(
+          client: ledgers, metadata: metadata, name: configuration.bookie.bookieID,
+          configuration: configuration.autoRecovery, logger: logger)
+      }
+      parts.add("auto-recovery") { [autoRecovery] in await autoRecovery?.shutdown() }
+      let admin = try await startAdmin(configuration, bookie, ledgers, autoRecovery, group, logger)
+      parts.add("the admin API") { await admin?.shutdown() }
+      let certificates = CertificateWatch(
+        "the bookie's port", logger: logger,
+        ends: { [bookie.certificateEnd, ledgers.certificateEnd].compactMap { $0 } }
+      ) {
+        let isNew = try bookie.reloadCertificates()
+        return try ledgers.reloadCertificates() || isNew
+      }
+      let memory = MemoryWatch(logger: logger)
+      parts.add("the upkeep") {
+        certificates.cancel()
+        memory.cancel()
+      }
+      return BookieProcess(bookie: bookie, metadata: metadata, admin: admin, parts: parts)
+    }
+  }
+
+  private static func startAdmin(
+    _ configuration: BookieProcessConfiguration, _ bookie: Bookie, _ ledgers: LedgerClient,
+    _ autoRecovery: AutoRecovery?, _ group: any EventLoopGroup, _ logger: Logger
+  ) async throws -> BookieAdminServer? {
+    guard let port = configuration.httpServerPort ?? configuration.metricsPort else { return nil }
+    let isForMetrics = configuration.httpServerPort == nil
+    var server = AdminServerConfiguration()
+    server.host = isForMetrics ? configuration.metricsHost : configuration.httpServerHost
+    server.port = port
+    let settings = [
+      "metadataServiceUri": configuration.metadataStoreURL,
+      "autoRecoveryDaemonEnabled": "\(configuration.autoRecoveryDaemonEnabled)",
+    ]
+    do {
+      return try await BookieAdminServer.start(
+        configuration: server,
+        sources: BookieAdminSources(
+          bookies: [bookie], ledgers: ledgers, autoRecovery: autoRecovery, settings: settings),
+        isForMetrics: isForMetrics, group: group, logger: logger)
+    } catch {
+      throw RegionError("\(error) (--http-port)")
+    }
+  }
+
+  /// The port for administration; nil: none.
+  public var httpPort: Int? { admin.flatMap { $0.isForMetrics ? nil : $0.port } }
+
+  /// Stops everything: the bookie leaves the list of available ones and flushes what it has.
+  public func shutdown() async {
+    metadata.prepareForShutdown()
+    await parts.stop()
+  }
+}
+
+extension MetadataStore {
+  /// Lets the process end within ten seconds when the store has ended before it.
+  func prepareForShutdown() { giveUp(after: .seconds(4)) }
+}

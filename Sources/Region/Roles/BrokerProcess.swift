@@ -1,0 +1,61 @@
+import Admin
+import Broker
+import EventLoops
+import FoundationEssentials
+import Inputs
+import Ledgers
+import MetadataStore
+import Telemetry
+
+/// The broker of a region as a process of its own: it keeps nothing but certificates, and reaches bookies and metadata over
+/// the network. One for each region.
+public struct BrokerProcess: Sendable {
+  /// The broker.
+  public var broker: Broker { role.broker }
+
+  private let metadata: any MetadataStore
+  private let role: BrokerRole
+  private let parts: Assembly
+
+  /// Starts everything; returns when clients are served.
+  /// - Parameter onLost: called once, with a sentence, when another broker has taken the region over.
+  public static func start(
+    _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger,
+    onLost: @escaping @Sendable (String) -> Void
+  ) async throws -> BrokerProcess {
+    try configuration.validateBroker()
+    let url = configuration.metadataStoreUrl ?? ""
+    guard url.lowercased().contains("etcd:") else {
+      throw RegionError(
+        "a broker needs a metadata store that it shares with bookies"
+          + (url.isEmpty ? "" : ", and \(SecretText.hide(url).shown) is none")
+          + "; give --metadata-store-url etcd://host:port[,host:port]")
+    }
+    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
+    try DataDirectory.create(configuration.dataDirectory)
+    let metadata = try await MetadataStoreURL.open(url, tls: configuration.metadataTLS, logger: logger)
+    return try await Assembly.start(logger) { parts in
+      parts.add("the metadata store") { try await metadata.close() }
+      let seat = try await BrokerSeat.take(
+        broker: configuration.advertised(configuration.brokerServicePort), metadata: metadata,
+        ttl: configuration.metadataStoreSessionTimeout, logger: logger, onLost: onLost)
+      parts.add("the seat") { await seat.release() }
+      var client = LedgerClientConfiguration()
+      try configuration.bookkeeperClient.apply(to: &client)
+      client.maximumFrameSize = configuration.maximumFrameSize
+      let ledgers = LedgerClient(metadata: metadata, group: group, configuration: client, logger: logger)
+      parts.add("the ledger client") { try await ledgers.shutdown() }
+      var sources = AdminSources()
+      sources.storage = BookieAdminSources(bookies: [], ledgers: ledgers)
+      let role = try await BrokerRole.start(
+        configuration, metadata: metadata, ledgers: ledgers, sources: sources, in: parts, group: group, logger: logger)
+      return BrokerProcess(metadata: metadata, role: role, parts: parts)
+    }
+  }
+
+  /// Stops everything: clients are told, cursors saved, the seat left.
+  public func shutdown() async {
+    metadata.prepareForShutdown()
+    await parts.stop()
+  }
+}

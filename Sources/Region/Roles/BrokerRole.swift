@@ -1,0 +1,146 @@
+import Topics
+import Catalog
+import Admin
+import Broker
+import EventLoops
+import GeoReplication
+import Ledgers
+import MetadataStore
+import Telemetry
+import Transport
+
+/// The half of a region that keeps nothing: the client of its ledgers, the broker, its replicators and the admin API, over
+/// whatever metadata store and bookies there are.
+struct BrokerRole: Sendable {
+  let broker: Broker
+  let replication: ReplicationService
+  let admin: AdminServer
+
+  /// Starts everything, in the order in which the parts need each other; returns when clients are served.
+  /// - Parameters:
+  ///   - ledgers: reaches the bookies; its owner shuts it down, after this.
+  ///   - sources: what the admin API shows besides the broker.
+  static func start(
+    _ configuration: StandaloneConfiguration, metadata: any MetadataStore, ledgers: LedgerClient,
+    sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
+  ) async throws -> BrokerRole {
+    let core = try await BrokerCore(
+      brokerConfiguration(configuration), links: configuration.replication, cluster: clusterData(configuration),
+      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, in: parts, group: group,
+      logger: logger)
+    let (broker, replication) = (core.broker, core.replication)
+    var adminConfiguration = AdminServerConfiguration()
+    adminConfiguration.host = configuration.bindAddress
+    adminConfiguration.port = configuration.webServicePort
+    adminConfiguration.tlsPort = configuration.webServicePortTls
+    adminConfiguration.tls = try configuration.webServicePortTls.map { _ in try tlsConfiguration(configuration) }
+    adminConfiguration.maximumBodySize = configuration.httpMaxRequestSize
+    adminConfiguration.incarnation = replication.incarnation
+    adminConfiguration.authorizer = configuration.broker.authorizer
+    adminConfiguration.writeQuorum = configuration.broker.managedLedgerDefaultWriteQuorum
+    adminConfiguration.brokerID = "\(configuration.advertisedAddress):\(configuration.webServicePort)"
+    adminConfiguration.runtimeConfiguration = configuration.settings
+    adminConfiguration.metadataStoreURL =
+      configuration.metadataStoreUrl ?? "rocksdb:\(configuration.dataDirectory)/metadata"
+    var sources = sources
+    let certificates: @Sendable () -> [CertificateEnd] = {
+      [broker.certificateEnd, ledgers.certificateEnd].compactMap { $0 } + replication.certificateEnds
+    }
+    sources.lag = {
+      var report = await replication.lag()
+      report.certificates = Set(certificates()).sorted { $0.file < $1.file }
+      return report
+    }
+    sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
+    sources.links = { await replication.lag().links }
+    sources.storageCheck = { try await broker.checkStorage() }
+    sources.bookieCount = { try await ledgers.knownBookies().count }
+    sources.bookieGroups = {
+      try await ledgers.availableBookies().compactMap(\.group).reduce(into: [:]) { $0[$1, default: 0] += 1 }
+    }
+    // Whoever reaches one port reaches the other: the admin port is bound first, and answers when the broker serves.
+    let opening = group.next().makePromise(of: Void.self)
+    let admin = try await AdminServer.start(
+      configuration: adminConfiguration, broker: broker, policies: broker.policies, metadata: metadata,
+      sources: sources,
+      opening: opening.futureResult, group: group, logger: logger)
+    parts.add("the admin API") { await admin.shutdown() }
+    do {
+      try await core.start()
+      opening.succeed(())
+    } catch {
+      opening.fail(error)
+      throw error
+    }
+    let hasOwn = configuration.tlsCertificateFilePath == nil || configuration.tlsKeyFilePath == nil
+    let own = hasOwn ? ownCertificate(configuration) : nil
+    let watch = [
+      CertificateWatch("the TLS port", logger: logger, ends: certificates) {
+        try own?.renew()
+        let isNew = try broker.reloadCertificates()
+        return try admin.reloadCertificates() || isNew
+      },
+      CertificateWatch("connections to bookies", logger: logger) { try ledgers.reloadCertificates() },
+    ]
+    let memory = MemoryWatch(logger: logger)
+    parts.add("the upkeep") {
+      for certificates in watch { certificates.cancel() }
+      memory.cancel()
+    }
+    return BrokerRole(broker: broker, replication: replication, admin: admin)
+  }
+
+  private static func brokerConfiguration(
+    _ configuration: StandaloneConfiguration
+  ) throws -> BrokerConfiguration {
+    var broker = configuration.broker
+    broker.clusterName = configuration.clusterName
+    broker.bindAddress = configuration.bindAddress
+    broker.advertisedAddress = configuration.advertisedAddress
+    broker.brokerServicePort = configuration.brokerServicePort
+    broker.brokerServicePortTLS = configuration.brokerServicePortTls
+    broker.tls = try tlsConfiguration(configuration)
+    broker.webServiceURL = "http://\(configuration.advertised(configuration.webServicePort))"
+    if let port = configuration.webServicePortTls {
+      broker.webServiceURLTLS = "https://\(configuration.advertised(port))"
+    }
+    broker.defaultNumPartitions = configuration.createsPartitionedTopics ? configuration.defaultNumPartitions : 0
+    return broker
+  }
+
+  private static func clusterData(_ configuration: StandaloneConfiguration) -> ClusterData {
+    var cluster = ClusterData()
+    cluster.serviceUrl = "http://\(configuration.advertised(configuration.webServicePort))"
+    cluster.serviceUrlTls = configuration.webServicePortTls.map { "https://\(configuration.advertised($0))" }
+    cluster.brokerServiceUrl = "pulsar://\(configuration.advertised(configuration.brokerServicePort))"
+    cluster.brokerServiceUrlTls = "pulsar+ssl://\(configuration.advertised(configuration.brokerServicePortTls))"
+    return cluster
+  }
+
+  /// The certificates of the TLS port: the given ones, or those of an authority made for this region alone.
+  private static func tlsConfiguration(_ configuration: StandaloneConfiguration) throws -> TLSConfiguration {
+    var tls = TLSConfiguration()
+    tls.verification = .none
+    tls.minimumVersion = configuration.oldestTLSVersion
+    tls.clientAuth = configuration.tlsRequireTrustedClientCertOnConnect ? .required : .optional
+    if let certificate = configuration.tlsCertificateFilePath, let key = configuration.tlsKeyFilePath {
+      tls.certificateChainFile = certificate
+      tls.privateKeyFile = key
+      tls.trustRootsFile = configuration.tlsTrustCertsFilePath
+      if tls.trustRootsFile == nil, tls.clientAuth == .optional { tls.clientAuth = .none }
+      return tls
+    }
+    let own = ownCertificate(configuration)
+    try own.renew()
+    tls.certificateChainFile = own.certificateFile
+    tls.privateKeyFile = own.keyFile
+    tls.trustRootsFile = configuration.tlsTrustCertsFilePath ?? own.authorityFile
+    return tls
+  }
+
+  private static func ownCertificate(_ configuration: StandaloneConfiguration) -> RegionCertificate {
+    RegionCertificate(
+      cluster: configuration.clusterName, directory: configuration.dataDirectory + "/certs",
+      address: configuration.advertisedAddress)
+  }
+}

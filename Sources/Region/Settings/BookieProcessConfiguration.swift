@@ -1,0 +1,96 @@
+import Bookie
+import Inputs
+import Ledgers
+import MetadataStore
+
+/// What `meridian bookie run` takes from flags and from its configuration file. What each setting is, is told by `settings`.
+public struct BookieProcessConfiguration: Sendable {
+  /// Address of the metadata store, such as `etcd://10.0.0.1:2379` (`metadataStoreUrl`, `metadataServiceUri`).
+  public var metadataStoreURL = ""
+  /// How connections to it are encrypted; nil: as the address says.
+  public var metadataTLS: EtcdConfiguration.TLS?
+  /// The bookie.
+  public var bookie: BookieConfiguration
+  /// Whether the process audits and repairs ledgers, too (`autoRecoveryDaemonEnabled`).
+  public var autoRecoveryDaemonEnabled = true
+  /// How it does.
+  public var autoRecovery = AutoRecoveryConfiguration()
+  /// Where repairs put copies: to be the same as the brokers' settings, whose names are taken besides BookKeeper's.
+  public var placement = BookkeeperClientSettings()
+  /// Address of the HTTP port (`httpServerHost`).
+  public var httpServerHost = "127.0.0.1"
+  /// Port for health, metrics and administration; 0 takes a free one; nil: none (`httpServerEnabled`, `httpServerPort`).
+  public var httpServerPort: Int? = 8000
+  /// Port for metrics alone, where there is no HTTP port; nil: none (`prometheusStatsHttpPort`).
+  public var metricsPort: Int?
+  /// Address of that port (`prometheusStatsHttpAddress`).
+  public var metricsHost = "0.0.0.0"
+  /// Event loops; 0 is one for each core (`numIOThreads`).
+  public var numIOThreads = 0
+  /// Least severe messages to log.
+  public var logLevel = "info"
+  /// What the configuration file has and this process does not need.
+  public internal(set) var keysWithoutMeaning: [String] = []
+
+  /// A bookie with its data below ./data on BookKeeper's port.
+  public init() {
+    bookie = BookieConfiguration(bookieID: "", port: 3181, directory: "data")
+  }
+
+  /// Reads the configuration file at `path`; what is absent or empty has its default, what is unknown is refused.
+  public static func load(_ path: String) throws -> BookieProcessConfiguration {
+    try BookieProcessConfiguration(ConfigurationFile(path, role: .bookie))
+  }
+
+  init(_ file: ConfigurationFile) throws {
+    self.init()
+    try file.apply(Self.settings, to: &self)
+    keysWithoutMeaning = file.keysWithoutMeaning
+  }
+
+  /// Checks what the types cannot, and names the bookie by its address if it has no name.
+  public mutating func validate() throws {
+    guard !metadataStoreURL.isEmpty else {
+      throw RegionError("a bookie needs the address of the metadata store; give --metadata-store-url etcd://host:port")
+    }
+    guard metadataStoreURL.lowercased().contains("etcd:") else {
+      throw RegionError(
+        "\(SecretText.hide(metadataStoreURL).shown) is no store that several processes can share; use etcd://host:port[,host:port]"
+      )
+    }
+    guard !["0.0.0.0", "::"].contains(bookie.host) else {
+      throw RegionError(
+        "\(bookie.host) is where a bookie may listen (--bind-address), but no address that others reach it by; "
+          + "give that one as --host (advertisedAddress)")
+    }
+    if bookie.bookieID.isEmpty {
+      guard bookie.port != 0 else { throw RegionError("a bookie on any free port needs a name; give --bookie-id") }
+      bookie.bookieID = "\(bookie.host):\(bookie.port)"
+    }
+    for port in [bookie.port, httpServerPort ?? metricsPort ?? 0] where !(0...65_535).contains(port) {
+      throw RegionError("port \(port) is not a port; use 0 to 65535")
+    }
+    guard (bookie.tlsCertificatePath == nil) == (bookie.tlsKeyPath == nil) else {
+      throw RegionError("give both tlsCertificatePath and tlsKeyStore (the key of the certificate), or neither")
+    }
+    guard !bookie.tlsClientAuthentication || (bookie.tlsCertificatePath != nil && bookie.tlsTrustPath != nil) else {
+      throw RegionError("tlsClientAuthentication needs tlsCertificatePath, tlsKeyStore and tlsTrustStore")
+    }
+    try placement.validate()
+    guard (metadataTLS?.certificateFilePath == nil) == (metadataTLS?.keyFilePath == nil) else {
+      throw RegionError("give both metadataStoreTlsCertificateFilePath and metadataStoreTlsKeyFilePath, or neither")
+    }
+    try validateDisks()
+  }
+
+  /// Checks the thresholds of disks.
+  func validateDisks() throws {
+    let shares = [bookie.diskUsageWarnThreshold, bookie.diskUsageThreshold, bookie.diskUsageHardThreshold]
+    guard shares == shares.sorted() else {
+      throw RegionError("diskUsageWarnThreshold, diskUsageThreshold and diskUsageHardThreshold must rise in this order")
+    }
+    guard bookie.diskUsageLowWaterMark <= bookie.diskUsageThreshold else {
+      throw RegionError("diskUsageLwmThreshold must not be above diskUsageThreshold")
+    }
+  }
+}

@@ -1,0 +1,163 @@
+import Topics
+import Catalog
+import Bookie
+import GeoReplication
+import Inputs
+import MetadataStore
+import Transport
+
+/// A region in one process, or its broker: what `meridian standalone` and `meridian broker` take from flags and from their
+/// configuration file. What each setting is, is told by the tables of `settings`.
+public struct StandaloneConfiguration: Sendable {
+  /// The region's name: Pulsar's cluster name.
+  public var clusterName = "standalone"
+  /// Directory of all data.
+  public var dataDirectory = "data"
+  /// Address on which every port listens.
+  public var bindAddress = "0.0.0.0"
+  /// Address that clients are told to connect to.
+  public var advertisedAddress = "localhost"
+  /// Port of the Pulsar binary protocol; 0 takes a free one.
+  public var brokerServicePort = 6650
+  /// Port of the Pulsar binary protocol over TLS; 0 takes a free one.
+  public var brokerServicePortTls = 6651
+  /// Port of the admin REST API; 0 takes a free one.
+  public var webServicePort = 8080
+  /// Port of the admin REST API over TLS; nil: none.
+  public var webServicePortTls: Int?
+  /// Bytes of the largest request to the admin REST API.
+  public var httpMaxRequestSize = 2 << 20
+  /// Certificate chain of the TLS ports (PEM); without one, a self-made authority below the data directory issues it.
+  public var tlsCertificateFilePath: String?
+  /// Its private key (PEM).
+  public var tlsKeyFilePath: String?
+  /// Certificates that clients and remote regions are checked against (PEM).
+  public var tlsTrustCertsFilePath: String?
+  /// Refuse TLS clients without a certificate.
+  public var tlsRequireTrustedClientCertOnConnect = false
+  /// The oldest version of TLS that is spoken.
+  public var oldestTLSVersion = TLSVersion.tlsv12
+  /// Event loops of the broker; 0 is one for each core.
+  public var numIOThreads = 0
+  /// Least severe messages to log: trace, debug, info, notice, warning, error.
+  public var logLevel = "info"
+  /// Limits, defaults of policies and intervals of the broker. What it shares with this configuration is set from here.
+  public var broker = BrokerConfiguration(clusterName: "")
+  /// How links to other regions are made.
+  public var replication = ReplicationConfiguration()
+  /// Namespaces that are made at the start unless they exist.
+  public var namespaces: [NamespaceName] = []
+  /// Whether topics that clients create by using them are partitioned.
+  public var createsPartitionedTopics = false
+  /// Their partitions, then.
+  public var defaultNumPartitions = 1
+  /// How the broker uses bookies.
+  public var bookkeeperClient = BookkeeperClientSettings()
+
+  /// Bookies in the process.
+  public var numberOfBookies = 3
+  /// How they store and repair; names, addresses and directories are the region's to say.
+  public var storage = BookieProcessConfiguration()
+
+  /// Address of a metadata store that several processes share, for `meridian broker`; nil: the embedded one.
+  public var metadataStoreUrl: String?
+  /// Certificates that the metadata store's members are checked against (PEM); nil: the system's.
+  public var metadataStoreTlsTrustCertsFilePath: String?
+  /// The certificate chain shown to the metadata store (PEM).
+  public var metadataStoreTlsCertificateFilePath: String?
+  /// Its private key (PEM).
+  public var metadataStoreTlsKeyFilePath: String?
+  /// How long the region keeps a broker's seat after the broker died.
+  public var metadataStoreSessionTimeout = Duration.seconds(10)
+
+  /// What the configuration file has and this process does not need.
+  public internal(set) var keysWithoutMeaning: [String] = []
+
+  /// The defaults of `meridian standalone`.
+  public init() {}
+
+  /// Checks what the types cannot.
+  public func validate() throws {
+    guard broker.managedLedgerDefaultEnsembleSize <= numberOfBookies else {
+      throw RegionError(
+        "managedLedgerDefaultEnsembleSize (\(broker.managedLedgerDefaultEnsembleSize)) must not be above numberOfBookies "
+          + "(\(numberOfBookies))")
+    }
+    guard metadataStoreUrl == nil else {
+      throw RegionError("`meridian standalone` keeps its own metadata; metadataStoreUrl is for `meridian broker`")
+    }
+    try storage.validateDisks()
+    try validateBroker()
+  }
+
+  /// Bytes that a bookie has to take at once: the largest message, and what stands around it.
+  var maximumFrameSize: Int { max(storage.bookie.maximumFrameSize, broker.maxMessageSize + 10_240) }
+
+  /// The bookie with a number, from 1 on, in the process of a region.
+  func bookie(_ number: Int) -> BookieConfiguration {
+    let directory = "\(dataDirectory)/bookie-\(number)"
+    var bookie = storage.bookie
+    bookie.bookieID = "bookie-\(number)"
+    bookie.host = "127.0.0.1"
+    bookie.port = 0
+    bookie.journalDirectories = [directory + "/journal"]
+    bookie.ledgerDirectories = [directory + "/ledgers"]
+    bookie.maximumFrameSize = maximumFrameSize
+    return bookie
+  }
+
+  /// A port of this region as clients are told it: `host:port`, with an IPv6 address in brackets.
+  func advertised(_ port: Int) -> String { "\(HostText(host: advertisedAddress, port: port))" }
+
+  /// How connections to the metadata store are encrypted; nil: as its address says.
+  var metadataTLS: EtcdConfiguration.TLS? {
+    var tls = EtcdConfiguration.TLS()
+    tls.trustCertsFilePath = metadataStoreTlsTrustCertsFilePath
+    tls.certificateFilePath = metadataStoreTlsCertificateFilePath
+    tls.keyFilePath = metadataStoreTlsKeyFilePath
+    return tls == EtcdConfiguration.TLS() ? nil : tls
+  }
+
+  /// As `validate`, for a broker whose bookies are elsewhere.
+  public func validateBroker() throws {
+    guard broker.managedLedgerDefaultAckQuorum >= 1,
+      broker.managedLedgerDefaultAckQuorum <= broker.managedLedgerDefaultWriteQuorum,
+      broker.managedLedgerDefaultWriteQuorum <= broker.managedLedgerDefaultEnsembleSize
+    else {
+      throw RegionError(
+        "managedLedgerDefaultAckQuorum (\(broker.managedLedgerDefaultAckQuorum)), managedLedgerDefaultWriteQuorum "
+          + "(\(broker.managedLedgerDefaultWriteQuorum)) and managedLedgerDefaultEnsembleSize "
+          + "(\(broker.managedLedgerDefaultEnsembleSize)) must not fall in this order")
+    }
+    // It is part of metadata keys, file names and the names of replicators' cursors.
+    guard NamespaceName.isValidPart(clusterName) else {
+      throw RegionError("\(clusterName.shown) is no name for a region; use letters, digits and -=:._")
+    }
+    try bookkeeperClient.validate()
+    let ports = [brokerServicePort, brokerServicePortTls, webServicePort, webServicePortTls ?? 0]
+    for port in ports where !(0...65_535).contains(port) {
+      throw RegionError("port \(port) is not a port; use 0 to 65535")
+    }
+    guard (tlsCertificateFilePath == nil) == (tlsKeyFilePath == nil) else {
+      throw RegionError("give both tlsCertificateFilePath and tlsKeyFilePath, or neither")
+    }
+    try checkCertificates()
+    guard (metadataStoreTlsCertificateFilePath == nil) == (metadataStoreTlsKeyFilePath == nil) else {
+      throw RegionError("give both metadataStoreTlsCertificateFilePath and metadataStoreTlsKeyFilePath, or neither")
+    }
+  }
+
+  /// Refuses certificates that the TLS port could not use, before anything is started for it.
+  private func checkCertificates() throws {
+    guard tlsCertificateFilePath != nil else { return }
+    var tls = TLSConfiguration(
+      certificateChainFile: tlsCertificateFilePath, privateKeyFile: tlsKeyFilePath,
+      trustRootsFile: tlsTrustCertsFilePath)
+    tls.verification = .none
+    do {
+      _ = try TLSContext(tls, role: .server)
+    } catch {
+      throw RegionError("the TLS port's certificates cannot be used: \(error)")
+    }
+  }
+}

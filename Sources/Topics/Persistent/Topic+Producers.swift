@@ -1,0 +1,242 @@
+import Access
+import Catalog
+import Bytes
+import EventLoops
+import Inputs
+import PulsarWire
+import Telemetry
+import TopicLog
+
+extension Topic {
+  /// Attaches a producer, or queues it. Throws ``BrokerError`` with the reason a client is told.
+  package func addProducer(_ spec: ProducerSpec, port: SessionPort) async throws -> ProducerGrant {
+    try await requireReady(for: spec)
+    let kind = TopicProducer.Kind(spec)
+    if kind == .client { try await requireStorage() }
+    let schemaVersion = try await registerSchema(of: spec, isReplicator: kind.isReplicator)
+    if let stream = spec.stream, let text = spec.metadata[ReplicatorStreamProperty.gaps] {
+      try await recordGaps(
+        text, reasons: spec.metadata[ReplicatorStreamProperty.gapReasons] ?? "", from: stream.region)
+    }
+    let grant = try await attach(spec, kind: kind, schemaVersion: schemaVersion, port: port)
+    if let epoch = grant.topicEpoch, grant.isReady, epoch != spec.topicEpoch {
+      do {
+        try await saveTopicEpoch(epoch)
+      } catch {
+        try await removeProducer(grant.producer)
+        throw BrokerError(.metadata, "The topic epoch could not be saved: \(error)")
+      }
+    }
+    if let subscription = spec.initialSubscription, !subscription.isEmpty {
+      _ = try await openSubscription(subscription, initial: .earliest, properties: [:])
+    }
+    return grant
+  }
+
+  /// Attaches the producer. Whoever keeps it out from a connection that turns out to be dead makes room for it.
+  private func attach(
+    _ spec: ProducerSpec, kind: TopicProducer.Kind, schemaVersion: [UInt8]?, port: SessionPort
+  ) async throws -> ProducerGrant {
+    do {
+      return try await onLoop { try $0.attachNow(spec, kind: kind, schemaVersion: schemaVersion, port: port) }
+    } catch let error as BrokerError
+      where kind == .client && (error.kind == .producerBusy || error.kind == .producerFenced)
+    {
+      let rivals = try await onLoop { $0.producers.rivals(of: spec, on: port.connection, $0.admission) }
+      let dead = await RoleHolders.dead(rivals)
+      guard !dead.isEmpty else { throw error }
+      return try await onLoop { topic in
+        for producer in dead { topic.close(producer, requestID: nil) }
+        return try topic.attachNow(spec, kind: kind, schemaVersion: schemaVersion, port: port)
+      }
+    }
+  }
+
+  private func requireReady(for spec: ProducerSpec) async throws {
+    try await onLoop { topic in
+      topic.lastUseMs = WallClock.nowMs()
+      // Another region's stream may ask what is stored here, and tell what it will not send: its entries are refused.
+      if topic.lifecycle.isTerminated, spec.stream == nil {
+        throw BrokerError(.topicTerminated, "Topic \(topic.name) was already terminated")
+      }
+      try topic.requireOpen()
+    }
+  }
+
+  /// Who publishes is told why nothing can be stored: a message that waits for its receipt says nothing.
+  private func requireStorage() async throws {
+    do {
+      try await log.requireLedger()
+    } catch {
+      throw BrokerError(.persistence, "Messages of \(name) cannot be stored now: \(error)")
+    }
+  }
+
+  private func registerSchema(of spec: ProducerSpec, isReplicator: Bool) async throws -> [UInt8]? {
+    guard let schema = spec.schema else {
+      let policies = try await onLoop { $0.policies }
+      if !isReplicator, policies.isSchemaValidationEnforced, try await schemas.latest(name) != nil {
+        throw BrokerError(
+          .incompatibleSchema, "Producers cannot connect without a schema to topics with a schema")
+      }
+      return nil
+    }
+    let policies = try await onLoop { $0.policies }
+    return try await schemas.register(
+      name, schema, strategy: policies.schemaCompatibility, isUpdateAllowed: policies.applied.isAllowAutoUpdateSchema
+    ).versionBytes
+  }
+
+  private func attachNow(
+    _ spec: ProducerSpec, kind: TopicProducer.Kind, schemaVersion: [UInt8]?, port: SessionPort
+  ) throws -> ProducerGrant {
+    try requireOpen()
+    if let region = spec.sendingRegion {
+      guard region != localCluster else {
+        throw BrokerError(.notAllowed, "Region \(localCluster) does not take a stream from itself")
+      }
+      try policies.plan.requireAccepted(region, name)
+    }
+    let id = nextProducerID
+    nextProducerID += 1
+    let producer = TopicProducer(
+      id: id, spec: spec, kind: kind, port: port, nowMs: WallClock.nowMs())
+    var grant = ProducerGrant(producer: producer, name: spec.name, schemaVersion: schemaVersion)
+    switch kind {
+    case .client:
+      try admit(producer, &grant)
+    case .stream(let key, let epoch):
+      try takeOver(producer, key, epoch: epoch)
+      grant.resume = progress.judge.origins.stamp(key)
+    case .pulsarReplicator(let cluster, _):
+      for old in producers.values where old.kind.isReplicator && Name(old.name) == Name(spec.name) { disconnect(old) }
+      inboundConnected(cluster, producer)
+    }
+    producers[id] = producer
+    if let region = spec.sendingRegion { completeRegions[region] = nil }
+    if policies.isDeduplicationEnabled { grant.lastSequenceID = progress.judge.deduplication.lastPersisted(spec.name) }
+    return grant
+  }
+
+  private func admit(_ producer: TopicProducer, _ grant: inout ProducerGrant) throws {
+    let spec = producer.spec
+    if policies.isEncryptionRequired, !spec.isEncrypted {
+      throw BrokerError(.metadata, "Encryption is required in \(name)")
+    }
+    if let regions = spec.metadata[ProducerProperty.regions] {
+      try policies.plan.requireRegions(ListText.read(regions), name)
+    }
+    if let policy = exceededQuota(nowMs: WallClock.nowMs()) {
+      throw BrokerError(
+        policy == .producerRequestHold ? .quotaExceededHold : .quotaExceeded,
+        "Cannot create producer on topic \(name) with backlog quota exceeded")
+    }
+    let decision = admission.request(
+      ProducerAdmission.Request(
+        id: producer.id, name: producer.name, mode: ProducerAdmission.AccessMode(spec.accessMode),
+        topicEpoch: spec.topicEpoch, epoch: spec.epoch, isNameChosen: spec.isNameChosen,
+        connection: producer.port.connection))
+    switch decision {
+    case .admitted(let epoch, let fenced):
+      for id in fenced {
+        if let old = producers[id] { disconnect(old) }
+      }
+      grant.topicEpoch = epoch
+    case .queued:
+      producer.isWaiting = true
+      grant.isReady = false
+    case .refused(let kind, let message):
+      throw BrokerError(kind, message)
+    }
+  }
+
+  /// One stream per region's incarnation: a later one has the right, the earlier one is closed.
+  private func takeOver(_ producer: TopicProducer, _ key: OriginKey, epoch: UInt64) throws {
+    if let old = streams[key], case .stream(_, let oldEpoch) = old.kind {
+      guard epoch >= oldEpoch else {
+        throw BrokerError(.producerFenced, "Stream epoch \(epoch) of \(key) is behind \(oldEpoch)")
+      }
+      disconnect(old)
+    }
+    streams[key] = producer
+    inboundConnected(key.region, producer)
+  }
+
+  /// Removes a producer because the broker wants so: its client is told and connects again.
+  func disconnect(_ producer: TopicProducer) {
+    guard producers[producer.id] === producer else { return }
+    if !producer.isWaiting {
+      producer.answer(.closedByBroker, bytes: 0, settled: 0)
+    } else {
+      producer.announce(
+        .refused(requestID: producer.spec.requestID, .producerFenced, "Another producer has taken the topic"))
+    }
+    producer.markClosed(mute: false)
+    forget(producer)
+  }
+
+  /// Removes a producer whose client closed it; `requestID` is answered behind everything in flight.
+  package func close(_ producer: TopicProducer, requestID: UInt64?) {
+    eventLoop.assertInEventLoop()
+    if let requestID { producer.answer(.closedByClient(requestID: requestID), bytes: 0, settled: 0) }
+    producer.markClosed(mute: requestID == nil)
+    forget(producer)
+  }
+
+  /// As ``close(_:requestID:)``, from anywhere.
+  func removeProducer(_ producer: TopicProducer) async throws {
+    try await onLoop { $0.close(producer, requestID: nil) }
+  }
+
+  private func forget(_ producer: TopicProducer) {
+    guard producers.removeValue(forKey: producer.id) != nil else { return }
+    lastUseMs = WallClock.nowMs()
+    switch producer.kind {
+    case .client:
+      if let promotion = admission.leave(producer.id) { promote(promotion) }
+    case .stream(let key, _):
+      if streams[key] === producer { streams[key] = nil }
+      inboundDisconnected(key.region, producer)
+    case .pulsarReplicator(let cluster, _):
+      inboundDisconnected(cluster, producer)
+    }
+  }
+
+  /// A waiting producer's turn has come: it is told when the epoch is durable.
+  private func promote(_ promotion: ProducerAdmission.Promotion) {
+    guard let producer = producers[promotion.id] else { return }
+    producer.isWaiting = false
+    Task(on: eventLoop) { [self] in
+      do {
+        try await saveTopicEpoch(promotion.topicEpoch)
+        try await onLoop { _ in
+          producer.announce(.ready(requestID: producer.spec.requestID, topicEpoch: promotion.topicEpoch))
+        }
+      } catch {
+        logger.warning("the topic epoch could not be saved", metadata: ["reason": "\(error)"])
+        await perform { $0.disconnect(producer) }
+      }
+    }
+  }
+}
+
+extension ProducerAdmission.AccessMode {
+  init(_ mode: ProtoProducerAccessMode) {
+    switch mode {
+    case .shared: self = .shared
+    case .exclusive: self = .exclusive
+    case .waitForExclusive: self = .waitForExclusive
+    case .exclusiveWithFencing: self = .exclusiveWithFencing
+    }
+  }
+
+  /// As the statistics write it.
+  static func name(_ mode: ProtoProducerAccessMode) -> String {
+    switch mode {
+    case .shared: "Shared"
+    case .exclusive: "Exclusive"
+    case .waitForExclusive: "WaitForExclusive"
+    case .exclusiveWithFencing: "ExclusiveWithFencing"
+    }
+  }
+}

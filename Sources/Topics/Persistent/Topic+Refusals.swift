@@ -1,0 +1,92 @@
+import Schemas
+import Access
+import Catalog
+import EventLoops
+import PulsarWire
+
+/// What a topic does not take, whatever it has stored.
+extension Topic {
+  package func refusal(of request: PublishRequest, from producer: TopicProducer) -> BrokerError? {
+    switch request.fault {
+    case .checksum(let reason): return BrokerError(.checksum, reason)
+    case .malformed(let reason): return BrokerError(.notAllowed, "The message cannot be stored: \(reason)")
+    case .tooLarge(let size): return tooLarge(size)
+    case .transaction: return BrokerError(.notAllowed, "This broker has no transactions")
+    case nil: break
+    }
+    if lifecycle.isTerminated { return BrokerError(.topicTerminated, "Topic \(name) was already terminated") }
+    switch state {
+    case .open: break
+    case .recovering, .closed: return BrokerError(.notReady, "Topic \(name) takes no messages at the moment: reconnect")
+    }
+    if request.body.readableBytes > policies.maxMessageSize + PulsarProtocol.frameOverhead {
+      return tooLarge(request.body.readableBytes)
+    }
+    // Chunks are as large as the broker allows, and what another region took in is taken here too.
+    if let own = policies.ownMessageSize, request.body.readableBytes > own, producer.kind == .client,
+      !request.command.isChunk
+    {
+      return tooLarge(request.body.readableBytes, limit: own)
+    }
+    if policies.isEncryptionRequired, producer.kind == .client, request.metadata?.isEncrypted != true {
+      return BrokerError(.metadata, "Messages must be encrypted")
+    }
+    guard case .client = producer.kind, let metadata = request.metadata else { return nil }
+    return refusal(ofClients: metadata)
+  }
+
+  private func tooLarge(_ size: Int, limit: Int? = nil) -> BrokerError {
+    BrokerError(
+      .notAllowed, "A message of \(size) bytes is larger than the limit of \(limit ?? policies.maxMessageSize)")
+  }
+
+  /// Why an application's message is not taken: one that cannot be sent on to other regions, or that would be kept from
+  /// them by what only regions may say, must not be acknowledged here.
+  private func refusal(ofClients metadata: MessageMetadataView) -> BrokerError? {
+    if metadata.isReplicated || metadata.markerType != nil {
+      return BrokerError(
+        .notAllowed, "A message with replicated_from or marker_type comes from a region, not from an application")
+    }
+    if policies.maxDeliveryDelayMs > 0, let due = metadata.deliverAtTimeMs,
+      // Clients say both: whatever they are, the difference must not overflow.
+      Double(due) - Double(metadata.publishTimeMs) > Double(policies.maxDeliveryDelayMs)
+    {
+      return BrokerError(
+        .notAllowed, "Exceeds max allowed delivery delay of \(policies.maxDeliveryDelayMs) milliseconds")
+    }
+    guard let version = metadata.schemaVersion, version.readableBytes > 0 else { return nil }
+    guard let number = SchemaRecord.version(of: version.readableBytesView) else {
+      return unknownSchema("of \(version.readableBytes) bytes")
+    }
+    guard let exists = schemas.hasVersion(number, of: schemaPrefix) else {
+      // If they cannot be read, the next message asks again.
+      Task(on: eventLoop) { [schemas, name] in _ = try? await schemas.versions(name) }
+      return BrokerError(.notReady, "The schemas of topic \(name) are being read: send the message again")
+    }
+    return exists ? nil : unknownSchema("\(number)")
+  }
+
+  private func unknownSchema(_ version: String) -> BrokerError {
+    BrokerError(
+      .notAllowed,
+      "The message names schema version \(version), which topic \(name) does not have: register the schema first")
+  }
+
+  /// Counts what is taken for a duplicate, and says so when it can hardly be one.
+  func noteDuplicate(
+    of cluster: String, _ position: OriginPosition, publishedAtMs: Int64, messages: Int
+  ) {
+    let isSuspect = inbound[cluster]?.duplicates.note(
+      publishedAtMs: publishedAtMs, messages: messages, loadedAtMs: createdAtMs)
+    guard isSuspect == true else { return }
+    logger.warning(
+      """
+      messages of a Pulsar cluster are dropped as duplicates, though they are younger than all that came from it: if it was \
+      set up anew, switch deduplication of the namespace off and on again, and let the cluster send from the beginning
+      """,
+      metadata: [
+        "cluster": "\(cluster)", "position": "\(position)",
+        "known": "\(progress.judge.origins.watermark(OriginKey(region: cluster, incarnation: 0)))",
+      ])
+  }
+}

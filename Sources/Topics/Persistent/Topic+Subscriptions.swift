@@ -1,0 +1,387 @@
+import Subscriptions
+import Schemas
+import Catalog
+import Bytes
+import EventLoops
+import PulsarWire
+import Telemetry
+import TopicLog
+
+/// What a session asks for when a client subscribes.
+package struct SubscribeSpec: Sendable {
+  package var subscription: String
+  package var type: SubscriptionType
+  package var options: ConsumerOptions
+  package var isDurable: Bool
+  /// Where a reader begins; nil for `initial`.
+  package var start: MessageIDData?
+  var initial: InitialPosition
+  /// A new subscription begins this many seconds ago; 0 for `initial`.
+  var rollbackSeconds: UInt64
+  package var schema: SchemaDefinition?
+  var isReplicated: Bool
+  package var properties: NameMap<String>
+
+  package init(
+    subscription: String, type: SubscriptionType, options: ConsumerOptions, isDurable: Bool,
+    start: MessageIDData? = nil, initial: InitialPosition, rollbackSeconds: UInt64, schema: SchemaDefinition? = nil,
+    isReplicated: Bool, properties: NameMap<String>
+  ) {
+    self.subscription = subscription
+    self.type = type
+    self.options = options
+    self.isDurable = isDurable
+    self.start = start
+    self.initial = initial
+    self.rollbackSeconds = rollbackSeconds
+    self.schema = schema
+    self.isReplicated = isReplicated
+    self.properties = properties
+  }
+}
+
+extension Topic {
+  /// Attaches a consumer, and makes its subscription if there is none. Throws ``BrokerError``.
+  package func subscribe(_ spec: SubscribeSpec, sink: any ConsumerSink & Sendable) async throws -> SubscriptionConsumer
+  {
+    let policies = try await onLoop { topic in
+      topic.lastUseMs = WallClock.nowMs()
+      try topic.requireOpen()
+      try topic.requireRoom(for: spec)
+      try topic.requirePatience(of: spec)
+      return topic.policies
+    }
+    try await check(schemaOf: spec, policies)
+    do {
+      return try await attach(spec, policies, sink)
+    } catch let error as BrokerError where error.kind == .consumerBusy {
+      let holder = try await onLoop { topic in
+        topic.subscriptions[spec.subscription].flatMap { RoleHolders.Consumer($0.type, $0.consumers, against: sink) }
+      }
+      guard let holder, try await holder.removeIfDead() else { throw error }
+      return try await attach(spec, policies, sink)
+    }
+  }
+
+  private func attach(
+    _ spec: SubscribeSpec, _ policies: EffectivePolicies, _ sink: any ConsumerSink & Sendable
+  ) async throws -> SubscriptionConsumer {
+    let subscription = try await subscription(for: spec, policies)
+    return try await onLoop { _ in
+      do {
+        let consumer = try subscription.addConsumer(spec.options, type: spec.type, sink: sink)
+        subscription.noteUse()
+        return consumer
+      } catch let error as SubscriptionError {
+        throw BrokerError(error)
+      }
+    }
+  }
+
+  private func requireRoom(for spec: SubscribeSpec) throws(BrokerError) {
+    try policies.requireType(spec.type, of: name)
+    let consumers = subscriptions.values.reduce(0) { $0 + $1.consumers.count }
+    if policies.applied.maxConsumersPerTopic > 0, consumers >= policies.applied.maxConsumersPerTopic {
+      throw BrokerError(
+        .consumerBusy, "Topic \(name) reached its limit of \(policies.applied.maxConsumersPerTopic) consumers")
+    }
+  }
+
+  private func requirePatience(of spec: SubscribeSpec) throws(BrokerError) {
+    let address = spec.options.address
+    let host = address.lastIndex(of: ":").map { String(address[..<$0]) } ?? address
+    let consumer = SubscribeThrottle.Consumer(host: host, name: spec.options.name, id: spec.options.consumerID)
+    guard subscribeThrottle.admit(consumer, now: .now()) else {
+      throw BrokerError(
+        .notAllowed,
+        "Subscribe limited by subscribe rate limit per consumer: \(spec.options.name) of \(name) must wait")
+    }
+  }
+
+  private func check(schemaOf spec: SubscribeSpec, _ policies: EffectivePolicies) async throws {
+    guard let schema = spec.schema, schema.type != .autoConsume, schema.type != .none else { return }
+    guard let latest = try await schemas.latest(name) else {
+      _ = try await schemas.register(
+        name, schema, strategy: policies.schemaCompatibility, isUpdateAllowed: policies.applied.isAllowAutoUpdateSchema)
+      return
+    }
+    // What matters for a consumer is that it can read what is written now.
+    let strategy: SchemaCompatibilityStrategy =
+      policies.schemaCompatibility == .alwaysCompatible ? .alwaysCompatible : .backward
+    if latest.schema.data != schema.data || latest.schema.type != schema.type,
+      let objection = SchemaCompatibility.objection(to: schema, after: [latest.schema], strategy: strategy)
+    {
+      throw BrokerError(.incompatibleSchema, objection)
+    }
+  }
+
+  private func subscription(for spec: SubscribeSpec, _ policies: EffectivePolicies) async throws -> Subscription {
+    if let existing = try await onLoop({ $0.subscriptions[spec.subscription] }), !existing.isClosed {
+      guard existing.isDurable == spec.isDurable else {
+        throw BrokerError(
+          .notAllowed,
+          "\(existing.isDurable ? "Durable" : "NonDurable") subscription with the same name already exists.")
+      }
+      return existing
+    }
+    var initial = spec.initial
+    if spec.rollbackSeconds > 0 {
+      // The number comes off the wire: whatever it is, it must not overflow.
+      let since = WallClock.nowMs() - Int64(min(spec.rollbackSeconds, UInt64(Int32.max))) * 1000
+      initial = try await position(storedSinceMs: since).map { .at($0) } ?? .latest
+    }
+    guard spec.isDurable else { return try await openReader(spec, initial: initial) }
+    guard policies.allowsAutoSubscriptionCreation else {
+      throw BrokerError(
+        .subscriptionNotFound, "Subscription \(spec.subscription) does not exist and is not created automatically")
+    }
+    return try await openSubscription(
+      spec.subscription, initial: initial, properties: spec.properties, isReplicated: spec.isReplicated)
+  }
+
+  /// A reader's subscription lives in memory only, and ends when its consumer goes for good.
+  private func openReader(_ spec: SubscribeSpec, initial: InitialPosition) async throws -> Subscription {
+    try await onLoop { topic in
+      if let existing = topic.subscriptions[spec.subscription], !existing.isClosed { return existing }
+      var start = initial
+      // A client that begins at a time names the first message as well.
+      if spec.rollbackSeconds == 0, let id = spec.start {
+        switch (id.ledgerID, id.entryID) {
+        case (..<0, _): start = .earliest
+        case (.max, _): start = .latest
+        case (let ledger, let entry): start = .at(Position(ledgerID: ledger, entryID: max(0, entry)))
+        }
+      }
+      let subscription = Subscription.makeNonDurable(
+        topic: topic.name.description, name: spec.subscription, log: topic.log, start: start,
+        partitionIndex: topic.name.partition ?? -1, configuration: topic.subscriptionLimits(),
+        properties: spec.properties, wallClockMs: { WallClock.nowMs() }, logger: topic.logger)
+      topic.subscriptions[spec.subscription] = subscription
+      topic.limitDispatch(of: subscription)
+      if topic.lifecycle.isTerminated { subscription.topicTerminated() }
+      subscription.onLastConsumerLeft = { [weak topic] subscription in topic?.removeReader(subscription) }
+      return subscription
+    }
+  }
+
+  private func removeReader(_ subscription: Subscription) {
+    guard subscriptions[subscription.name] === subscription else { return }
+    subscriptions[subscription.name] = nil
+    lastUseMs = WallClock.nowMs()
+    subscription.close(.subscriptionDeleted)
+    // At once, and this one only: a reader of the same name may come next.
+    log.dropCursor(subscription.cursor)
+  }
+
+  /// The durable subscription `name`, which is made if there is none. Throws ``BrokerError``.
+  package func openSubscription(
+    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false
+  ) async throws -> Subscription {
+    try requireSubscriptionName(name)
+    let future = try await onLoop { topic -> EventLoopFuture<Subscription> in
+      try topic.requireOpen()
+      if let existing = topic.subscriptions[name], !existing.isClosed {
+        return topic.eventLoop.makeSucceededFuture(existing)
+      }
+      if let opening = topic.openingSubscriptions[name] { return opening }
+      let limit = topic.policies.applied.maxSubscriptionsPerTopic
+      if limit > 0, topic.subscriptions.values.count(where: \.isDurable) >= limit {
+        throw BrokerError(.notAllowed, "Exceed the maximum number of subscriptions of the topic: \(topic.name)")
+      }
+      let promise = topic.eventLoop.makePromise(of: Subscription.self)
+      topic.openingSubscriptions[name] = promise.futureResult
+      promise.completeWithTask {
+        try await topic.open(name, initial: initial, properties: properties, isReplicated: isReplicated)
+      }
+      return promise.futureResult
+    }
+    return try await future.get()
+  }
+
+  private func open(
+    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool
+  ) async throws -> Subscription {
+    let limits = try await onLoop { $0.subscriptionLimits() }
+    let result: Result<Subscription, any Error>
+    do {
+      let subscription = try await Subscription.open(
+        topic: self.name.description, name: name, log: log, initial: initial,
+        partitionIndex: self.name.partition ?? -1, configuration: limits, properties: properties,
+        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() }, logger: logger)
+      result = .success(subscription)
+    } catch {
+      result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
+    }
+    return try await onLoop { topic in
+      topic.openingSubscriptions[name] = nil
+      let subscription = try result.get()
+      guard topic.state != .closed else {
+        subscription.close(.topicClosed)
+        throw BrokerError.notReady("Topic \(topic.name) is being unloaded: look it up again")
+      }
+      topic.subscriptions[name] = subscription
+      topic.limitDispatch(of: subscription)
+      if topic.lifecycle.isTerminated { subscription.topicTerminated() }
+      return subscription
+    }
+  }
+
+  /// Makes the subscription of a cursor that was found in the log. On the loop.
+  func restoreSubscription(_ name: String, _ cursor: TopicCursor) {
+    eventLoop.assertInEventLoop()
+    let subscription = Subscription(
+      topic: self.name.description, name: name, log: log, cursor: cursor, partitionIndex: self.name.partition ?? -1,
+      configuration: subscriptionLimits(), properties: SubscriptionProperties.decode(cursor.attachment ?? []),
+      isReplicated: cursor.properties[Subscription.replicatedProperty] == 1, wallClockMs: { WallClock.nowMs() },
+      logger: logger)
+    subscriptions[name] = subscription
+    if lifecycle.isTerminated { subscription.topicTerminated() }
+  }
+
+  private func requireSubscriptionName(_ name: String) throws(BrokerError) {
+    guard !name.isEmpty, name.utf8.count <= 1024 else {
+      throw .badRequest("A subscription's name has 1 to 1024 bytes")
+    }
+    guard name != Self.progressCursorName, !name.hasPrefix(Self.replicatorPrefix) else {
+      throw BrokerError(.notAllowed, "The subscription name \(name) is reserved for the broker")
+    }
+  }
+
+  func subscriptionLimits() -> SubscriptionConfiguration {
+    var limits = configuration.subscriptions
+    if let consumer = policies.applied.ifSet(\.maxUnackedMessagesPerConsumer) {
+      limits.maxUnackedMessagesPerConsumer = consumer
+    }
+    if let all = policies.applied.ifSet(\.maxUnackedMessagesPerSubscription) {
+      limits.maxUnackedMessagesPerSubscription = all
+    }
+    limits.maxConsumersPerSubscription = policies.applied.maxConsumersPerSubscription
+    limits.delayedDeliveryEnabled = limits.delayedDeliveryEnabled && policies.isDeliveryDelayed
+    return limits
+  }
+
+  /// Puts changed limits into force.
+  func applyLimits() {
+    publishThrottle.apply(policies.applied.publishRate)
+    subscribeThrottle.apply(policies.applied.subscribeRate)
+    let isNewRate = dispatchLimiter.apply(policies.applied.dispatchRate)
+    for subscription in subscriptions.values {
+      subscription.apply(subscriptionLimits())
+      limitDispatch(of: subscription)
+      if isNewRate { subscription.limitsChanged() }
+    }
+  }
+
+  /// Puts the dispatch rates into force that hold for a subscription.
+  func limitDispatch(of subscription: Subscription) {
+    subscription.limits.topic = dispatchLimiter
+    let rate =
+      policies.applied.dispatchRateBySubscription[subscription.name] ?? policies.applied.subscriptionDispatchRate
+    if subscription.limits.own.apply(rate) { subscription.limitsChanged() }
+  }
+
+  /// The subscription `name`; throws ``BrokerError`` (`subscriptionNotFound`).
+  package func existingSubscription(_ name: String) async throws -> Subscription {
+    try await onLoop { topic in
+      guard let subscription = topic.subscriptions[name], !subscription.isClosed else {
+        throw BrokerError.subscriptionNotFound(name, topic.name)
+      }
+      return subscription
+    }
+  }
+
+  /// Deletes a subscription at the request of an operator. Throws ``BrokerError``.
+  package func deleteSubscription(_ name: String, force: Bool) async throws {
+    if let cluster = Self.cluster(ofCursor: name) {
+      let isUsed = try await onLoop {
+        $0.policies.plan.remoteClusters.contains(cluster) || $0.replicators.clusters.contains(cluster)
+      }
+      if isUsed {
+        throw BrokerError(
+          .preconditionFailed, "\(name) belongs to the replicator towards \(cluster): remove the cluster first")
+      }
+      try await log.deleteCursor(name)
+      return
+    }
+    let subscription = try await existingSubscription(name)
+    do {
+      try await subscription.delete(force: force)
+    } catch let error as SubscriptionError {
+      if case .consumerBusy(let reason) = error { throw BrokerError(.preconditionFailed, reason) }
+      throw BrokerError(error)
+    }
+    try await forgetSubscription(subscription)
+  }
+
+  /// Deletes a subscription at the request of its consumer. Throws ``BrokerError``.
+  package func unsubscribe(_ consumer: SubscriptionConsumer, from name: String) async throws {
+    let subscription = try await existingSubscription(name)
+    do {
+      try await subscription.unsubscribe(consumer)
+    } catch let error as SubscriptionError {
+      throw BrokerError(error)
+    }
+    try await forgetSubscription(subscription)
+  }
+
+  private func forgetSubscription(_ subscription: Subscription) async throws {
+    try await onLoop { topic in
+      guard topic.subscriptions[subscription.name] === subscription else { return }
+      topic.subscriptions[subscription.name] = nil
+      topic.lastUseMs = WallClock.nowMs()
+    }
+  }
+
+  // MARK: Positions
+
+  /// The first entry stored at or after a time; nil if there is none.
+  package func position(storedSinceMs ms: Int64) async throws -> Position? {
+    try await log.findPosition { EntryTime.storedMs($0.payload) < ms }
+  }
+
+  /// The id of the last message that there is to read: with the place in its batch if it is one, entry -1 if there is
+  /// none, also when there was one and it is trimmed: a reader would wait for it.
+  package func lastMessageID() async throws -> MessageIDData {
+    let partition = Int32(name.partition ?? -1)
+    let none = MessageIDData(ledgerID: -1, entryID: -1, partition: partition)
+    let last = try await onLoop { topic -> Position? in
+      let last = topic.log.lastConfirmed
+      return topic.log.contains(last) ? last : nil
+    }
+    // Trimmed meanwhile, the answer is empty or begins with a later one.
+    guard let last, let entry = try await read(from: last, maxEntries: 1).first else { return none }
+    var id = MessageIDData(
+      ledgerID: entry.position.ledgerID, entryID: entry.position.entryID, partition: partition)
+    guard let header = try? EntryHeader.parse(entry.payload),
+      let metadata = try? MessageMetadataView(header.metadata), let count = metadata.numMessagesInBatch, count > 0
+    else { return id }
+    id.batchIndex = count - 1
+    id.batchSize = count
+    return id
+  }
+
+  /// Reads entries from anywhere.
+  package func read(from: Position, maxEntries: Int, maxBytes: Int = 5 * 1024 * 1024) async throws -> [LogEntry] {
+    let promise = eventLoop.makePromise(of: [LogEntry].self)
+    eventLoop.execute {
+      self.log.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes) { result in
+        promise.completeWith(result.mapError { $0 })
+      }
+    }
+    return try await promise.futureResult.get()
+  }
+}
+
+extension BrokerError {
+  /// What a subscription refuses, as the broker says it.
+  package init(_ error: SubscriptionError) {
+    switch error {
+    case .consumerBusy(let reason): self.init(.consumerBusy, reason)
+    case .consumerAssign(let reason): self.init(.consumerAssign, reason)
+    case .typeMismatch: self.init(.consumerBusy, error.description)
+    case .notAllowed(let reason): self.init(.notAllowed, reason)
+    case .fenced, .closed: self.init(.notReady, error.description)
+    case .storage: self.init(.persistence, error.description)
+    }
+  }
+}

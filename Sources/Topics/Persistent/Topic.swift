@@ -1,0 +1,202 @@
+import Subscriptions
+import Schemas
+import Access
+import Catalog
+import Bytes
+import EventLoops
+import MetadataStore
+import PulsarWire
+import Telemetry
+import TopicLog
+
+/// A persistent topic, or one partition of it: its log, its producers, its subscriptions and its replicators.
+///
+/// Confined to `eventLoop`. `async` members hop there and can be called from anywhere; the others assert that they are
+/// on it. What decides correctness is in ``PublishJudge``, ``TopicLifecycle`` and ``ProducerAdmission``: the
+/// topic carries out what they say and keeps the order of its log the order of everything.
+public final class Topic: @unchecked Sendable {
+
+  /// The cursor that holds the snapshot of ``TopicProgress``.
+  static let progressCursorName = "pulsar.dedup"
+  /// What every replicator's cursor begins with; behind it follows the remote cluster.
+  static let replicatorPrefix = "pulsar.repl"
+
+  /// The topic's full name.
+  public let name: TopicName
+  /// The loop on which the topic lives.
+  public let eventLoop: any EventLoop
+  /// The stored messages. Owned by the topic; replicators read it.
+  public let log: TopicLog
+  /// The region this broker serves.
+  public let localCluster: String
+  /// Which life of the region it is.
+  public let incarnation: UInt64
+  /// What the namespace and the topic set.
+  public internal(set) var policies: EffectivePolicies
+
+  package let configuration: BrokerConfiguration
+  let schemas: SchemaRegistry
+  /// The topic as the registry names it.
+  let schemaPrefix: String
+  package let logger: Logger
+  let createdAtMs: Int64
+  package var metadata: (any MetadataStore)?
+
+  package var lifecycle = TopicLifecycle()
+  package var state: TopicLifecycle.State { lifecycle.state }
+  /// Rebuilt from the log, saved at `progressCursor`.
+  var progress: TopicProgress
+  let progressCursor: TopicCursor
+  /// Counters after the last entry handed to the log.
+  var pushedCounters = TopicCounters()
+  /// The last entry that `progress` knows.
+  var progressPosition: Position
+  var snapshot = SnapshotSchedule()
+
+  var producers: [ProducerAdmission.ID: TopicProducer] = [:]
+  var admission: ProducerAdmission
+  var nextProducerID: ProducerAdmission.ID = 1
+  /// The open streams of other regions.
+  var streams: [OriginKey: TopicProducer] = [:]
+  /// Regions that had nothing more for the topic when they closed their streams, and over which connections.
+  var completeRegions: [String: SessionPort] = [:]
+
+  package var subscriptions: NameMap<Subscription> = [:]
+  var openingSubscriptions: NameMap<EventLoopFuture<Subscription>> = [:]
+  let replicators = ReplicatorHost()
+  let policyApplier = TopicPolicyApplier()
+
+  var counters = PublishCounters()
+  var rates = SampledRates()
+  var inbound: [String: InboundReplication] = [:]
+  /// Messages that residency kept out of each region, since the topic was loaded.
+  var withheld: [String: Int64] = [:]
+  var chunksPublished = false
+  var lastPublishMs: Int64 = 0
+  package var lastUseMs: Int64
+  /// The quotas that the backlog exceeds, and what is to happen.
+  var exceededQuotas: [String: BacklogQuota.Policy] = [:]
+  var oldestBacklog: (ageSeconds: Int64, cursor: String)?
+  let publishThrottle: PublishThrottle
+  let dispatchLimiter = DispatchLimiter()
+  var subscribeThrottle = SubscribeThrottle()
+  package var maintenance = MaintenanceSchedule()
+  var maintenanceTask: RepeatedTask?
+  var listener: TopicLog.ListenerID?
+  /// Set by the service: the topic cannot go on by itself and must be closed, and loaded again when it is asked for.
+  package var onUnusable: ((Topic, BrokerError) -> Void)?
+  /// Set by the service: nobody has used the topic for long and nothing keeps it.
+  package var onInactive: ((Topic) -> Void)?
+
+  init(
+    name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: TopicProgress, progressPosition: Position,
+    policies: EffectivePolicies, topicEpoch: Int64?, configuration: BrokerConfiguration, schemas: SchemaRegistry,
+    createdAtMs: Int64, logger: Logger
+  ) {
+    self.name = name
+    self.eventLoop = log.eventLoop
+    self.log = log
+    self.publishThrottle = PublishThrottle(eventLoop: log.eventLoop)
+    self.progressCursor = progressCursor
+    self.progress = progress
+    self.progressPosition = progressPosition
+    self.pushedCounters = progress.counters
+    self.policies = policies
+    self.configuration = configuration
+    self.schemas = schemas
+    self.schemaPrefix = schemas.prefix(name)
+    self.localCluster = configuration.clusterName
+    self.incarnation = configuration.incarnation
+    self.createdAtMs = createdAtMs
+    self.lastUseMs = WallClock.nowMs()
+    self.admission = ProducerAdmission(maximumProducers: policies.applied.maxProducersPerTopic, topicEpoch: topicEpoch)
+    var logger = logger
+    logger[metadataKey: "topic"] = "\(name)"
+    self.logger = logger
+  }
+
+  /// Those that promise to keep their place. A reader's is its own business: whatever acts on subscriptions by itself, or
+  /// counts what they hold back, looks at these.
+  package var durableSubscriptions: [Subscription] { subscriptions.values.filter(\.isDurable) }
+
+  /// Messages and bytes first published in this region, up to the last entry confirmed; of which a replicator subtracts
+  /// what it has sent.
+  public var localCounters: (messages: UInt64, bytes: UInt64) {
+    eventLoop.assertInEventLoop()
+    return (progress.counters.localMessages, progress.counters.localBytes)
+  }
+
+  /// How far each origin's entries are stored here.
+  public var watermarks: [OriginKey: OriginPosition] {
+    eventLoop.assertInEventLoop()
+    return progress.judge.origins.persisted
+  }
+
+  /// The schema that messages with `version` were written with; nil if it was deleted or never existed.
+  public func schema(version: [UInt8]) async throws -> SchemaDefinition? {
+    guard let number = SchemaRecord.version(of: version) else { return nil }
+    return try await schemas.get(name, version: number)?.schema
+  }
+
+  /// Begins to serve: called once, when everything that the log holds is known.
+  package func start(replicatorFactory: (any TopicReplicatorFactory)?) {
+    eventLoop.assertInEventLoop()
+    replicators.factory = replicatorFactory
+    listener = log.addAppendListener { [weak self] in self?.entriesAppended() }
+    log.onFailure = { [weak self] error in
+      guard let self, state != .closed else { return }
+      onUnusable?(self, BrokerError(.notReady, "\(error)"))
+    }
+    applyLimits()
+    startMaintenance()
+  }
+
+  private func entriesAppended() {
+    for replicator in replicators.all {
+      replicator.wake()
+      replicator.entriesAppended()
+    }
+  }
+
+  /// Throws unless the topic takes clients.
+  func requireOpen() throws(BrokerError) {
+    if lifecycle.isReserved { throw .notReady("Topic \(name) takes no clients at the moment: look it up again") }
+    switch state {
+    case .open: return
+    case .recovering:
+      throw .notReady(
+        "Topic \(name) is recovering from a storage failure: \(log.ledgerFailure ?? "try again")")
+    case .closed: throw .notReady("Topic \(name) is being unloaded: look it up again")
+    }
+  }
+
+  /// Runs `body` on the topic's loop.
+  package func onLoop<T: Sendable>(_ body: @escaping @Sendable (Topic) throws -> T) async throws -> T {
+    try await eventLoop.submit { try body(self) }.get()
+  }
+
+  /// The same for a body that cannot fail.
+  @discardableResult
+  package func perform<T: Sendable>(_ body: @escaping @Sendable (Topic) -> T) async -> T {
+    await eventLoop.perform { body(self) }
+  }
+}
+
+/// When the next snapshot of a topic's progress is due.
+struct SnapshotSchedule: Sendable {
+  /// However fast the topic is, a snapshot is not taken more often: it is a durable write.
+  static let minimumIntervalMs: Int64 = 1000
+
+  var entriesSince = 0
+  var lastMs: Int64 = 0
+  var isRunning = false
+  /// What was told of producers that did not fit.
+  var crowdedOut = 0
+
+  /// Whether to take one now.
+  func isDue(entries: Int, intervalMs: Int64, nowMs: Int64) -> Bool {
+    guard !isRunning, entriesSince > 0 else { return false }
+    let elapsed = nowMs - lastMs
+    return elapsed < 0 || elapsed >= intervalMs || entriesSince >= entries && elapsed >= Self.minimumIntervalMs
+  }
+}

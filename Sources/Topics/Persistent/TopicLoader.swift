@@ -1,0 +1,174 @@
+import Schemas
+import Catalog
+import EventLoops
+import Ledgers
+import MetadataStore
+import PulsarWire
+import Telemetry
+import TopicLog
+
+/// Opens a topic's log and learns from it everything that the topic must know before it serves.
+package struct TopicLoader: Sendable {
+  /// Entries read at once while the log is replayed.
+  private static let replayBatch = 1000
+
+  package let configuration: BrokerConfiguration
+  package let metadata: any MetadataStore
+  package let ledgers: LedgerClient
+  package let cache: EntryCacheBudget
+  let schemas: SchemaRegistry
+  package let logger: Logger
+
+  package init(
+    configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
+    schemas: SchemaRegistry, logger: Logger
+  ) {
+    self.configuration = configuration
+    self.metadata = metadata
+    self.ledgers = ledgers
+    self.cache = cache
+    self.schemas = schemas
+    self.logger = logger
+  }
+
+  /// Takes the topic over. Throws ``BrokerError``.
+  package func load(_ name: TopicName, policies: EffectivePolicies, on loop: any EventLoop) async throws -> Topic {
+    var logConfiguration = Self.logConfiguration(policies)
+    logConfiguration.maxUnackedRangesToPersist = configuration.managedLedgerMaxUnackedRangesToPersist
+    logConfiguration.maxEntriesPerLedger = Int64(configuration.managedLedgerMaxEntriesPerLedger)
+    logConfiguration.maxSizePerLedger = Int64(configuration.managedLedgerMaxSizePerLedger)
+    logConfiguration.minimumRolloverTime = configuration.managedLedgerMinLedgerRolloverTime
+    logConfiguration.maximumRolloverTime = configuration.managedLedgerMaxLedgerRolloverTime
+    logConfiguration.cursorMaxEntriesPerLedger = Int64(configuration.managedLedgerCursorMaxEntriesPerLedger)
+    logConfiguration.cursorRolloverTime = configuration.managedLedgerCursorRolloverTime
+    logConfiguration.cacheEvictionTime = configuration.managedLedgerCacheEvictionTimeThreshold
+    let log: TopicLog
+    do {
+      log = try await TopicLog.open(
+        name: name.storagePath, ledgers: ledgers, metadata: metadata, configuration: logConfiguration, cache: cache,
+        on: loop, logger: logger)
+    } catch {
+      throw BrokerError(.notReady, "Topic \(name) could not be loaded: \(error)")
+    }
+    do {
+      let topic = try await makeTopic(name, log, policies)
+      try await openSubscriptions(of: topic)
+      return topic
+    } catch {
+      await logger.attempt("close \(name)", level: .info) { try await log.close() }
+      throw (error as? BrokerError) ?? BrokerError(.notReady, "Topic \(name) could not be loaded: \(error)")
+    }
+  }
+
+  /// Removes everything stored of a topic that is not loaded. Throws ``BrokerError``.
+  package func remove(_ name: TopicName, on loop: any EventLoop) async throws {
+    do {
+      try await TopicLog.remove(
+        name: name.storagePath, ledgers: ledgers, metadata: metadata, on: loop, logger: logger)
+      try await metadata.delete(Topic.epochKey(name))
+    } catch {
+      throw BrokerError(.persistence, "Topic \(name) could not be deleted: \(error)")
+    }
+  }
+
+  package static func logConfiguration(_ policies: EffectivePolicies) -> TopicLogConfiguration {
+    var configuration = TopicLogConfiguration()
+    apply(policies, to: &configuration)
+    return configuration
+  }
+
+  /// Puts retention, the number of copies, who holds them and the pace of cursors into a log's configuration. Copies count
+  /// for ledgers made from now on.
+  package static func apply(_ policies: EffectivePolicies, to configuration: inout TopicLogConfiguration) {
+    configuration.retentionTime =
+      policies.retentionTimeMinutes < 0 ? nil : .seconds(Int64(min(policies.retentionTimeMinutes, Int(Int32.max))) * 60)
+    configuration.retentionSize = policies.retentionSizeMB < 0 ? nil : min(policies.retentionSizeMB, .max >> 20) << 20
+    let persistence = policies.persistence
+    for options in [\TopicLogConfiguration.ledgerOptions, \.cursorLedgerOptions] {
+      configuration[keyPath: options].ensembleSize = persistence.bookkeeperEnsemble
+      configuration[keyPath: options].writeQuorumSize = persistence.bookkeeperWriteQuorum
+      configuration[keyPath: options].ackQuorumSize = persistence.bookkeeperAckQuorum
+      configuration[keyPath: options].affinity = policies.bookieAffinity
+    }
+    if persistence.managedLedgerMaxMarkDeleteRate > 0 {
+      let seconds = min(3600, max(0.001, 1 / persistence.managedLedgerMaxMarkDeleteRate))
+      configuration.markDeleteInterval = .milliseconds(Int64(seconds * 1000))
+    }
+  }
+
+  private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
+    let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
+    let (progress, position) = try await replay(log, from: cursor, policies)
+    let epoch = try await topicEpoch(name)
+    return try await log.eventLoop.submit {
+      let topic = Topic(
+        name: name, log: log, progressCursor: cursor, progress: progress, progressPosition: position,
+        policies: policies, topicEpoch: epoch, configuration: configuration, schemas: schemas,
+        createdAtMs: WallClock.nowMs(), logger: logger)
+      topic.lifecycle.isTerminated = log.internalStats.state == "Terminated"
+      // What was replayed belongs into a snapshot: the cursor of the last one keeps it from being trimmed.
+      if position > cursor.markDelete { topic.snapshot.entriesSince = 1 }
+      topic.metadata = metadata
+      log.firstHeader = { [text = name.description] in BrokerEntryMetadataView.front($0, naming: text) }
+      return topic
+    }.get()
+  }
+
+  // MARK: Replay
+
+  /// The snapshot and every entry after it.
+  private func replay(
+    _ log: TopicLog, from cursor: TopicCursor, _ policies: EffectivePolicies
+  ) async throws -> (TopicProgress, Position) {
+    let limit = configuration.brokerDeduplicationMaxNumberOfProducers
+    let (attachment, markDelete) = try await log.eventLoop.submit { (cursor.attachment, cursor.markDelete) }.get()
+    var progress = TopicProgress(maximumProducers: limit)
+    var position = markDelete
+    if let attachment {
+      guard let saved = TopicProgress(maximumProducers: limit, snapshot: attachment) else {
+        throw BrokerError(.persistence, "The deduplication snapshot of \(log.name) is damaged")
+      }
+      progress = saved
+    }
+    while true {
+      let from = position
+      let batch = try await log.eventLoop.flatSubmit {
+        let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+        log.read(from: log.position(after: from), maxEntries: Self.replayBatch, maxBytes: 8 * 1024 * 1024) {
+          promise.completeWith($0.mapError { $0 as any Error })
+        }
+        return promise.futureResult
+      }.get()
+      guard let last = batch.last else { break }
+      for entry in batch { progress.replay(entry, deduplicates: policies.isDeduplicationEnabled) }
+      position = last.position
+    }
+    return (progress, position)
+  }
+
+  // MARK: Subscriptions
+
+  private func openSubscriptions(of topic: Topic) async throws {
+    try await topic.onLoop { topic in
+      for (name, cursor) in topic.log.cursors where cursor.isDurable {
+        if name == Topic.progressCursorName { continue }
+        if let cluster = Topic.cluster(ofCursor: name) {
+          if !topic.policies.plan.remoteClusters.contains(cluster) {
+            topic.logger.warning(
+              "a replicator's cursor belongs to a cluster that no policy names; it is kept until it is deleted",
+              metadata: ["cluster": "\(cluster)"])
+          }
+          continue
+        }
+        topic.restoreSubscription(name, cursor)
+      }
+    }
+  }
+
+  // MARK: Topic epoch
+
+  private func topicEpoch(_ name: TopicName) async throws -> Int64? {
+    guard let record = try await metadata.get(Topic.epochKey(name)) else { return nil }
+    return Int64(String(decoding: record.value, as: UTF8.self))
+  }
+}

@@ -1,0 +1,82 @@
+import PulsarWire
+import Bytes
+import TopicLog
+
+/// What a topic counts with every entry: the index of messages, and what was first published in this region.
+struct TopicCounters: Hashable, Sendable {
+  /// The index that the next message gets: the number of messages that ever entered the topic.
+  var nextIndex: UInt64 = 0
+  /// Messages that were first published here.
+  var localMessages: UInt64 = 0
+  /// Their bytes.
+  var localBytes: UInt64 = 0
+
+  mutating func add(messages: Int, bytes: Int, isLocal: Bool) {
+    nextIndex &+= UInt64(messages)
+    guard isLocal else { return }
+    localMessages &+= UInt64(messages)
+    localBytes &+= UInt64(bytes)
+  }
+}
+
+/// Everything a topic knows because of the entries of its log: what is lost with the broker and rebuilt from the log.
+///
+/// A snapshot is kept at the cursor `pulsar.dedup`, in one record with the cursor's position; the entries after that
+/// position complete it. The log alone would do too: a snapshot only saves reading all of it.
+struct TopicProgress: Sendable {
+  /// Counters after the last entry confirmed.
+  var counters = TopicCounters()
+  var judge: PublishJudge
+
+  private static let format: UInt8 = 2
+  /// Without the times of watermarks.
+  private static let formerFormat: UInt8 = 1
+
+  init(maximumProducers: Int) {
+    judge = PublishJudge(deduplication: ProducerDeduplication(maximumProducers: maximumProducers))
+  }
+
+  /// The snapshot's bytes. Meant for a moment at which nothing is in flight or what is in flight does not matter: only
+  /// what is persisted is written.
+  func encode() -> [UInt8] {
+    var buffer = ByteBuffer()
+    buffer.writeInteger(Self.format)
+    buffer.writeInteger(counters.nextIndex)
+    buffer.writeInteger(counters.localMessages)
+    buffer.writeInteger(counters.localBytes)
+    judge.origins.encode(into: &buffer)
+    judge.deduplication.encode(into: &buffer)
+    return Array(buffer.readableBytesView)
+  }
+
+  /// Reads a snapshot; nil if it is damaged or of a format that this version does not know.
+  init?(maximumProducers: Int, snapshot: [UInt8]) {
+    var buffer = ByteBuffer(bytes: snapshot)
+    guard let format = buffer.readInteger(as: UInt8.self), format == Self.format || format == Self.formerFormat,
+      let index = buffer.readInteger(as: UInt64.self), let messages = buffer.readInteger(as: UInt64.self),
+      let bytes = buffer.readInteger(as: UInt64.self),
+      let origins = OriginWatermarks(decoding: &buffer, hasTimes: format == Self.format),
+      let deduplication = ProducerDeduplication(maximumProducers: maximumProducers, decoding: &buffer)
+    else { return nil }
+    counters = TopicCounters(nextIndex: index, localMessages: messages, localBytes: bytes)
+    judge = PublishJudge(deduplication: deduplication, origins: origins)
+  }
+}
+
+extension TopicProgress {
+  /// Learns from an entry of the log, in the log's order.
+  mutating func replay(_ entry: LogEntry, deduplicates: Bool) {
+    guard let header = try? EntryHeader.parse(entry.payload) else { return }
+    if let broker = header.brokerEntryMetadata {
+      if let index = broker.index { counters.nextIndex = UInt64(bitPattern: index) &+ 1 }
+      if let messages = broker.localMessages { counters.localMessages = UInt64(bitPattern: messages) }
+      if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }
+      if let origin = broker.origin {
+        judge.origins.replay(origin)
+        return
+      }
+    }
+    guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
+    judge.deduplication.replay(metadata.producerName, ProducerDeduplication.Sequence(metadata, highest: nil))
+  }
+}

@@ -1,0 +1,176 @@
+import Subscriptions
+import Access
+import Catalog
+import Ledgers
+import Transport
+
+/// What a broker needs to know about itself and its limits. Names in parentheses are Pulsar's for the same setting.
+public struct BrokerConfiguration: Sendable {
+  /// The region this broker serves (`clusterName`).
+  public var clusterName: String
+  /// Which life of the region this is: a region rebuilt from nothing under the same name has another one.
+  public var incarnation: UInt64 = 1
+  /// The address to listen on (`bindAddress`).
+  public var bindAddress: String = "127.0.0.1"
+  /// The port for plain connections, 0 for any free one, nil for none (`brokerServicePort`).
+  public var brokerServicePort: Int? = 6650
+  /// The port for TLS connections, 0 for any free one, nil for none (`brokerServicePortTls`).
+  public var brokerServicePortTLS: Int?
+  /// Certificates for the TLS port; required when there is one.
+  public var tls: TLSConfiguration?
+  /// Whether a Pulsar cluster's replicator has to come over TLS with a verified certificate that names its cluster
+  /// (`replicationRequiresClientCertificate`). Without that, whoever reaches a port may publish in another region's name.
+  /// A stream of a Meridian region always has to.
+  public var replicationRequiresClientCertificate: Bool = true
+  /// The host name that clients are told to connect to (`advertisedAddress`).
+  public var advertisedAddress: String = "127.0.0.1"
+  /// Where the admin API of this broker is, told to clients that look topics up over HTTP. Set before or after start.
+  public var webServiceURL: String = ""
+  /// The same over TLS; empty for none.
+  public var webServiceURLTLS: String = ""
+
+  /// What holds where no policy is set.
+  public var defaults = PolicyDefaults()
+  /// Decides what each client may do.
+  public var authorizer: any Authorizer = Everybody()
+
+  /// The largest message, metadata and payload, in bytes (`maxMessageSize`).
+  public var maxMessageSize: Int = 5 * 1024 * 1024
+  /// Publishes of one connection that may be in flight before its socket is no longer read
+  /// (`maxPendingPublishRequestsPerConnection`). Ten times Pulsar's default: the producers of a client share a connection
+  /// and may each have 1,000 messages under way, and on a slow disk throughput is what is in flight over a sync's time;
+  /// memory is bounded by the limits in bytes.
+  public var maxPendingPublishRequestsPerConnection: Int = 10_000
+  /// The same in bytes.
+  public var maxPendingPublishBytesPerConnection: Int = 64 * 1024 * 1024
+  /// Bytes of publishes of all connections that may be in flight before those that publish are no longer read, 0 for no
+  /// limit (`maxMessagePublishBufferSizeInMB`). Connections share half of it. Whoever publishes waits behind all that is in
+  /// flight.
+  public var maxMessagePublishBufferSize: Int = 256 * 1024 * 1024
+  /// Requests of one connection other than publishes that may be worked on before its socket is no longer read.
+  public var maxPendingRequestsPerConnection: Int = 1000
+  /// Connections that the broker takes, 0 for no limit (`brokerMaxConnections`).
+  public var brokerMaxConnections: Int = 0
+  /// Connections that it takes of one machine, 0 for no limit (`brokerMaxConnectionsPerIp`).
+  public var brokerMaxConnectionsPerIp: Int = 0
+  /// Lookups, partition counts and topic lists that the broker works on at once; more are refused, 0 for no limit
+  /// (`maxConcurrentLookupRequest`).
+  public var maxConcurrentLookupRequest: Int = 50_000
+  /// Whether a connection that does not take what it is sent is no longer read, so that its requests cannot pile up
+  /// answers (`pulsarChannelPauseReceivingRequestsIfUnwritable`).
+  public var pulsarChannelPauseReceivingRequestsIfUnwritable: Bool = true
+  /// Messages a second that clients may publish to the whole broker, 0 for no limit
+  /// (`brokerPublisherThrottlingMaxMessageRate`).
+  public var brokerPublisherThrottlingMaxMessageRate: Int = 0
+  /// The same in bytes (`brokerPublisherThrottlingMaxByteRate`).
+  public var brokerPublisherThrottlingMaxByteRate: Int64 = 0
+  /// Milliseconds that a message may be held back unless a policy says otherwise, 0 for no limit
+  /// (`delayedDeliveryMaxDelayInMillis`).
+  public var delayedDeliveryMaxDelayInMillis: Int64 = 0
+  /// Limits of subscriptions that no policy sets.
+  public var subscriptions = SubscriptionConfiguration()
+  /// How often an idle connection is pinged (`keepAliveIntervalSeconds`); one that is silent for two of them is closed.
+  public var keepAliveInterval: Duration = .seconds(30)
+
+  /// Whether producers, consumers and lookups create topics that do not exist (`allowAutoTopicCreation`).
+  public var allowAutoTopicCreation: Bool = true
+  /// Partitions of an auto-created topic; 0 creates it unpartitioned (`allowAutoTopicCreationType`,
+  /// `defaultNumPartitions`).
+  public var defaultNumPartitions: Int = 0
+  /// The most partitions a topic may have (`maxNumPartitionsPerPartitionedTopic`).
+  public var maxNumPartitionsPerPartitionedTopic: Int = 4096
+  /// Whether a consumer creates the subscription it asks for (`allowAutoSubscriptionCreation`).
+  public var allowAutoSubscriptionCreation: Bool = true
+  /// Whether producers have to encrypt, whatever a namespace says (`encryptionRequireOnProducer`).
+  public var encryptionRequireOnProducer: Bool = false
+  /// Subscription types that are allowed unless a policy names others; empty for all (`subscriptionTypesEnabled`).
+  public var subscriptionTypesEnabled: Set<String> = []
+  /// How a new schema must relate to earlier ones unless a policy says otherwise (`schemaCompatibilityStrategy`).
+  public var schemaCompatibilityStrategy: SchemaCompatibilityStrategy = .full
+  /// Whether producers without a schema are refused on every topic that has one (`isSchemaValidationEnforced`).
+  public var isSchemaValidationEnforced: Bool = false
+  /// Bytes of a backlog beyond which its quota holds unless a policy sets one; 0 for none (`backlogQuotaDefaultLimitBytes`).
+  public var backlogQuotaDefaultLimitBytes: Int64 = 0
+  /// The same by age (`backlogQuotaDefaultLimitSecond`).
+  public var backlogQuotaDefaultLimitSecond: Int = 0
+  /// What happens beyond both (`backlogQuotaDefaultRetentionPolicy`).
+  public var backlogQuotaDefaultRetentionPolicy: BacklogQuota.Policy = .producerRequestHold
+  /// Whether a namespace can be deleted with all that is in it (`forceDeleteNamespaceAllowed`).
+  public var forceDeleteNamespaceAllowed: Bool = true
+  /// The same of a tenant (`forceDeleteTenantAllowed`).
+  public var forceDeleteTenantAllowed: Bool = true
+  /// Entries after which the deduplication state is saved (`brokerDeduplicationEntriesInterval`).
+  public var brokerDeduplicationEntriesInterval: Int = 1000
+  /// Time after which it is saved (`brokerDeduplicationSnapshotIntervalSeconds`).
+  public var brokerDeduplicationSnapshotInterval: Duration = .seconds(120)
+  /// Producers whose last sequence id one topic remembers (`brokerDeduplicationMaxNumberOfProducers`).
+  public var brokerDeduplicationMaxNumberOfProducers: Int = 10_000
+  /// Whether a topic without clients and backlog is deleted (`brokerDeleteInactiveTopicsEnabled`).
+  public var brokerDeleteInactiveTopicsEnabled: Bool = true
+  /// How long it must have been so, and how often that is looked at (`brokerDeleteInactiveTopicsFrequencySeconds`).
+  public var brokerDeleteInactiveTopicsFrequency: Duration = .seconds(60)
+  /// How long it must have been so, if that is another time (`brokerDeleteInactiveTopicsMaxInactiveDurationSeconds`).
+  public var brokerDeleteInactiveTopicsMaxInactiveDuration: Duration?
+  /// Whether subscriptions without consumers and backlog go with it; otherwise any subscription keeps the topic
+  /// (`brokerDeleteInactiveTopicsMode`).
+  public var deletesCaughtUpTopics: Bool = false
+  /// How often acknowledged data is trimmed (`retentionCheckIntervalInSeconds`).
+  public var retentionCheckInterval: Duration = .seconds(120)
+  /// How often expired messages are dropped from subscriptions (`messageExpiryCheckIntervalInMinutes`).
+  public var messageExpiryCheckInterval: Duration = .seconds(300)
+  /// Memory for the tails of all topics' logs, in bytes (`managedLedgerCacheSizeMB`).
+  public var managedLedgerCacheSize: Int = 256 * 1024 * 1024
+  /// Copies of each entry by default (`managedLedgerDefaultEnsembleSize`).
+  public var managedLedgerDefaultEnsembleSize: Int = 3
+  /// The same (`managedLedgerDefaultWriteQuorum`).
+  public var managedLedgerDefaultWriteQuorum: Int = 2
+  /// The same (`managedLedgerDefaultAckQuorum`).
+  public var managedLedgerDefaultAckQuorum: Int = 2
+  /// Groups of bookies that hold the ledgers of topics whose namespace names none (`bookkeeperClientIsolationGroups`).
+  public var bookieAffinity: BookieAffinity?
+  /// Messages after which a topic's ledger is followed by another one (`managedLedgerMaxEntriesPerLedger`).
+  public var managedLedgerMaxEntriesPerLedger: Int = 50_000
+  /// The same in bytes (`managedLedgerMaxSizePerLedgerMbytes`).
+  public var managedLedgerMaxSizePerLedger: Int = 2048 * 1024 * 1024
+  /// A younger ledger is not followed by another one for its size (`managedLedgerMinLedgerRolloverTimeMinutes`).
+  public var managedLedgerMinLedgerRolloverTime: Duration = .seconds(600)
+  /// An older one is, if it has messages (`managedLedgerMaxLedgerRolloverTimeMinutes`).
+  public var managedLedgerMaxLedgerRolloverTime: Duration = .seconds(240 * 60)
+  /// Records after which a subscription's ledger is followed by another one (`managedLedgerCursorMaxEntriesPerLedger`).
+  public var managedLedgerCursorMaxEntriesPerLedger: Int = 50_000
+  /// Its age after which that happens (`managedLedgerCursorRolloverTimeInSeconds`).
+  public var managedLedgerCursorRolloverTime: Duration = .seconds(14_400)
+  /// Age at which a message leaves the memory for the latest ones (`managedLedgerCacheEvictionTimeThresholdMillis`).
+  public var managedLedgerCacheEvictionTimeThreshold: Duration = .seconds(1)
+  /// How often a cursor's position is saved at most, in a second (`managedLedgerDefaultMarkDeleteRateLimit`).
+  public var managedLedgerDefaultMarkDeleteRateLimit: Double = 1
+  /// Ranges of individually acknowledged messages that are saved of a subscription
+  /// (`managedLedgerMaxUnackedRangesToPersist`); what is acknowledged beyond them is delivered again after a restart.
+  public var managedLedgerMaxUnackedRangesToPersist: Int = 10_000_000
+  /// How often the age of a backlog is compared with its quota (`backlogQuotaCheckIntervalInSeconds`).
+  public var backlogQuotaCheckInterval: Duration = .seconds(60)
+  /// How long a client that has what another one wants for itself may take to show that it lives
+  /// (`connectionLivenessCheckTimeoutMillis`).
+  public var connectionLivenessCheckTimeout: Duration = .seconds(5)
+  /// How long a graceful stop waits for topics to close.
+  public var shutdownTimeout: Duration = .seconds(5)
+
+  /// The quotas of backlogs that hold where no policy sets one, by what they are of.
+  var backlogQuotas: [String: BacklogQuota] {
+    var quotas: [String: BacklogQuota] = [:]
+    if backlogQuotaDefaultLimitBytes > 0 {
+      quotas[BacklogQuota.destinationStorage] = BacklogQuota(
+        limitSize: backlogQuotaDefaultLimitBytes, policy: backlogQuotaDefaultRetentionPolicy)
+    }
+    if backlogQuotaDefaultLimitSecond > 0 {
+      quotas[BacklogQuota.messageAge] = BacklogQuota(
+        limitTime: backlogQuotaDefaultLimitSecond, policy: backlogQuotaDefaultRetentionPolicy)
+    }
+    return quotas
+  }
+
+  /// A broker of region `clusterName` with the defaults.
+  public init(clusterName: String) {
+    self.clusterName = clusterName
+  }
+}

@@ -1,0 +1,135 @@
+import Subscriptions
+import Catalog
+import Bytes
+import Inputs
+import Ledgers
+
+/// What holds for one topic: the broker's configuration, overridden by the namespace, overridden by the topic.
+///
+/// Most policies are read from `applied`. The others here are needed for every message or every second, or come from several settings.
+public struct EffectivePolicies: Hashable, Sendable {
+  /// Each policy of the table.
+  public let applied: AppliedPolicies
+  /// Which regions.
+  public var plan: ReplicationPlan
+  /// Whether client producers are deduplicated. Replicated entries always are.
+  public var isDeduplicationEnabled = false
+  /// Milliseconds between two snapshots of what deduplication knows.
+  public var deduplicationSnapshotMs: Int64 = 120_000
+  /// Whether messages with a delivery time are held back until then.
+  public var isDeliveryDelayed = true
+  /// The longest time that a message may be held back, in milliseconds; 0 for no limit.
+  public var maxDeliveryDelayMs: Int64 = 0
+  /// Age after which unacknowledged messages are dropped from subscriptions; 0 for never.
+  public var messageTTLSeconds = 0
+  /// Minutes to keep acknowledged messages; -1 for ever.
+  public var retentionTimeMinutes = 0
+  /// Mebibytes of acknowledged messages to keep; -1 for no limit.
+  public var retentionSizeMB: Int64 = 0
+  /// The largest message in bytes.
+  public var maxMessageSize = 5 * 1024 * 1024
+  /// What the topic itself allows of a message with its metadata; nil: no less than the broker.
+  public var ownMessageSize: Int?
+  /// Whether unencrypted messages are refused.
+  public var isEncryptionRequired = false
+  /// Whether a consumer creates the subscription it asks for.
+  public var allowsAutoSubscriptionCreation = true
+  /// How a new schema must relate to earlier ones.
+  public var schemaCompatibility: SchemaCompatibilityStrategy = .full
+  /// Whether producers without a schema are refused on topics that have one.
+  public var isSchemaValidationEnforced = false
+  /// Subscription types allowed; empty for all.
+  public var subscriptionTypes: Set<String> = []
+  /// Limits of the backlog by `destination_storage` and `message_age`.
+  public var backlogQuotas: [String: BacklogQuota] = [:]
+  /// Copies of each entry, and how often cursors are saved.
+  public var persistence: PersistencePolicies
+  /// Groups of bookies that hold the topic's ledgers; nil: any bookie.
+  public var bookieAffinity: BookieAffinity?
+  /// What goes to each other region; nil for no limit.
+  public var replicatorDispatchRate: DispatchRate?
+  /// Whether a topic without clients and backlog is deleted, and after how many seconds.
+  public var deletesInactive = true
+  /// Seconds without use after which that happens.
+  public var inactiveSeconds = 60
+  /// Whether subscriptions without consumers and backlog go with it; otherwise any subscription keeps the topic.
+  public var deletesCaughtUp = false
+  /// Minutes without consumers after which a subscription is deleted; 0 for never.
+  public var subscriptionExpirationMinutes = 0
+
+  /// What holds for a topic of `namespace` with the topic's own policies, in the region of `configuration`.
+  public init(configuration: BrokerConfiguration, namespace: NamespacePolicies, topic: TopicPolicies) {
+    let local = configuration.clusterName
+    applied = AppliedPolicies(topic: topic, namespace: namespace, defaults: configuration.defaults, cluster: local)
+    plan = ReplicationPlan(namespace: namespace, topic: topic, local: local)
+    isDeduplicationEnabled = applied.deduplicationEnabled
+    let snapshot = applied.ifSet(\.deduplicationSnapshotIntervalSeconds) ?? 0
+    deduplicationSnapshotMs =
+      snapshot > 0
+      ? Int64(min(snapshot, Int(Int32.max))) * 1000 : configuration.brokerDeduplicationSnapshotInterval.milliseconds
+    let delay = applied.ifSet(\.delayedDeliveryPolicies)
+    isDeliveryDelayed = delay?.active ?? true
+    maxDeliveryDelayMs =
+      isDeliveryDelayed ? delay?.maxDeliveryDelayInMillis ?? configuration.delayedDeliveryMaxDelayInMillis : 0
+    messageTTLSeconds = applied.messageTTLInSeconds
+    retentionTimeMinutes = applied.retentionPolicies.retentionTimeInMinutes
+    retentionSizeMB = applied.retentionPolicies.retentionSizeInMB
+    maxMessageSize = configuration.maxMessageSize
+    ownMessageSize = topic.maxMessageSize.flatMap { $0 > 0 ? $0 : nil }
+    isEncryptionRequired = namespace.encryptionRequired || configuration.encryptionRequireOnProducer
+    allowsAutoSubscriptionCreation =
+      topic.autoSubscriptionCreationOverride?.allowAutoSubscriptionCreation
+      ?? namespace.autoSubscriptionCreationOverride?.allowAutoSubscriptionCreation
+      ?? configuration.allowAutoSubscriptionCreation
+    let strategies = [
+      topic.schemaCompatibilityStrategy, namespace.schemaCompatibilityStrategy,
+      namespace.schemaAutoUpdateCompatibilityStrategy.flatMap { SchemaCompatibilityStrategy(autoUpdate: $0) },
+    ]
+    schemaCompatibility =
+      strategies.compactMap { $0 }.first { $0 != .undefined } ?? configuration.schemaCompatibilityStrategy
+    isSchemaValidationEnforced =
+      configuration.isSchemaValidationEnforced || topic.schemaValidationEnforced ?? namespace.schemaValidationEnforced
+    let types = topic.subscriptionTypesEnabled ?? namespace.subscriptionTypesEnabled
+    subscriptionTypes = types.isEmpty ? configuration.subscriptionTypesEnabled : Set(types)
+    backlogQuotas = (topic.backlogQuotaMap ?? namespace.backlogQuotaMap).merging(configuration.backlogQuotas) {
+      own, _ in
+      own
+    }
+    persistence =
+      applied.ifSet(\.persistence)
+      ?? PersistencePolicies(
+        ensemble: configuration.managedLedgerDefaultEnsembleSize,
+        writeQuorum: configuration.managedLedgerDefaultWriteQuorum,
+        ackQuorum: configuration.managedLedgerDefaultAckQuorum)
+    if persistence.managedLedgerMaxMarkDeleteRate <= 0 {
+      persistence.managedLedgerMaxMarkDeleteRate = configuration.managedLedgerDefaultMarkDeleteRateLimit
+    }
+    bookieAffinity = namespace.bookieAffinityGroup?.affinity ?? configuration.bookieAffinity
+    replicatorDispatchRate = applied.replicatorDispatchRate
+    let inactive = applied.ifSet(\.inactiveTopicPolicies)
+    deletesInactive = inactive?.deleteWhileInactive ?? configuration.brokerDeleteInactiveTopicsEnabled
+    inactiveSeconds =
+      inactive.map(\.maxInactiveDurationSeconds)
+      ?? Int(
+        (configuration.brokerDeleteInactiveTopicsMaxInactiveDuration
+          ?? configuration.brokerDeleteInactiveTopicsFrequency)
+          .components.seconds)
+    deletesCaughtUp =
+      inactive.map { $0.inactiveTopicDeleteMode == InactiveTopicPolicies.whenCaughtUp }
+      ?? configuration.deletesCaughtUpTopics
+    // Earlier versions stored any number.
+    subscriptionExpirationMinutes = min(
+      applied.subscriptionExpirationTimeMinutes, Int(Int32.max))
+  }
+
+}
+
+extension EffectivePolicies {
+  /// Throws ``BrokerError`` unless subscriptions of `topic` may be of this type.
+  func requireType(_ type: SubscriptionType, of topic: TopicName) throws(BrokerError) {
+    guard subscriptionTypes.isEmpty || subscriptionTypes.contains(type.rawValue) else {
+      throw BrokerError(.notAllowed, "Topic[\(topic)] doesn't support \(type.rawValue) sub type!")
+    }
+  }
+
+}

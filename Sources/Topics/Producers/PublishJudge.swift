@@ -1,0 +1,137 @@
+import Access
+import Catalog
+import Bytes
+import EventLoops
+import PulsarWire
+import Telemetry
+import TopicLog
+
+/// Decides whether a message is stored, by who sends it and by what the topic already has of that sender.
+struct PublishJudge: Sendable {
+  enum Verdict {
+    case store
+    /// It is not stored, and that is no error.
+    case answer(PublishReply.Outcome)
+    /// A Pulsar cluster has sent this position before.
+    case repeated(cluster: String, OriginPosition, publishTimeMs: Int64)
+    case refuse(BrokerError)
+  }
+
+  var deduplication: ProducerDeduplication
+  var origins = OriginWatermarks()
+
+  /// - Parameter pending: gets what has to be remembered once the message is stored.
+  mutating func decide(
+    _ request: PublishRequest, from kind: TopicProducer.Kind, named name: String, deduplicates: Bool,
+    _ pending: inout PendingPublish
+  ) -> Verdict {
+    switch kind {
+    case .client:
+      guard let metadata = request.metadata else { return .refuse(BrokerError(.notAllowed, Self.unreadable)) }
+      return deduplicates ? deduplicate(name, request, metadata, &pending) : .store
+    case .stream(let key, _):
+      return decide(request, ofStream: key, &pending)
+    case .pulsarReplicator(let cluster, let hasPositionReceipts):
+      // Markers are the conversation of replicated subscriptions; nothing here takes part in it.
+      guard !request.command.marker else {
+        pending.highestSequenceID = UInt64(bitPattern: Int64.min)
+        return .answer(pending.receiptOfDuplicate)
+      }
+      guard let metadata = request.metadata else { return .refuse(BrokerError(.persistence, Self.unreadable)) }
+      let key = OriginKey(region: cluster, incarnation: 0)
+      if let refusal = OriginAdmission(carrier: key).refusal(of: nil, metadata) { return .refuse(refusal) }
+      if hasPositionReceipts { return decide(metadata, ofPulsar: key, deduplicates: deduplicates, &pending) }
+      return deduplicates ? deduplicate(metadata.producerName, request, metadata, &pending) : .store
+    }
+  }
+
+  private static let unreadable = "The message's metadata cannot be read"
+
+  private mutating func deduplicate(
+    _ name: String, _ request: PublishRequest, _ metadata: MessageMetadataView, _ pending: inout PendingPublish
+  ) -> Verdict {
+    let sequence = ProducerDeduplication.Sequence(metadata, highest: request.command.highestSequenceID)
+    switch deduplication.push(name, sequence) {
+    case .store:
+      pending.deduplication = (name, sequence)
+      return .store
+    case .duplicate: return .answer(pending.receiptOfDuplicate)
+    case .undetermined: return Self.undetermined("message \(sequence.first) of producer \(name)")
+    }
+  }
+
+  private mutating func decide(_ request: PublishRequest, ofStream key: OriginKey, _ pending: inout PendingPublish)
+    -> Verdict
+  {
+    guard var origin = request.command.origin, let metadata = request.metadata else {
+      return .refuse(.badRequest("An entry of a link names no origin"))
+    }
+    if let refusal = OriginAdmission(carrier: key).refusal(of: origin, metadata) { return .refuse(refusal) }
+    origin.region = key.region
+    origin.incarnation = key.incarnation
+    let position = OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID)
+    let previous = OriginPosition(ledgerID: origin.previousLedgerID, entryID: origin.previousEntryID)
+    switch origins.push(key, position, previous: previous) {
+    case .store:
+      // The chain has been checked: the log's own order says what came before.
+      origin.previousLedgerID = -1
+      origin.previousEntryID = -1
+      pending.origin = origin
+      return .store
+    case .stored: return .answer(.watermark(sequenceID: pending.sequenceID, origins.stamp(key)))
+    case .inFlight: return .answer(.silent)
+    case .refused(let expected):
+      return .refuse(
+        BrokerError(
+          .persistence,
+          "Entry \(position) of \(key) follows \(previous), but \(expected) is the last one received: resume behind it")
+      )
+    }
+  }
+
+  private mutating func decide(
+    _ metadata: MessageMetadataView, ofPulsar key: OriginKey, deduplicates: Bool, _ pending: inout PendingPublish
+  ) -> Verdict {
+    guard let positions = SourcePositions(of: metadata) else {
+      return .refuse(
+        BrokerError(
+          .persistence,
+          "The message does not say its position in the source, or an application's property "
+            + "\(SourcePositions.property) hides it from the source itself: skip it there"))
+    }
+    let position = positions.actual
+    pending.sequenceID = UInt64(positions.expected.ledgerID)
+    pending.highestSequenceID = UInt64(positions.expected.entryID)
+    pending.origin = OriginStamp(key, position)
+    guard deduplicates else {
+      origins.follow(key, position)
+      return .store
+    }
+    switch origins.pushIncreasing(key, position) {
+    case .store: return .store
+    case .stored: return .repeated(cluster: key.region, position, publishTimeMs: metadata.publishTimeMs)
+    case .inFlight, .refused: return Self.undetermined("\(position) of \(key)")
+    }
+  }
+
+  private static func undetermined(_ what: String) -> Verdict {
+    .refuse(BrokerError(.persistence, "Cannot determine whether \(what) is a duplicate: send it again later"))
+  }
+}
+
+extension ProducerDeduplication.Sequence {
+  /// The ids that a message carries; clients say the last one of a batch in its metadata, if at all.
+  init(_ metadata: MessageMetadataView, highest: UInt64?) {
+    let first = Int64(bitPattern: metadata.sequenceID)
+    let last = max(Int64(bitPattern: metadata.highestSequenceID), Int64(bitPattern: highest ?? 0))
+    let chunk = metadata.isChunk ? (metadata.chunkID ?? 0, metadata.numChunksFromMessage ?? 1) : nil
+    self.init(first, through: max(first, last), chunk: chunk)
+  }
+}
+
+extension OriginStamp {
+  fileprivate init(_ key: OriginKey, _ position: OriginPosition) {
+    self.init(
+      region: key.region, incarnation: key.incarnation, ledgerID: position.ledgerID, entryID: position.entryID)
+  }
+}

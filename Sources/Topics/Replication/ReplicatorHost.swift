@@ -1,0 +1,113 @@
+import Catalog
+import EventLoops
+import TopicLog
+
+/// The replicators of one topic, from the making of their cursors to their end. Confined to the topic's loop; `async` members hop there.
+final class ReplicatorHost: @unchecked Sendable {
+  private struct Slot {
+    /// Nil while its cursor is being opened.
+    var replicator: (any TopicReplicator)?
+    /// Set once it is being stopped.
+    var end: EventLoopPromise<Void>?
+  }
+
+  /// Without one nothing is replicated.
+  var factory: (any TopicReplicatorFactory)?
+  private var slots: [String: Slot] = [:] {
+    didSet { all = slots.values.compactMap(\.replicator) }
+  }
+  /// Where replicators begin whose cursors could not be made yet.
+  private var starts: [String: InitialPosition] = [:]
+  /// Every replicator that was started and has not ended. Read with every append.
+  private(set) var all: [any TopicReplicator] = []
+
+  /// The regions that have a replicator, or are getting one.
+  var clusters: Set<String> { Set(slots.keys) }
+  /// Those that are not being stopped, by region.
+  var running: [String: any TopicReplicator] { slots.compactMapValues { $0.end == nil ? $0.replicator : nil } }
+
+  /// Starts those that the topic's plan names and that do not run. Returns the last failure.
+  func startMissing(of topic: Topic) async -> BrokerError? {
+    let missing = await topic.perform { [self] in
+      factory == nil ? [] : $0.policies.plan.remoteClusters.subtracting(clusters).sorted()
+    }
+    var failure: BrokerError?
+    for cluster in missing {
+      do {
+        try await start(cluster, of: topic)
+      } catch {
+        topic.logger.error(
+          "a replicator's cursor cannot be opened", metadata: ["cluster": cluster, "reason": "\(error)"])
+        await topic.perform { _ in self.stopped(cluster) }
+        failure = .notReady(
+          "Replication of \(topic.name) to \(cluster) cannot begin, as its cursor cannot be made: \(error)")
+      }
+    }
+    return failure
+  }
+
+  private func start(_ cluster: String, of topic: Topic) async throws {
+    guard let (initial, properties) = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
+    let cursor = try await topic.log.openCursor(
+      Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
+    await topic.perform { [self] topic in
+      starts[cluster] = nil
+      guard let slot = slots[cluster], slot.end == nil, let factory, topic.state != .closed else {
+        return stopped(cluster)
+      }
+      let replicator = factory.makeReplicator(topic: topic, remoteCluster: cluster, cursor: cursor)
+      slots[cluster]?.replicator = replicator
+      replicator.start()
+    }
+  }
+
+  /// Takes the region's slot, and says how a new cursor begins; nil if there is nothing to start.
+  private func reserve(_ cluster: String, of topic: Topic) -> (InitialPosition, [String: Int64])? {
+    guard topic.state != .closed, slots[cluster] == nil, let factory else { return nil }
+    slots[cluster] = Slot()
+    let log = topic.log
+    let wanted: InitialPosition =
+      topic.policies.applied.replicationStartAt == .earliest ? .earliest : .at(log.position(after: log.lastConfirmed))
+    // Decided once: a later attempt must not miss what was published meanwhile.
+    let initial = starts[cluster] ?? wanted
+    starts[cluster] = initial
+    // A cluster that is named again may have been sent what is there.
+    return (initial, log.firstPosition == nil ? factory.cursorProperties : [:])
+  }
+
+  /// Stops all; their cursors stay.
+  func stopAll(of topic: Topic) async {
+    let ends = await topic.perform { [self] topic in clusters.compactMap { stop($0, on: topic.eventLoop) } }
+    for end in ends { await end.settled() }
+  }
+
+  /// Stops the replicator to a region that the plan no longer names, and deletes its cursor.
+  func remove(_ cluster: String, of topic: Topic) async {
+    let end = await topic.perform { [self] topic in
+      starts[cluster] = nil
+      return stop(cluster, on: topic.eventLoop)
+    }
+    await end?.settled()
+    do {
+      try await topic.log.deleteCursor(Topic.replicatorCursorName(cluster))
+      topic.logger.info("replication was taken back, its cursor is deleted", metadata: ["cluster": cluster])
+    } catch {
+      topic.logger.error(
+        "a replicator's cursor cannot be deleted", metadata: ["cluster": cluster, "reason": "\(error)"])
+    }
+  }
+
+  private func stop(_ cluster: String, on loop: any EventLoop) -> EventLoopFuture<Void>? {
+    guard let slot = slots[cluster], slot.end == nil else { return slots[cluster]?.end?.futureResult }
+    let end = loop.makePromise(of: Void.self)
+    slots[cluster]?.end = end
+    // One whose cursor is being opened ends when it is open.
+    slot.replicator?.stop { self.stopped(cluster) }
+    return end.futureResult
+  }
+
+  private func stopped(_ cluster: String) {
+    let slot = slots.removeValue(forKey: cluster)
+    slot?.end?.succeed()
+  }
+}

@@ -1,0 +1,117 @@
+import Statistics
+import Catalog
+import EventLoops
+import Telemetry
+import TopicLog
+
+/// What comes in from another region.
+struct InboundReplication {
+  var producers: [ProducerAdmission.ID: TopicProducer] = [:]
+  var counters = PublishCounters()
+  var rates = SampledRates()
+  var duplicates = SourceDuplicates()
+}
+
+extension Topic {
+  static func replicatorCursorName(_ cluster: String) -> String { "\(replicatorPrefix).\(cluster)" }
+
+  /// The cluster that a replicator's cursor belongs to; nil for any other cursor.
+  package static func cluster(ofCursor name: String) -> String? {
+    let prefix = "\(replicatorPrefix)."
+    return name.hasPrefix(prefix) ? String(name.dropFirst(prefix.count)) : nil
+  }
+
+  package static func isReplicatorCursor(_ name: String) -> Bool { cluster(ofCursor: name) != nil }
+
+  /// The running replicators by remote cluster.
+  public var runningReplicators: [String: any TopicReplicator] {
+    eventLoop.assertInEventLoop()
+    return replicators.running
+  }
+
+  /// Starts the replicators that the policy names and that do not run. Nothing is stopped or deleted here: a cursor that
+  /// no policy names may be the only trace of messages that another region still needs.
+  ///
+  /// Throws ``BrokerError`` if one cannot be started: who loads the topic must not let it serve then, as messages that are
+  /// published before the cursor exists might never be sent.
+  package func startReplicators() async throws {
+    if let failure = await policyApplier.startReplicators(of: self) { throw failure }
+  }
+
+  /// Lets the replicator towards `cluster` pass over the next `count` entries that it owes. Throws ``BrokerError``.
+  package func skipReplication(_ count: Int, to cluster: String) async throws {
+    let skipped = try await onLoop { topic in
+      guard let replicator = topic.runningReplicators[cluster] else {
+        throw BrokerError(.subscriptionNotFound, "Topic \(topic.name) is not replicated to \(cluster)")
+      }
+      let promise = topic.eventLoop.makePromise(of: Int.self)
+      replicator.skip(count, promise: promise)
+      return promise.futureResult
+    }
+    _ = try await skipped.get()
+  }
+
+  /// Takes policies that an operator changed. A cluster that the new ones no longer name loses its replicator and its
+  /// cursor, and with it the right to what it has not received: that is what removing it means.
+  ///
+  /// One change is carried out behind the other: a cluster that is taken back and named again gets a cursor that is not
+  /// about to be deleted.
+  package func apply(_ new: EffectivePolicies) async {
+    await policyApplier.apply(new, to: self)
+  }
+
+  // MARK: Inbound
+
+  /// Puts it on record what another region says that it does not send; durable when it returns.
+  func recordGaps(_ text: String, reasons: String, from region: String) async throws {
+    guard let told = ReplicationGaps(text: text, reasons: reasons) else {
+      throw BrokerError(.badRequest, "The gaps that region \(region) tells of cannot be read: \(text.prefix(200))")
+    }
+    let isNew = try await onLoop { topic in
+      try topic.policies.plan.requireAccepted(region, topic.name)
+      var known = ReplicationGaps(properties: topic.progressCursor.properties, region: region)
+      var isNew = false
+      for gap in told.records where known.add(gap) {
+        isNew = true
+        topic.logger.error(
+          "another region does not send messages that were published there",
+          metadata: [
+            "region": "\(region)", "why": "\((gap.reason ?? .lost).rawValue)",
+            "behind": "\(gap.fromLedgerId):\(gap.fromEntryId)",
+            "through": "\(gap.throughLedgerId):\(gap.throughEntryId)",
+          ])
+      }
+      guard isNew else { return false }
+      var properties = topic.progressCursor.properties
+      known.write(into: &properties, region: region)
+      topic.progressCursor.properties = properties
+      return true
+    }
+    guard isNew else { return }
+    do {
+      try await progressCursor.flush()
+    } catch {
+      throw BrokerError(.persistence, "The record of a gap of region \(region) could not be saved: \(error)")
+    }
+  }
+
+  /// What other regions have told that they do not send, by region.
+  var inboundGaps: [String: ReplicationGaps] {
+    let properties = progressCursor.properties
+    guard !properties.isEmpty else { return [:] }
+    var all: [String: ReplicationGaps] = [:]
+    for region in ReplicationGaps.regions(in: properties) {
+      let gaps = ReplicationGaps(properties: properties, region: region)
+      if gaps.count > 0 { all[region] = gaps }
+    }
+    return all
+  }
+
+  func inboundConnected(_ cluster: String, _ producer: TopicProducer) {
+    inbound[cluster, default: InboundReplication()].producers[producer.id] = producer
+  }
+
+  func inboundDisconnected(_ cluster: String, _ producer: TopicProducer) {
+    inbound[cluster]?.producers[producer.id] = nil
+  }
+}

@@ -1,0 +1,140 @@
+import Subscriptions
+import Statistics
+import Catalog
+import Bytes
+import TopicLog
+
+/// A stored topic that nobody has loaded: decides from what metadata say of it when it must be loaded to be looked after.
+package struct IdleTopic: Sendable {
+  /// What the topic needs.
+  package enum Need: Hashable, Sendable {
+    case nothing
+    /// To know when the entry at this position was stored: it may be too old.
+    case age(of: Position)
+    /// To be loaded: something is to be recovered, dropped or deleted.
+    case loading
+  }
+
+  /// What is stored.
+  package let log: StoredLog
+  /// Since when nobody has used it, at least.
+  package let idleSinceMs: Int64
+  /// When it was last loaded to be looked after.
+  package var visitedMs: Int64?
+  /// Whether it turned out that the topic must stay although nobody uses it.
+  package var isKept = false
+  /// When the oldest entry that a subscription has not acknowledged was stored.
+  package var oldest: (position: Position, storedMs: Int64)?
+
+  package init(_ log: StoredLog, idleSinceMs: Int64) {
+    self.log = log
+    self.idleSinceMs = idleSinceMs
+  }
+
+  /// The durable subscriptions.
+  package var subscriptions: [(name: String, cursor: StoredLog.Cursor)] {
+    log.cursors.filter { $0.key != Topic.progressCursorName && !Topic.isReplicatorCursor($0.key) }
+      .map { (name: $0.key, cursor: $0.value) }
+  }
+
+  package func need(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Need {
+    // What a visit could not change waits as long as in a topic that is loaded.
+    if let visitedMs,
+      !MaintenanceSchedule.isDue(visitedMs, everyMs: configuration.retentionCheckInterval.milliseconds, nowMs: nowMs)
+    {
+      return .nothing
+    }
+    let subscriptions = subscriptions
+    if log.needsOpening || isTrimmable(policies, configuration, nowMs: nowMs)
+      || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
+      || !isKept && policies.isLeft(by: subscriptions.map(\.cursor))
+        && policies.givesUp(idleSinceMs: idleSinceMs, nowMs: nowMs)
+    {
+      return .loading
+    }
+    if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0,
+      subscriptions.contains(where: { $0.cursor.backlogEntries > 0 && $0.cursor.backlogSize >= quota.limitSize })
+    {
+      return .loading
+    }
+    guard let limitMs = policies.oldestBacklogMs, let next = subscriptions.compactMap(\.cursor.next).min(),
+      let storedAfterMs = log.storedAfterMs(next), nowMs - storedAfterMs >= limitMs
+    else { return .nothing }
+    guard let oldest, oldest.position == next else { return .age(of: next) }
+    return nowMs - oldest.storedMs >= limitMs ? .loading : .nothing
+  }
+
+  /// Whether acknowledged data may be deleted. As in a topic that is loaded, that waits: somebody may still come for it.
+  package func mayBeTrimmed(_ configuration: BrokerConfiguration, nowMs: Int64) -> Bool {
+    MaintenanceSchedule.isDue(idleSinceMs, everyMs: configuration.retentionCheckInterval.milliseconds, nowMs: nowMs)
+  }
+
+  private func isTrimmable(
+    _ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64
+  ) -> Bool {
+    mayBeTrimmed(configuration, nowMs: nowMs)
+      && log.isTrimmable(TopicLoader.logConfiguration(policies), ignoring: Topic.progressCursorName, nowMs: nowMs)
+  }
+
+  /// What there is to tell of a topic that is not loaded.
+  package func stats(_ quotas: [String: BacklogQuota]) -> TopicStats {
+    var stats = TopicStats()
+    stats.storageSize = log.totalSize
+    for (name, cursor) in log.cursors where name != Topic.progressCursorName {
+      stats.backlogSize = max(stats.backlogSize, cursor.backlogSize)
+    }
+    for (name, cursor) in subscriptions {
+      var of = SubscriptionStats()
+      of.isDurable = true
+      of.msgBacklog = cursor.backlogEntries
+      of.msgBacklogNoDelayed = cursor.backlogEntries
+      of.backlogSize = cursor.backlogSize
+      of.nonContiguousDeletedMessagesRanges = cursor.acknowledgedRanges
+      stats.subscriptions[name] = of
+    }
+    if let quota = quotas[BacklogQuota.destinationStorage] {
+      stats.backlogQuotaLimitSize = quota.limitSize
+    }
+    if let quota = quotas[BacklogQuota.messageAge] {
+      stats.backlogQuotaLimitTime = Int64(quota.limitTime)
+    }
+    return stats
+  }
+}
+
+extension BacklogQuota {
+  /// Whether subscriptions lose what is beyond the limit; otherwise producers wait, and nothing is to be done without one.
+  var evicts: Bool { policy == .consumerBacklogEviction }
+}
+
+extension EffectivePolicies {
+  /// The age in milliseconds at which unacknowledged messages are dropped; nil for never.
+  var oldestBacklogMs: Int64? {
+    var seconds: [Int] = []
+    if messageTTLSeconds > 0 { seconds.append(messageTTLSeconds) }
+    if let quota = backlogQuotas[BacklogQuota.messageAge], quota.evicts, quota.limitTime > 0 {
+      seconds.append(quota.limitTime)
+    }
+    return seconds.min().map { Int64(min($0, Int(Int32.max))) * 1000 }
+  }
+
+  /// Whether a subscription has been without a consumer for too long, or it is yet to be written down since when.
+  func isExpired(_ cursor: StoredLog.Cursor, nowMs: Int64) -> Bool {
+    guard subscriptionExpirationMinutes > 0, cursor.properties[Subscription.replicatedProperty] != 1 else {
+      return false
+    }
+    guard let since = cursor.properties[Topic.idleSinceProperty] else { return true }
+    return nowMs - since >= Int64(subscriptionExpirationMinutes) * 60_000
+  }
+
+  /// Whether no subscription keeps a topic from being deleted for want of use.
+  func isLeft(by subscriptions: [StoredLog.Cursor]) -> Bool {
+    deletesCaughtUp ? subscriptions.allSatisfy { $0.backlogEntries == 0 } : subscriptions.isEmpty
+  }
+
+  /// Whether a topic that has neither clients nor subscriptions since then is deleted.
+  package func givesUp(idleSinceMs: Int64, nowMs: Int64) -> Bool {
+    deletesInactive && retentionTimeMinutes == 0
+      && nowMs - idleSinceMs >= Int64(min(inactiveSeconds, Int(Int32.max))) * 1000
+  }
+}

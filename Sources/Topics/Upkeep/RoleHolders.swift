@@ -1,0 +1,91 @@
+import Subscriptions
+import Bytes
+import EventLoops
+import PulsarWire
+
+/// Clients that have what only one can have at a time. Whoever wants it does not wait for a connection behind which nobody
+/// is: its holder is asked whether it lives, and goes if it does not answer.
+enum RoleHolders {
+  /// Those of `producers` whose connections are dead.
+  static func dead(_ producers: [TopicProducer]) async -> [TopicProducer] {
+    await withTaskGroup(of: TopicProducer?.self) { group in
+      for producer in producers {
+        group.addTask { await producer.port.probe() ? nil : producer }
+      }
+      var found: [TopicProducer] = []
+      for await producer in group {
+        if let producer { found.append(producer) }
+      }
+      return found
+    }
+  }
+
+  /// The only consumer of an exclusive subscription, which keeps another client's out.
+  struct Consumer: Sendable {
+    private let consumer: SubscriptionConsumer
+    private let probe: @Sendable () async -> Bool
+
+    /// On the topic's loop. Nil if there is no such one.
+    init?(_ type: SubscriptionType?, _ consumers: [SubscriptionConsumer], against sink: any ConsumerSink) {
+      guard type == .exclusive, let first = consumers.first, !first.sink.sharesConnection(with: sink) else {
+        return nil
+      }
+      consumer = first
+      probe = first.sink.probe
+    }
+
+    /// Removes the consumer if its connection is dead.
+    /// - Returns: whether it was.
+    func removeIfDead() async throws -> Bool {
+      guard await !probe() else { return false }
+      try await consumer.eventLoop.submit { consumer.close() }.get()
+      return true
+    }
+  }
+}
+
+extension [ProducerAdmission.ID: TopicProducer] {
+  /// Producers of other connections that keep a new one out.
+  func rivals(of spec: ProducerSpec, on connection: UInt64, _ admission: ProducerAdmission) -> [TopicProducer] {
+    // One that was fenced stays out, whoever lives.
+    if let held = spec.topicEpoch, let current = admission.topicEpoch, held < current { return [] }
+    let wantsAll = spec.accessMode != .shared || admission.hasExclusive
+    return values.filter {
+      $0.port.connection != connection
+        && (Name($0.name) == Name(spec.name) || wantsAll && $0.kind == .client && !$0.isWaiting)
+    }
+  }
+}
+
+extension Topic {
+  /// How often holders are asked while somebody waits for their role.
+  private static let checkIntervalMs: Int64 = 2000
+
+  /// Asks the holders of roles for which others wait. A dead one's session ends, and with it the role.
+  func checkHolders(nowMs: Int64) {
+    guard !maintenance.isCheckingHolders,
+      MaintenanceSchedule.isDue(maintenance.lastHolderCheckMs, everyMs: Self.checkIntervalMs, nowMs: nowMs)
+    else { return }
+    maintenance.lastHolderCheckMs = nowMs
+    var probes: [@Sendable () async -> Bool] = []
+    if admission.waitingCount > 0 {
+      for producer in producers.values where producer.kind == .client && !producer.isWaiting {
+        probes.append(producer.port.probe)
+      }
+    }
+    for subscription in subscriptions.values where subscription.type == .failover && subscription.consumers.count > 1 {
+      if let active = subscription.activeConsumer { probes.append(active.sink.probe) }
+    }
+    guard !probes.isEmpty else { return }
+    maintenance.isCheckingHolders = true
+    let all = probes
+    Task(on: eventLoop) { [self] in
+      await withTaskGroup(of: Void.self) { group in
+        for probe in all {
+          group.addTask { _ = await probe() }
+        }
+      }
+      await perform { $0.maintenance.isCheckingHolders = false }
+    }
+  }
+}

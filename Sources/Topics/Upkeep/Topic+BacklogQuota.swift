@@ -1,0 +1,112 @@
+import Subscriptions
+import Catalog
+import Telemetry
+import TopicLog
+
+/// What happens when too much is stored that nobody has consumed, or for too long. Replicators' cursors count, but are
+/// never moved (ARCHITECTURE.md, R8); readers hold nothing back.
+extension Topic {
+  /// Bytes that the slowest cursor still needs, replicators included.
+  var backlogSize: Int64 {
+    slowestCursor.map { log.sizeInBytes(from: log.position(after: $0.markDelete)) } ?? 0
+  }
+
+  private var slowestCursor: TopicCursor? {
+    log.cursors.values.filter { $0.isDurable && $0.name != Self.progressCursorName }
+      .min { $0.markDelete < $1.markDelete }
+  }
+
+  /// What a producer that comes now is refused for. Looked at anew: the backlog may have gone a moment ago.
+  func exceededQuota(nowMs: Int64) -> BacklogQuota.Policy? {
+    if !exceededQuotas.isEmpty { checkBacklogQuotas(nowMs: nowMs) }
+    return exceededQuotas.values.first
+  }
+
+  package func checkBacklogQuotas(nowMs: Int64) {
+    let type = BacklogQuota.destinationStorage
+    if let quota = policies.backlogQuotas[type], quota.limitSize >= 0 {
+      let isOver = backlogSize >= quota.limitSize
+      enforce(quota, type, isOver: isOver) { $0.evictSoon(keeping: quota.limitSize) }
+    } else {
+      exceededQuotas[type] = nil
+    }
+    guard let quota = policies.backlogQuotas[BacklogQuota.messageAge], quota.limitTime > 0 else {
+      exceededQuotas[BacklogQuota.messageAge] = nil
+      oldestBacklog = nil
+      return
+    }
+    guard let cursor = slowestCursor, case let next = log.position(after: cursor.markDelete), next <= log.lastConfirmed
+    else {
+      oldestBacklog = nil
+      return enforce(quota, BacklogQuota.messageAge, isOver: false) { _ in }
+    }
+    // While producers are kept out, every tick counts.
+    let isExceeded = exceededQuotas[BacklogQuota.messageAge] != nil
+    let intervalMs = isExceeded ? 0 : configuration.backlogQuotaCheckInterval.milliseconds
+    guard !maintenance.isCheckingAge,
+      MaintenanceSchedule.isDue(maintenance.lastAgeCheckMs, everyMs: intervalMs, nowMs: nowMs)
+    else { return }
+    maintenance.lastAgeCheckMs = nowMs
+    checkAge(of: next, cursor: cursor.name, quota, nowMs: nowMs)
+  }
+
+  private func enforce(_ quota: BacklogQuota, _ type: String, isOver: Bool, evict: (Topic) -> Void) {
+    guard isOver, quota.policy != .consumerBacklogEviction else {
+      exceededQuotas[type] = nil
+      if isOver { evict(self) }
+      return
+    }
+    let isNew = exceededQuotas[type] == nil
+    exceededQuotas[type] = quota.policy
+    guard isNew else { return }
+    logger.warning("the backlog quota is exceeded: producers are disconnected", metadata: ["quota": "\(type)"])
+    for producer in producers.values where producer.kind == .client { disconnect(producer) }
+  }
+
+  // MARK: Size
+
+  private func evictSoon(keeping limit: Int64) {
+    guard !maintenance.isEvicting else { return }
+    maintenance.isEvicting = true
+    Task(on: eventLoop) { [self] in
+      do {
+        try await evictBacklog(keeping: limit)
+      } catch {
+        logger.debug("the backlog could not be evicted", metadata: ["reason": "\(error)"])
+      }
+      await perform { $0.maintenance.isEvicting = false }
+    }
+  }
+
+  /// Moves subscriptions forward until the rest fits, by half of what they have at a time.
+  func evictBacklog(keeping limit: Int64) async throws {
+    while true {
+      let slow = try await onLoop { topic in
+        topic.durableSubscriptions.filter {
+          $0.backlogEntries > 0 && topic.log.sizeInBytes(from: topic.log.position(after: $0.markDelete)) >= limit
+        }.map { ($0, Int(clamping: $0.backlogEntries / 2 + 1)) }
+      }
+      guard !slow.isEmpty else { return }
+      for (subscription, count) in slow { try await subscription.skip(count) }
+    }
+  }
+
+  // MARK: Age
+
+  /// Reads the oldest entry that a cursor still needs: its age decides.
+  private func checkAge(of oldest: Position, cursor name: String, _ quota: BacklogQuota, nowMs: Int64) {
+    maintenance.isCheckingAge = true
+    log.read(from: oldest, maxEntries: 1, maxBytes: 1) { [weak self] result in
+      guard let self else { return }
+      maintenance.isCheckingAge = false
+      // It may have been acknowledged meanwhile.
+      guard state == .open, let entry = try? result.get().first, let slowest = slowestCursor?.markDelete,
+        slowest < entry.position
+      else { return }
+      let ageMs = max(0, nowMs - EntryTime.storedMs(entry.payload))
+      oldestBacklog = (ageMs / 1000, name)
+      let limitMs = Int64(min(quota.limitTime, Int(Int32.max))) * 1000
+      enforce(quota, BacklogQuota.messageAge, isOver: ageMs >= limitMs) { $0.expire(before: nowMs - limitMs) }
+    }
+  }
+}

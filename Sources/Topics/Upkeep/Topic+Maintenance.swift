@@ -1,0 +1,170 @@
+import EventLoops
+import Telemetry
+import TopicLog
+
+/// When a topic last did what it does from time to time. Milliseconds of the loop's clock.
+package struct MaintenanceSchedule: Sendable {
+  var lastTrimMs: Int64 = 0
+  var lastExpiryMs: Int64 = 0
+  package var lastAgeCheckMs: Int64 = 0
+  var lastHolderCheckMs: Int64 = 0
+  var lastIdlenessMs: Int64 = 0
+  var isTrimming = false
+  var isExpiring = false
+  var isEvicting = false
+  var isCheckingAge = false
+  var isCheckingHolders = false
+
+  /// Whether what was last done at `lastMs` is due again. A clock that was set back must not stop it.
+  static func isDue(_ lastMs: Int64, everyMs interval: Int64, nowMs: Int64) -> Bool {
+    nowMs - lastMs >= interval || nowMs < lastMs
+  }
+
+  /// What policies changed is looked at with the next tick, not when it would have been its turn.
+  mutating func hurry(from old: EffectivePolicies, to new: EffectivePolicies) {
+    if old.messageTTLSeconds != new.messageTTLSeconds { lastExpiryMs = 0 }
+    if old.backlogQuotas != new.backlogQuotas { lastAgeCheckMs = 0 }
+    if old.retentionTimeMinutes != new.retentionTimeMinutes || old.retentionSizeMB != new.retentionSizeMB {
+      lastTrimMs = 0
+    }
+  }
+}
+
+extension Topic {
+  /// How often a topic looks whether something is due.
+  private static let tick = TimeAmount.seconds(1)
+
+  func startMaintenance() {
+    eventLoop.assertInEventLoop()
+    let nowMs = WallClock.nowMs()
+    maintenance.lastTrimMs = nowMs
+    maintenance.lastExpiryMs = nowMs
+    maintenance.lastAgeCheckMs = nowMs
+    snapshot.lastMs = nowMs
+    // Spread over the second: a broker has thousands of topics.
+    let delay = TimeAmount.milliseconds(Chance.number(in: 0...999))
+    maintenanceTask = eventLoop.scheduleRepeatedTask(initialDelay: delay, delay: Self.tick) { [weak self] _ in
+      self?.maintain(nowMs: WallClock.nowMs())
+    }
+  }
+
+  private func maintain(nowMs: Int64) {
+    guard state == .open else { return }
+    sampleRates(nowMs: nowMs)
+    if snapshot.isDue(
+      entries: configuration.brokerDeduplicationEntriesInterval,
+      intervalMs: policies.deduplicationSnapshotMs, nowMs: nowMs)
+    {
+      takeSnapshot(nowMs: nowMs)
+    }
+    if !maintenance.isTrimming,
+      MaintenanceSchedule.isDue(
+        maintenance.lastTrimMs, everyMs: configuration.retentionCheckInterval.milliseconds, nowMs: nowMs)
+    {
+      maintenance.lastTrimMs = nowMs
+      trim()
+    }
+    if policies.messageTTLSeconds > 0, !maintenance.isExpiring,
+      MaintenanceSchedule.isDue(
+        maintenance.lastExpiryMs, everyMs: configuration.messageExpiryCheckInterval.milliseconds, nowMs: nowMs)
+    {
+      maintenance.lastExpiryMs = nowMs
+      expire(nowMs: nowMs)
+    }
+    checkBacklogQuotas(nowMs: nowMs)
+    checkHolders(nowMs: nowMs)
+    checkIdleSubscriptions(nowMs: nowMs)
+    checkInactivity(nowMs: nowMs)
+  }
+
+  private func sampleRates(nowMs: Int64) {
+    rates.sample(counters, nowMs: nowMs)
+    dispatchLimiter.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
+    for subscription in subscriptions.values {
+      subscription.limits.own.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
+    }
+    for producer in producers.values { producer.rates.sample(producer.counters, nowMs: nowMs) }
+    for (cluster, replication) in inbound {
+      inbound[cluster]?.rates.sample(replication.counters, nowMs: nowMs)
+    }
+  }
+
+  // MARK: Snapshot
+
+  /// Saves what the log taught, together with how far in the log that is.
+  private func takeSnapshot(nowMs: Int64) {
+    snapshot.isRunning = true
+    snapshot.entriesSince = 0
+    snapshot.lastMs = nowMs
+    let position = progressPosition
+    let bytes = progress.encode()
+    let crowdedOut = progress.judge.deduplication.crowdedOut
+    if crowdedOut > snapshot.crowdedOut {
+      logger.warning(
+        "the names of the topic's producers are too long together: silent ones are not deduplicated when they come back",
+        metadata: ["producers": "\(crowdedOut - snapshot.crowdedOut)"])
+      snapshot.crowdedOut = crowdedOut
+    }
+    Task(on: eventLoop) { [self] in
+      do {
+        try await progressCursor.setMarkDelete(position, attachment: bytes)
+      } catch {
+        logger.warning("the deduplication snapshot could not be saved", metadata: ["reason": "\(error)"])
+      }
+      await perform { $0.snapshot.isRunning = false }
+    }
+  }
+
+  /// Saves it before the topic is closed; returns when it is durable.
+  func saveSnapshot() async throws {
+    let (position, bytes, isNew) = try await onLoop { topic in
+      (topic.progressPosition, topic.progress.encode(), topic.snapshot.entriesSince > 0)
+    }
+    guard isNew, position > .earliest else { return }
+    try await progressCursor.setMarkDelete(position, attachment: bytes)
+  }
+
+  // MARK: Trimming and expiry
+
+  private func trim() {
+    maintenance.isTrimming = true
+    Task(on: eventLoop) { [self] in
+      do {
+        try await log.trim()
+      } catch {
+        logger.warning("the log could not be trimmed", metadata: ["reason": "\(error)"])
+      }
+      await perform { $0.maintenance.isTrimming = false }
+    }
+  }
+
+  private func expire(nowMs: Int64) {
+    expire(before: nowMs - Int64(min(policies.messageTTLSeconds, Int(Int32.max))) * 1000)
+  }
+
+  /// Expiry is for durable subscriptions: a reader reads what there is, and what another region has not received does not expire (ARCHITECTURE.md, R8).
+  func expire(before cutoffMs: Int64) {
+    guard !maintenance.isExpiring else { return }
+    maintenance.isExpiring = true
+    let all = durableSubscriptions
+    Task(on: eventLoop) { [self] in
+      for subscription in all {
+        do {
+          try await subscription.expireMessages(storedBeforeMs: cutoffMs)
+        } catch {
+          logger.debug(
+            "messages could not be expired", metadata: ["subscription": "\(subscription.name)", "reason": "\(error)"])
+        }
+      }
+      await perform { $0.maintenance.isExpiring = false }
+    }
+  }
+}
+
+extension Duration {
+  /// In whole milliseconds.
+  package var milliseconds: Int64 {
+    let (seconds, attoseconds) = components
+    return seconds * 1000 + attoseconds / 1_000_000_000_000_000
+  }
+}

@@ -1,0 +1,78 @@
+@testable import Region
+import Testing
+
+@Suite struct ConfigurationKeysTests {
+  private func region(_ settings: [String: String], _ role: ProcessRole = .broker) throws -> StandaloneConfiguration {
+    try StandaloneConfiguration(ConfigurationFile(settings, from: "b.conf", role: role), role)
+  }
+
+  /// Nobody may count on a protection that is not there.
+  @Test(arguments: [
+    ("authenticationEnabled", "true"), ("authorizationEnabled", "yes"), ("tlsEnabledWithKeyStore", "true"),
+    ("tlsCiphers", "TLS_AES_256_GCM_SHA384"), ("maxTenants", "5"), ("entryFilterNames", "mine"),
+    ("bookkeeperTLSKeyFileType", "JKS"), ("enableNonPersistentTopics", "false"), ("tlsProtocols", "TLSv1.1"),
+  ])
+  func whatCannotBeKeptIsRefused(key: String, value: String) throws {
+    #expect { try region([key: value]) } throws: {
+      "\($0)".hasPrefix("b.conf, \(key): ") && "\($0)".contains("; write ")
+    }
+  }
+
+  @Test func whatAsksForNothingIsTaken() throws {
+    let configuration = try region([
+      "authenticationEnabled": "false", "tlsCiphers": "", "maxTenants": "0",
+      "bookkeeperTLSKeyFileType": "PEM",
+      "zookeeperServers": "zk:2181", "bookkeeper_anything": "1", "journalDirectory": "/x",
+      "encryptionRequireOnProducer": "true",
+    ])
+    #expect(
+      configuration.keysWithoutMeaning == [
+        "authenticationEnabled", "bookkeeperTLSKeyFileType", "bookkeeper_anything", "journalDirectory",
+        "maxTenants", "zookeeperServers",
+      ])
+    #expect(configuration.broker.encryptionRequireOnProducer)
+  }
+
+  @Test func noRoleHasTwoSettingsOfOneName() {
+    let region = (StandaloneConfiguration.settings + StandaloneConfiguration.bookieSettings).map(\.name)
+    let bookie = BookieProcessConfiguration.settings.map(\.name)
+    #expect(Set(region).count == region.count && Set(bookie).count == bookie.count)
+  }
+
+  /// What is shown can be written into a file.
+  @Test(arguments: ProcessRole.allCases)
+  func everyDefaultCanBeSet(role: ProcessRole) throws {
+    var settings: [String: String] = [:]
+    for entry in try EffectiveConfiguration(role: role).entries { settings[entry.key] = entry.value }
+    let again: [EffectiveConfiguration.Entry]
+    if role == .bookie {
+      again = EffectiveConfiguration.entries(
+        BookieProcessConfiguration.settings, try BookieProcessConfiguration(settings))
+    } else {
+      again = try region(settings, role).entries(of: role)
+    }
+    for entry in again { #expect(entry.value == settings[entry.key], "\(entry.key)") }
+  }
+
+  @Test func secretsAreNotShown() throws {
+    let configuration = try region(["metadataStoreUrl": "etcd://root:pa/ss@10.0.0.1:2379/us"])
+    #expect(configuration.settings["metadataStoreUrl"] == "etcd://***@10.0.0.1:2379/us")
+    #expect(SecretText.hide("etcd://10.0.0.1:2379") == "etcd://10.0.0.1:2379")
+    #expect { try region(["bookkeeperClientAuthenticationPlugin": "secret"]) } throws: { !"\($0)".contains("secret") }
+  }
+
+  @Test func aKeyIsExplainedForEachRole() throws {
+    let ports = try ConfigurationKeys.explain("bindAddress")
+    #expect(ports.map(\.roles) == [[.standalone, .broker], [.bookie]])
+    #expect(ports.first?.standard == "0.0.0.0")
+    #expect(try ConfigurationKeys.explain("loadBalancerEnabled").count == 1)
+    #expect { try ConfigurationKeys.explain("brokerServicePrt") } throws: { "\($0)".contains("`brokerServicePort`") }
+  }
+
+  @Test func settingsThatDoNotGoTogetherAreNamedWithTheirValues() throws {
+    let copies = try region(["managedLedgerDefaultWriteQuorum": "5"])
+    #expect { try copies.validateBroker() } throws: { "\($0)".contains("managedLedgerDefaultWriteQuorum (5)") }
+    let spread = try region(["managedLedgerDefaultEnsembleSize": "4"], .standalone)
+    #expect { try spread.validate() } throws: { "\($0)".contains("must not be above numberOfBookies (3)") }
+  }
+}

@@ -1,0 +1,32 @@
+@testable import Region
+import Testing
+
+@Suite("What a start tells")
+struct StartNoticeTests {
+  @Test("of a region: where it serves, who reaches it, and what to try")
+  func region() {
+    func notice(_ host: String, bound: String) -> String {
+      StartNotice.region(
+        "us", pulsar: "pulsar://\(host):6650", tls: "", admin: "http://\(host):8080", advertised: host, bound: bound)
+    }
+    #expect(
+      notice("us.example.com", bound: "0.0.0.0") == """
+        Region us serves
+          pulsar://us.example.com:6650  Pulsar
+          http://us.example.com:8080  admin API
+        It listens on 0.0.0.0; clients are told us.example.com.
+        Next: meridian produce greetings hello --service-url pulsar://us.example.com:6650
+        """)
+    #expect(notice("localhost", bound: "0.0.0.0").contains("--advertised-address names another."))
+    #expect(notice("0.0.0.0", bound: "0.0.0.0").contains("0.0.0.0, which only this machine reaches"))
+    #expect(notice("localhost", bound: "127.0.0.1").contains("only this machine reaches it."))
+  }
+
+  @Test("of a bookie: the ports, and the address that its verbs want")
+  func bookie() {
+    let notice = StartNotice.bookie("b1", host: "10.0.0.1", port: 3181, httpHost: "0.0.0.0", httpPort: 8000)
+    #expect(notice.contains("  10.0.0.1:3181  BookKeeper"))
+    #expect(notice.hasSuffix("Next: meridian bookie state --admin-url http://10.0.0.1:8000"))
+    #expect(!StartNotice.bookie("b1", host: "h", port: 1, httpHost: "h", httpPort: nil).contains("Next"))
+  }
+}

@@ -1,0 +1,87 @@
+import EventLoops
+
+/// Everything that goes wrong in a ``TopicSimulation``. Each fault ends by itself.
+enum Fault: String, CaseIterable {
+  case partition, oneWayCut, lossAndDelay, isolation, resets
+  case brokerCrash, brokerRestart, bookieCrash, applicationCrash, powerLoss, standstill, unloading
+  case failedSync, fullDisk, slowDisk
+  case leaseLoss, twoOwners, metadataOutage, lostMetadataAnswers
+  case clockJump, clockDrift
+  case rebuiltRegion, intruder
+
+  /// Lets it happen in `region`, for `time`.
+  func inject(into mesh: TopicSimulation, _ region: RegionLife, for time: TimeAmount) {
+    let (stage, dice) = (mesh.stage, mesh.stage.dice)
+    guard !region.machines.isEmpty else { return }
+    let other = dice.pick(mesh.regions.filter { $0 !== region })
+    let broker = region.seated ?? dice.pick(region.brokers)
+    let bookie = dice.pick(region.bookies)
+    let machine = (dice.percent(50) ? broker.machine : nil) ?? dice.pick(region.machines)
+    stage.tally.note(rawValue)
+    stage.note(
+      "FAULT \(rawValue) for \(time.nanoseconds / 1_000_000) ms: \(broker.name), \(bookie.name), \(machine.name) or \(other.name)"
+    )
+
+    func set<Root, Value>(
+      _ root: Root, _ path: ReferenceWritableKeyPath<Root, Value>, to value: Value, then usual: Value
+    ) {
+      root[keyPath: path] = value
+      stage.after(time) { root[keyPath: path] = usual }
+    }
+
+    switch self {
+    case .partition: mesh.cut(region.name, other.name, for: time)
+    case .oneWayCut: mesh.trouble(from: region.name, to: other.name, for: time).isCut = true
+    case .isolation: mesh.cut(machine.name, nil, for: time)
+    case .lossAndDelay:
+      let trouble = mesh.trouble(from: dice.pick([region.name, machine.name]), to: nil, for: time)
+      (trouble.loss, trouble.jitterMs) = (dice.number(0...40), dice.number(0...300))
+    case .resets: for wire in machine.wires where dice.percent(70) { wire.sever() }
+
+    case .brokerCrash: broker.crash(for: time, losesPower: dice.percent(30))
+    case .brokerRestart: broker.stop()
+    case .bookieCrash: bookie.crash(for: time, losesPower: dice.percent(30))
+    case .applicationCrash:
+      region.application?.machine.crash(losesPower: dice.percent(30))
+      region.application = Application(region)
+    case .powerLoss:
+      for broker in region.brokers { broker.crash(for: time, losesPower: true) }
+      for bookie in region.bookies { bookie.crash(for: time, losesPower: true) }
+    case .standstill:
+      machine.process.isStopped = true
+      stage.after(time) { machine.process.isStopped = machine.isDead }
+    case .unloading:
+      guard let core = broker.core else { return }
+      for topic in broker.topics { broker.machine?.run { await core.broker.unloadNamespace(topic.name.namespace) } }
+
+    case .failedSync:
+      // A write is torn or a sync fails, and so does everything behind it.
+      bookie.disk.diesAt = bookie.disk.changes + dice.number(1...4)
+      stage.after(time) { if bookie.disk.isDead { bookie.crash(for: .zero) } else { bookie.disk.diesAt = nil } }
+    case .fullDisk: set(bookie.disk, \.capacity, to: max(1, bookie.disk.totalBytes), then: .max)
+    case .slowDisk: set(bookie, \.latency, to: stage.milliseconds(50...1500), then: .microseconds(500))
+
+    case .leaseLoss: region.metadata.expireLeases(of: machine)
+    case .twoOwners:
+      // The other broker takes the seat, and this one cannot find out.
+      guard let client = broker.metadata else { return }
+      set(client, \.isCut, to: true, then: false)
+      region.metadata.expireLeases(of: client.machine)
+    case .metadataOutage: for client in region.metadata.clients { set(client, \.isCut, to: true, then: false) }
+    case .lostMetadataAnswers: for client in region.metadata.clients { set(client, \.failures, to: 30, then: 0) }
+
+    case .clockJump:
+      region.hadWrongClock = true
+      machine.process.clockErrorMs += Int64(dice.pick([-1, 1]) * dice.pick([300, 10_000, 3_600_000]))
+    case .clockDrift:
+      region.hadWrongClock = true
+      let step = Int64(dice.number(-30...30))
+      for tick in 0..<time.nanoseconds / 100_000_000 {
+        stage.after(.milliseconds(100 * tick)) { machine.process.clockErrorMs += step }
+      }
+
+    case .rebuiltRegion: if region.shape.keepsEverything { mesh.rebuild(region) }
+    case .intruder: Intruder.visit(region, as: other)
+    }
+  }
+}

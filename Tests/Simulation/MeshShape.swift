@@ -1,0 +1,66 @@
+import GeoReplication
+import Catalog
+import EventLoops
+
+/// What a seed makes of the mesh.
+struct MeshShape {
+  static let names = ["us", "eu", "ap", "sa"]
+
+  /// A topic, alone in a namespace of this name.
+  enum Kind: String {
+    case plain
+    /// The last region refuses it until all others are done.
+    case stuck
+    /// Its messages expire after a second.
+    case expiring
+    /// The others keep it out of the last region.
+    case resident
+
+    var topic: String { "persistent://sim/\(rawValue)/t" }
+  }
+
+  var regions = ["us", "eu"]
+  var topics = [Kind.plain]
+  var bookies = 3
+  var roundTrip = TimeAmount.milliseconds(75)
+  /// Whether acknowledged messages stay, so that a region can be rebuilt.
+  var keepsEverything = true
+  var repairs = false
+  var entriesPerLedger = 50_000
+  var isTailCached = true
+  var links = ReplicationConfiguration()
+
+  /// Two regions with the product's defaults for links.
+  init() { links.isResentSoon = true }
+
+  init(_ dice: Dice) {
+    regions = Array(Self.names.prefix(dice.percent(85) ? 2 : dice.pick([3, 3, 3, 4])))
+    if dice.percent(30) { topics.append(dice.pick([.stuck, .expiring, .resident])) }
+    bookies = dice.pick([2, 3, 3, 4])
+    roundTrip = .milliseconds(dice.pick([2, 40, 150, 300]))
+    keepsEverything = dice.percent(40)
+    repairs = dice.percent(10)
+    entriesPerLedger = dice.pick([3, 8, 50_000])
+    isTailCached = dice.percent(70)
+    links.isResentSoon = dice.percent(80)
+    links.heartbeatTimeout = .seconds(2)
+    links.connectionTimeout = .seconds(2)
+    links.requestTimeout = .seconds(3)
+    links.maxReadEntries = dice.pick([2, 1000])
+    links.replicator.stallTimeout = .seconds(3)
+    links.replicator.backoffMaximum = .seconds(1)
+    if dice.percent(30) { links.replicator.window = .init(minimum: 100, maximum: 100) }
+  }
+
+  /// What an operator sets in `region`.
+  func policies(_ kind: Kind, in region: String) -> NamespacePolicies {
+    var policies = NamespacePolicies(replicationClusters: regions)
+    policies.deduplicationEnabled = true
+    if keepsEverything {
+      policies.retentionPolicies = RetentionPolicies(retentionTimeInMinutes: -1, retentionSizeInMB: -1)
+    }
+    if kind == .expiring { policies.messageTTLInSeconds = 1 }
+    if kind == (region == regions.last ? .stuck : .resident) { policies.residencyDeny = regions.suffix(1) }
+    return policies
+  }
+}

@@ -1,0 +1,62 @@
+import EventLoops
+import MetadataStore
+
+/// A region's metadata, as an etcd keeps them.
+final class MetadataServer {
+  private(set) var records: [String: MetadataRecord] = [:]
+  var sequences: [String: Int64] = [:]
+  var clients: [MetadataClient] = []
+  private var revision: Int64 = 0
+  private var holders: [Int64: MetadataClient] = [:]
+  private var leaseOfKey: [String: Int64] = [:]
+
+  /// Whose lease a key is bound to.
+  func holder(of key: String) -> Machine? { leaseOfKey[key].flatMap { holders[$0]?.machine } }
+
+  /// Sets a key, or deletes it if there is no value.
+  @discardableResult
+  func change(_ key: String, to value: [UInt8]?, expected: ExpectedVersion, lease: Int64? = nil) throws
+    -> MetadataVersion
+  {
+    guard expected.allows(records[key]?.version) else { throw MetadataError.versionMismatch(key: key) }
+    if let lease, holders[lease] == nil { throw MetadataError.leaseExpired }
+    return commit(key, value, lease)
+  }
+
+  @discardableResult
+  private func commit(_ key: String, _ value: [UInt8]?, _ lease: Int64?) -> MetadataVersion {
+    revision += 1
+    let version = MetadataVersion(rawValue: revision)
+    guard value != nil || records[key] != nil else { return version }
+    records[key] = value.map { MetadataRecord(key: key, value: $0, version: version) }
+    leaseOfKey[key] = lease
+    for client in clients {
+      client.tell(MetadataEvent(kind: value == nil ? .delete : .put, key: key, version: version))
+    }
+    return version
+  }
+
+  func list(prefix: String, after: String?, limit: Int) -> [MetadataRecord] {
+    Array(
+      records.values.filter { $0.key.hasPrefix(prefix) && $0.key > after ?? "" }.sorted { $0.key < $1.key }.prefix(
+        limit))
+  }
+
+  func grant(to client: MetadataClient) -> Int64 {
+    revision += 1
+    holders[revision] = client
+    return revision
+  }
+
+  func holds(_ lease: Int64) -> Bool { holders[lease] != nil }
+
+  func revoke(_ lease: Int64) {
+    holders[lease] = nil
+    for key in leaseOfKey.filter({ $0.value == lease }).keys.sorted() { commit(key, nil, nil) }
+  }
+
+  /// Ends a machine's leases before their time. It finds out with its next renewal.
+  func expireLeases(of machine: Machine) {
+    for lease in holders.filter({ $0.value.machine === machine }).keys.sorted() { revoke(lease) }
+  }
+}

@@ -1,0 +1,43 @@
+import Bytes
+import EventLoops
+
+/// The ways between machines. Each direction has its own delay, loss and cuts.
+final class Internet {
+  /// What is wrong with all ways from a machine or region to another; nil stands for everybody.
+  final class Trouble {
+    let from: String?
+    let to: String?
+    var isCut = false
+    /// Packets that are lost, of a hundred.
+    var loss = 0
+    /// The most that a packet is late. Connections overtake each other by it.
+    var jitterMs = 0
+
+    init(from: String?, to: String?) { (self.from, self.to) = (from, to) }
+  }
+
+  let stage: Stage
+  /// Whether the kernels can limit the pauses before a packet is sent again.
+  var limitsRetransmission = true
+  var troubles: [Trouble] = []
+  /// What runs under each name. A region's name leads to the broker that took its seat last.
+  var hosts: [String: Machine] = [:]
+  private let roundTrip: TimeAmount
+
+  /// - Parameter roundTrip: between regions.
+  init(_ stage: Stage, roundTrip: TimeAmount) {
+    self.stage = stage
+    self.roundTrip = roundTrip
+  }
+
+  /// How long a packet takes that is sent now; nil: it is lost.
+  func delay(from: Machine, to: Machine) -> TimeAmount? {
+    var delay = stage.microseconds(50...400)
+    if from.region != to.region { delay = delay + .nanoseconds(roundTrip.nanoseconds / 2) }
+    for trouble in troubles where from.isMeant(by: trouble.from) && to.isMeant(by: trouble.to) {
+      if trouble.isCut || stage.dice.percent(trouble.loss) { return nil }
+      delay = delay + stage.milliseconds(0...trouble.jitterMs)
+    }
+    return delay
+  }
+}

@@ -1,0 +1,94 @@
+import Bytes
+import EventLoops
+import PulsarClient
+
+/// Producers and consumers of one region, with the real client.
+final class Application: @unchecked Sendable {
+  static let subscription = "all"
+
+  let machine: Machine
+  private let region: RegionLife
+  private var producers: [MeshShape.Kind: Producer] = [:]
+
+  init(_ region: RegionLife) {
+    self.region = region
+    machine = Machine("\(region.name)-application", in: region.name, region.internet)
+    persist { [self] in
+      var configuration = ClientConfiguration()
+      configuration.operationTimeout = .seconds(3)
+      configuration.connectionTimeout = .seconds(1)
+      configuration.keepAliveInterval = .seconds(2)
+      configuration.backoff = BackoffPolicy(initial: .milliseconds(200), maximum: .seconds(1))
+      let client = try PulsarClient(
+        serviceURL: "pulsar://\(region.name):6650", configuration: configuration, group: machine.process,
+        logger: stage.logger(machine.name))
+      for kind in region.shape.topics {
+        persist { try await self.openProducer(kind, client) }
+        let type: SubscriptionType = stage.dice.pick([.exclusive, .failover, .shared, .keyShared])
+        for _ in 0..<(type == .exclusive ? 1 : 2) { persist { try await self.consume(kind, type, client) } }
+      }
+    }
+  }
+
+  private var stage: Stage { region.stage }
+
+  /// Whether it can publish to every topic.
+  var isReady: Bool { producers.count == region.shape.topics.count }
+
+  /// Publishes one message, to the regions in `only` or to all.
+  @discardableResult
+  func publish(_ kind: MeshShape.Kind, only: [String]? = nil) -> History.Record? {
+    guard let producer = producers[kind], !machine.isDead else { return nil }
+    let record = region.history.add(kind, from: region, by: machine, only: only)
+    var message = Message(History.payload(record.number), key: "key-\(record.number % 3)")
+    message.replicateTo = only
+    let isTaken = producer.enqueue(message) { [self] result in
+      switch result {
+      case .success(let id): region.history.acknowledged(record, at: id)
+      case .failure(let error): stage.fail("A producer without a time limit gave up \(record): \(error)")
+      }
+    }
+    if !isTaken { stage.fail("A producer has no room for \(record)") }
+    return record
+  }
+
+  /// Repeats `body` until it succeeds.
+  private func persist(_ body: @escaping @Sendable () async throws -> Void) {
+    machine.run { [self] in
+      do {
+        try await body()
+      } catch {
+        stage.note("\(machine.name) tries again: \(error)")
+        stage.after(.milliseconds(300)) { self.persist(body) }
+      }
+    }
+  }
+
+  private func openProducer(_ kind: MeshShape.Kind, _ client: PulsarClient) async throws {
+    var configuration = ProducerConfiguration()
+    configuration.sendTimeout = nil
+    configuration.batchingEnabled = stage.dice.percent(50)
+    producers[kind] = try await client.producer(topic: kind.topic, configuration: configuration)
+  }
+
+  private func consume(_ kind: MeshShape.Kind, _ type: SubscriptionType, _ client: PulsarClient) async throws {
+    var configuration = ConsumerConfiguration()
+    configuration.subscriptionType = type
+    configuration.initialPosition = .earliest
+    configuration.receiverQueueSize = stage.dice.pick([2, 1000])
+    configuration.negativeAcknowledgementDelay = stage.milliseconds(100...1500)
+    let isCumulative = type == .exclusive && stage.dice.percent(50)
+    let consumer = try await client.consumer(
+      topic: kind.topic, subscription: Self.subscription, configuration: configuration)
+    for try await message in consumer.messages {
+      guard let record = region.history.delivered(message, of: kind, in: region) else { return }
+      // Holes in the cursor: what is put back has to come again.
+      if type == .shared, record.putBack.insert(region.number).inserted, stage.dice.percent(30) {
+        consumer.negativeAcknowledge(message)
+        continue
+      }
+      record.consumed.insert(region.number)
+      if isCumulative { consumer.acknowledgeCumulative(message) } else { consumer.acknowledge(message) }
+    }
+  }
+}

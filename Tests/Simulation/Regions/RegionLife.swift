@@ -1,0 +1,82 @@
+import Region
+import Broker
+import Catalog
+import EventLoops
+
+/// One life of a region: its metadata, its bookies, two brokers that compete for the seat, and an application.
+final class RegionLife: @unchecked Sendable {
+  let name: String
+  /// Counts the lives of all regions.
+  let number: Int
+  let shape: MeshShape
+  let internet: Internet
+  let history: History
+  let metadata = MetadataServer()
+  private(set) var bookies: [BookieHost] = []
+  private(set) var brokers: [BrokerHost] = []
+  var application: Application?
+  var incarnation: UInt64 = 0
+  /// Whether clusters, namespaces and subscriptions have been made.
+  var isSetUp = false
+  /// Whether a clock here was ever wrong, so that a later broker cannot know the age of a message.
+  var hadWrongClock = false
+  private(set) var isLost = false
+
+  init(_ name: String, _ shape: MeshShape, _ internet: Internet, _ history: History) {
+    self.name = name
+    self.shape = shape
+    self.internet = internet
+    self.history = history
+    number = history.lives.count
+    history.lives.append(self)
+    bookies = (1...shape.bookies).map { BookieHost("\(name)\(number)-bookie-\($0)", self) }
+    brokers = (1...2).map { BrokerHost("\(name)-broker-\($0)", self) }
+    for bookie in bookies { bookie.start() }
+    for broker in brokers { stage.after(.milliseconds(30)) { broker.start() } }
+  }
+
+  var stage: Stage { internet.stage }
+
+  /// The broker that has the seat, by the word of the metadata.
+  var seated: BrokerHost? {
+    guard let holder = metadata.holder(of: BrokerSeat.key), !holder.isDead else { return nil }
+    return brokers.first { $0.machine === holder }
+  }
+
+  /// Every process that runs.
+  var machines: [Machine] {
+    (brokers.map(\.machine) + bookies.map(\.machine) + [application?.machine]).compactMap { $0 }.filter { !$0.isDead }
+  }
+
+  /// All its machines and disks are gone for good.
+  func lose() {
+    isLost = true
+    for machine in machines { machine.crash() }
+    history.forgetDebts(of: self)
+  }
+
+  /// Does what an operator does first. It may be broken off and repeated.
+  func setUp(_ broker: Broker) async throws {
+    let policies = broker.policies
+    for other in shape.regions where policies.cachedCluster(other) == nil {
+      var cluster = ClusterData()
+      cluster.brokerServiceUrlTls = "pulsar+ssl://\(other):6651"
+      try await policies.createCluster(other, cluster)
+    }
+    if policies.cachedTenant("sim") == nil {
+      try await policies.createTenant("sim", TenantInfo(allowedClusters: shape.regions))
+    }
+    for kind in shape.topics {
+      let topic = try TopicName(kind.topic)
+      if policies.cachedPolicies(for: topic.namespace) == nil {
+        try await policies.createNamespace(topic.namespace, shape.policies(kind, in: name))
+      }
+      do {
+        try await broker.createSubscription(Application.subscription, on: topic, at: .earliest)
+      } catch let error as BrokerError where error.kind == .conflict {
+        continue
+      }
+    }
+    isSetUp = true
+  }
+}

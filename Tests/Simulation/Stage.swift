@@ -1,0 +1,66 @@
+import EventLoops
+import Telemetry
+
+/// What all parts of one run share: the world, the dice, the log, and the first rule that was broken.
+final class Stage: LogHandler, @unchecked Sendable {
+  let world: World
+  let dice: Dice
+  let tally = Tally()
+  /// For what belongs to no process: faults, disks, the network, the metadata servers.
+  let loop: any EventLoop
+  private(set) var violation: Violation?
+  /// Sums up the log: two runs with the same digest were the same.
+  private(set) var digest: UInt64 = 0
+  private var lines = 0
+  private let isVerbose: Bool
+
+  init(seed: UInt64, isVerbose: Bool) {
+    world = World(seed: seed)
+    dice = Dice(seed)
+    loop = world.makeLoop()
+    self.isVerbose = isVerbose
+    // Crashed processes stop in the middle of tasks, which cannot be freed: so their world stays, too.
+    _ = Unmanaged.passRetained(self)
+  }
+
+  var now: NIODeadline { world.now }
+
+  /// Runs `body` later, on `loop` or outside of all processes.
+  func after(_ delay: TimeAmount, on loop: (any EventLoop)? = nil, _ body: @escaping () -> Void) {
+    let body = OneThread(body)
+    (loop ?? self.loop).scheduleTask(in: delay) { body.value() }
+  }
+
+  func milliseconds(_ range: ClosedRange<Int>) -> TimeAmount { .milliseconds(Int64(dice.number(range))) }
+  func microseconds(_ range: ClosedRange<Int>) -> TimeAmount { .microseconds(Int64(dice.number(range))) }
+
+  /// Lets time pass until nothing is `missing`; throws what still is after `limit`, or the rule that was broken meanwhile.
+  func run(atMost limit: TimeAmount, until missing: () -> String?) throws(Violation) {
+    let end = now + limit
+    while violation == nil, let what = missing() {
+      if now >= end { fail("Not done in time: \(what)") } else { world.advanceTime(by: .milliseconds(250)) }
+    }
+    if let violation { throw violation }
+  }
+
+  func fail(_ text: String) {
+    guard violation == nil else { return }
+    note("BROKEN: \(text)")
+    violation = Violation("\(text) (line \(lines) of the log)")
+  }
+
+  func note(_ line: String) {
+    guard violation == nil else { return }
+    lines += 1
+    digest = (digest ^ UInt64(truncatingIfNeeded: line.hashValue) ^ now.uptimeNanoseconds) &* 0x100_0000_01b3
+    if isVerbose { print(lines, "\(now.uptimeNanoseconds / 1_000_000) ms", line) }
+  }
+
+  func logger(_ name: String) -> Logger { Logger(label: name) { _ in self } }
+
+  var initialLevel: Logger.Level { .debug }
+
+  func log(_ entry: Logger.Entry) {
+    note("\(entry.label): \(entry.message) " + entry.metadata.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
+  }
+}

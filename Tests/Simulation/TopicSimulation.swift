@@ -1,0 +1,152 @@
+import Catalog
+import EventLoops
+
+/// Two to four whole regions in one thread from one seed: the real brokers, bookies, links and clients, over simulated networks,
+/// disks and metadata. Applications publish and consume under faults; then the faults stop, and everything must finish.
+public final class TopicSimulation {
+  /// How long faults and messages keep coming, in milliseconds.
+  private static let stormMs = 3000
+
+  let stage: Stage
+  let history: History
+  private let shape: MeshShape
+  private let internet: Internet
+
+  /// The mesh of a seed. With `isVerbose` it prints its log.
+  public convenience init(seed: UInt64, isVerbose: Bool = false) {
+    let stage = Stage(seed: seed, isVerbose: isVerbose)
+    self.init(MeshShape(stage.dice), stage)
+  }
+
+  init(_ shape: MeshShape, _ stage: Stage) {
+    self.shape = shape
+    self.stage = stage
+    internet = Internet(stage, roundTrip: shape.roundTrip)
+    internet.limitsRetransmission = shape.links.isResentSoon
+    history = History(stage, shape)
+  }
+
+  /// Sums up the log.
+  public var digest: UInt64 { stage.digest }
+  /// What happened how often; a fault that never came counts 0.
+  public var counts: [String: Int] {
+    stage.tally.counts.merging(Fault.allCases.map { ($0.rawValue, 0) }, uniquingKeysWith: +)
+  }
+
+  var regions: [RegionLife] { history.lives.filter { !$0.isLost } }
+
+  /// Throws the first rule that is broken.
+  public func run() throws {
+    try start()
+    let calm = scheduleStorm()
+    try stage.run(atMost: .seconds(60)) { stage.now < calm ? "the faults go on" : nil }
+    stage.note("the faults have stopped")
+    try stage.run(atMost: .seconds(60)) { unready }
+    // Each region takes and sends messages again.
+    for region in regions { stage.after(.zero) { region.application?.publish(.plain) } }
+    stage.world.run()
+    if shape.topics.contains(.stuck) {
+      try stage.run(atMost: .seconds(60)) { history.missing.map { "R9, beside a stuck topic: \($0)" } ?? unexplained }
+      endRefusal()
+    }
+    try stage.run(atMost: .seconds(60)) { history.missing ?? unsettled }
+    stage.tally.note("turns", stage.world.turns)
+    stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
+  }
+
+  /// Brings up all regions with their applications.
+  func start() throws {
+    for name in shape.regions { _ = RegionLife(name, shape, internet, history) }
+    try stage.run(atMost: .seconds(10)) { regions.first { !$0.isSetUp }.map { "\($0.name) is not set up" } }
+    for region in regions { region.application = Application(region) }
+    try stage.run(atMost: .seconds(10)) { unready }
+  }
+
+  /// Returns when the last fault ends.
+  private func scheduleStorm() -> NIODeadline {
+    let dice = stage.dice
+    let bursts = (0..<dice.number(4...9)).map { _ in stage.milliseconds(0...Self.stormMs) }
+    for time in bursts {
+      stage.after(time) { [self] in
+        let (region, kind) = (dice.pick(regions), dice.pick(shape.topics))
+        for _ in 0..<dice.number(1...3) {
+          region.application?.publish(kind, only: dice.percent(10) ? [dice.pick(shape.regions)] : nil)
+        }
+      }
+    }
+    var end = TimeAmount.milliseconds(Int64(Self.stormMs))
+    for _ in 0..<dice.number(2...5) {
+      // Mostly while a message is on its way to the bookies, here or there.
+      let way = dice.pick([0, shape.roundTrip.nanoseconds / 2])
+      let time =
+        dice.percent(70)
+        ? dice.pick(bursts) + .nanoseconds(way) + stage.microseconds(0...4000) : stage.milliseconds(0...Self.stormMs)
+      let length = stage.milliseconds(100...3000)
+      stage.after(time) { [self] in dice.pick(Fault.allCases).inject(into: self, dice.pick(regions), for: length) }
+      end = max(end, time + length)
+    }
+    return stage.now + end
+  }
+
+  // MARK: For faults
+
+  func trouble(from: String?, to: String?, for time: TimeAmount) -> Internet.Trouble {
+    let trouble = Internet.Trouble(from: from, to: to)
+    internet.troubles.append(trouble)
+    stage.after(time) { self.internet.troubles.removeAll { $0 === trouble } }
+    return trouble
+  }
+
+  func cut(_ one: String?, _ other: String?, for time: TimeAmount) {
+    trouble(from: one, to: other, for: time).isCut = true
+    trouble(from: other, to: one, for: time).isCut = true
+  }
+
+  /// The region loses everything, and is set up again under its name.
+  func rebuild(_ region: RegionLife) {
+    region.lose()
+    let next = RegionLife(region.name, shape, internet, history)
+    next.application = Application(next)
+  }
+
+  private func endRefusal() {
+    history.isRefusing = false
+    guard let broker = regions.first(where: { $0.name == shape.regions.last })?.seated, let core = broker.core else {
+      return stage.after(.milliseconds(100)) { self.endRefusal() }
+    }
+    broker.machine?.run { [stage] in
+      await stage.logger("operator").attempt("let the stuck topic in") {
+        try await core.broker.policies.updateNamespace(TopicName(MeshShape.Kind.stuck.topic).namespace) {
+          $0.residencyDeny = []
+        }
+      }
+    }
+  }
+
+  // MARK: What is waited for
+
+  private var unready: String? {
+    regions.first { !$0.isSetUp || $0.application?.isReady != true }.map { "\($0.name) does not serve" }
+  }
+
+  private var unexplained: String? {
+    regions.first {
+      history.isStuck($0) && $0.seated?.lag?.namespaces.contains { $0.reason.contains("residencyDeny") } != true
+    }
+    .map { "R6: \($0.name) does not say why its topic is stuck" }
+  }
+
+  private var unsettled: String? {
+    for region in regions {
+      guard let broker = region.seated, let links = broker.lag?.links else { return "\(region.name) has no broker" }
+      if let link = links.first(where: { $0.behindMessages != 0 }) {
+        return "\(region.name) still reports a lag towards \(link.to): \(link.reason)"
+      }
+      for topic in broker.topics {
+        guard let backlog = topic.log.cursors[Application.subscription]?.backlogEntries, backlog != 0 else { continue }
+        return "\(topic.name) has a backlog of \(backlog) in \(region.name), though everything is acknowledged"
+      }
+    }
+    return nil
+  }
+}
