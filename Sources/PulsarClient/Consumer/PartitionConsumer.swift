@@ -104,6 +104,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
       self.resumeAt = self.chunks.oldest ?? self.resumeAt
       self.chunks.reset()
       self.nacks.reset()
+      self.acks.resubscribed()
       if !self.isDurable, let last = opening.lastTaken {
         self.start = StartPoint(last, isInclusive: false)
       }

@@ -67,6 +67,15 @@ import Testing
     #expect(tracker.isEmpty)
   }
 
+  @Test func cumulativeCanBeSaidAgainToTheNextBroker() {
+    var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
+    for _ in 0..<2 {
+      tracker.acknowledgeCumulative(MessageID(ledgerID: 1, entryID: 9))
+      #expect(tracker.drain().cumulative == MessageIDData(ledgerID: 1, entryID: 9))
+      tracker.resubscribed()
+    }
+  }
+
   @Test func theLastChunkStandsForAll() {
     var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
     tracker.delivered(chunks: [entry(1, 2), entry(1, 4), entry(1, 5)])

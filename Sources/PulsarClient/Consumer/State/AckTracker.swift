@@ -118,6 +118,12 @@ struct AckTracker {
     }
   }
 
+  /// The consumer subscribes again. A broker that crashed may have forgotten what it was told: what it delivers again must be
+  /// acknowledged again.
+  mutating func resubscribed() {
+    if cumulative == nil { cumulativeMark = nil }
+  }
+
   /// Takes out what is to be told now.
   mutating func drain() -> Round {
     var round = Round(cumulative: cumulative)
