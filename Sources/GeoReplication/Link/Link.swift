@@ -251,7 +251,7 @@ final class Link: @unchecked Sendable {
         return eventLoop.makeFailedFuture(LinkError("the address changed meanwhile"))
       }
       shared.withLockedValue { $0.endpoint = endpoint }
-      if state.isPathLong { prepareStreams(endpoint) }
+      if state.isPathLong || state.phase == .up { prepareStreams(endpoint) }
       return PulsarConnection.connect(
         to: endpoint.target.address, options: endpoint.options, on: eventLoop, logger: logger)
     }
@@ -266,14 +266,16 @@ final class Link: @unchecked Sendable {
   }
 
   private func prepareStreams(_ endpoint: Endpoint) {
-    for connections in shared.withLockedValue({ Array($0.connections.values) }) {
-      connections.eventLoop.execute { connections.prepare(to: endpoint.target.address, options: endpoint.options) }
-    }
+    onEachLoop { $0.prepare(to: endpoint.target.address, options: endpoint.options) }
   }
 
   private func closeSpares() {
+    onEachLoop { $0.closeSpares() }
+  }
+
+  private func onEachLoop(_ body: @escaping @Sendable (LinkConnections) -> Void) {
     for connections in shared.withLockedValue({ Array($0.connections.values) }) {
-      connections.eventLoop.execute { connections.closeSpares() }
+      connections.eventLoop.execute { body(connections) }
     }
   }
 
@@ -313,7 +315,9 @@ final class Link: @unchecked Sendable {
     }
     var actions = state.connected(attempt: attempt, now: .now(), nowMs: WallClock.nowMs())
     guard let first = actions.first else {
-      if state.phase == .up { closeSpares() }
+      if state.phase == .up {
+        onEachLoop { if $0.replaceSilent() { self.eventLoop.execute { self.announceUp() } } }
+      }
       return connection.close(.connection("it is not needed any more"))
     }
     if case .disconnect(let reason) = first {
@@ -347,16 +351,16 @@ final class Link: @unchecked Sendable {
     self.control = nil
     watcher = nil
     control?.close(.connection(reason))
-    for connections in shared.withLockedValue({ Array($0.connections.values) }) {
-      connections.eventLoop.execute { connections.closeAll(reason) }
-    }
+    onEachLoop { $0.closeAll(reason) }
   }
 
   private func announceUp() {
     publish()
     let byLoop = Dictionary(grouping: replicators) { $0.eventLoop.id }
     for group in byLoop.values {
-      group.first?.eventLoop.execute { for replicator in group { replicator.linkIsUp() } }
+      guard let loop = group.first?.eventLoop else { continue }
+      // A turn later: by then streams whose connection was just replaced have failed, and need not sit out their pause.
+      loop.execute { loop.executeInNextTurn { for replicator in group { replicator.linkIsUp() } } }
     }
   }
 }

@@ -14,6 +14,9 @@ final class LinkConnections: @unchecked Sendable {
     var isWanted = false
     /// Whether the promise is kept, or broken.
     var isDecided = false
+    var connection: PulsarConnection?
+    /// Whether it was asked for a sign of life, and has given none.
+    var isSilent = false
 
     init(_ promise: EventLoopPromise<PulsarConnection>) {
       self.promise = promise
@@ -44,6 +47,10 @@ final class LinkConnections: @unchecked Sendable {
   func prepare(to address: ServiceAddress, options: ConnectionOptions) {
     var entrance = entrance(address)
     if entrance.isDecided {
+      if spares[address] == nil {
+        entrance.isSilent = true
+        entrance.connection?.ping(clockMs: WallClock.nowMs())
+      }
       entrance = spares[address] ?? Entrance(eventLoop.makePromise(of: PulsarConnection.self))
       spares[address] = entrance
     }
@@ -66,6 +73,8 @@ final class LinkConnections: @unchecked Sendable {
       case .success(let connection):
         guard !entrance.isDecided else { return connection.close(.connection("it is not needed any more")) }
         entrance.isDecided = true
+        entrance.connection = connection
+        connection.onPong = { [weak entrance] _, _ in entrance?.isSilent = false }
         connection.closeFuture.whenComplete { _ in self.forget(address, entrance) }
         entrance.promise.succeed(connection)
       case .failure(let error):
@@ -89,6 +98,23 @@ final class LinkConnections: @unchecked Sendable {
     entrances = spares
     spares = [:]
     close(all, reason)
+  }
+
+  /// The path is open. TCP resends on each connection at its own time, so one may stand still for long after the control connection
+  /// has gone on: its spare takes its place. The other spares are closed.
+  /// - Returns: whether one was replaced.
+  func replaceSilent() -> Bool {
+    var hasReplaced = false
+    for (address, old) in entrances {
+      guard old.isSilent,
+        let spare = spares.removeValue(forKey: address)
+      else { continue }
+      entrances[address] = spare
+      close([old], "its connection stood still, and a new one does not")
+      hasReplaced = true
+    }
+    closeSpares()
+    return hasReplaced
   }
 
   /// Closes what was prepared beside those that are in use.
