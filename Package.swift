@@ -203,7 +203,7 @@ let targets: [Target] = [
         "PulsarWire", "Region", "TopicLog", "Topics", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict),
   .executableTarget(name: "Simulator", dependencies: ["Simulation"], path: "Tests/Simulator", swiftSettings: strict),
-  tests("Simulation", ["Bookie", "BookieWire", "Catalog", "Ledgers", "MetadataStore"] + ground),
+  tests("Simulation", ["Bookie", "BookieWire", "Broker", "Catalog", "Ledgers", "MetadataStore"] + ground),
 ]
 
 let package = Package(

@@ -55,6 +55,11 @@ public final class LeasedKey: Sendable {
     }
   }
 
+  /// Asks the store whether the key is ours.
+  public func isHeld() async throws -> Bool {
+    try await metadata.get(key)?.value == state.withLockedValue { $0.value }
+  }
+
   /// Changes the value of a key that is held. If that fails, the key gets it when it is taken again.
   public func update(_ value: [UInt8]) async throws {
     state.withLockedValue { $0.value = value }
@@ -63,12 +68,17 @@ public final class LeasedKey: Sendable {
   }
 
   /// Takes the key again whenever its lease ends, until ``release()``, or until somebody else has it: then `onLost` is called.
-  public func keep(on loop: any EventLoop, logger: Logger, onLost: @escaping @Sendable () -> Void = {}) {
+  /// `onRegained` follows each time that it is taken again; another may have had it in between.
+  public func keep(
+    on loop: any EventLoop, logger: Logger, onRegained: @escaping @Sendable () async -> Void = {},
+    onLost: @escaping @Sendable () -> Void = {}
+  ) {
     let keeper = Task(on: loop) { [self] in
       while let ended = lease?.expired {
         for await _ in ended { break }
         guard !Task.isCancelled, let isOurs = await takeAgain(logger) else { return }
         guard isOurs else { return onLost() }
+        await onRegained()
       }
     }
     state.withLockedValue { $0.keeper = keeper }

@@ -5,7 +5,7 @@ import EventLoops
 /// disks and metadata. Applications publish and consume under faults; then the faults stop, and everything must finish.
 public final class TopicSimulation {
   /// How long faults and messages keep coming, in milliseconds.
-  private static let stormMs = 3000
+  private static let stormMs = 4000
 
   let stage: Stage
   let history: History
@@ -65,7 +65,7 @@ public final class TopicSimulation {
   /// Returns when the last fault ends.
   private func scheduleStorm() -> NIODeadline {
     let dice = stage.dice
-    let bursts = (0..<dice.number(4...9)).map { _ in stage.milliseconds(0...Self.stormMs) }
+    let bursts = (0..<dice.number(6...12)).map { _ in stage.milliseconds(0...Self.stormMs) }
     for time in bursts {
       stage.after(time) { [self] in
         let (region, kind) = (dice.pick(regions), dice.pick(shape.topics))
@@ -75,7 +75,7 @@ public final class TopicSimulation {
       }
     }
     var end = TimeAmount.milliseconds(Int64(Self.stormMs))
-    for _ in 0..<dice.number(2...5) {
+    for _ in 0..<dice.number(3...7) {
       // Mostly while a message is on its way to the bookies, here or there.
       let way = dice.pick([0, shape.roundTrip.nanoseconds / 2])
       let time =

@@ -22,7 +22,8 @@ import Testing
       let rival = LeasedKey("/seat", value: [2], .exclusive, ttl: .seconds(10), in: b)
       let isLost = NIOLockedValueBox(false)
       #expect(try await own.take() == nil)
-      own.keep(on: a.machine.process.next(), logger: stage.logger("a")) { isLost.withLockedValue { $0 = true } }
+      own.keep(
+        on: a.machine.process.next(), logger: stage.logger("a"), onLost: { isLost.withLockedValue { $0 = true } })
       #expect(try await rival.take() == [1])
       a.isCut = true
       try await pause(for: .seconds(15))

@@ -295,7 +295,9 @@ public final class Broker: Sendable {
       }
       return .nonPersistent(topic)
     }
-    let topic = try await loader.load(name, policies: effective, on: loop)
+    let topic = try await loader.load(name, policies: effective, on: loop) { [ownership] in
+      try await ownership.confirm(name)
+    }
     let factory = state.withLockedValue { $0.replicatorFactory }
     try await topic.onLoop { topic in
       topic.onUnusable = { [weak self] topic, error in

@@ -1,5 +1,4 @@
 import JSONCoding
-// swift-format-ignore-file: AllPublicDeclarationsHaveDocumentation
 import Bytes
 
 /// Every policy, declared once. A declaration gives it its place in stored records, its default, its check, its REST routes, and its
@@ -9,101 +8,102 @@ public final class PolicyTable: Sendable {
   public typealias Entry<Value: PolicyValue, Stored: PolicyValue> = KeyPath<PolicyTable, PolicyField<Value, Stored>>
     & Sendable
 
+  /// The one table.
   public static let shared = PolicyTable()
   /// All of them, in the order below.
-  public static let all = Mirror(reflecting: shared).children.compactMap { $0.value as? any PolicyDeclaration }
+  package static let all = Mirror(reflecting: shared).children.compactMap { $0.value as? any PolicyDeclaration }
 
   // MARK: Regions
 
-  public let replicationClusters = StandingPolicy<[String]>("the regions that messages are sent to", .startingAs([]))
+  package let replicationClusters = StandingPolicy<[String]>("the regions that messages are sent to", .startingAs([]))
     .namespace("replication_clusters", path: nil).topic("replicationClusters", path: "replication")
 
-  public let allowedClusters = StandingPolicy<[String]>("the regions that topics may be in", .startingAs([]))
+  package let allowedClusters = StandingPolicy<[String]>("the regions that topics may be in", .startingAs([]))
     .namespace("allowed_clusters", path: nil)
 
-  public let residencyDeny = StandingPolicy<[String]>("the regions that messages must never enter", .startingAs([]))
+  package let residencyDeny = StandingPolicy<[String]>("the regions that messages must never enter", .startingAs([]))
     .namespace("residencyDeny")
 
-  public let replicationStartAt = Policy<ReplicationStart>("where a new replicator begins")
+  package let replicationStartAt = Policy<ReplicationStart>("where a new replicator begins")
     .namespace("replicationStartAt")
     .byDefault(.earliest).shown(ifUnset: .earliest)
 
-  public let migrated = StandingPolicy<Bool>("whether clients are sent to another cluster", .startingAs(false))
+  package let migrated = StandingPolicy<Bool>("whether clients are sent to another cluster", .startingAs(false))
     .namespace("migrated", path: "migration")
     .checked(PolicyCheck.notMigrated)
 
   // MARK: Rates
 
-  public let publishRate = ClusterPolicy<PublishRate>(
+  package let publishRate = ClusterPolicy<PublishRate>(
     "how much clients may publish to each topic in a second", .byCluster()
   )
   .namespace("publishMaxMessageRate", path: "publishRate").topic("publishRate")
   .byDefault(PublishRate(publishThrottlingRateInMsg: 0, publishThrottlingRateInByte: 0)).checked(PolicyCheck.itself)
   .verb("publish-rate", .publishRate, example: "--msg-publish-rate 1000")
 
-  public let dispatchRate = ClusterPolicy<DispatchRate>("how much is dispatched from each topic", .byCluster())
+  package let dispatchRate = ClusterPolicy<DispatchRate>("how much is dispatched from each topic", .byCluster())
     .namespace("topicDispatchRate", path: "dispatchRate").topic("dispatchRate")
     .byDefault(.unlimited).checked(PolicyCheck.itself)
     .verb("dispatch-rate", .dispatchRate, example: "--msg-dispatch-rate 1000")
 
-  public let subscriptionDispatchRate = ClusterPolicy<DispatchRate>(
+  package let subscriptionDispatchRate = ClusterPolicy<DispatchRate>(
     "how much is dispatched from each subscription", .byCluster()
   )
   .namespace("subscriptionDispatchRate").topic("subscriptionDispatchRate")
   .byDefault(.unlimited).checked(PolicyCheck.itself)
   .verb("subscription-dispatch-rate", .dispatchRate, example: "--byte-dispatch-rate 10M")
 
-  public let dispatchRateBySubscription = Policy<NameMap<DispatchRate>>("rates of single subscriptions")
+  package let dispatchRateBySubscription = Policy<NameMap<DispatchRate>>("rates of single subscriptions")
     .topic("dispatchRateBySubscription", path: nil)
     .byDefault([:]).checked(PolicyCheck.rates)
 
-  public let replicatorDispatchRate = ClusterPolicy<DispatchRate>(
+  package let replicatorDispatchRate = ClusterPolicy<DispatchRate>(
     "how much of each topic is sent to each other region", .byCluster()
   )
   .namespace("replicatorDispatchRate").topic("replicatorDispatchRate")
   .byDefault(.unlimited).checked(PolicyCheck.itself)
   .verb("replicator-dispatch-rate", .dispatchRate, example: "--byte-dispatch-rate 10M")
 
-  public let subscribeRate = ClusterPolicy<SubscribeRate>("how often each consumer may subscribe", .byCluster())
+  package let subscribeRate = ClusterPolicy<SubscribeRate>("how often each consumer may subscribe", .byCluster())
     .namespace("clusterSubscribeRate", path: "subscribeRate").topic("subscribeRate")
     .byDefault(SubscribeRate(subscribeThrottlingRatePerConsumer: 0)).checked(PolicyCheck.itself)
     .verb("subscribe-rate", .subscribeRate, example: "--subscribe-rate 10 --subscribe-rate-period 30")
 
   // MARK: What is kept, where and how long
 
-  public let persistence = Policy<PersistencePolicies>(
+  package let persistence = Policy<PersistencePolicies>(
     "how many bookies hold an entry, and how often cursors are saved"
   )
   .namespace("persistence").topic("persistence")
   .checked(PolicyCheck.itself)
   .verb("persistence", .persistence, example: "-e 3 -w 3 -a 2")
 
-  public let bookieAffinityGroup = Policy<BookieAffinityGroup>("which bookies hold new ledgers")
+  package let bookieAffinityGroup = Policy<BookieAffinityGroup>("which bookies hold new ledgers")
     .namespace("bookieAffinityGroup", path: "persistence/bookieAffinity")
     .checked(PolicyCheck.itself)
 
-  public let retentionPolicies = Policy<RetentionPolicies>("how long acknowledged messages are kept")
+  package let retentionPolicies = Policy<RetentionPolicies>("how long acknowledged messages are kept")
     .namespace("retention_policies", path: "retention").topic("retentionPolicies", path: "retention")
     .byDefault(RetentionPolicies()).checked(PolicyCheck.itself)
     .verb("retention", .retention, example: "--time 3h --size 10G")
 
-  public let messageTTLInSeconds = Policy<Int>("how long unacknowledged messages are kept")
+  package let messageTTLInSeconds = Policy<Int>("how long unacknowledged messages are kept")
     .namespace("message_ttl_in_seconds", path: "messageTTL").topic("messageTTLInSeconds", path: "messageTTL")
     .byDefault(0).checked(PolicyCheck.timeToLive)
     .verb("message-ttl", .timeToLive, example: "--ttl 1h")
 
-  public let backlogQuotaMap = StandingPolicy<[String: BacklogQuota]>(
+  package let backlogQuotaMap = StandingPolicy<[String: BacklogQuota]>(
     "how large and old a backlog may be", .startingAs([:])
   )
   .namespace("backlog_quota_map", path: nil).topic("backlogQuotaMap")
   .checked(PolicyCheck.quotas)
 
-  public let inactiveTopicPolicies = Policy<InactiveTopicPolicies>("when topics that nobody uses are deleted")
+  package let inactiveTopicPolicies = Policy<InactiveTopicPolicies>("when topics that nobody uses are deleted")
     .namespace("inactive_topic_policies", path: "inactiveTopicPolicies").topic("inactiveTopicPolicies")
     .checked(PolicyCheck.itself)
     .verb("inactive-topic-policies", .inactiveTopics, example: "-e -t 1h -m delete_when_no_subscriptions")
 
-  public let subscriptionExpirationTimeMinutes = Policy<Int>(
+  package let subscriptionExpirationTimeMinutes = Policy<Int>(
     "after how long without consumers a subscription is deleted"
   )
   .namespace("subscription_expiration_time_minutes", path: "subscriptionExpirationTime")
@@ -112,29 +112,31 @@ public final class PolicyTable: Sendable {
 
   // MARK: What clients may bring and ask for
 
-  public let deduplicationEnabled = Policy<Bool>("whether duplicates of producers are dropped")
+  package let deduplicationEnabled = Policy<Bool>("whether duplicates of producers are dropped")
     .namespace("deduplicationEnabled", path: "deduplication").topic("deduplicationEnabled")
     .byDefault(false)
     .verb("deduplication", .toggle(), example: "--enable")
 
-  public let deduplicationSnapshotIntervalSeconds = Policy<Int>("how often deduplication saves what it knows")
+  package let deduplicationSnapshotIntervalSeconds = Policy<Int>("how often deduplication saves what it knows")
     .namespace("deduplicationSnapshotIntervalSeconds", path: "deduplicationSnapshotInterval").topic(
       "deduplicationSnapshotIntervalSeconds", path: "deduplicationSnapshotInterval"
     )
     .checked(PolicyCheck.count("deduplication snapshot interval in seconds"))
 
-  public let delayedDeliveryPolicies = Policy<DelayedDeliveryPolicies>("whether messages may be held back until a time")
-    .namespace("delayed_delivery_policies", path: "delayedDelivery").topic("delayedDelivery")
-    .verb("delayed-delivery", .delayedDelivery, example: "--enable --maxDelay 7d")
+  package let delayedDeliveryPolicies = Policy<DelayedDeliveryPolicies>(
+    "whether messages may be held back until a time"
+  )
+  .namespace("delayed_delivery_policies", path: "delayedDelivery").topic("delayedDelivery")
+  .verb("delayed-delivery", .delayedDelivery, example: "--enable --maxDelay 7d")
 
-  public let autoTopicCreationOverride = Policy<AutoTopicCreationOverride>(
+  package let autoTopicCreationOverride = Policy<AutoTopicCreationOverride>(
     "whether clients make the topics that they name"
   )
   .namespace("autoTopicCreationOverride", path: "autoTopicCreation")
   .checked(PolicyCheck.itself)
   .verb("auto-topic-creation", .topicCreation, example: "--enable --type partitioned --num-partitions 4")
 
-  public let autoSubscriptionCreationOverride = Policy<AutoSubscriptionCreationOverride>(
+  package let autoSubscriptionCreationOverride = Policy<AutoSubscriptionCreationOverride>(
     "whether a consumer makes the subscription that it names"
   )
   .namespace("autoSubscriptionCreationOverride", path: "autoSubscriptionCreation").topic(
@@ -142,42 +144,42 @@ public final class PolicyTable: Sendable {
   )
   .verb("auto-subscription-creation", .toggle(field: "allowAutoSubscriptionCreation"), example: "--enable")
 
-  public let subscriptionTypesEnabled = StandingPolicy<[String]>(
+  package let subscriptionTypesEnabled = StandingPolicy<[String]>(
     "which types of subscriptions consumers may ask for", .startingAs([])
   )
   .namespace("subscription_types_enabled", path: "subscriptionTypesEnabled").topic("subscriptionTypesEnabled")
   .checkedByRoute(PolicyCheck.subscriptionTypes)
   .verb("subscription-types-enabled", .subscriptionTypes, example: "--types Shared,Key_Shared")
 
-  public let encryptionRequired = StandingPolicy<Bool>(
+  package let encryptionRequired = StandingPolicy<Bool>(
     "whether producers must encrypt their messages", .startingAs(false)
   )
   .namespace("encryption_required", path: "encryptionRequired")
   .verb("encryption-required", .toggle(), example: "--enable")
 
-  public let maxMessageSize = Policy<Int>("how large a message may be")
+  package let maxMessageSize = Policy<Int>("how large a message may be")
     .topic("maxMessageSize")
     .checkedByRoute(PolicyCheck.notNegative("maxMessageSize"))
     .verb("max-message-size", .messageSize, example: "-m 1M")
 
   // MARK: Schemas
 
-  public let schemaCompatibilityStrategy = Policy<SchemaCompatibilityStrategy>("which schema changes are accepted")
+  package let schemaCompatibilityStrategy = Policy<SchemaCompatibilityStrategy>("which schema changes are accepted")
     .namespace("schema_compatibility_strategy", path: "schemaCompatibilityStrategy").topic(
       "schemaCompatibilityStrategy"
     )
     .shown(ifUnset: .undefined)
     .verb("schema-compatibility-strategy", .schemaCompatibility, example: "-c BACKWARD")
 
-  public let schemaAutoUpdateCompatibilityStrategy = Policy<String>("the same in Pulsar's older form")
+  package let schemaAutoUpdateCompatibilityStrategy = Policy<String>("the same in Pulsar's older form")
     .namespace("schema_auto_update_compatibility_strategy", path: "schemaAutoUpdateCompatibilityStrategy")
 
-  public let isAllowAutoUpdateSchema = Policy<Bool>("whether producers may bring a new version of a schema")
+  package let isAllowAutoUpdateSchema = Policy<Bool>("whether producers may bring a new version of a schema")
     .namespace("is_allow_auto_update_schema", path: "isAllowAutoUpdateSchema")
     .byDefault(true).shown(ifUnset: true)
     .verb("is-allow-auto-update-schema", .toggle(), example: "--disable")
 
-  public let schemaValidationEnforced = StandingPolicy<Bool>(
+  package let schemaValidationEnforced = StandingPolicy<Bool>(
     "whether topics with a schema refuse producers without one", .startingAs(false)
   )
   .namespace("schema_validation_enforced", path: "schemaValidationEnforced").topic("schemaValidationEnforced")
@@ -185,131 +187,133 @@ public final class PolicyTable: Sendable {
 
   // MARK: Limits; 0 is none
 
-  public let maxProducersPerTopic = Policy<Int>("how many producers a topic takes")
+  package let maxProducersPerTopic = Policy<Int>("how many producers a topic takes")
     .namespace("max_producers_per_topic", path: "maxProducersPerTopic").topic(
       "maxProducerPerTopic", path: "maxProducers"
     )
     .byDefault(0).checked(PolicyCheck.count("maxProducersPerTopic"))
     .verb("max-producers-per-topic", forTopics: "max-producers", .limit("p"), example: "-p 100")
 
-  public let maxConsumersPerTopic = Policy<Int>("how many consumers a topic takes")
+  package let maxConsumersPerTopic = Policy<Int>("how many consumers a topic takes")
     .namespace("max_consumers_per_topic", path: "maxConsumersPerTopic").topic(
       "maxConsumerPerTopic", path: "maxConsumers"
     )
     .byDefault(0).checked(PolicyCheck.count("maxConsumersPerTopic"))
     .verb("max-consumers-per-topic", forTopics: "max-consumers", .limit("c"), example: "-c 100")
 
-  public let maxConsumersPerSubscription = Policy<Int>("how many consumers a subscription takes")
+  package let maxConsumersPerSubscription = Policy<Int>("how many consumers a subscription takes")
     .namespace("max_consumers_per_subscription", path: "maxConsumersPerSubscription").topic(
       "maxConsumersPerSubscription"
     )
     .byDefault(0).checked(PolicyCheck.count("maxConsumersPerSubscription"))
     .verb("max-consumers-per-subscription", .limit("c"), example: "-c 100")
 
-  public let maxSubscriptionsPerTopic = Policy<Int>("how many subscriptions a topic may have")
+  package let maxSubscriptionsPerTopic = Policy<Int>("how many subscriptions a topic may have")
     .namespace("max_subscriptions_per_topic", path: "maxSubscriptionsPerTopic").topic("maxSubscriptionsPerTopic")
     .byDefault(0).checked(PolicyCheck.count("maxSubscriptionsPerTopic"))
     .verb("max-subscriptions-per-topic", .limit("m"), example: "-m 100")
 
-  public let maxTopicsPerNamespace = Policy<Int>("how many topics a namespace may have")
+  package let maxTopicsPerNamespace = Policy<Int>("how many topics a namespace may have")
     .namespace("max_topics_per_namespace", path: "maxTopicsPerNamespace")
     .byDefault(0).checked(PolicyCheck.count("maxTopicsPerNamespace"))
     .verb("max-topics-per-namespace", .limit("t"), example: "-t 100")
 
-  public let maxUnackedMessagesPerConsumer = Policy<Int>("how many unacknowledged messages a consumer may have")
+  package let maxUnackedMessagesPerConsumer = Policy<Int>("how many unacknowledged messages a consumer may have")
     .namespace("max_unacked_messages_per_consumer", path: "maxUnackedMessagesPerConsumer").topic(
       "maxUnackedMessagesOnConsumer"
     )
     .checked(PolicyCheck.count("maxUnackedMessagesPerConsumer"))
     .verb("max-unacked-messages-per-consumer", .limit("c"), example: "-c 100")
 
-  public let maxUnackedMessagesPerSubscription = Policy<Int>("how many unacknowledged messages a subscription may have")
-    .namespace("max_unacked_messages_per_subscription", path: "maxUnackedMessagesPerSubscription").topic(
-      "maxUnackedMessagesOnSubscription"
-    )
-    .checked(PolicyCheck.count("maxUnackedMessagesPerSubscription"))
-    .verb("max-unacked-messages-per-subscription", .limit("c"), example: "-c 100")
+  package let maxUnackedMessagesPerSubscription = Policy<Int>(
+    "how many unacknowledged messages a subscription may have"
+  )
+  .namespace("max_unacked_messages_per_subscription", path: "maxUnackedMessagesPerSubscription").topic(
+    "maxUnackedMessagesOnSubscription"
+  )
+  .checked(PolicyCheck.count("maxUnackedMessagesPerSubscription"))
+  .verb("max-unacked-messages-per-subscription", .limit("c"), example: "-c 100")
 
   // MARK: Descriptions
 
-  public let properties = StandingPolicy<NameMap<String>>("free properties", .startingAs([:]))
+  package let properties = StandingPolicy<NameMap<String>>("free properties", .startingAs([:]))
     .namespace("properties").topic("properties", path: nil)
     .checked(PolicyCheck.properties)
 
-  public let allowedTopicPropertyKeysForMetrics = Policy<[String]>("which properties label metrics")
+  package let allowedTopicPropertyKeysForMetrics = Policy<[String]>("which properties label metrics")
     .namespace("allowed_topic_property_keys_for_metrics", path: "allowedTopicPropertyKeysForMetrics")
 
-  public let bundles = Policy<BundlesData>("the hash ranges of a namespace")
+  package let bundles = Policy<BundlesData>("the hash ranges of a namespace")
     .namespace("bundles", path: nil)
 
-  public let isBeingDeleted = Policy<Bool>("whether the namespace is being deleted, and hidden")
+  package let isBeingDeleted = Policy<Bool>("whether the namespace is being deleted, and hidden")
     .namespace("isBeingDeleted", path: nil)
 
-  public let deleted = StandingPolicy<Bool>(
+  package let deleted = StandingPolicy<Bool>(
     "Pulsar's mark, which earlier versions left on live namespaces", .startingAs(false)
   )
   .namespace("deleted", path: nil)
 
   // MARK: Stored for tools
 
-  public let authPolicies = Policy<AuthPolicies>("who may do what")
+  package let authPolicies = Policy<AuthPolicies>("who may do what")
     .namespace("auth_policies", path: nil)
     .checked(PolicyCheck.roles)
 
-  public let permissions = Policy<[String: [String]]>("who may do what with a topic")
+  package let permissions = Policy<[String: [String]]>("who may do what with a topic")
     .topic("permissions", path: nil)
     .withoutEffect(.authorization)
 
-  public let subscriptionAuthMode = Policy<String>("whether subscriptions begin with a role")
+  package let subscriptionAuthMode = Policy<String>("whether subscriptions begin with a role")
     .namespace("subscription_auth_mode", path: "subscriptionAuthMode")
     .shown(ifUnset: "None").checkedByRoute(PolicyCheck.authMode).withoutEffect(.authorization)
 
-  public let compactionThreshold = Policy<Int64>("the backlog at which a topic is compacted")
+  package let compactionThreshold = Policy<Int64>("the backlog at which a topic is compacted")
     .namespace("compaction_threshold", path: "compactionThreshold").topic("compactionThreshold")
     .checkedByRoute(PolicyCheck.notNegative("compactionThreshold")).withoutEffect(.compaction)
 
-  public let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
+  package let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
     .namespace("offload_threshold", path: "offloadThreshold")
     .shown(ifUnset: -1).withoutEffect(.tieredStorage)
 
-  public let offloadThresholdInSeconds = Policy<Int64>("the age at which ledgers are offloaded")
+  package let offloadThresholdInSeconds = Policy<Int64>("the age at which ledgers are offloaded")
     .namespace("offload_threshold_in_seconds", path: "offloadThresholdInSeconds")
     .shown(ifUnset: -1).withoutEffect(.tieredStorage)
 
-  public let offloadDeletionLagMs = Policy<Int64>("how long offloaded ledgers stay")
+  package let offloadDeletionLagMs = Policy<Int64>("how long offloaded ledgers stay")
     .namespace("offload_deletion_lag_ms", path: "offloadDeletionLagMs")
     .withoutEffect(.tieredStorage)
 
-  public let offloadPolicies = Policy<JSONValue>("where ledgers are offloaded to")
+  package let offloadPolicies = Policy<JSONValue>("where ledgers are offloaded to")
     .namespace("offload_policies", path: "offloadPolicies").topic("offloadPolicies")
     .withoutEffect(.tieredStorage)
 
-  public let entryFilters = Policy<EntryFilters>("which filters the broker runs")
+  package let entryFilters = Policy<EntryFilters>("which filters the broker runs")
     .namespace("entryFilters").topic("entryFilters")
     .withoutEffect(.entryFilters)
 
-  public let shadowTopics = Policy<[String]>("the shadows of a topic")
+  package let shadowTopics = Policy<[String]>("the shadows of a topic")
     .topic("shadowTopics")
     .withoutEffect(.shadowTopics)
 
-  public let resourceGroupName = Policy<String>("the resource group")
+  package let resourceGroupName = Policy<String>("the resource group")
     .namespace("resource_group_name", path: "resourcegroup")
     .withoutEffect(.resourceGroups)
 
-  public let antiAffinityGroup = Policy<String>("which namespaces avoid each other")
+  package let antiAffinityGroup = Policy<String>("which namespaces avoid each other")
     .namespace("antiAffinityGroup", path: "antiAffinity")
     .withoutEffect(.balancing)
 
-  public let dispatcherPauseOnAckStatePersistentEnabled = Policy<Bool>("whether deliveries wait for saved cursors")
+  package let dispatcherPauseOnAckStatePersistentEnabled = Policy<Bool>("whether deliveries wait for saved cursors")
     .namespace("dispatcherPauseOnAckStatePersistentEnabled", path: "dispatcherPauseOnAckStatePersistent").topic(
       "dispatcherPauseOnAckStatePersistentEnabled", path: "dispatcherPauseOnAckStatePersistent"
     )
     .shown(ifUnset: false).withoutEffect(.pausing)
 
-  public let clusterDispatchRate = ClusterPolicy<DispatchRate>("the rate of a whole cluster", .byCluster())
+  package let clusterDispatchRate = ClusterPolicy<DispatchRate>("the rate of a whole cluster", .byCluster())
     .namespace("clusterDispatchRate", path: nil)
     .checked(PolicyCheck.itself)
 
-  public let latencyStatsSampleRate = StandingPolicy<[String: Int]>("how often latency is sampled", .startingAs([:]))
+  package let latencyStatsSampleRate = StandingPolicy<[String: Int]>("how often latency is sampled", .startingAs([:]))
     .namespace("latency_stats_sample_rate", path: nil)
 }

@@ -94,7 +94,10 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     settle()
     // A topic that comes back is still owed what waits in it: nothing is added to that before it is loaded again.
     let comesBack = !topic.lifecycle.isDeleted && topic.policies.plan.remoteClusters.contains(link.remote)
-    link.unregister(self, leaving: comesBack ? state.figures(head: head, now: .now()) : nil, comesBack: comesBack)
+    // Unless appends are still under way, or another broker has written: then nobody here knows how much that is.
+    let isKnown = topic.lifecycle.pendingAppends == 0 && !topic.log.isTakenOver
+    link.unregister(
+      self, leaving: comesBack && isKnown ? state.figures(head: head, now: .now()) : nil, comesBack: comesBack)
     completion()
   }
 

@@ -16,10 +16,12 @@ package struct BrokerCore: Sendable {
   /// - Parameters:
   ///   - cluster: how this region is reached.
   ///   - namespaces: are made unless they exist.
+  ///   - seat: nil where no second broker can reach the metadata.
   package init(
     _ configuration: BrokerConfiguration, links: ReplicationConfiguration, cluster: ClusterData,
     namespaces: [NamespaceName],
-    metadata: any MetadataStore, ledgers: LedgerClient, in parts: Assembly, group: any EventLoopGroup, logger: Logger
+    metadata: any MetadataStore, ledgers: LedgerClient, seat: BrokerSeat?, in parts: Assembly,
+    group: any EventLoopGroup, logger: Logger
   ) async throws {
     var configuration = configuration
     configuration.incarnation = try await RegionIncarnation.loadOrCreate(in: metadata)
@@ -34,7 +36,9 @@ package struct BrokerCore: Sendable {
       configuration: links, group: group, logger: logger)
     broker = Broker(
       configuration: configuration, metadata: metadata, ledgers: ledgers, policies: policies, group: group,
+      ownership: seat ?? SoleOwnership(),
       logger: logger)
+    seat?.keep(for: broker, on: group.next(), logger: logger)
     broker.setReplicatorFactory(replication)
     parts.add("the links") { [replication] in await replication.shutdown() }
     parts.add("the broker") { [broker] in try await broker.shutdown() }

@@ -22,11 +22,12 @@ struct BrokerRole: Sendable {
   ///   - sources: what the admin API shows besides the broker.
   static func start(
     _ configuration: StandaloneConfiguration, metadata: any MetadataStore, ledgers: LedgerClient,
+    seat: BrokerSeat? = nil,
     sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerRole {
     let core = try await BrokerCore(
       brokerConfiguration(configuration), links: configuration.replication, cluster: clusterData(configuration),
-      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, in: parts, group: group,
+      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, seat: seat, in: parts, group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
     var adminConfiguration = AdminServerConfiguration()

@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import EventLoops
 import MetadataStore
@@ -5,7 +6,7 @@ import Telemetry
 
 /// The right to be the broker of a region: a key with a lease. Topics have no owner among several brokers yet, so there is
 /// one at a time; another one that is started waits as long as a broker that died holds the seat, and then says who has it.
-package enum BrokerSeat {
+package struct BrokerSeat: Ownership {
   package static let key = "/region/broker"
 
   private struct Holder: Codable {
@@ -13,6 +14,9 @@ package enum BrokerSeat {
     /// Tells two processes of one address apart.
     var process: String
   }
+
+  private let seat: LeasedKey
+  private let onLost: @Sendable (String) -> Void
 
   /// Takes the seat.
   /// - Parameters:
@@ -23,7 +27,7 @@ package enum BrokerSeat {
   package static func take(
     broker: String, metadata: any MetadataStore, ttl: Duration, logger: Logger,
     onLost: @escaping @Sendable (String) -> Void
-  ) async throws -> LeasedKey {
+  ) async throws -> BrokerSeat {
     let holder = Holder(broker: broker, process: String(Chance.number(in: 0...UInt64.max), radix: 16))
     let seat = LeasedKey(key, value: try PolicyJSON.encode(holder), .exclusive, ttl: ttl, in: metadata)
     var deadline: NIODeadline?
@@ -39,9 +43,22 @@ package enum BrokerSeat {
       }
       try await pause(for: .milliseconds(200))
     }
-    seat.keep(on: MultiThreadedEventLoopGroup.singleton.next(), logger: logger) {
-      onLost("another broker has taken this region over")
-    }
-    return seat
+    return BrokerSeat(seat: seat, onLost: onLost)
+  }
+
+  /// Keeps the seat for `broker` from now on.
+  func keep(for broker: Broker, on loop: any EventLoop, logger: Logger) {
+    seat.keep(
+      on: loop, logger: logger, onRegained: { await broker.checkOwnership() },
+      onLost: { onLost("another broker has taken this region over") })
+  }
+
+  /// Leaves the seat to others.
+  package func release() async { await seat.release() }
+
+  package func remoteOwner(of topic: TopicName) -> BrokerAddress? { nil }
+
+  package func confirm(_ topic: TopicName) async throws {
+    guard try await seat.isHeld() else { throw RegionError("this broker has lost the region's seat") }
   }
 }

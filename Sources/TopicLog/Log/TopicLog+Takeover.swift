@@ -65,6 +65,7 @@ extension TopicLog {
     for attempt in 0..<10 {
       try await backoff(min(attempt, 3))
       let present = try await metadata.get(keys.topic)
+      try await configuration.confirmRight()
       var record = try present.map { try decode($0) } ?? TopicRecord.with { $0.createdAtMs = openedAtMs }
       if record.deleting {
         try await finishDeletion(record, version: present?.version)
@@ -102,6 +103,14 @@ extension TopicLog {
     } catch {
       throw TopicLogError.metadata(topic: name, reason: "the record at \(record.key) is damaged: \(error)")
     }
+  }
+
+  /// Whether the log has ended because another broker has claimed the topic.
+  public var isTakenOver: Bool { if case .fenced? = endReason { true } else { false } }
+
+  /// Ends the log if another broker has claimed the topic. Otherwise only the next write would find that out.
+  public func checkOwnership() async throws {
+    _ = try await eventLoop.run { try await confirmOwnership() }
   }
 
   /// Whether the topic is still ours; ends the log if it is not.

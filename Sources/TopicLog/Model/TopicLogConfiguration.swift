@@ -7,6 +7,10 @@ public struct TopicLogConfiguration: Sendable {
   /// Copies and placement of the ledgers that hold cursors' states.
   public var cursorLedgerOptions = LedgerOptions()
 
+  /// Throws unless this process may take the topic. It is asked between reading the topic's record and claiming it, so whoever has
+  /// lost that right cannot take the topic from a successor: either this fails, or the claim does.
+  public var confirmRight: @Sendable () async throws -> Void = {}
+
   /// Entries after which a ledger is rolled over (`managedLedgerMaxEntriesPerLedger`).
   public var maxEntriesPerLedger: Int64 = 50_000
   /// Bytes after which a ledger is rolled over (`managedLedgerMaxSizePerLedgerMbytes`).

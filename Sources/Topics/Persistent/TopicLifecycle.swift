@@ -12,7 +12,7 @@ package struct TopicLifecycle: Sendable {
 
   package private(set) var state = State.open
   /// Appends that the log has not answered.
-  private(set) var pendingAppends = 0
+  package private(set) var pendingAppends = 0
   /// Whether nothing may be published any more, for good.
   var isTerminated = false
   /// Whether the topic is being deleted, not only closed.

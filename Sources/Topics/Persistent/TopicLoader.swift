@@ -32,7 +32,10 @@ package struct TopicLoader: Sendable {
   }
 
   /// Takes the topic over. Throws ``BrokerError``.
-  package func load(_ name: TopicName, policies: EffectivePolicies, on loop: any EventLoop) async throws -> Topic {
+  package func load(
+    _ name: TopicName, policies: EffectivePolicies, on loop: any EventLoop,
+    confirmRight: @escaping @Sendable () async throws -> Void
+  ) async throws -> Topic {
     var logConfiguration = Self.logConfiguration(policies)
     logConfiguration.maxUnackedRangesToPersist = configuration.managedLedgerMaxUnackedRangesToPersist
     logConfiguration.maxEntriesPerLedger = Int64(configuration.managedLedgerMaxEntriesPerLedger)
@@ -42,6 +45,7 @@ package struct TopicLoader: Sendable {
     logConfiguration.cursorMaxEntriesPerLedger = Int64(configuration.managedLedgerCursorMaxEntriesPerLedger)
     logConfiguration.cursorRolloverTime = configuration.managedLedgerCursorRolloverTime
     logConfiguration.cacheEvictionTime = configuration.managedLedgerCacheEvictionTimeThreshold
+    logConfiguration.confirmRight = confirmRight
     let log: TopicLog
     do {
       log = try await TopicLog.open(

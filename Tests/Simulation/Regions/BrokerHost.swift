@@ -87,6 +87,7 @@ final class BrokerHost: @unchecked Sendable {
     links.tls = try Certificates.of(region.name)
     let core = try await BrokerCore(
       configuration, links: links, cluster: ClusterData(), namespaces: [], metadata: metadata, ledgers: ledgers,
+      seat: seat,
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
     try await core.start()
