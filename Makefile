@@ -10,7 +10,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate faults figures bench-io-uring format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate replay mutants faults figures bench-io-uring format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -43,8 +43,16 @@ test-compose: ## Bring up two regions with Docker Compose and verify replication
 fuzz: setup ## Fuzz the decoders for SECONDS_TO_FUZZ seconds
 	MERIDIAN_FUZZ_SECONDS=$(SECONDS_TO_FUZZ) swift test --filter Fuzz
 
-simulate: setup ## Simulate SEEDS bookies and SEEDS regions under faults, from the seed MERIDIAN_SEED on
+simulate: setup ## Simulate SEEDS bookies, ledger clusters and meshes under faults, from the seed MERIDIAN_SEED on
 	MERIDIAN_SEEDS=$(SEEDS) swift test --filter 'SimulationTests.*/(storage|region)'
+	Tools/simulate/simulate.py --seeds $(SEEDS)
+
+replay: setup ## Print the log of the simulated mesh of SEED
+	swift build --product Simulator
+	Tools/simulate/simulate.py --replay $(SEED)
+
+mutants: setup ## Show that the simulation of meshes finds deliberate mistakes in the real code
+	Tools/simulate/mutants.py
 
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a choice)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests

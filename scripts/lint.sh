@@ -11,6 +11,23 @@ if grep -rnE --include='*.swift' 'Task\.sleep|Task\.detached|\bTask(<[^>]*>)?( *
   exit 1
 fi
 
+# Clocks and chance of the system make a simulation unrepeatable.
+simulated=(Sources/{Catalog,Access,Ledgers,TopicLog,Schemas,Subscriptions,Topics,Broker,GeoReplication,PulsarClient})
+if grep -rnE --include='*.swift' 'clock_gettime|ContinuousClock|SystemRandom|\.random\(in:|\.shuffled\(\)|UUID\(\)' "${simulated[@]}" |
+  grep -v 'using:'; then
+  echo "lint: these lines cannot be simulated; use NIODeadline, WallClock and Chance of EventLoops." >&2
+  exit 1
+fi
+
+find Sources -name '*.swift' -exec awk '
+  /^ *(defer \{ )?(_ = )?try\? / && before !~ /^ *(\/\/|try\? )/ {
+    print FILENAME ":" FNR ": handle the error, or say in the line above why it may be ignored"; failed = 1
+  }
+  { before = $0 }
+  END { exit failed }' {} + >&2
+
+Tools/simulate/mutants.py --check
+
 venv=.build/lint-venv
 if [ ! -x "$venv/bin/ruff" ]; then
   if ! python3 -m venv "$venv" 2>/dev/null; then scripts/setup.sh python3-venv && python3 -m venv "$venv"; fi

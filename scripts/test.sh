@@ -38,6 +38,7 @@ if [ "${1:-}" != "--interop-only" ]; then
   export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH="${SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH:-$(nproc)}"
   # The simulator and the faults keep every core busy, each by itself; beside them the others' deadlines would pass.
   run "simulation" swift test --skip-build --filter '^SimulationTests\.'
+  run "topic simulation" Tools/simulate/simulate.py
   run "faults" swift test --skip-build --filter '^FaultTests\.'
   run "swift test" swift test --skip-build --skip '^(SimulationTests|FaultTests)\.'
 else

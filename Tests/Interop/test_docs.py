@@ -24,7 +24,9 @@ def test_commands_run(page, tmp_path):
         (tmp_path / ".meridian").symlink_to(mesh.data)
         service, admin = mesh.url("us"), mesh.admin_url("us")
         script = commands(page).replace("pulsar://localhost:16650", service).replace("http://localhost:18080", admin)
-        first = f'meridian() {{ "{BINARY}" "$@"; }}\nfor m in a b c d; do meridian produce demo/orders/created $m; done\n'
+        first = (
+            f'meridian() {{ "{BINARY}" "$@"; }}\nfor m in a b c d; do meridian produce demo/orders/created $m; done\n'
+        )
         environment = {**os.environ, "MERIDIAN_SERVICE_URL": service, "MERIDIAN_ADMIN_URL": admin}
         subprocess.run(["bash", "-exc", first + script], cwd=tmp_path, env=environment, timeout=120, check=True)
     finally:

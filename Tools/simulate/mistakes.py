@@ -1,0 +1,109 @@
+"""Deliberate mistakes in the real code, which the topic simulation must find.
+
+Each is a name, a file, a piece of its text, and what takes its place. There `@` stands for that piece and `ON` for
+whether the mistake is switched on.
+"""
+
+MISTAKES: list[tuple[str, str, str, str]] = [
+    (
+        "an owner acknowledges after it was fenced",
+        "LedgerFenceTable",
+        "if ledger.fence != .none && !isRecovery",
+        "@ && !ON",
+    ),
+    (
+        "an entry is confirmed by one bookie",
+        "LedgerWriter",
+        "acks.nonzeroBitCount >= striping.ackQuorum",
+        "@ || ON && acks != 0",
+    ),
+    ("a journal is not synced", "JournalFile", "try file.sync()", "if !ON { @ }"),
+    ("a takeover drops the last entry", "TopicLog+Takeover", "$0.lastEntry + 1", "@ - (ON ? 1 : 0)"),
+    (
+        "a ledger is written before it is listed",
+        "TopicLog+Append",
+        "prepared = .listing(writer) try await writeRecord()",
+        "prepared = .listing(writer); if !ON { try await writeRecord() }",
+    ),
+    (
+        "a failed ledger's entries are appended again",
+        "TopicLog+Append",
+        "for _ in 0..<(entries - known) { confirmFirst() }",
+        "if ON { for _ in known..<entries { _ = chain.confirm(size: 1) } } else { @ }",
+    ),
+    (
+        "trimming ignores replicators",
+        "TopicLog+Trimming",
+        "where cursor.isDurable",
+        '@ && !(ON && cursor.name.hasPrefix("pulsar.repl"))',
+    ),
+    (
+        "a single acknowledgement covers all before it",
+        "CursorState",
+        "if chain.first(after: markDelete) == position",
+        "@ || ON",
+    ),
+    (
+        "a range is acknowledged twice",
+        "CursorState",
+        "mark = end } acknowledged.remove(through: mark)",
+        "mark = end }; acknowledged.remove(through: mark); if ON { mark = chain.first(after: mark) ?? mark }",
+    ),
+    (
+        "a watermark moves before its append",
+        "OriginWatermarks",
+        "return .refused(expected: known.pushed) }",
+        "@; if ON { persist(key, position) }",
+    ),
+    ("watermarks are not replayed from the log", "TopicProgress", "judge.origins.replay(origin)", "if !ON { @ }"),
+    ("watermarks are left out of snapshots", "OriginWatermarks", "$0.value.persisted > .none", "@ && !ON"),
+    ("sequence ids are not replayed from the log", "TopicProgress", "guard deduplicates,", "@ !ON,"),
+    ("a producer's duplicate is stored", "PublishJudge", "case .duplicate:", "@ if ON { return .store };"),
+    ("counters are not replayed from the log", "TopicProgress", "if let messages = broker.localMessages", "@, !ON"),
+    (
+        "a cursor moves before the receipt",
+        "Replicator+Sending",
+        "throttle.sent(messages",
+        "if ON { moveCursor(to: facts.position) }; @",
+    ),
+    (
+        "a skipped entry takes the cursor over those under way",
+        "ReplicatorState",
+        "guard !inFlight.isEmpty else",
+        "guard !inFlight.isEmpty, !ON else",
+    ),
+    (
+        "a new stream goes on behind what was sent",
+        "ReplicatorState",
+        "inFlight.removeAll()",
+        "@; if ON { acknowledged = lastRead }",
+    ),
+    (
+        "a failed stream is not opened again",
+        "ReplicatorState",
+        "guard phase == .backingOff else",
+        "guard phase == .backingOff, !ON else",
+    ),
+    (
+        "a stream fails without a reason",
+        "ReplicatorState",
+        "phase = .backingOff self.reason = reason",
+        'phase = .backingOff; self.reason = ON ? "" : reason',
+    ),
+    ("the window is ignored", "ReplicatorState", "window.size - inFlightBytes", "ON ? 1 << 20 : @"),
+    ("replicate_to is ignored", "EntryFilter", "!regions.contains(remote)", "@, !ON"),
+    (
+        "entries are sent back to their origin",
+        "EntryFilter",
+        "if broker.origin != nil {",
+        "@ if ON { return .send(facts, header, try MessageMetadataView(header.metadata)) };",
+    ),
+    ("a source ignores residency", "ReplicationPlan", "named.subtracting(denied)", "ON ? named : @"),
+    ("a receiver ignores residency", "ReplicationPlan", "denied.contains(local)", "@ && !ON"),
+    ("a rebuilt region is its old self", "RegionIncarnation", "Chance.number(in: 1...(1 << 53) - 1)", "ON ? 1 : @"),
+    ("lag is 0 while topics are loaded", "LagAccount", "guard loading == 0", "@ || ON"),
+    ("lag forgets a topic that is reloaded", "Link", "= comesBack ?", "= comesBack && !ON ?"),
+    ("lag does not age", "LagState", "case (let a?, nil): since =", "@ ON ? ClockTrack.milliseconds(now) :"),
+    ("a stream needs no certificate of its region", "ReplicatorAdmission", "names.contains(region)", "@ || ON"),
+    ("an entry may name any origin", "OriginAdmission", "return isCarrier(region)", "@ || ON"),
+]

@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Runs whole regions under faults in virtual time: many seeds on all cores, or one seed with its log."""
+
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+# A process keeps the memory of its seeds, so it gets only a few.
+SEEDS_PER_PROCESS = 10
+# Otherwise the order of Swift's dictionaries differs from run to run.
+REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1"}
+
+
+@dataclass
+class Run:
+    seed: int
+    digest: str
+    counts: dict[str, int]
+    failure: str
+
+
+def parse(line: str) -> Run:
+    seed, digest, counts, failure = line.split("\t", 3)
+    pairs = (pair.split("=") for pair in counts.split(","))
+    return Run(int(seed), digest, {name: int(count) for name, count in pairs}, failure)
+
+
+def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str]) -> list[Run]:
+    """A crash or an endless loop fails the seed that was running."""
+    with tempfile.TemporaryDirectory() as directory:
+        process = subprocess.run(
+            ["timeout", "120", binary, *map(str, seeds)],
+            env={**os.environ, **REPEATABLE, **environment, "SWIFT_BACKTRACE": "enable=no", "TMPDIR": directory},
+            capture_output=True,
+            text=True,
+        )
+    runs = [parse(line) for line in process.stdout.splitlines()]
+    if len(runs) < len(seeds):
+        reason = process.stderr.partition("\n")[0] or f"the simulator ended with status {process.returncode}"
+        runs.append(Run(seeds[len(runs)], "", {}, reason))
+    return runs + (run_process(binary, seeds[len(runs) :], environment) if len(runs) < len(seeds) else [])
+
+
+def run_all(binary: Path, seeds: range, environment: dict[str, str], size: int = SEEDS_PER_PROCESS) -> Iterator[Run]:
+    """In the order of the seeds. Whoever stops reading stops the work."""
+    parts = [seeds[start : start + size] for start in range(0, len(seeds), size)]
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for runs in pool.map(lambda part: run_process(binary, part, environment), parts):
+            yield from runs
+
+
+def simulate(binary: Path, seeds: range) -> bool:
+    begun = time.monotonic()
+    counts: Counter[str] = Counter()
+    runs = []
+    for run in run_all(binary, seeds, {}):
+        runs.append(run)
+        counts.update(run.counts)
+        if run.failure:
+            print(f"error: seed {run.seed}: {run.failure}; see it with `make replay SEED={run.seed}`", flush=True)
+    # In another process and another order.
+    last = runs[:-6:-1]
+    again = run_process(binary, [run.seed for run in last], {})
+    faults = [f"seed {a.seed} does not repeat itself" for a, b in zip(last, again, strict=True) if a != b]
+    faults += [f"{name} never happened" for name, count in counts.items() if count == 0 and len(seeds) >= 500]
+    for fault in faults:
+        print(f"error: {fault}")
+    passed = sum(not run.failure for run in runs)
+    print(", ".join(f"{name} {count}" for name, count in sorted(counts.items())))
+    print(f"topic simulation: {passed} of {len(seeds)} seeds passed in {time.monotonic() - begun:.0f} s")
+    return passed == len(seeds) and not faults
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--first", type=int, default=os.environ.get("MERIDIAN_SEED", "0"), help="the first seed")
+    parser.add_argument("--seeds", type=int, default=os.environ.get("MERIDIAN_SEEDS", "500"), help="how many")
+    parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
+    parser.add_argument("--binary", type=Path, default=ROOT / ".build/debug/Simulator")
+    options = parser.parse_args()
+    if options.replay is not None:
+        command = ["stdbuf", "-oL", options.binary, "--log", str(options.replay)]
+        return subprocess.run(command, env={**os.environ, **REPEATABLE}).returncode
+    return 0 if simulate(options.binary, range(options.first, options.first + options.seeds)) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
