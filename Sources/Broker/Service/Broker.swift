@@ -271,6 +271,7 @@ public final class Broker: Sendable {
   }
 
   func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+    let revision = policies.revision
     let namespace = try await namespacePolicies(name.namespace)
     if try await ownership.remoteOwner(of: name) != nil {
       throw BrokerError.notReady("Topic \(name) is served by another broker: look it up again")
@@ -319,7 +320,7 @@ public final class Broker: Sendable {
       throw error
     }
     // Policies that changed while the topic was being loaded.
-    await refresh(.persistent(topic))
+    if policies.revision != revision { await refresh(.persistent(topic)) }
     return .persistent(topic)
   }
 

@@ -4,7 +4,7 @@ import EventLoops
 /// Puts changed policies into force in one topic, one change after the other: a replicator that is taken away and named again must
 /// have ended before the next one begins.
 final class TopicPolicyApplier: @unchecked Sendable {
-  /// The last change that is being carried out, or was. Confined to the topic's loop.
+  /// The last change that is being carried out. Confined to the topic's loop.
   private var turn: Task<BrokerError?, Never>?
 
   func apply(_ new: EffectivePolicies, to topic: Topic) async {
@@ -30,14 +30,18 @@ final class TopicPolicyApplier: @unchecked Sendable {
   }
 
   private func inTurn(_ topic: Topic, _ body: @escaping @Sendable () async -> BrokerError?) async -> BrokerError? {
-    await topic.perform { [self] topic in
+    let own = await topic.perform { [self] topic in
       let next = Task(on: topic.eventLoop) { [turn] in
         _ = await turn?.value
         return await body()
       }
       turn = next
       return next
-    }.value
+    }
+    let failure = await own.value
+    // A finished task keeps its memory, and a broker has thousands of topics.
+    topic.eventLoop.execute { [self] in if turn == own { turn = nil } }
+    return failure
   }
 
   /// Returns the regions that the topic is no longer sent to.
