@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Statistics
 @testable import Schemas
 @testable import Catalog
@@ -10,7 +11,7 @@ import TopicLog
 
 @testable import Admin
 
-@Suite("The admin REST API over a real port")
+@Suite("The admin REST API over a real port", .oneCore)
 struct AdminRESTTests {
   @Test("Clusters")
   func clusters() async throws {

@@ -9,7 +9,7 @@ import Transport
 
 @testable import Admin
 
-@Suite("The admin server and its client")
+@Suite("The admin server and its client", .oneCore)
 struct AdminServerTests {
   private struct Lag: Codable, Equatable {
     var seconds: Double

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Admin
 
-@Suite("What a broker says of itself")
+@Suite("What a broker says of itself", .oneCore)
 struct BrokerRoutesTests {
   @Test("Its metadata store and its settings")
   func configuration() async throws {

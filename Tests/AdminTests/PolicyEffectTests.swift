@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Catalog
 import Foundation
 import Testing
 
 @testable import Admin
 
-@Suite("Policies that have no effect say so")
+@Suite("Policies that have no effect say so", .oneCore)
 struct PolicyEffectTests {
   @Test("Whoever sets one is told what is missing")
   func warning() async throws {

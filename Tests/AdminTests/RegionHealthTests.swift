@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Admin
 
-@Suite("A region's health")
+@Suite("A region's health", .oneCore)
 struct RegionHealthTests {
   @Test("is ok, with what is wrong behind it, as long as every part does its work")
   func whole() {

@@ -1,7 +1,8 @@
+import TestSupport
 import Access
 import Testing
 
-@Suite struct RoutePermissionTests {
+@Suite(.oneCore) struct RoutePermissionTests {
   private struct OnlyProbes: Authorizer {
     func allows(_ principal: Principal, _ permission: Permission) -> Bool { permission.action == .probe }
   }

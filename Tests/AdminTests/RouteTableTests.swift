@@ -1,9 +1,10 @@
+import TestSupport
 import HTTP
 import Testing
 
 @testable import Admin
 
-@Suite("Routes")
+@Suite("Routes", .oneCore)
 struct RouteTableTests {
   private func table() -> RouteTable<String> {
     var table = RouteTable<String>()

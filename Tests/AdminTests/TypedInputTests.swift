@@ -1,6 +1,7 @@
+import TestSupport
 import Testing
 
-@Suite("What people send to the admin REST API")
+@Suite("What people send to the admin REST API", .oneCore)
 struct TypedInputTests {
   @Test("The last value of a key counts, words have any letters, and an unknown one gets the list")
   func bodies() async throws {

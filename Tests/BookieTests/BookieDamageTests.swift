@@ -7,7 +7,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: damaged journals and entry logs")
+@Suite("Bookie: damaged journals and entry logs", .oneCore)
 struct BookieDamageTests {
   /// The newest journal file and where its records are.
   static func journal(_ harness: BookieHarness) throws -> (path: String, records: [Range<Int>]) {

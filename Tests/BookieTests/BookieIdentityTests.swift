@@ -5,7 +5,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: identity and registration")
+@Suite("Bookie: identity and registration", .oneCore)
 struct BookieIdentityTests {
   @Test(
     "Scenario: a bookie is wiped and returns under the same id; a foreign or half-mounted directory is refused as well")

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: restart, deletion")
+@Suite("Bookie: restart, deletion", .oneCore)
 struct BookieRestartTests {
   @Test("Everything acknowledged is readable after the bookie was abandoned, also twice")
   func replay() async throws {

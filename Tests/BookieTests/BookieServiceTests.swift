@@ -6,7 +6,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: adds, reads, fences")
+@Suite("Bookie: adds, reads, fences", .oneCore)
 struct BookieServiceTests {
   @Test("Entries are acknowledged, read back, and found as the last one; absent ones are told apart")
   func addAndRead() async throws {

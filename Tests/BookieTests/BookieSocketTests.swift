@@ -8,7 +8,7 @@ import Transport
 @testable import Bookie
 
 /// Bytes over a real socket, as a stock v2 client would send and expect them.
-@Suite("Bookie: protocol over a socket")
+@Suite("Bookie: protocol over a socket", .oneCore)
 struct BookieSocketTests {
   static let key = "850bf1071c5e3d8c24235676f8816ae0cbe2f14f"
   static let entry =

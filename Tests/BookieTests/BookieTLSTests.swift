@@ -7,7 +7,7 @@ import Transport
 @testable import Bookie
 
 /// The bookie's side of START_TLS, towards clients that keep to no rule.
-@Suite("Bookie: START_TLS")
+@Suite("Bookie: START_TLS", .oneCore)
 struct BookieTLSTests {
   private static let startTLS = "0000000b0a06080310091801d20600"
   private static let accepted = "0000000d0a060803100918011000d20600"

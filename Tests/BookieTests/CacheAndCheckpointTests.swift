@@ -1,3 +1,4 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Checksums
@@ -6,7 +7,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Write cache, read cache, checkpoint, location runs, garbage")
+@Suite("Write cache, read cache, checkpoint, location runs, garbage", .oneCore)
 struct CacheAndCheckpointTests {
   @discardableResult
   static func insert(

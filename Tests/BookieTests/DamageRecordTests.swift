@@ -5,7 +5,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Damage, as the cluster is told of it")
+@Suite("Damage, as the cluster is told of it", .oneCore)
 struct DamageRecordTests {
   @Test("Numbers become ranges and come back; a record is bounded, whatever is damaged, and whatever it says")
   func records() {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: a disk that is really full")
+@Suite("Bookie: a disk that is really full", .oneCore)
 struct FullDiskTests {
   @Test(
     "Adds are refused, nothing acknowledged is lost, and with space again it goes on by itself", .timeLimit(.minutes(2))

@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Bookie
 
-@Suite("Journal: when to write")
+@Suite("Journal: when to write", .oneCore)
 struct JournalBatcherTests {
   static let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
 

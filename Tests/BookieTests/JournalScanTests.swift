@@ -6,7 +6,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Journal: torn tail, damaged middle")
+@Suite("Journal: torn tail, damaged middle", .oneCore)
 struct JournalScanTests {
   static let logID: UInt64 = 42
 

@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Testing
 
 @testable import Bookie
 
-@Suite("Ledger table: keys, fences, deletion")
+@Suite("Ledger table: keys, fences, deletion", .oneCore)
 struct LedgerFenceTableTests {
   static let key = LedgerMasterKey(password: [])
   static let other = LedgerMasterKey(password: [1])

@@ -1,10 +1,11 @@
+import TestSupport
 import BookieWire
 import MetadataStore
 import Testing
 
 @testable import Bookie
 
-@Suite("To remove most of what a bookie stores")
+@Suite("To remove most of what a bookie stores", .oneCore)
 struct MassGuardTests {
   @Test("Most ledgers at once are refused until at least their number is confirmed, and then no others are removed")
   func decisions() {

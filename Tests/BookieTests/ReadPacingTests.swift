@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Bookie
 
-@Suite("Reads beside adds")
+@Suite("Reads beside adds", .oneCore)
 struct ReadPacingTests {
   private static func time(_ microseconds: Int) -> NIODeadline { .uptimeNanoseconds(UInt64(microseconds) * 1000) }
 

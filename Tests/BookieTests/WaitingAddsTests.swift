@@ -1,10 +1,11 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
 @testable import Bookie
 
-@Suite("Adds that wait")
+@Suite("Adds that wait", .oneCore)
 struct WaitingAddsTests {
   private static func batch(_ journal: Int, _ text: String) -> AddBatch {
     var batch = AddBatch(capacity: 64, journal: journal, at: .uptimeNanoseconds(0))

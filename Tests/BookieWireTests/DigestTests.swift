@@ -1,8 +1,9 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
-@Suite("Bookie wire: entries and digests")
+@Suite("Bookie wire: entries and digests", .oneCore)
 struct DigestTests {
   static let header = LedgerEntryHeader(ledgerID: 3, entryID: 4, lastAddConfirmed: 2, length: 11)
 

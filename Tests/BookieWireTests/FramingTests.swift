@@ -1,8 +1,9 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
-@Suite("Bookie wire: framing and garbage")
+@Suite("Bookie wire: framing and garbage", .oneCore)
 struct FramingTests {
   @Test("Frames come out whole however the stream is cut")
   func anyCut() throws {

@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
 /// The bytes that a stock BookKeeper v2 peer sends and expects.
-@Suite("Bookie wire: golden vectors")
+@Suite("Bookie wire: golden vectors", .oneCore)
 struct GoldenVectorTests {
   static let emptyKey = "850bf1071c5e3d8c24235676f8816ae0cbe2f14f"
 

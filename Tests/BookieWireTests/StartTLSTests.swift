@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
 /// The one exchange of v3 that a v2 client of BookKeeper with TLS makes, byte by byte.
-@Suite("Bookie wire: START_TLS")
+@Suite("Bookie wire: START_TLS", .oneCore)
 struct StartTLSTests {
   private static let request = "0000000b" + "0a06" + "080310091801" + "d20600"
   private static let answer = "0000000d" + "0a06" + "080310091801" + "1000" + "d20600"

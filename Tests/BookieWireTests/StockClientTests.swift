@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Bytes
 import Testing
 
 /// Every frame that a stock BookKeeper v2 client sends or may get, byte by byte.
-@Suite("Bookie wire: all that a stock client sends and gets")
+@Suite("Bookie wire: all that a stock client sends and gets", .oneCore)
 struct StockClientTests {
   private static let key = GoldenVectorTests.emptyKey
   private static let emptyKey = LedgerMasterKey(password: [])

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Bytes
 
-@Suite struct ByteBufferTests {
+@Suite(.oneCore) struct ByteBufferTests {
   /// A buffer and what it should hold.
   struct Model {
     var buffer = ByteBuffer()

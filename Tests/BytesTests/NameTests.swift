@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Bytes
 
-@Suite struct NameTests {
+@Suite(.oneCore) struct NameTests {
   /// Pairs that `String` takes for equal.
   static let spellings = [("caf\u{e9}", "cafe\u{301}"), ("\u{212b}", "\u{c5}"), ("\u{ac00}", "\u{1100}\u{1161}")]
 

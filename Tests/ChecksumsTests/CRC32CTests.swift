@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import CChecksums
 import Checksums
 import Testing
 
-@Suite("CRC32C")
+@Suite("CRC32C", .oneCore)
 struct CRC32CTests {
   @Test("has the published values")
   func knownVectors() {

@@ -1,9 +1,10 @@
+import TestSupport
 import Foundation
 import Testing
 
 @testable import Commands
 
-@Suite struct CompletionTests {
+@Suite(.oneCore) struct CompletionTests {
   /// What bash offers for a command line whose last word is not complete.
   private func bash(_ words: String...) throws -> [String] {
     let script =

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Commands
 
-@Suite struct HelpTests {
+@Suite(.oneCore) struct HelpTests {
   @Test func showsWhatACommandTakes() {
     let help = HelpScreen(path: [Verb(Tool.self), Verb(Tool.Copy.self)], columns: 60)
     #expect(

@@ -1,7 +1,8 @@
+import TestSupport
 import Commands
 import Testing
 
-@Suite struct ParsingTests {
+@Suite(.oneCore) struct ParsingTests {
   private func copy(_ words: String...) throws -> Tool.Copy {
     try #require(try Tool.parseAsRoot(["copy"] + words) as? Tool.Copy)
   }

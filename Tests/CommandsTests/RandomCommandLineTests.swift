@@ -1,10 +1,11 @@
+import TestSupport
 import Testing
 
 @testable import Commands
 
 /// Command lines that a seeded generator writes out of known values: the parser has to find these values again, and
 /// must take any other words without a crash.
-@Suite struct RandomCommandLineTests {
+@Suite(.oneCore) struct RandomCommandLineTests {
   private struct Generator: RandomNumberGenerator {
     var state: UInt64
     mutating func next() -> UInt64 {

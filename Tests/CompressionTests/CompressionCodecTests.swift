@@ -1,8 +1,9 @@
+import TestSupport
 import Bytes
 import Compression
 import Testing
 
-@Suite("Compression codecs")
+@Suite("Compression codecs", .oneCore)
 struct CompressionCodecTests {
   static let samples: [[UInt8]] = [
     [], [42], Array("the quick brown fox jumps over the lazy dog".utf8),

@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import Glibc
 import Testing
 
-@Suite struct DescriptorTests {
+@Suite(.oneCore) struct DescriptorTests {
   private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
   /// Reads what comes, and keeps the events that said so. Confined to its loop.

@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct EventLoopTests {
+@Suite(.oneCore) struct EventLoopTests {
   private let group = MultiThreadedEventLoopGroup.singleton
 
   @Test func workRunsInOrder() async throws {

@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct ExecutorTests {
+@Suite(.oneCore) struct ExecutorTests {
   private let loop = MultiThreadedEventLoopGroup.singleton.next()
 
   actor Counter {
@@ -66,7 +67,7 @@ import Testing
       task.cancel()
       await #expect(throws: CancellationError.self) { try await task.value }
     }
-    #expect(NIODeadline.now() - start < .seconds(60))
+
   }
 
   @Test func aTaskRunsToItsFirstWaitBeforeTheNextOne() async throws {

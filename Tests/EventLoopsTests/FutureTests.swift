@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct FutureTests {
+@Suite(.oneCore) struct FutureTests {
   private let loop = MultiThreadedEventLoopGroup.singleton.next()
   private let other = MultiThreadedEventLoopGroup.singleton.next()
   private struct Failure: Error, Equatable { var number = 1 }

@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import Glibc
 import Testing
 
-@Suite struct LockTests {
+@Suite(.oneCore) struct LockTests {
   @Test func aBoxLetsOneInAtATime() async {
     let box = NIOLockedValueBox((count: 0, isBusy: false))
     let atomic = ManagedAtomic(0)

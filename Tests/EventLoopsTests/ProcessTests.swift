@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import Glibc
 import Testing
 
-@Suite struct ProcessTests {
+@Suite(.oneCore) struct ProcessTests {
   @Test func aChildTalksAndTellsHowItEnded() async throws {
     let shell = try ChildProcess(
       "/bin/sh", ["-c", "read line; echo \"$line $WORD\"; pwd; exit 3"], environment: ["WORD": "there"],

@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct ShutdownTests {
+@Suite(.oneCore) struct ShutdownTests {
   private final class Held: Sendable {}
 
   @Test func aLoopEndsWithWorkOutstanding() async throws {

@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct ThreadPoolTests {
+@Suite(.oneCore) struct ThreadPoolTests {
   private struct Failure: Error {}
 
   @Test func workRunsOnItsThreadsInOrder() async throws {

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import EventLoops
 
-@Suite struct TimeTests {
+@Suite(.oneCore) struct TimeTests {
   @Test func amountsAreCutOffWhereTheyDoNotFit() {
     #expect(TimeAmount.seconds(2) + .milliseconds(500) == .nanoseconds(2_500_000_000))
     #expect(TimeAmount.hours(.max).nanoseconds == .max)

@@ -1,7 +1,8 @@
+import TestSupport
 import EventLoops
 import Testing
 
-@Suite struct WorldTests {
+@Suite(.oneCore) struct WorldTests {
   @Test func timeMovesWhenItIsTold() {
     let world = World()
     let loop = world.makeLoop()

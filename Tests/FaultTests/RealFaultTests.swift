@@ -6,7 +6,7 @@ import Testing
 ///
 /// `MERIDIAN_FAULT_SECONDS` says for how long faults are injected, `MERIDIAN_SEED` which ones (their order and choice; when
 /// they meet the load is up to the machine), `MERIDIAN_FAULT_VERBOSE=1` has each one printed.
-@Suite(.serialized, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct RealFaultTests {
+@Suite(.allCores, .serialized, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct RealFaultTests {
   @Test func nothingAcknowledgedIsLost() async throws {
     let environment = ProcessInfo.processInfo.environment
     let seed = environment["MERIDIAN_SEED"].flatMap { UInt64($0) } ?? UInt64.random(in: 1...UInt64(UInt32.max))

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
@@ -5,7 +6,7 @@ import Transport
 
 @testable import HTTP
 
-@Suite("gRPC") struct GRPCClientTests {
+@Suite("gRPC", .oneCore) struct GRPCClientTests {
   private func client(_ port: Int, _ change: (inout GRPCClient.Configuration) -> Void = { _ in }) -> GRPCClient {
     var configuration = GRPCClient.Configuration(host: "127.0.0.1", port: port)
     configuration.backoff = BackoffPolicy(initial: .milliseconds(10), maximum: .milliseconds(20))

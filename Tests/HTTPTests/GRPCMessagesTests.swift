@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import Testing
 
 @testable import HTTP
 
-@Suite("Messages and status of gRPC") struct GRPCMessagesTests {
+@Suite("Messages and status of gRPC", .oneCore) struct GRPCMessagesTests {
   @Test("Any cut gives the same messages", arguments: UInt64(1)...20) func cuts(seed: UInt64) throws {
     var random = SeededGenerator(seed)
     var messages: [ByteBuffer] = []

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
@@ -5,7 +6,7 @@ import Transport
 
 @testable import HTTP
 
-@Suite("The client") struct HTTPClientTests {
+@Suite("The client", .oneCore) struct HTTPClientTests {
   private func connect(_ port: Int, maximumAnswer: Int = 1 << 20) async throws -> HTTPClientConnection {
     try await HTTPClientConnection.connect(
       host: "127.0.0.1", port: port, on: MultiThreadedEventLoopGroup.singleton.next(), timeout: .seconds(10),

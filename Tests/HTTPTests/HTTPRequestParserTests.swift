@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Testing
 
@@ -36,7 +37,7 @@ struct Parsed: Equatable {
   }
 }
 
-@Suite("Requests out of bytes") struct HTTPRequestParserTests {
+@Suite("Requests out of bytes", .oneCore) struct HTTPRequestParserTests {
   static let valid = [
     "GET /a?b=c HTTP/1.1\r\nHost: x\r\nAccept:\t*/* \r\nEmpty:\r\n\r\n",
     "PUT /long HTTP/1.1\r\nHost: x\r\nContent-Length: 11\r\n\r\nhello world",

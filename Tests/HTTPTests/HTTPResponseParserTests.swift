@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import Testing
 
 @testable import HTTP
 
-@Suite("Answers out of bytes") struct HTTPResponseParserTests {
+@Suite("Answers out of bytes", .oneCore) struct HTTPResponseParserTests {
   /// Status and body of each answer, or the error's reason at its place.
   private func read(_ text: String, _ methods: String..., pieces: Int = 1, ends: Bool = false) -> [String] {
     var parser = HTTPResponseParser()

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Foundation
@@ -15,8 +16,7 @@ enum TestServer {
     var configuration = HTTPServerConfiguration()
     configure(&configuration)
     let server = try await HTTPServer.start(
-      host: "127.0.0.1", port: 0, tls: tls, configuration: configuration, group: MultiThreadedEventLoopGroup.singleton,
-      handler: answer)
+      host: "127.0.0.1", port: 0, tls: tls, configuration: configuration, group: testLoops, handler: answer)
     do {
       try await body(server)
     } catch {
@@ -64,7 +64,7 @@ enum TestServer {
 
   /// Sends text as it is and returns everything that comes until the server closes.
   static func exchange(_ port: Int, _ pieces: String..., endsInput: Bool = false) async throws -> String {
-    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    let loop = testLoops.next()
     let made = NIOLockedValueBox<ConnectionStream?>(nil)
     var options = Connection.Options()
     options.allowsHalfClosure = true
@@ -86,7 +86,7 @@ enum TestServer {
   }
 }
 
-@Suite("The server, by bytes and by curl") struct HTTPServerTests {
+@Suite("The server, by bytes and by curl", .oneCore) struct HTTPServerTests {
   @Test("Pipelined requests are answered in their order") func pipelining() async throws {
     try await TestServer.with { server in
       let answer = try await TestServer.exchange(
@@ -158,25 +158,27 @@ enum TestServer {
     }
   }
 
-  @Test("Slow clients lose their connection") func timeouts() async throws {
-    try await TestServer.with({
-      $0.headTimeout = .milliseconds(50)
-      $0.requestTimeout = .milliseconds(80)
-      $0.idleTimeout = .milliseconds(100)
-    }) { server in
-      let nothing = try await TestServer.exchange(server.port, "")
-      #expect(nothing == "")
-      #expect((try await TestServer.exchange(server.port, "GET / HT")).hasPrefix("HTTP/1.1 408 "))
-      // An answer may take its time.
-      let pausing = "GET /pausing HTTP/1.1\r\nConnection: close\r\n\r\n"
-      #expect((try await TestServer.exchange(server.port, pausing)).hasSuffix("\r\n\r\nab"))
-      let body = "PUT /echo HTTP/1.1\r\nContent-Length: 3\r\n\r\na"
-      #expect((try await TestServer.exchange(server.port, body)).hasPrefix("HTTP/1.1 408 "))
-    }
-    try await TestServer.with({ $0.headTimeout = .milliseconds(50) }) { server in
-      let trickle = "PUT /echo HTTP/1.1\r\nContent-Length: 9\r\n\r\n"
-      let answer = try await TestServer.exchange(server.port, trickle, "a", "b", "c", "d", "e", "f", "g", "h")
-      #expect(answer.hasPrefix("HTTP/1.1 408 "))
+  @Test("Slow clients lose their connection") func timeouts() throws {
+    try inVirtualTime {
+      try await TestServer.with({
+        $0.headTimeout = .milliseconds(50)
+        $0.requestTimeout = .milliseconds(80)
+        $0.idleTimeout = .milliseconds(100)
+      }) { server in
+        let nothing = try await TestServer.exchange(server.port, "")
+        #expect(nothing == "")
+        #expect((try await TestServer.exchange(server.port, "GET / HT")).hasPrefix("HTTP/1.1 408 "))
+        // An answer may take its time.
+        let pausing = "GET /pausing HTTP/1.1\r\nConnection: close\r\n\r\n"
+        #expect((try await TestServer.exchange(server.port, pausing)).hasSuffix("\r\n\r\nab"))
+        let body = "PUT /echo HTTP/1.1\r\nContent-Length: 3\r\n\r\na"
+        #expect((try await TestServer.exchange(server.port, body)).hasPrefix("HTTP/1.1 408 "))
+      }
+      try await TestServer.with({ $0.headTimeout = .milliseconds(50) }) { server in
+        let trickle = "PUT /echo HTTP/1.1\r\nContent-Length: 9\r\n\r\n"
+        let answer = try await TestServer.exchange(server.port, trickle, "a", "b", "c", "d", "e", "f", "g", "h")
+        #expect(answer.hasPrefix("HTTP/1.1 408 "))
+      }
     }
   }
 

@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct AddressTests {
+@Suite(.oneCore) struct AddressTests {
   /// A port of 0 stands for none.
   @Test(arguments: [
     ("us.example.com", "us.example.com", 0), ("us.example.com:6651", "us.example.com", 6651),

@@ -1,8 +1,9 @@
+import TestSupport
 import Inputs
 import Testing
 
 /// Whatever somebody types is read or refused with a sentence.
-@Suite struct AnyTextTests {
+@Suite(.oneCore) struct AnyTextTests {
   @Test func noTextCrashesAReader() {
     let pieces = [
       "1", "9", "0", "99999999999", ".", "-", "+", ":", "/", ",", " ", "\r\n", "s", "m", "h", "MB", "bit", "[", "]",

@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct DurationTextTests {
+@Suite(.oneCore) struct DurationTextTests {
   @Test(arguments: [
     ("250us", 250), ("40ms", 40_000), ("7", 7_000_000), ("0", 0), ("20min", 1_200_000_000), ("2.5h", 9_000_000_000),
     ("15 m", 900_000_000), ("2h45m", 9_900_000_000), ("1m 1.5s", 61_500_000), ("3D", 259_200_000_000),

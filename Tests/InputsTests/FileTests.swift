@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct FileTests {
+@Suite(.oneCore) struct FileTests {
   private static func bytes(_ text: String, _ encoding: String) -> [UInt8] {
     switch encoding {
     case "UTF-8 with a mark": [0xEF, 0xBB, 0xBF] + text.utf8

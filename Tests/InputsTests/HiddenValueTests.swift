@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct HiddenValueTests {
+@Suite(.oneCore) struct HiddenValueTests {
   /// Messages end up in logs.
   @Test(arguments: ["tokenSecretKey", "brokerClientAuthenticationParameters", "managedLedgerPassword"])
   func aSecretIsNotShownWhateverIsWrongWithIt(key: String) {

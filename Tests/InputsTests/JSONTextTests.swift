@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct JSONTextTests {
+@Suite(.oneCore) struct JSONTextTests {
   @Test(arguments: [
     "{}", " [1, -2.5e3, true, null, \"a\\\"b\", {\"a\": {\"a\": []}}]\r\n", "{\"é\": 1, \"e\u{301}\": 2}", "0", "\"\"",
   ])

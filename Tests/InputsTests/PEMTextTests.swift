@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Inputs
 
-@Suite struct PEMTextTests {
+@Suite(.oneCore) struct PEMTextTests {
   private static let certificate = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
   private static let key = "-----BEGIN EC PRIVATE KEY-----\nMIIB\n-----END EC PRIVATE KEY-----\n"
 

@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct PropertiesTextTests {
+@Suite(.oneCore) struct PropertiesTextTests {
   private func pairs(_ text: String) throws -> [String] {
     try PropertiesText.read(text).map { "\($0.line) \($0.key)=\($0.value)" }
   }

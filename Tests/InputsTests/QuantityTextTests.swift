@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct QuantityTextTests {
+@Suite(.oneCore) struct QuantityTextTests {
   @Test(arguments: [
     ("0", 0), ("512", 512), ("+3", 3), ("25MB", 25 << 20), ("2.5g", 5 << 29), ("7 M", 7 << 20), ("64kib", 64 << 10),
     ("3T", 3 << 40), ("1 byte", 1), ("0.5k\r", 512),

@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct TimeTextTests {
+@Suite(.oneCore) struct TimeTextTests {
   @Test(arguments: [
     ("1970-01-01T00:00:00Z", 0), ("2024-02-29T23:59:59.5Z", 1_709_251_199_500), ("2000-03-01T00:00Z", 951_868_800_000),
     ("2026-05-17t08:30z", 1_779_006_600_000), ("2026-05-17 10:30+02:00", 1_779_006_600_000),

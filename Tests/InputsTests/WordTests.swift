@@ -1,7 +1,8 @@
+import TestSupport
 import Inputs
 import Testing
 
-@Suite struct WordTests {
+@Suite(.oneCore) struct WordTests {
   @Test(arguments: [
     ("7:3", [7, 3, -1, -1]), ("7:3:2", [7, 3, 2, -1]), ("7:3:-1:5", [7, 3, -1, 5]), ("(7,3,-1,5)", [7, 3, -1, 5]),
     ("(7, 3, 0, -1)", [7, 3, 0, -1]), (" -1:-1 ", [-1, -1, -1, -1]),

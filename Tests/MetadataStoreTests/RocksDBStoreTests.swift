@@ -5,7 +5,7 @@ import Testing
 
 @testable import MetadataStore
 
-@Suite struct RocksDBStoreTests {
+@Suite(.oneCore) struct RocksDBStoreTests {
   private func withStore(_ body: (RocksDBStore, TemporaryDirectory) async throws -> Void) async throws {
     try await TemporaryDirectory.with { directory in
       let store = try await RocksDBStore.open(path: directory.file("parents/are/created"))

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import MetadataStore
 
-@Suite struct StoreStateTests {
+@Suite(.oneCore) struct StoreStateTests {
   private func apply(
     _ state: inout StoreState, _ request: StoreRequest, stored: [String: StoredRecord] = [:], limit: Int64 = 0
   ) throws -> StoreAnswer {

@@ -2,7 +2,7 @@ import Protobuf
 import TestSupport
 import Testing
 
-@Suite("Malformed bytes")
+@Suite("Malformed bytes", .oneCore)
 struct MalformedTests {
   private func expect(_ error: ProtobufError, _ bytes: [UInt8], _ place: SourceLocation = #_sourceLocation) {
     #expect(throws: error, sourceLocation: place) { try SampleEverything(serializedBytes: bytes) }

@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import Foundation
 import Testing
 
 @testable import Protobuf
 
-@Suite("Messages")
+@Suite("Messages", .oneCore)
 struct MessageTests {
   @Test("Absent fields read as their defaults")
   func defaults() {

@@ -2,7 +2,7 @@ import Protobuf
 import TestSupport
 import Testing
 
-@Suite("Against Python's protobuf")
+@Suite("Against Python's protobuf", .oneCore)
 struct VectorTests {
   private func check(_ vector: PythonVectors.Vector) throws {
     if vector.type == "Choice" {

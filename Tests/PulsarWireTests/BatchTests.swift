@@ -1,8 +1,9 @@
+import TestSupport
 import Bytes
 import PulsarWire
 import Testing
 
-@Suite("Batches")
+@Suite("Batches", .oneCore)
 struct BatchTests {
   @Test("give back their messages")
   func roundTrip() throws {

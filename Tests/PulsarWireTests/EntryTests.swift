@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import Checksums
 import Protobuf
 import PulsarWire
 import Testing
 
-@Suite("Entries")
+@Suite("Entries", .oneCore)
 struct EntryTests {
   private func entry(_ metadata: MessageMetadata, _ payload: ByteBuffer, checksum: Bool = true) -> ByteBuffer {
     var entry = ByteBuffer()

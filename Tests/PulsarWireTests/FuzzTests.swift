@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Compression
 import EventLoops
@@ -9,7 +10,7 @@ import Testing
 /// Random, truncated and mutated bytes through every decoder: an error or a value, never a trap.
 ///
 /// `MERIDIAN_FUZZ_SECONDS` says for how long (2 by default), `MERIDIAN_FUZZ_SEED` repeats a run.
-@Suite("Fuzz")
+@Suite("Fuzz", .oneCore)
 struct FuzzTests {
   @Test("no bytes crash a decoder")
   func decoders() {

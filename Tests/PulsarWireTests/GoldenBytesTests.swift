@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import PulsarWire
 import Testing
 
 /// Frames written down by hand from the protocol's definition.
-@Suite("Golden bytes")
+@Suite("Golden bytes", .oneCore)
 struct GoldenBytesTests {
   private func frame(_ encode: (inout ByteBuffer) throws -> Void) rethrows -> [UInt8] {
     var buffer = ByteBuffer()

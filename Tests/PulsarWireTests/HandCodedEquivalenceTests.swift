@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import Protobuf
 import PulsarWire
 import Testing
 
 /// The hand-written codecs against the protobuf library, on random values.
-@Suite("Hand-coded messages equal the protobuf library's")
+@Suite("Hand-coded messages equal the protobuf library's", .oneCore)
 struct HandCodedEquivalenceTests {
   private func check(_ command: PulsarCommand, _ mirror: ProtoBaseCommand) throws {
     let expected: [UInt8] = try mirror.serializedBytes()

@@ -1,8 +1,9 @@
+import TestSupport
 import Bytes
 import PulsarWire
 import Testing
 
-@Suite("Frame decoder")
+@Suite("Frame decoder", .oneCore)
 struct PulsarFrameDecoderTests {
   private func decode(_ bytes: [UInt8], maxMessageSize: Int = 100) throws -> PulsarFrame? {
     let decoder = PulsarFrameDecoder(maxMessageSize: maxMessageSize)

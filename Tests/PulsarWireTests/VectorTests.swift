@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Every command and all metadata against Python's protobuf, where that is installed.
-@Suite("Generated messages")
+@Suite("Generated messages", .oneCore)
 struct VectorTests {
   private func check<M: Message>(_ type: M.Type, _ bytes: [UInt8]) throws {
     let message = try M(serializedBytes: bytes)

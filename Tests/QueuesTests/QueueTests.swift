@@ -1,7 +1,8 @@
+import TestSupport
 import Queues
 import Testing
 
-@Suite struct QueueTests {
+@Suite(.oneCore) struct QueueTests {
   /// Queues and their copies are used at random beside arrays. The elements are objects, so that a lost or doubled
   /// reference shows.
   @Test(arguments: 0..<20 as Range<UInt64>) func aDequeBehavesAsAnArray(seed: UInt64) {

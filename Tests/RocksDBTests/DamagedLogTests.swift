@@ -4,7 +4,7 @@ import Testing
 
 @testable import RocksDB
 
-@Suite("RocksDB: a log that is damaged, and one that a crash has torn", .timeLimit(.minutes(2)))
+@Suite("RocksDB: a log that is damaged, and one that a crash has torn", .oneCore, .timeLimit(.minutes(2)))
 struct DamagedLogTests {
   /// What a crash leaves of a database with `count` synced values, the last of them large; and the path of its log.
   private func crashed(_ directory: TemporaryDirectory, count: UInt8) throws -> (path: String, log: String) {

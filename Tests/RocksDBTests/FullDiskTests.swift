@@ -3,7 +3,7 @@ import RocksDB
 import TestSupport
 import Testing
 
-@Suite("RocksDB: a full disk", .timeLimit(.minutes(2)))
+@Suite("RocksDB: a full disk", .oneCore, .timeLimit(.minutes(2)))
 struct FullDiskTests {
   private func withDisk(_ body: (SmallDisk) throws -> Void) throws {
     try TemporaryDirectory.with { directory in

@@ -4,7 +4,7 @@ import Testing
 
 @testable import RocksDB
 
-@Suite("RocksDB: a handle that is replaced", .timeLimit(.minutes(2)))
+@Suite("RocksDB: a handle that is replaced", .oneCore, .timeLimit(.minutes(2)))
 struct ReopeningTests {
   /// Reads and iterates on threads of its own until it is told to stop.
   private final class Readers: @unchecked Sendable {

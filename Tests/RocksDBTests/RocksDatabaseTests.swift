@@ -3,7 +3,7 @@ import RocksDB
 import TestSupport
 import Testing
 
-@Suite struct RocksDatabaseTests {
+@Suite(.oneCore) struct RocksDatabaseTests {
   private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
   @Test func valuesSurviveReopening() throws {

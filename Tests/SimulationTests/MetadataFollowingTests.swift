@@ -1,3 +1,4 @@
+import TestSupport
 import Catalog
 import EventLoops
 import MetadataStore
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Simulation
 
-@Suite("Simulation: users of metadata") struct MetadataFollowingTests {
+@Suite("Simulation: users of metadata", .oneCore) struct MetadataFollowingTests {
   private func run(_ body: @escaping @Sendable (MetadataClient, MetadataClient, Stage) async throws -> Void) throws {
     let stage = Stage(seed: 1, isVerbose: false)
     let (internet, server) = (Internet(stage, roundTrip: .zero), MetadataServer())

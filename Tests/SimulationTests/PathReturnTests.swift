@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Simulation
 
-@Suite("Simulation: a path comes back") struct PathReturnTests {
+@Suite("Simulation: a path comes back", .oneCore) struct PathReturnTests {
   @Test("Messages flow within a second and two round trips", arguments: [2, 75, 150, 300], [true, false])
   func flow(roundTripMs: Int64, isResentSoon: Bool) throws {
     var shape = MeshShape()

@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Simulation
 import Testing
 
-@Suite("Simulation: a whole region") struct RegionSimulationTests {
+@Suite("Simulation: a whole region", .allCores) struct RegionSimulationTests {
   @Test("The rules hold under faults, and everything ends when they stop") func region() async {
     await Seeds.simulate(
       "region", usual: 1_000,

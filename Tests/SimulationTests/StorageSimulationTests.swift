@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Simulation
 import Testing
 
-@Suite("Simulation: a bookie's storage") struct StorageSimulationTests {
+@Suite("Simulation: a bookie's storage", .allCores) struct StorageSimulationTests {
   @Test("Nothing acknowledged is lost or denied, no fence forgotten") func storage() async {
     await Seeds.simulate(
       "storage", usual: 1_000,

@@ -1,3 +1,4 @@
+import TestSupport
 import Broker
 import Catalog
 import EventLoops
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Simulation
 
-@Suite("Simulation: two brokers believe that they have the seat") struct TwoOwnersTests {
+@Suite("Simulation: two brokers believe that they have the seat", .oneCore) struct TwoOwnersTests {
   private let stage = Stage(seed: 3, isVerbose: false)
   private let mesh: TopicSimulation
   private let old: BrokerHost

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Telemetry
 
-@Suite("Histograms of exact digits")
+@Suite("Histograms of exact digits", .oneCore)
 struct HistogramTests {
   private typealias Values = Histogram<UInt64>
 

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Telemetry
 
-@Suite("Histograms of durations")
+@Suite("Histograms of durations", .oneCore)
 struct LatencyHistogramTests {
   @Test("Quantiles are within the bucket that holds them, and never beyond what is known")
   func quantiles() {

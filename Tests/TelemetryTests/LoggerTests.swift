@@ -1,9 +1,10 @@
+import TestSupport
 import Synchronization
 import Testing
 
 @testable import Telemetry
 
-@Suite("Loggers")
+@Suite("Loggers", .oneCore)
 struct LoggerTests {
   private final class Recorder: LogHandler {
     let entries = Mutex<[Logger.Entry]>([])

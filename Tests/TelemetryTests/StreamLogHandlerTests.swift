@@ -1,9 +1,10 @@
+import TestSupport
 import Glibc
 import Testing
 
 @testable import Telemetry
 
-@Suite("Log lines on a descriptor")
+@Suite("Log lines on a descriptor", .oneCore)
 struct StreamLogHandlerTests {
   @Test("Lines of many threads are whole, also where the reader is slow and writes are short")
   func wholeLines() async throws {

@@ -1,3 +1,4 @@
+import EventLoops
 import Testing
 
 /// Waits until `condition` holds, asking it every few milliseconds, and records an issue when it does not within `limit`.
@@ -9,9 +10,8 @@ public func eventually(
   sourceLocation: SourceLocation = #_sourceLocation, isolation: isolated (any Actor)? = #isolation,
   _ condition: () async throws -> Bool
 ) async -> Bool {
-  let clock = ContinuousClock()
-  let deadline = clock.now + limit
-  var pause = Duration.milliseconds(1)
+  let deadline = NIODeadline.now() + TimeAmount(limit)
+  var rest = Duration.milliseconds(1)
   var lastError: (any Error)?
   while true {
     do {
@@ -20,9 +20,9 @@ public func eventually(
     } catch {
       lastError = error
     }
-    guard clock.now < deadline else { break }
-    try? await Task.sleep(for: pause)
-    pause = min(pause * 2, .milliseconds(25))
+    guard .now() < deadline else { break }
+    try? await pause(for: rest)
+    rest = min(rest * 2, .milliseconds(25))
   }
   let detail = lastError.map { " Last error: \($0)." } ?? ""
   Issue.record(

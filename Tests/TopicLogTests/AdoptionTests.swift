@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
 
 @testable import TopicLog
 
-@Suite("Ledgers that a topic has lost")
+@Suite("Ledgers that a topic has lost", .oneCore)
 struct AdoptionTests {
   private let ledgers = FakeLedgers()
   private let metadata = MemoryMetadata()

@@ -1,25 +1,21 @@
+import TestSupport
 import Testing
 
 @testable import TopicLog
 
-@Suite("What an append costs")
+@Suite("What an append costs", .oneCore)
 struct AppendCostTests {
   @Test("the log's own work does not grow with the ledger")
-  func cost() async throws {
-    let ledgers = FakeLedgers()
-    let log = try await TopicLog.fake(ledgers, MemoryMetadata()) { $0.maxEntriesPerLedger = 1_000_000 }
-    let texts = [String](repeating: "x", count: 2000)
-    _ = try await log.append(all: texts)
-    let clock = ContinuousClock()
-    var costs: [Duration] = []
-    for _ in 0..<10 {
-      let time = try await clock.measure { _ = try await log.append(all: texts) }
-      costs.append(time / texts.count)
+  func cost() throws {
+    func cost(ofRounds rounds: Int) throws -> Duration {
+      try threadCPUTime {
+        try inVirtualTime {
+          let log = try await TopicLog.fake(FakeLedgers(), MemoryMetadata()) { $0.maxEntriesPerLedger = 1_000_000 }
+          for _ in 0..<rounds { _ = try await log.append(all: [String](repeating: "x", count: 2000)) }
+          try await log.close()
+        }
+      } / rounds
     }
-    let best = costs.min() ?? .zero
-    let report = "best \(best) an entry, worst \(costs.max() ?? .zero)"
-    // A bound for a debug build on a busy machine; the in-memory ledger takes its part of it.
-    #expect(best < .microseconds(200), "\(report)")
-    try await log.close()
+    #expect(try cost(ofRounds: 12) < cost(ofRounds: 1) * 4)
   }
 }

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import TopicLog
 
-@Suite("The append pipeline")
+@Suite("The append pipeline", .oneCore)
 struct AppendPipelineTests {
   private let error = TopicLogError.noWritableLedger(topic: "t", reason: "r")
 

@@ -3,7 +3,7 @@ import Testing
 
 @testable import TopicLog
 
-@Suite("A topic's log over real bookies", .serialized)
+@Suite("A topic's log over real bookies", .oneCore, .serialized)
 struct BookieIntegrationTests {
   private func texts(_ range: Range<Int>) -> [String] { range.map { "m\($0)" } }
 

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import TopicLog
 
-@Suite("Acknowledged entries as bitmaps")
+@Suite("Acknowledged entries as bitmaps", .oneCore)
 struct ChunkCodingTests {
   private func restored(
     _ entries: AcknowledgedEntries, maxRanges: Int = .max, maxBytes: Int = .max, length: Int64 = 1 << 40

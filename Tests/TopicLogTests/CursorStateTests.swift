@@ -31,7 +31,7 @@ private struct NaiveCursor {
   }
 }
 
-@Suite("A cursor's state")
+@Suite("A cursor's state", .oneCore)
 struct CursorStateTests {
   private func chain(_ ledgers: [(Int64, Int64)]) -> LedgerChain {
     LedgerChain(

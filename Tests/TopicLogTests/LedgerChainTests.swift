@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import TopicLog
 
-@Suite("The chain of ledgers")
+@Suite("The chain of ledgers", .oneCore)
 struct LedgerChainTests {
   /// A chain of random ledgers, and the list of positions that it stands for.
   private func random(_ generator: inout SeededGenerator) -> (LedgerChain, [(Position, Int)]) {

@@ -4,7 +4,7 @@ import Testing
 
 @testable import TopicLog
 
-@Suite("What is stored of a log")
+@Suite("What is stored of a log", .oneCore)
 struct StoredLogTests {
   let ledgers = FakeLedgers()
   let metadata = MemoryMetadata()

@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import Testing
 
 @testable import TopicLog
 
-@Suite("The tail cache")
+@Suite("The tail cache", .oneCore)
 struct TailCacheTests {
   private func filled() -> TailCache {
     var cache = TailCache()

@@ -4,7 +4,7 @@ import Testing
 
 @testable import TopicLog
 
-@Suite("A topic's cursors")
+@Suite("A topic's cursors", .oneCore)
 struct TopicCursorTests {
   let ledgers = FakeLedgers()
   let metadata = MemoryMetadata()

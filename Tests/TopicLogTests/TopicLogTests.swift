@@ -4,7 +4,7 @@ import Testing
 
 @testable import TopicLog
 
-@Suite("A topic's log")
+@Suite("A topic's log", .oneCore)
 struct TopicLogTests {
   let ledgers = FakeLedgers()
   let metadata = MemoryMetadata()
@@ -214,29 +214,31 @@ struct TopicLogTests {
   }
 
   @Test("listeners hear of a batch once; the tail comes from the cache, and leaves it in time")
-  func tail() async throws {
-    let budget = EntryCacheBudget(limit: 4096)
-    let log = try await TopicLog.fake(ledgers, metadata, cache: budget) { $0.cacheEvictionTime = .seconds(6) }
-    _ = try await log.openCursor("s", initial: .earliest)
-    let calls = NIOLockedValueBox(0)
-    let id = try await log.on { log.addAppendListener { calls.withLockedValue { $0 += 1 } } }
-    _ = try await log.append(all: texts(0..<50))
-    await eventually { calls.withLockedValue { $0 } > 0 }
-    #expect(calls.withLockedValue { $0 } < 10)
-    let reads = ledgers.state.withLockedValue { $0.reads }
-    #expect(try await log.readAll() == texts(0..<50))
-    #expect(ledgers.state.withLockedValue { $0.reads } == reads, "nothing was read from the bookies")
-    #expect(budget.bytesInUse > 0)
-    await eventually { budget.bytesInUse == 0 }
-    #expect(try await log.readAll() == texts(0..<50))
-    #expect(ledgers.state.withLockedValue { $0.reads } > reads)
-    // More than the budget holds: the cache keeps no gaps.
-    _ = try await log.append(all: (50..<60).map { "m\($0)" + String(repeating: "x", count: 1000) })
-    #expect(budget.bytesInUse <= 4096)
-    #expect(try await log.readAll().count == 60)
-    try await log.on { log.removeAppendListener(id) }
-    try await log.close()
-    #expect(budget.bytesInUse == 0)
+  func tail() throws {
+    try inVirtualTime {
+      let budget = EntryCacheBudget(limit: 4096)
+      let log = try await TopicLog.fake(ledgers, metadata, cache: budget) { $0.cacheEvictionTime = .seconds(6) }
+      _ = try await log.openCursor("s", initial: .earliest)
+      let calls = NIOLockedValueBox(0)
+      let id = try await log.on { log.addAppendListener { calls.withLockedValue { $0 += 1 } } }
+      _ = try await log.append(all: texts(0..<50))
+      await eventually { calls.withLockedValue { $0 } > 0 }
+      #expect(calls.withLockedValue { $0 } < 10)
+      let reads = ledgers.state.withLockedValue { $0.reads }
+      #expect(try await log.readAll() == texts(0..<50))
+      #expect(ledgers.state.withLockedValue { $0.reads } == reads, "nothing was read from the bookies")
+      #expect(budget.bytesInUse > 0)
+      await eventually { budget.bytesInUse == 0 }
+      #expect(try await log.readAll() == texts(0..<50))
+      #expect(ledgers.state.withLockedValue { $0.reads } > reads)
+      // More than the budget holds: the cache keeps no gaps.
+      _ = try await log.append(all: (50..<60).map { "m\($0)" + String(repeating: "x", count: 1000) })
+      #expect(budget.bytesInUse <= 4096)
+      #expect(try await log.readAll().count == 60)
+      try await log.on { log.removeAppendListener(id) }
+      try await log.close()
+      #expect(budget.bytesInUse == 0)
+    }
   }
 
   @Test("cold readers of the same range share one read")

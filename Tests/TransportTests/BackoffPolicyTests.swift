@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Transport
 
-@Suite struct BackoffPolicyTests {
+@Suite(.oneCore) struct BackoffPolicyTests {
   @Test func waitsGrowToTheCeiling() {
     var random = SystemRandomNumberGenerator()
     let policy = BackoffPolicy(initial: .milliseconds(100), maximum: .seconds(1), multiplier: 2, jitter: 0)

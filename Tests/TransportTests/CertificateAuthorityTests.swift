@@ -4,7 +4,7 @@ import Testing
 
 @testable import Transport
 
-@Suite struct CertificateAuthorityTests {
+@Suite(.oneCore) struct CertificateAuthorityTests {
   @Test func isMadeOnceAndLoadedLater() throws {
     try TemporaryDirectory.with { directory in
       let made = try CertificateAuthority.loadOrCreate(directory: directory.path)

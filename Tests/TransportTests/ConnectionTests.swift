@@ -43,7 +43,7 @@ private struct Line {
   }
 }
 
-@Suite struct ConnectionTests {
+@Suite(.oneCore) struct ConnectionTests {
   @Test func bytesArriveWholeAndInOrder() async throws {
     let source = oddBytes()
     let line = try await Line.open(server: Recorder(expecting: source))
@@ -240,7 +240,7 @@ private struct Line {
 }
 
 /// In processes of their own: descriptors and memory are counted.
-@Suite(.serialized) struct ManyConnectionsTests {
+@Suite(.oneCore, .serialized) struct ManyConnectionsTests {
   @Test func twentyThousandConnectionsLeaveNothingBehind() async {
     await #expect(processExitsWith: .success) {
       let own = MultiThreadedEventLoopGroup(numberOfThreads: 2)
@@ -311,25 +311,27 @@ private struct Line {
   }
 }
 
-@Suite struct UninvitedConnectionsTests {
-  @Test func whoeverSaysNothingIsClosedAndOthersStay() async throws {
-    let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    var options = Connection.Options()
-    options.silenceTimeout = .seconds(1)
-    let listener = try await Listener.bind(host: "127.0.0.1", port: 0, group: group, options: options) { _ in
-      LastWord {}
+@Suite(.oneCore) struct UninvitedConnectionsTests {
+  @Test func whoeverSaysNothingIsClosedAndOthersStay() throws {
+    try inVirtualTime {
+      let group = testLoops
+      var options = Connection.Options()
+      options.silenceTimeout = .seconds(1)
+      let listener = try await Listener.bind(host: "127.0.0.1", port: 0, group: group, options: options) { _ in
+        LastWord {}
+      }
+      func connect() async throws -> Connection {
+        try await Connection.connect(host: "127.0.0.1", port: listener.port, on: group.next()) { _ in LastWord {} }
+          .get()
+      }
+      let speaker = try await connect()
+      try await speaker.send(ByteBuffer(string: "hello"))
+      let silent = try await connect()
+      try await silent.closeFuture.get()
+      #expect(speaker.isActive)
+      speaker.close()
+      try await listener.close().get()
     }
-    func connect() async throws -> Connection {
-      try await Connection.connect(host: "127.0.0.1", port: listener.port, on: group.next()) { _ in LastWord {} }.get()
-    }
-    let speaker = try await connect()
-    try await speaker.send(ByteBuffer(string: "hello"))
-    let silent = try await connect()
-    try await silent.closeFuture.get()
-    #expect(speaker.isActive)
-    speaker.close()
-    try await listener.close().get()
-    try await group.shutdownGracefully()
   }
 
   @Test func connectionsLeaveDescriptorsToStorage() async {

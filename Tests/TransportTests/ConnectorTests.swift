@@ -8,7 +8,7 @@ import Testing
 
 private let group = MultiThreadedEventLoopGroup.singleton
 
-@Suite struct ConnectorTests {
+@Suite(.oneCore) struct ConnectorTests {
   /// A port that takes no connection and refuses none: its queue is full.
   private final class SilentPort {
     let address: SocketAddress

@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import Testing
 import Transport
 
-@Suite struct ErrorTextTests {
+@Suite(.oneCore) struct ErrorTextTests {
   @Test func aPortInUseIsSaidWithoutTheNamesOfCalls() async throws {
     let group = MultiThreadedEventLoopGroup.singleton
     let first = try await Listener.bind(host: "127.0.0.1", port: 0, group: group) { _ in nil }

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
@@ -5,7 +6,7 @@ import Testing
 @testable import Transport
 
 /// Connections without sockets, in virtual time.
-@Suite struct MemoryWireTests {
+@Suite(.oneCore) struct MemoryWireTests {
   private func pair(
     _ world: World, _ options: Connection.Options = .init(), capacity: Int = 256 << 10, _ left: Recorder,
     _ right: Recorder

@@ -1,10 +1,11 @@
+import TestSupport
 import EventLoops
 import Glibc
 import Testing
 
 @testable import Transport
 
-@Suite struct RetransmissionTests {
+@Suite(.oneCore) struct RetransmissionTests {
   private func longestPauseMs(_ socket: Socket) -> CInt? {
     var value: CInt = 0
     var length = socklen_t(MemoryLayout<CInt>.size)

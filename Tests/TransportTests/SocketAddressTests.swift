@@ -1,9 +1,10 @@
+import TestSupport
 import Bytes
 import Testing
 
 @testable import Transport
 
-@Suite struct SocketAddressTests {
+@Suite(.oneCore) struct SocketAddressTests {
   @Test(arguments: [
     ("127.0.0.1", "[IPv4]127.0.0.1:6650"), ("::1", "[IPv6]::1:6650"), ("2001:DB8:0::7", "[IPv6]2001:db8::7:6650"),
   ])

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Transport
 
-@Suite struct TLSHandshakeTests {
+@Suite(.oneCore) struct TLSHandshakeTests {
   @Test(arguments: [TLSVersion.tlsv12, .tlsv13])
   func echoesInEitherVersion(_ version: TLSVersion) async throws {
     try await TLSTestBench.with { bench in

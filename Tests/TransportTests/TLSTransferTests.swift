@@ -6,7 +6,7 @@ import Testing
 
 @testable import Transport
 
-@Suite struct TLSTransferTests {
+@Suite(.oneCore) struct TLSTransferTests {
   @Test(arguments: [TLSVersion.tlsv12, .tlsv13])
   func bulkArrivesWholeInPiecesOfAnySize(_ version: TLSVersion) async throws {
     try await TLSTestBench.with { bench in
@@ -177,7 +177,7 @@ import Testing
 }
 
 /// Two engines without a connection between them.
-@Suite struct TLSEngineTests {
+@Suite(.oneCore) struct TLSEngineTests {
   private func engines(_ bench: TLSTestBench, _ version: TLSVersion) throws -> (client: TLSEngine, server: TLSEngine) {
     var configuration = bench.clientConfiguration
     configuration.maximumVersion = version

@@ -21,7 +21,7 @@ struct ConfigurationFile {
     var others: [String] = []
     for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
       let text = String(text.trimmed)
-      guard let use = ConfigurationKeys.use(of: key, by: role) else { throw ConfigurationKeys.unknown(key).at(path) }
+      guard let use = KeyClassification.use(of: key, by: role) else { throw KeyClassification.unknown(key).at(path) }
       guard !text.isEmpty else { continue }
       switch use {
       case .setting(let name):

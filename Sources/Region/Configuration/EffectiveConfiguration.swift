@@ -34,9 +34,9 @@ public struct EffectiveConfiguration: Sendable {
   /// The setting `key`, by whichever of its names.
   /// - Throws: an error if there is none that does something, with the nearest name if nobody knows it.
   public func entry(_ key: String) throws -> Entry {
-    let name = ConfigurationKeys.otherNames[key] ?? key
+    let name = KeyClassification.otherNames[key] ?? key
     if let entry = entries.first(where: { $0.key == name }) { return entry }
-    guard ConfigurationKeys.all.contains(key) else { throw ConfigurationKeys.unknown(key) }
+    guard KeyClassification.all.contains(key) else { throw KeyClassification.unknown(key) }
     throw InputError("\(key.shown) does nothing in this role; `meridian config explain \(key)` says why")
   }
 

@@ -1,7 +1,7 @@
 extension BookkeeperClientSettings {
   /// The settings of configuration files: Pulsar's of the same names.
   static let settings: [Setting<BookkeeperClientSettings>] = [
-    answerSettings, placementSettings, spreadSettings, encryptionSettings,
+    answerSettings, placementSettings, spreadSettings, tlsSettings,
   ].flatMap { $0 }
 
   private static let answerSettings: [Setting<BookkeeperClientSettings>] = [
@@ -64,16 +64,4 @@ extension BookkeeperClientSettings {
       "Whether messages are spread over fewer bookies than they should be where there are no more.")
   ]
 
-  private static let encryptionSettings: [Setting<BookkeeperClientSettings>] = [
-    .path(
-      "bookkeeperTLSTrustCertsFilePath", \.bookkeeperTLSTrustCertsFilePath,
-      "Authorities that the certificates of bookies must come from (PEM); connections to bookies are then TLS."),
-    .flag(
-      "bookkeeperTLSClientAuthentication", \.bookkeeperTLSClientAuthentication,
-      "Whether bookies are shown a certificate; connections to bookies are then TLS."),
-    .path(
-      "bookkeeperTLSCertificateFilePath", \.bookkeeperTLSCertificateFilePath,
-      "That certificate, followed by intermediate ones (PEM)."),
-    .path("bookkeeperTLSKeyFilePath", \.bookkeeperTLSKeyFilePath, "Its private key (PEM)."),
-  ]
 }

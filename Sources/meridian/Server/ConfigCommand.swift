@@ -64,7 +64,7 @@ struct ConfigCommand: AsyncParsableCommand {
     @Argument(help: "Key, as Pulsar, BookKeeper or Meridian names it.") var key: String
 
     func run() throws {
-      for explanation in try ConfigurationKeys.explain(key) {
+      for explanation in try KeyClassification.explain(key) {
         let roles = explanation.roles.map(\.rawValue).joined(separator: ", ")
         let standard = explanation.standard.map { $0.isEmpty ? " Not set by default." : " Default: \($0)." } ?? ""
         print("\(roles): \(explanation.meaning)\(standard)")

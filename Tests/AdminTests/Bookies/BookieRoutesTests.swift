@@ -8,7 +8,7 @@ import Testing
 
 @testable import Admin
 
-@Suite("The admin API of bookies")
+@Suite("The admin API of bookies", .oneCore)
 struct BookieRoutesTests {
   private struct Details: Decodable {
     var mode: String

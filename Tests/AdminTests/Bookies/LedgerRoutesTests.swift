@@ -5,7 +5,7 @@ import Testing
 
 @testable import Admin
 
-@Suite("The admin API of ledgers and auto-recovery")
+@Suite("The admin API of ledgers and auto-recovery", .oneCore)
 struct LedgerRoutesTests {
   private struct Page: Decodable {
     var ledgers: [LedgerSummary]

@@ -11,7 +11,7 @@ import TopicLog
 
 @testable import Admin
 
-@Suite("Ledgers that no topic names")
+@Suite("Ledgers that no topic names", .oneCore)
 struct OrphanRoutesTests {
   private struct Orphan: Decodable {
     var ledgerId: Int64

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Admin
 
-@Suite("Whether messages can be stored")
+@Suite("Whether messages can be stored", .oneCore)
 struct StorageHealthTests {
   private func bookie(_ id: String, _ problem: String? = nil, isDraining: Bool = false) -> BookieInfo {
     BookieInfo(id: id, host: "h", port: 1, isReadOnly: problem != nil, problem: problem, isDraining: isDraining)

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Statistics
 @testable import Catalog
 import Testing
 
 @testable import Admin
 
-@Suite("Prometheus text")
+@Suite("Prometheus text", .oneCore)
 struct PrometheusTextTests {
   @Test("Types once, labels escaped, bad names left out")
   func rendering() {

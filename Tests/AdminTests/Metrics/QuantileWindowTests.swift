@@ -1,3 +1,4 @@
+import TestSupport
 import EventLoops
 import Telemetry
 import Testing
@@ -5,7 +6,7 @@ import Transport
 
 @testable import Admin
 
-@Suite("Quantiles of the last minute or two")
+@Suite("Quantiles of the last minute or two", .oneCore)
 struct QuantileWindowTests {
   private static func at(_ seconds: Int64) -> NIODeadline { .uptimeNanoseconds(1_000_000_000) + .seconds(seconds) }
 

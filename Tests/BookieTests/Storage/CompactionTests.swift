@@ -1,3 +1,4 @@
+import TestSupport
 import BookieWire
 import Bytes
 import EventLoops
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Compaction, removal of logs, verification of records")
+@Suite("Compaction, removal of logs, verification of records", .oneCore)
 struct CompactionTests {
   static let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
 

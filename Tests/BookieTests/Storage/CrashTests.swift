@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Testing
 
 @testable import Bookie
 
-@Suite("Storage: crashes at every change of the disk, with un-synced sectors and names lost")
+@Suite("Storage: crashes at every change of the disk, with un-synced sectors and names lost", .oneCore)
 struct CrashTests {
   /// What a bookie has promised.
   struct Promises {

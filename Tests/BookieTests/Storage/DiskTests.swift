@@ -4,7 +4,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Disks: thresholds, read-only, full")
+@Suite("Disks: thresholds, read-only, full", .oneCore)
 struct DiskTests {
   static func watch(isAnyEnough: Bool = true) -> DiskWatch {
     DiskWatch(

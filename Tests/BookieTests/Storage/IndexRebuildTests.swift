@@ -6,7 +6,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Bookie: the index is lost or damaged, and is made anew")
+@Suite("Bookie: the index is lost or damaged, and is made anew", .oneCore)
 struct IndexRebuildTests {
   static func configure(_ configuration: inout BookieConfiguration) {
     configuration.entryLogSizeLimit = 16 * 1024

@@ -1,3 +1,4 @@
+import TestSupport
 import BookieWire
 import EventLoops
 import Testing
@@ -10,7 +11,7 @@ import Testing
   import Darwin
 #endif
 
-@Suite("Removal: deleted and vacated ledgers, empty logs")
+@Suite("Removal: deleted and vacated ledgers, empty logs", .oneCore)
 struct RemovalTests {
   @Test("A deletion that the index refuses is tried again until it is done")
   func refusedDeletion() throws {

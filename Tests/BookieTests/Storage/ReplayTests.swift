@@ -7,7 +7,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Storage: the journal replayed at start")
+@Suite("Storage: the journal replayed at start", .oneCore)
 struct ReplayTests {
   typealias Promises = CrashTests.Promises
 

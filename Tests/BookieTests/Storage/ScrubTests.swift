@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Bookie
@@ -8,7 +9,7 @@ import Testing
   import Darwin
 #endif
 
-@Suite("Verification: rounds that see everything, and go on where they were")
+@Suite("Verification: rounds that see everything, and go on where they were", .oneCore)
 struct ScrubTests {
   private static let count = Int64(40)
 

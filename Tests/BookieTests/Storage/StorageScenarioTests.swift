@@ -1,3 +1,4 @@
+import TestSupport
 import BookieWire
 import EventLoops
 import Foundation
@@ -8,7 +9,7 @@ import Testing
 @testable import Bookie
 
 /// Accidents that have cost others data, one test for each, on a disk that loses whatever was not synced.
-@Suite("Storage: scenarios")
+@Suite("Storage: scenarios", .oneCore)
 struct StorageScenarioTests {
   typealias Promises = CrashTests.Promises
 

@@ -7,7 +7,7 @@ import Testing
   import Glibc
 #endif
 
-@Suite("Files that cannot be seen are not taken for absent, and nothing that exists is replaced")
+@Suite("Files that cannot be seen are not taken for absent, and nothing that exists is replaced", .oneCore)
 struct UnseenFilesTests {
   /// A storage with entries in entry logs and in journals, and what it holds.
   private func filled() throws -> (rig: StorageRig, check: () -> Bool) {

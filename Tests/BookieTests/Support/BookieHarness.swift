@@ -23,6 +23,8 @@ final class BookieHarness: Sendable {
     metadata = try await RocksDBStore.open(path: directory.file("metadata"))
     var configuration = BookieConfiguration(bookieID: "b1", directory: directory.file("b1"))
     configuration.journalPreallocation = 64 * 1024
+    // Tests say when to flush.
+    configuration.flushInterval = .seconds(3600)
     configuration.failureAction = { Issue.record("The bookie gave up: \($0)") }
     adjust(&configuration)
     self.configuration = configuration

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Topics
 @testable import Catalog
 import Testing
 
 @testable import Broker
 
-@Suite struct ConfiguredDefaultsTests {
+@Suite(.oneCore) struct ConfiguredDefaultsTests {
   private func policies(
     _ configure: (inout BrokerConfiguration, inout NamespacePolicies) -> Void
   ) -> EffectivePolicies {

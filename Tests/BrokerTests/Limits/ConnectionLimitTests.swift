@@ -1,9 +1,10 @@
+import TestSupport
 import PulsarWire
 import Testing
 
 @testable import Broker
 
-@Suite struct ConnectionLimitTests {
+@Suite(.oneCore) struct ConnectionLimitTests {
   @Test func countsAllAndThoseOfOneMachine() {
     let limit = ConnectionLimit(total: 3, perHost: 2)
     #expect(limit.refusal(of: "10.0.0.1", among: ["10.0.0.1", "10.0.0.1", "10.0.0.2"]) == nil)

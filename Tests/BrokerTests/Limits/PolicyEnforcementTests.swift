@@ -10,7 +10,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite(.serialized) struct PolicyEnforcementTests {
+@Suite(.oneCore, .serialized) struct PolicyEnforcementTests {
   private let topic = "persistent://public/default/t"
 
   private func set(_ region: TestRegion, _ change: (inout NamespacePolicies) -> Void) async throws {

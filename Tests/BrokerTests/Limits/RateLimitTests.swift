@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Topics
 @testable import Subscriptions
 @testable import Catalog
@@ -6,7 +7,7 @@ import Testing
 
 @testable import Broker
 
-@Suite struct RateLimitTests {
+@Suite(.oneCore) struct RateLimitTests {
   private let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
 
   @Test func whatIsTakenInExcessIsPaidForByWaiting() {

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Access
 import PulsarWire
 import Testing
 
 @testable import Broker
 
-@Suite struct OriginAdmissionTests {
+@Suite(.oneCore) struct OriginAdmissionTests {
   private let us = OriginAdmission(carrier: OriginKey(region: "us", incarnation: 5))
 
   private func message(from region: String?) throws -> MessageMetadataView {

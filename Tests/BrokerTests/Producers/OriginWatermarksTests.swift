@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Topics
 @testable import Access
 import Bytes
@@ -6,7 +7,7 @@ import Testing
 
 @testable import Broker
 
-@Suite struct OriginWatermarksTests {
+@Suite(.oneCore) struct OriginWatermarksTests {
   private var state = OriginWatermarks()
   private let us = OriginKey(region: "us", incarnation: 7)
 

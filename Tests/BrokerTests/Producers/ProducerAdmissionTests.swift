@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Topics
 @testable import Catalog
 import Testing
 
 @testable import Broker
 
-@Suite struct ProducerAdmissionTests {
+@Suite(.oneCore) struct ProducerAdmissionTests {
   private var state = ProducerAdmission(maximumProducers: 0, topicEpoch: nil)
 
   private func request(

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Topics
 import Bytes
 import Testing
 
 @testable import Broker
 
-@Suite struct ProducerDeduplicationTests {
+@Suite(.oneCore) struct ProducerDeduplicationTests {
   private typealias Sequence = ProducerDeduplication.Sequence
   private var state = ProducerDeduplication(maximumProducers: 100)
 

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Schemas
 @testable import Catalog
 import PulsarWire
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-@Suite struct SchemaCompatibilityTests {
+@Suite(.oneCore) struct SchemaCompatibilityTests {
   private func record(_ fields: String) -> SchemaDefinition {
     SchemaDefinition(
       type: .avro, data: Array(#"{"type":"record","name":"R","namespace":"n","fields":[\#(fields)]}"#.utf8))

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Topics
 import Bytes
 import EventLoops
@@ -86,7 +87,7 @@ private struct SessionFixture {
   }
 }
 
-@Suite(.serialized) struct ClientSessionTests {
+@Suite(.oneCore, .serialized) struct ClientSessionTests {
   @Test func aClientThatDoesNotReadIsNotRead() async throws {
     try await TestRegion.with { region in
       let client = try SessionFixture(region.broker, capacity: 1000)

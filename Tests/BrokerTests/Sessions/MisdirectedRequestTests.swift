@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Foundation
 import Telemetry
@@ -6,7 +7,7 @@ import Transport
 
 @testable import Broker
 
-@Suite("Who comes to the wrong port")
+@Suite("Who comes to the wrong port", .oneCore)
 struct MisdirectedRequestTests {
   @Test("An HTTP request at the Pulsar port is told where the admin API is")
   func request() throws {

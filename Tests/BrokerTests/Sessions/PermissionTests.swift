@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Catalog
 import Access
 import PulsarWire
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-@Suite struct PermissionTests {
+@Suite(.oneCore) struct PermissionTests {
   private struct OnlyConsumers: Authorizer {
     func allows(_ principal: Principal, _ permission: Permission) -> Bool { permission.action == .consume }
   }

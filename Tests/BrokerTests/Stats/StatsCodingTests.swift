@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Statistics
 @testable import Catalog
 import Testing
 
 @testable import Broker
 
-@Suite("Stats as JSON")
+@Suite("Stats as JSON", .oneCore)
 struct StatsCodingTests {
   private func text(_ value: some Encodable) throws -> String {
     String(decoding: try PolicyJSON.encode(value), as: UTF8.self)

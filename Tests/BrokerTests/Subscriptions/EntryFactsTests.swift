@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Subscriptions
 import Bytes
 import Testing
 
 @testable import Broker
 
-@Suite struct EntryFactsTests {
+@Suite(.oneCore) struct EntryFactsTests {
   @Test func readsWhatDispatchNeeds() throws {
     let entry = try StoredEntry.make(
       "x", messages: 7, key: "k", deliverAtMs: 99, publishTimeMs: 42, chunks: 3)

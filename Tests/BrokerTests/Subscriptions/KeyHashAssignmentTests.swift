@@ -1,9 +1,10 @@
+import TestSupport
 @testable import Subscriptions
 import Testing
 
 @testable import Broker
 
-@Suite struct KeyHashAssignmentTests {
+@Suite(.oneCore) struct KeyHashAssignmentTests {
   private let auto = KeySharedPolicy()
 
   private func sticky(_ ranges: (Int, Int)...) -> KeySharedPolicy {

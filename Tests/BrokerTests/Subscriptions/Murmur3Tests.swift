@@ -1,9 +1,10 @@
+import TestSupport
 @testable import Subscriptions
 import Testing
 
 @testable import Broker
 
-@Suite struct Murmur3Tests {
+@Suite(.oneCore) struct Murmur3Tests {
   @Test(arguments: [
     ("", 0), ("hello", 0x248b_fa47), ("hello, world", 0x149b_bb7f),
     ("The quick brown fox jumps over the lazy dog", 0x2e4f_f723),

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Subscriptions
 import EventLoops
 import Testing
@@ -5,7 +6,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite struct NonPersistentSubscriptionTests {
+@Suite(.oneCore) struct NonPersistentSubscriptionTests {
   private let world = World()
   private let loop: any EventLoop
 

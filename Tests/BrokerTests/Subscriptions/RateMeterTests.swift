@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Statistics
 import EventLoops
 import Testing
 
 @testable import Broker
 
-@Suite struct RateMeterTests {
+@Suite(.oneCore) struct RateMeterTests {
   private func at(_ milliseconds: UInt64) -> NIODeadline { .uptimeNanoseconds(milliseconds * 1_000_000) }
 
   @Test func steadyRate() {

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Subscriptions
 import Bytes
 import Testing
@@ -5,7 +6,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite struct ReadAheadTests {
+@Suite(.oneCore) struct ReadAheadTests {
   private let end = Position(ledgerID: 1, entryID: 10_000)
 
   private func entries(_ range: Range<Int64>, bytes: Int = 10) -> [LogEntry] {

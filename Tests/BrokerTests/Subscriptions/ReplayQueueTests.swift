@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Subscriptions
 import Testing
 import TopicLog
 
 @testable import Broker
 
-@Suite struct ReplayQueueTests {
+@Suite(.oneCore) struct ReplayQueueTests {
   private func item(_ entryID: Int64, key: UInt16 = 0, count: UInt32 = 0) -> ReplayQueue.Item {
     ReplayQueue.Item(
       position: Position(ledgerID: 1, entryID: entryID), redeliveryCount: count, keyHash: key)

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Subscriptions
 import Testing
 import TopicLog
@@ -5,7 +6,7 @@ import TopicLog
 @testable import Broker
 
 /// Random events against a plain model: what was delivered to whom, and what must never happen.
-@Suite struct SharedDispatcherModelTests {
+@Suite(.oneCore) struct SharedDispatcherModelTests {
   @Test(arguments: 0..<15) func sharedKeepsItsPromises(seed: Int) throws {
     var model = DispatchModel(kind: .shared, seed: UInt64(seed))
     try model.run()

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Subscriptions
 import Testing
 import TopicLog
 
 @testable import Broker
 
-@Suite struct SharedDispatcherTests {
+@Suite(.oneCore) struct SharedDispatcherTests {
   private func entry(
     _ number: Int64, messages: Int = 1, key: UInt16 = 0, deliverAtMs: Int64 = 0
   ) -> EntryDescription {

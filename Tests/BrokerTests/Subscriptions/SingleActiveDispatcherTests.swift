@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Subscriptions
 import EventLoops
 import Testing
 
 @testable import Broker
 
-@Suite struct SingleActiveDispatcherTests {
+@Suite(.oneCore) struct SingleActiveDispatcherTests {
   private typealias Notice = SingleActiveDispatcher.Notice
   private let start = NIODeadline.uptimeNanoseconds(1_000)
 

@@ -37,7 +37,7 @@ private final class SlowReplicators: TopicReplicatorFactory {
   }
 }
 
-@Suite(.serialized) struct PolicyChangeTests {
+@Suite(.oneCore, .serialized) struct PolicyChangeTests {
   @Test func oneChangeOfPoliciesIsCarriedOutBehindTheOther() async throws {
     let replicators = SlowReplicators()
     try await TestRegion.with(replicators: replicators) { region in

@@ -8,7 +8,7 @@ import TopicLog
 @testable import Broker
 
 /// A reader's subscription is its own business: nobody else moves it, counts it, or makes a durable one of it.
-@Suite(.serialized) struct ReaderTests {
+@Suite(.oneCore, .serialized) struct ReaderTests {
   private func read(
     _ client: WireClient, _ topic: TopicName, id: UInt64 = 1, permits: UInt32 = 0,
     _ more: (inout ProtoCommandSubscribe) -> Void = { _ in }

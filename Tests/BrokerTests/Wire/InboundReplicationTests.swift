@@ -7,7 +7,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite(.serialized) struct InboundReplicationTests {
+@Suite(.oneCore, .serialized) struct InboundReplicationTests {
   private let topic = "persistent://public/default/t"
 
   private func link(

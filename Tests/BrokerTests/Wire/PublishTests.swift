@@ -6,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-@Suite(.serialized) struct PublishTests {
+@Suite(.oneCore, .serialized) struct PublishTests {
   private let topic = "persistent://public/default/t"
 
   @Test func connectAnswersWithTheLowerVersionAndTheRegion() async throws {

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Topics
 @testable import Statistics
 @testable import Catalog
@@ -8,7 +9,7 @@ import TopicLog
 @testable import Broker
 
 /// As a Pulsar 4.x cluster replicates: its position in a property, receipts that name it.
-@Suite(.serialized) struct PulsarReplicatorTests {
+@Suite(.oneCore, .serialized) struct PulsarReplicatorTests {
   private let topic = "persistent://public/default/t"
 
   private func connect(_ region: TestRegion, deduplicates: Bool) async throws -> WireClient {

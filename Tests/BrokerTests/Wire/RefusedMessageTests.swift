@@ -10,7 +10,7 @@ import Testing
 @testable import Broker
 
 /// What a plain client must not be able to do: have a message acknowledged that cannot be sent on to other regions.
-@Suite(.serialized) struct RefusedMessageTests {
+@Suite(.oneCore, .serialized) struct RefusedMessageTests {
   private let topic = "persistent://public/default/t"
 
   /// An entry with `metadata` as it is, and a checksum that is right.

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Broker
 
-@Suite(.serialized) struct RequestTests {
+@Suite(.oneCore, .serialized) struct RequestTests {
   private let topic = "persistent://public/default/t"
 
   private func partitions(_ client: WireClient, _ topic: String) async throws

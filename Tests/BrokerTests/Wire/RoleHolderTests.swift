@@ -5,7 +5,7 @@ import Testing
 @testable import Broker
 
 /// What only one client can have does not stay with one that does not answer. These clients answer no PING.
-@Suite(.serialized) struct RoleHolderTests {
+@Suite(.oneCore, .serialized) struct RoleHolderTests {
   private func withRegion(_ timeout: Duration = .milliseconds(100), _ body: (TestRegion) async throws -> Void)
     async throws
   {

@@ -5,7 +5,7 @@ import Transport
 
 @testable import Broker
 
-@Suite(.serialized) struct TLSListenerTests {
+@Suite(.oneCore, .serialized) struct TLSListenerTests {
   @Test func clientsComeOverTLSAndAPlainOneHarmsNobody() async throws {
     try await TemporaryDirectory.with { directory in
       let authority = try CertificateAuthority.loadOrCreate(directory: directory.path)

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Catalog
 @testable import JSONCoding
 import Bytes
 import FoundationEssentials
 import Testing
 
-@Suite struct JSONTreeTests {
+@Suite(.oneCore) struct JSONTreeTests {
   private struct Everything: Codable, Equatable {
     var text = "a\"\\/\u{8}\u{c}\n\r\t\u{1}é😀"
     var whole = Int64.min

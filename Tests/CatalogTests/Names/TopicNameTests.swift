@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Catalog
 import Testing
 
-@Suite struct TopicNameTests {
+@Suite(.oneCore) struct TopicNameTests {
   @Test(arguments: [
     ("a", "persistent://public/default/a"), ("t/n/a", "persistent://t/n/a"),
     ("non-persistent://t/n/a", "non-persistent://t/n/a"), ("persistent://t/n/a/b", "persistent://t/n/a/b"),

@@ -1,8 +1,9 @@
+import TestSupport
 @testable import Catalog
 @testable import JSONCoding
 import Testing
 
-@Suite("Policies as JSON")
+@Suite("Policies as JSON", .oneCore)
 struct PolicyCodingTests {
   private func decode<Value: Decodable>(_ type: Value.Type, _ json: String) throws -> Value {
     try PolicyJSON.decode(type, from: Array(json.utf8), what: "value")

@@ -1,9 +1,10 @@
+import TestSupport
 @testable import Topics
 @testable import Catalog
 import MetadataStore
 import Testing
 
-@Suite struct PolicyLimitsTests {
+@Suite(.oneCore) struct PolicyLimitsTests {
   private func refusal(_ change: (inout NamespacePolicies) -> Void) -> PolicyError.Kind? {
     var policies = NamespacePolicies()
     change(&policies)

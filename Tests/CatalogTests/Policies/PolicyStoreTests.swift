@@ -4,7 +4,7 @@ import Telemetry
 import TestSupport
 import Testing
 
-@Suite("The policy store")
+@Suite("The policy store", .oneCore)
 struct PolicyStoreTests {
   private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 

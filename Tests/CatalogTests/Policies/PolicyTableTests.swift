@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Catalog
 
-@Suite struct PolicyTableTests {
+@Suite(.oneCore) struct PolicyTableTests {
   @Test func noTwoPoliciesShareAName() {
     let all = PolicyTable.all.map(\.facts)
     let names: [KeyPath<PolicyFacts, String?>] = [

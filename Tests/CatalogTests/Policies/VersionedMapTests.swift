@@ -1,8 +1,9 @@
+import TestSupport
 @testable import Catalog
 import MetadataStore
 import Testing
 
-@Suite("The cache of versioned records")
+@Suite("The cache of versioned records", .oneCore)
 struct VersionedMapTests {
   /// A map that expectations may change.
   private final class Map {

@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import GeoReplication
 import Testing
 
-@Suite struct LinkStateTests {
+@Suite(.oneCore) struct LinkStateTests {
   private let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
 
   private func up() -> LinkState {

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import GeoReplication
 
-@Suite struct LinkVerdictTests {
+@Suite(.oneCore) struct LinkVerdictTests {
   private func seen(
     up: Bool = true, blocked: Int = 0, lag: LagState.Figures? = .init(seconds: 0, messages: 0, bytes: 0)
   ) -> LinkVerdict.Observation {

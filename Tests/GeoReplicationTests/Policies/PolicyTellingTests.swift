@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Catalog
 import EventLoops
 import Testing
 
 @testable import GeoReplication
 
-@Suite struct PolicyTellingTests {
+@Suite(.oneCore) struct PolicyTellingTests {
   private func policies(_ topic: String, _ timeMs: Int64 = 1) -> GlobalTopicPolicies {
     GlobalTopicPolicies(topic: topic, policies: TopicPolicies(), stamp: PolicyStamp(timeMs: timeMs, region: "us"))
   }

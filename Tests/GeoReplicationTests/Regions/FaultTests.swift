@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Two whole regions of which something fails under load.
-@Suite(.serialized) struct FaultTests {
+@Suite(.oneCore, .serialized) struct FaultTests {
   /// Produces in both regions while `fault` runs, then expects everything everywhere, once and in order.
   private func underLoad(
     _ pair: GeoPair, _ name: String, messages: Int = 600, fault: @escaping @Sendable () async throws -> Void

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Two whole regions: policies that concern both.
-@Suite(.serialized) struct SharedPolicyTests {
+@Suite(.oneCore, .serialized) struct SharedPolicyTests {
   @Test func aReplicatorKeepsToTheRateOfItsPolicy() async throws {
     let rate = DispatchRate(dispatchThrottlingRateInMsg: 20)
     try await GeoPair.with(namespaceInUS: { $0.replicatorDispatchRate["us"] = rate }) { pair in

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 /// Two whole regions, over TLS.
-@Suite(.serialized) struct TwoRegionTests {
+@Suite(.oneCore, .serialized) struct TwoRegionTests {
   @Test func bothDirectionsAtOnceExactlyOnceInOrderAndWithoutEcho() async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("both")

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Topics
 import Bytes
 import PulsarWire
@@ -5,7 +6,7 @@ import Testing
 
 @testable import GeoReplication
 
-@Suite struct ForwardQueueTests {
+@Suite(.oneCore) struct ForwardQueueTests {
   private func message(_ text: String) throws -> ForwardedMessage {
     let metadata = MessageMetadata(producerName: "p", sequenceID: 0, publishTimeMs: 1)
     let payload = ByteBuffer(string: text)

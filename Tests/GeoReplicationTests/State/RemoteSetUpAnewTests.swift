@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Statistics
 import EventLoops
 import Testing
@@ -8,7 +9,7 @@ import TopicLog
 private typealias World = ReplicatorWorld
 
 /// What a remote gets that has nothing any more.
-@Suite struct RemoteSetUpAnewTests {
+@Suite(.oneCore) struct RemoteSetUpAnewTests {
   /// Four entries, all stored there; then the remote has none of them.
   private func emptied() -> World {
     var world = World()
@@ -58,7 +59,7 @@ private typealias World = ReplicatorWorld
 }
 
 /// What a remote lacks for good that was restored from an older copy.
-@Suite struct RemoteRestoredTests {
+@Suite(.oneCore) struct RemoteRestoredTests {
   private func gap(trimmed: Position, firstAvailable: Position?) -> ResumePoint.Gap? {
     let point = ResumePoint(
       watermark: Position(ledgerID: 3, entryID: 99), acknowledged: Position(ledgerID: 7, entryID: 20),
@@ -78,7 +79,7 @@ private typealias World = ReplicatorWorld
   }
 }
 
-@Suite struct SkipOrderTests {
+@Suite(.oneCore) struct SkipOrderTests {
   private func position(_ entry: Int64) -> Position { Position(ledgerID: 1, entryID: entry) }
 
   @Test func itTakesAsManyAsOrderedAndKnowsWhich() {

@@ -1,3 +1,4 @@
+import TestSupport
 import EventLoops
 import GeoReplication
 import Testing
@@ -6,7 +7,7 @@ import TopicLog
 private typealias World = ReplicatorWorld
 
 /// What a remote says that it has, and what of that can be true.
-@Suite struct RemotesWordTests {
+@Suite(.oneCore) struct RemotesWordTests {
   @Test func aWatermarkAheadOfTheLogIsNotBelieved() {
     var world = World()
     world.append()

@@ -1,3 +1,4 @@
+import TestSupport
 import EventLoops
 import GeoReplication
 import Testing
@@ -5,7 +6,7 @@ import TopicLog
 
 private typealias World = ReplicatorWorld
 
-@Suite struct ReplicatorStateTests {
+@Suite(.oneCore) struct ReplicatorStateTests {
   @Test func sendsInOrderAndMovesTheCursorOnlyWhenStored() {
     var world = World()
     world.append()

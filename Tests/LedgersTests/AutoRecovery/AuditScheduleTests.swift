@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Ledgers
 
-@Suite struct AuditScheduleTests {
+@Suite(.oneCore) struct AuditScheduleTests {
   private static func make(
     delay: Int64 = 1_000, contents: Int64 = 0, placement: Int64 = 0,
     times: UnderReplicationStore.AuditTimes = .init(bookies: 1)

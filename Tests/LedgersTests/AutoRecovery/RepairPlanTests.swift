@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct RepairPlanTests {
+@Suite(.oneCore) struct RepairPlanTests {
   private static func metadata(
     _ segments: [(EntryID, [String])], writeQuorum: Int = 2, state: LedgerMetadata.State = .closed,
     last: EntryID = -1

@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What repairs must not believe.
-@Suite(.serialized) struct RepairSafetyTests {
+@Suite(.oneCore, .serialized) struct RepairSafetyTests {
   private static func closedLedger(
     _ cluster: BookieCluster, _ client: LedgerClient, _ options: LedgerOptions, count: Int
   ) async throws -> LedgerID {

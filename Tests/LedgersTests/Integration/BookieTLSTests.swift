@@ -7,7 +7,7 @@ import Transport
 
 @testable import Ledgers
 
-@Suite("Ledgers: TLS between clients and bookies", .serialized)
+@Suite("Ledgers: TLS between clients and bookies", .oneCore, .serialized)
 struct BookieTLSTests {
   /// An authority and what it issues, in files.
   private struct Certificates {

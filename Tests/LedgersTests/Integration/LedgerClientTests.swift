@@ -8,7 +8,7 @@ import Testing
 
 @testable import Ledgers
 
-@Suite(.serialized) struct LedgerClientTests {
+@Suite(.oneCore, .serialized) struct LedgerClientTests {
   @Test(arguments: Reach.allCases)
   func writesClosesAndReadsBack(_ reach: Reach) async throws {
     try await BookieCluster.with(3) { cluster in

@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What goes on while the metadata store is out of reach, and what is told when it is back.
-@Suite(.serialized) struct MetadataOutageTests {
+@Suite(.oneCore, .serialized) struct MetadataOutageTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   @Test(arguments: [3, 4])

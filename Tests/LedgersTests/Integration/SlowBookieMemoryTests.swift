@@ -9,7 +9,7 @@ import Transport
 @testable import Ledgers
 
 /// A writer and its connections, with one bookie that takes adds and never answers.
-@Suite(.serialized) struct SlowBookieMemoryTests {
+@Suite(.oneCore, .serialized) struct SlowBookieMemoryTests {
   /// Answers every add at once, or none.
   private final class Bookie: BookieService {
     let bookieID: String

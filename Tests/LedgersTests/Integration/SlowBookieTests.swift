@@ -6,7 +6,7 @@ import Testing
 @testable import Ledgers
 
 /// One of three bookies stopped, or a hundred times slower, with write quorum 3 and ack quorum 2.
-@Suite(.serialized) struct SlowBookieTests {
+@Suite(.oneCore, .serialized) struct SlowBookieTests {
   private static let options = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private enum Trouble: String, CaseIterable { case stopped, slow }

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Ledgers
 
-@Suite struct PlacementTests {
+@Suite(.oneCore) struct PlacementTests {
   private static func bookie(
     _ id: String, _ location: String? = nil, group: String? = nil, free: Int64? = nil
   ) -> BookieInfo {

@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What went wrong in other recoveries, over real bookies.
-@Suite(.serialized) struct RecoveryScenarioTests {
+@Suite(.oneCore, .serialized) struct RecoveryScenarioTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private final class Receiver: BookieAddReceiver {

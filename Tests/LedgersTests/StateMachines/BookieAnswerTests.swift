@@ -1,3 +1,4 @@
+import TestSupport
 import BookieWire
 import Bytes
 import EventLoops
@@ -5,7 +6,7 @@ import Testing
 
 @testable import Ledgers
 
-@Suite struct BookieAnswerTests {
+@Suite(.oneCore) struct BookieAnswerTests {
   private static let known: [Int32] = [0, 1, 2, 100, 101, 102, 103, 104, 105, 106, 107]
 
   @Test func everyCodeHasItsMeaningForReads() {
@@ -72,7 +73,7 @@ import Testing
   }
 }
 
-@Suite struct SlowBookiesTests {
+@Suite(.oneCore) struct SlowBookiesTests {
   private static func at(_ milliseconds: Int64) -> NIODeadline {
     .uptimeNanoseconds(UInt64(1_000 + milliseconds) * 1_000_000)
   }

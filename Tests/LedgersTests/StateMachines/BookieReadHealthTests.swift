@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct BookieReadHealthTests {
+@Suite(.oneCore) struct BookieReadHealthTests {
   @Test func percentilesComeFromWhatWasSeenOfLate() throws {
     var latencies = ReadLatencies()
     for _ in 0..<31 { latencies.record(.milliseconds(1)) }

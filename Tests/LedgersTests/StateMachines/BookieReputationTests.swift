@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct BookieReputationTests {
+@Suite(.oneCore) struct BookieReputationTests {
   private static func at(_ seconds: Int64) -> NIODeadline { .uptimeNanoseconds(UInt64(seconds) * 1_000_000_000) }
 
   private static func make() -> BookieReputation {

@@ -1,9 +1,10 @@
+import TestSupport
 import BookieWire
 import Testing
 
 @testable import Ledgers
 
-@Suite struct LedgerMetadataTests {
+@Suite(.oneCore) struct LedgerMetadataTests {
   private static func sample() -> LedgerMetadata {
     var metadata = LedgerMetadata(
       options: LedgerOptions(

@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct LedgerReadAheadTests {
+@Suite(.oneCore) struct LedgerReadAheadTests {
   private typealias Action = LedgerReadAhead.Action
 
   private static func at(_ seconds: Int64) -> NIODeadline { .uptimeNanoseconds(UInt64(seconds + 10) * 1_000_000_000) }

@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct LedgerReaderTests {
+@Suite(.oneCore) struct LedgerReaderTests {
   private typealias Action = LedgerReader.Action
 
   private static func at(_ ms: UInt64) -> NIODeadline { .uptimeNanoseconds(ms * 1_000_000) }

@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct LedgerRecoveryTests {
+@Suite(.oneCore) struct LedgerRecoveryTests {
   private typealias Action = LedgerRecovery.Action
   private let now = NIODeadline.uptimeNanoseconds(1)
 

@@ -1,10 +1,11 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
 /// What a writer knows of copies that its bookies may lack.
-@Suite struct LedgerWriterCopiesTests {
+@Suite(.oneCore) struct LedgerWriterCopiesTests {
   private static let now = NIODeadline.uptimeNanoseconds(1)
 
   private static func writer(entries: Int) -> (LedgerWriter, [LedgerWriter.Action]) {

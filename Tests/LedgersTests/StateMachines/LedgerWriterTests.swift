@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import Ledgers
 
-@Suite struct LedgerWriterTests {
+@Suite(.oneCore) struct LedgerWriterTests {
   private typealias Action = LedgerWriter.Action
 
   private static func make(

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Catalog
 import Inputs
 import Testing
 
 @testable import Mesh
 
-@Suite struct JoinPlanTests {
+@Suite(.oneCore) struct JoinPlanTests {
   private func region(_ name: String, at host: String, telling told: String? = nil) throws -> JoiningRegion {
     var own = ClusterData()
     own.serviceUrl = "http://\(told ?? host):8080"

@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Statistics
 import Foundation
 import GeoReplication
@@ -6,7 +7,7 @@ import Transport
 
 @testable import Mesh
 
-@Suite struct LagDocumentTests {
+@Suite(.oneCore) struct LagDocumentTests {
   /// A document with every field.
   private var document: LagDocument {
     var link = LinkLag(to: "eu", state: .down, reason: "no answer", sinceMs: 1, connected: false)

@@ -1,10 +1,11 @@
+import TestSupport
 @testable import Statistics
 import GeoReplication
 import Testing
 
 @testable import Mesh
 
-@Suite struct LagScreenTests {
+@Suite(.oneCore) struct LagScreenTests {
   private func lag(answered: Bool) -> MeshLag {
     var figures = LinkLag(to: "eu", state: .ok, reason: "", sinceMs: 0, connected: true)
     figures.behindSeconds = 0

@@ -1,10 +1,11 @@
+import TestSupport
 import GeoReplication
 import Testing
 import Transport
 
 @testable import Mesh
 
-@Suite struct MeshLagTests {
+@Suite(.oneCore) struct MeshLagTests {
   /// A link of us that came to its state at 10 s, as it is reported at `nowMs`.
   private func lag(
     _ state: LinkLag.State, nowMs: Int64 = 11_000, behind: Double? = 1, blockedTopics: Int = 0,

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import Mesh
 
-@Suite struct TextLinesTests {
+@Suite(.oneCore) struct TextLinesTests {
   @Test func cutsBetweenWordsAndLongWordsAnywhere() {
     #expect(TextLines.wrap("one two three", to: 13) == ["one two three"])
     #expect(TextLines.wrap("one two three", to: 8, indent: 2) == ["one two", "  three"])

@@ -6,7 +6,7 @@ import Transport
 
 @testable import Mesh
 
-@Suite struct ControlTests {
+@Suite(.oneCore) struct ControlTests {
   @Test func ordersAreAnsweredWithProgressAndReasons() async throws {
     try await TemporaryDirectory.with { temporary in
       let directory = MeshDirectory(path: temporary.path)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Mesh
 
-@Suite struct MeshStateFileTests {
+@Suite(.oneCore) struct MeshStateFileTests {
   @Test func whatCannotBeReadIsNotMissing() throws {
     try TemporaryDirectory.with { temporary in
       let file = MeshStateFile(directory: MeshDirectory(path: temporary.path))

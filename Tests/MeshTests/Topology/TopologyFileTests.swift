@@ -1,8 +1,9 @@
+import TestSupport
 import Catalog
 import Mesh
 import Testing
 
-@Suite struct TopologyFileTests {
+@Suite(.oneCore) struct TopologyFileTests {
   @Test func readsEverySection() throws {
     let topology = try TopologyFile.parse(
       """

@@ -7,7 +7,7 @@ import Transport
 
 @testable import Mesh
 
-@Suite struct EmulatedLinkTests {
+@Suite(.oneCore) struct EmulatedLinkTests {
   /// Sends everything back, and its end too.
   private final class Echo: ConnectionOwner {
     func opened(_ connection: Connection) {}

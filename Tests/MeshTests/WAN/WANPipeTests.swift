@@ -1,8 +1,9 @@
+import TestSupport
 import EventLoops
 import Mesh
 import Testing
 
-@Suite struct WANPipeTests {
+@Suite(.oneCore) struct WANPipeTests {
   private let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
 
   @Test func delayDoesNotLimitThroughput() {

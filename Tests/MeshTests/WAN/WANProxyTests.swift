@@ -8,7 +8,7 @@ import Transport
 @testable import Mesh
 
 /// Connections through an emulated path, to a server that echoes.
-@Suite struct WANProxyTests {
+@Suite(.oneCore) struct WANProxyTests {
   private struct Bench {
     let forward: WANPath
     let backward: WANPath

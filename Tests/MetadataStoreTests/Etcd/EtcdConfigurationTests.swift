@@ -1,9 +1,10 @@
+import TestSupport
 import Telemetry
 import Testing
 
 @testable import MetadataStore
 
-@Suite struct EtcdConfigurationTests {
+@Suite(.oneCore) struct EtcdConfigurationTests {
   @Test func readsAddresses() throws {
     let one = try EtcdConfiguration(url: "etcd://a:2379,[::1]:2380/regions/us")
     #expect(one.endpoints.map(\.description) == ["a:2379", "[::1]:2380"])

@@ -1,9 +1,10 @@
+import TestSupport
 import HTTP
 import Testing
 
 @testable import MetadataStore
 
-@Suite struct EtcdHistoryTests {
+@Suite(.oneCore) struct EtcdHistoryTests {
   @Test func anOlderStateIsToldFromALateAnswer() {
     var history = EtcdHistory()
     let first = history.mark

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import MetadataStore
 
-@Suite("Patience with etcd")
+@Suite("Patience with etcd", .oneCore)
 struct EtcdPatienceTests {
   private let now = ContinuousClock.now
 

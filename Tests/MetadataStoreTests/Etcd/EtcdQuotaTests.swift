@@ -5,7 +5,7 @@ import Testing
 
 @testable import MetadataStore
 
-@Suite("etcd's quota") struct EtcdQuotaTests {
+@Suite("etcd's quota", .oneCore) struct EtcdQuotaTests {
   @Test("is told when 70 % are used, and every hour") func news() {
     var quota = EtcdQuota()
     let start = ContinuousClock.now

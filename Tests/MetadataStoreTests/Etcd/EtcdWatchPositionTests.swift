@@ -1,9 +1,10 @@
+import TestSupport
 import Foundation
 import Testing
 
 @testable import MetadataStore
 
-@Suite struct EtcdWatchPositionTests {
+@Suite(.oneCore) struct EtcdWatchPositionTests {
   private let root = Array("/r/records".utf8)
 
   private func response(revision: Int64, cluster: UInt64 = 1, created: Bool = false) -> EtcdWatchResponse {

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import MetadataStore
 
-@Suite struct EtcdWriteTests {
+@Suite(.oneCore) struct EtcdWriteTests {
   private func write(_ marker: Int64, _ answers: [EtcdWrite.Answer]) -> EtcdWrite {
     var write = EtcdWrite(markerRevision: marker)
     for answer in answers { write.receive(answer) }

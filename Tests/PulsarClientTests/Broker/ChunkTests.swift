@@ -6,7 +6,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.serialized) struct ChunkTests {
+@Suite(.oneCore, .serialized) struct ChunkTests {
   private func configuration(limit: Int) -> ProducerConfiguration {
     var configuration = ProducerConfiguration()
     configuration.chunkingEnabled = true

@@ -7,7 +7,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.serialized) struct ProduceConsumeTests {
+@Suite(.oneCore, .serialized) struct ProduceConsumeTests {
   private func receive(_ count: Int, from consumer: Consumer) async throws -> [ReceivedMessage] {
     var messages: [ReceivedMessage] = []
     while messages.count < count {

@@ -3,7 +3,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.serialized) struct ReaderTests {
+@Suite(.oneCore, .serialized) struct ReaderTests {
   @Test func readersBeginWhereTheyAreTold() async throws {
     try await ClientRegion.with { _, client in
       let producer = try await client.producer(topic: "read")

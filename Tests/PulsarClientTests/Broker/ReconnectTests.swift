@@ -4,7 +4,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.serialized) struct ReconnectTests {
+@Suite(.oneCore, .serialized) struct ReconnectTests {
   /// Two restarts of the broker under load: with deduplication every message is stored once, in order.
   @Test func nothingIsLostDoubledOrReorderedOverRestarts() async throws {
     try await ClientRegion.with(deduplicates: true) { region, client in

@@ -9,7 +9,7 @@ import Transport
 @testable import PulsarClient
 
 /// Every way in which connecting can end, against a broker that the test plays.
-@Suite("Connecting")
+@Suite("Connecting", .oneCore)
 struct ConnectTests {
   private let logger = Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() })
 

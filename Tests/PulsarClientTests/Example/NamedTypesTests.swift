@@ -1,7 +1,8 @@
+import TestSupport
 import PulsarClient
 import Testing
 
-@Suite struct NamedTypesTests {
+@Suite(.oneCore) struct NamedTypesTests {
   /// That this compiles with one import shows it.
   @Test func anApplicationThatImportsOnlyTheLibraryCanNameTheTypesOfItsAPI() throws {
     let timeout: TimeAmount = .seconds(5)

@@ -1,7 +1,8 @@
+import TestSupport
 import Foundation
 import Testing
 
-@Suite struct ReadmeExampleTests {
+@Suite(.oneCore) struct ReadmeExampleTests {
   /// ``readmeExample()`` is compiled; this keeps it and docs/clients.md the same.
   @Test func theExampleOfTheReadmeIsTheOneThatIsCompiled() throws {
     let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()

@@ -1,9 +1,10 @@
+import TestSupport
 import PulsarWire
 import Testing
 
 @testable import PulsarClient
 
-@Suite struct AckTrackerTests {
+@Suite(.oneCore) struct AckTrackerTests {
   private func entry(_ ledger: Int64, _ entry: Int64) -> AckTracker.Entry { .init(ledgerID: ledger, entryID: entry) }
 
   private func part(_ entry: Int64, _ index: Int32, of size: Int32 = 3) -> MessageID {

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import PulsarClient
 
-@Suite struct ChunkPlanTests {
+@Suite(.oneCore) struct ChunkPlanTests {
   @Test func chunksFitAndCoverTheMessage() throws {
     let plan = try #require(ChunkPlan(bytes: 1000, limit: 400, front: { _ in 100 }))
     #expect(plan.count == 4 && plan.bytesPerChunk == 300)

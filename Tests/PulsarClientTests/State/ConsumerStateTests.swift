@@ -1,10 +1,11 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Testing
 
 @testable import PulsarClient
 
-@Suite struct ConsumerStateTests {
+@Suite(.oneCore) struct ConsumerStateTests {
   @Test func permitsAreRefilledAtHalf() {
     var permits = PermitCounter(capacity: 10)
     #expect(permits.opened() == 10)

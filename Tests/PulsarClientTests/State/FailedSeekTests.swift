@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import PulsarWire
@@ -8,7 +9,7 @@ import Transport
 @testable import PulsarClient
 
 /// A consumer on a connection whose broker is the test.
-@Suite struct FailedSeekTests {
+@Suite(.oneCore) struct FailedSeekTests {
   @Test func whatCameDuringARefusedSeekIsDeliveredAndItsPermitsComeBack() throws {
     let world = World()
     let loop = world.makeLoop()

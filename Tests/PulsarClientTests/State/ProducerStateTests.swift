@@ -1,9 +1,10 @@
+import TestSupport
 import EventLoops
 import Testing
 
 @testable import PulsarClient
 
-@Suite struct ProducerStateTests {
+@Suite(.oneCore) struct ProducerStateTests {
   private func entry(_ first: UInt64, _ last: UInt64, payload: Int = 0) -> PendingSends<Int>.Entry {
     .init(
       firstSequence: first, lastSequence: last, messages: Int(last - first) + 1, bytes: 10, enqueuedAt: .now(),

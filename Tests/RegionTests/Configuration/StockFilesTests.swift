@@ -1,9 +1,10 @@
+import TestSupport
 @testable import Region
 import Foundation
 import Testing
 
 /// The keys of Pulsar's and BookKeeper's own files, with the values there, are in a table that the tests in Python use as well.
-@Suite struct StockFilesTests {
+@Suite(.oneCore) struct StockFilesTests {
   private static let lines: [[String]] = {
     let table = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(
       "../../Interop/stock-keys.tsv")
@@ -23,7 +24,7 @@ import Testing
   @Test func everyKeyIsKnownToEveryRole() {
     #expect(Self.lines.count > 800)
     let unknown = Self.lines.dropFirst().map { $0[0] }.filter { key in
-      ProcessRole.allCases.contains { ConfigurationKeys.use(of: key, by: $0) == nil }
+      ProcessRole.allCases.contains { KeyClassification.use(of: key, by: $0) == nil }
     }
     #expect(unknown == [])
   }

@@ -7,7 +7,7 @@ import Transport
 
 @testable import Region
 
-@Suite struct AssemblyTests {
+@Suite(.oneCore) struct AssemblyTests {
   private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func aLateFailureStopsEarlierPartsBackwards() async {

@@ -1,8 +1,9 @@
+import TestSupport
 @testable import Region
 import Inputs
 import Testing
 
-@Suite("Settings of a bookie process")
+@Suite("Settings of a bookie process", .oneCore)
 struct BookieSettingsTests {
   @Test("Every setting that a bookie tells can be set, but for what the process makes of it")
   func told() throws {

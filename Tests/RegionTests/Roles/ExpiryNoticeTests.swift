@@ -1,8 +1,9 @@
+import TestSupport
 @testable import Region
 import Testing
 import Transport
 
-@Suite struct ExpiryNoticeTests {
+@Suite(.oneCore) struct ExpiryNoticeTests {
   private static let day: Int64 = 86_400_000
   private let soon = CertificateEnd(file: "soon.crt", expiresAtMs: 20 * Self.day + 5)
   private let late = CertificateEnd(file: "late.crt", expiresAtMs: 400 * Self.day)

@@ -1,8 +1,9 @@
+import TestSupport
 @testable import Region
 import EventLoops
 import Testing
 
-@Suite struct MemoryUpkeepTests {
+@Suite(.oneCore) struct MemoryUpkeepTests {
   private func memory(held: Int) -> ProcessMemory {
     ProcessMemory(resident: (held + 70) << 20, anonymous: (held + 50) << 20, used: 50 << 20)
   }

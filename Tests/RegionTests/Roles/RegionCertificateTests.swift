@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-@Suite struct RegionCertificateTests {
+@Suite(.oneCore) struct RegionCertificateTests {
   @Test(arguments: ["localhost", "127.0.0.1", "10.0.0.21", "::1", "broker.example.org"])
   func isForTheAddressThatClientsAreTold(_ address: String) throws {
     try TemporaryDirectory.with { directory in

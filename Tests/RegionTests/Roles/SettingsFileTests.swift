@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-@Suite struct SettingsFileTests {
+@Suite(.oneCore) struct SettingsFileTests {
   @Test func readsLinesOfBookKeeper() throws {
     let settings = try SettingsFile.lines(
       "# a comment\n\nbookiePort = 3181\r\n  ledgerDirectories=/a,/b=c \n", "b.conf")

@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Region
 import Testing
 
-@Suite("What a start tells")
+@Suite("What a start tells", .oneCore)
 struct StartNoticeTests {
   @Test("of a region: where it serves, who reaches it, and what to try")
   func region() {

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite struct BookkeeperClientSettingsTests {
+@Suite(.oneCore) struct BookkeeperClientSettingsTests {
   private static func decode(_ json: String) throws -> StandaloneConfiguration {
     try StandaloneConfiguration(
       ConfigurationFile(SettingsFile.read(json, "us.json"), from: "us.json", role: .standalone), .standalone)

@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-@Suite struct ConfigurationFileTests {
+@Suite(.oneCore) struct ConfigurationFileTests {
   private func load(_ text: String, encoding: String.Encoding = .utf8) throws -> StandaloneConfiguration {
     try TemporaryDirectory.with { directory in
       let path = directory.file("eu.json")

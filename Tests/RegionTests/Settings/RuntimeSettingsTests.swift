@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Region
 import Testing
 
-@Suite struct RuntimeSettingsTests {
+@Suite(.oneCore) struct RuntimeSettingsTests {
   @Test func settingsAreToldByTheNamesOfTheConfigurationFile() {
     var configuration = StandaloneConfiguration()
     configuration.clusterName = "us"

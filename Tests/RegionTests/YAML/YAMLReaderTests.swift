@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Region
 import Testing
 
-@Suite struct YAMLReaderTests {
+@Suite(.oneCore) struct YAMLReaderTests {
   /// A node in one line, with each value in quotes.
   private func text(_ node: YAMLNode) -> String {
     switch node.content {

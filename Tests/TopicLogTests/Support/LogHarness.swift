@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import EventLoops
 import Telemetry
@@ -78,7 +79,7 @@ extension TopicLog {
     configure(&configuration)
     return try await TopicLog.open(
       name: name, provider: ledgers, metadata: metadata, configuration: configuration, cache: cache,
-      on: MultiThreadedEventLoopGroup.singleton.next(), logger: quiet)
+      on: testLoops.next(), logger: quiet)
   }
 }
 

@@ -1,7 +1,8 @@
+import TestSupport
 @testable import Region
 import Testing
 
-@Suite struct ConfigurationKeysTests {
+@Suite(.oneCore) struct KeyClassificationTests {
   private func region(_ settings: [String: String], _ role: ProcessRole = .broker) throws -> StandaloneConfiguration {
     try StandaloneConfiguration(ConfigurationFile(settings, from: "b.conf", role: role), role)
   }
@@ -62,11 +63,11 @@ import Testing
   }
 
   @Test func aKeyIsExplainedForEachRole() throws {
-    let ports = try ConfigurationKeys.explain("bindAddress")
+    let ports = try KeyClassification.explain("bindAddress")
     #expect(ports.map(\.roles) == [[.standalone, .broker], [.bookie]])
     #expect(ports.first?.standard == "0.0.0.0")
-    #expect(try ConfigurationKeys.explain("loadBalancerEnabled").count == 1)
-    #expect { try ConfigurationKeys.explain("brokerServicePrt") } throws: { "\($0)".contains("`brokerServicePort`") }
+    #expect(try KeyClassification.explain("loadBalancerEnabled").count == 1)
+    #expect { try KeyClassification.explain("brokerServicePrt") } throws: { "\($0)".contains("`brokerServicePort`") }
   }
 
   @Test func settingsThatDoNotGoTogetherAreNamedWithTheirValues() throws {

@@ -1,4 +1,4 @@
-extension ConfigurationKeys {
+extension KeyClassification {
   /// Keys of Pulsar and BookKeeper that are taken and do nothing, by the reason.
   static let keysWithoutMeaning: [(reason: String, keys: String)] = [
     (

@@ -1,4 +1,4 @@
-extension ConfigurationKeys {
+extension KeyClassification {
   /// Keys that would protect, limit or change something, and cannot here.
   static let promises: [KeyPromise] = accessPromises + encryptionPromises + limitPromises + placementPromises
 

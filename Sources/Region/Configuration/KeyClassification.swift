@@ -1,7 +1,7 @@
 import Inputs
 
 /// What every key of a configuration file is to each role. The settings themselves are declared in the roles' configurations.
-public enum ConfigurationKeys {
+public enum KeyClassification {
   /// What a role does with a key.
   enum Use: Sendable {
     /// It is another name of this setting, or its own.

@@ -1,10 +1,12 @@
 /// Properties of a stream's PRODUCER command, between regions.
+///
+/// A link has no frames of its own: it adds these properties, and the `meridian_` fields of `pulsar.proto`, to Pulsar's commands.
 public enum ReplicatorStreamProperty {
   /// Partitions of the partitioned topic that the stream's topic is a partition of.
   public static let partitions = "meridian.partitions"
-  /// What the receiver will never get: see ``ReplicationGaps/text``.
+  /// What the receiver will never get: see `ReplicationGaps.text`.
   public static let gaps = "meridian.gaps"
-  /// Why, for each: see ``ReplicationGaps/reasons``.
+  /// Why, for each: see `ReplicationGaps.reasons`.
   public static let gapReasons = "meridian.gap-reasons"
   /// Present if the stream only says that nothing more comes: a topic that does not exist is not made for that.
   public static let onlyExisting = "meridian.only-existing"
