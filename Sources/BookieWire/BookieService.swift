@@ -25,6 +25,14 @@ public protocol LocalBookieConnection: AnyObject {
   /// Payloads are not copied before this returns and must not be changed afterwards (a `ByteBuffer` guarantees it).
   func submit(_ requests: [BookieRequest])
 
+  /// Hands runs of adds over. One answer may stand for many of them.
+  func submit(runs: [AddRun])
+
   /// Closes the connection: no callback is made after this returns. What was submitted may still be stored.
   func close()
+}
+
+extension LocalBookieConnection {
+  /// Submits each add by itself.
+  public func submit(runs: [AddRun]) { submit(runs.flatMap { $0.entries.indices.map($0.request) }) }
 }

@@ -101,6 +101,12 @@ extension ByteBuffer {
     return slice
   }
 
+  /// The slice at offsets that count from the reader index; empty if they are not all readable.
+  @inlinable @inline(__always)
+  public func subslice(_ range: Range<Int>) -> ByteBuffer {
+    getSlice(at: readerIndex + range.lowerBound, length: range.count) ?? ByteBuffer()
+  }
+
   /// The readable bytes as a buffer that begins at index 0 and shares the memory.
   @inlinable
   public func slice() -> ByteBuffer { getSlice(at: readerIndex, length: readableBytes) ?? ByteBuffer() }

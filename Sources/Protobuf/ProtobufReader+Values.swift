@@ -52,7 +52,7 @@ extension ProtobufReader {
   public mutating func textRange(_ field: StaticString) throws(ProtobufError) -> Range<Int> {
     let range = try range()
     let text = UnsafeRawBufferPointer(rebasing: memory[range])
-    if !text.allSatisfy({ $0 < 0x80 }), String(validating: text, as: UTF8.self) == nil {
+    if text.reduce(0, |) >= 0x80, String(validating: text, as: UTF8.self) == nil {
       throw .invalidUTF8("\(field)")
     }
     return range

@@ -58,18 +58,20 @@ public struct ProtobufReader {
   @usableFromInline
   mutating func longVarint(_ first: UInt8) throws(ProtobufError) -> UInt64 {
     var value = UInt64(first & 0x7f)
-    var shift: UInt64 = 7
-    while shift < 64 {
-      guard offset < end else { throw .truncated }
-      let byte = memory[offset]
-      offset += 1
+    var (shift, next) = (7 as UInt64, offset)
+    while next < end {
+      let byte = memory[next]
+      next &+= 1
       // The tenth byte has room for one bit.
       if shift == 63, byte > 1 { throw .malformedVarint }
-      value |= UInt64(byte & 0x7f) << shift
-      if byte < 0x80 { return value }
-      shift += 7
+      value |= UInt64(byte & 0x7f) &<< shift
+      if byte < 0x80 {
+        offset = next
+        return value
+      }
+      shift &+= 7
     }
-    throw .malformedVarint
+    throw .truncated
   }
 
   /// The offsets of a length-delimited value; moves behind it.

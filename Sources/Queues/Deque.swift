@@ -23,7 +23,7 @@ public struct Deque<Element> {
 
   /// Adds an element at the end.
   @inlinable
-  public mutating func append(_ element: Element) {
+  public mutating func append(_ element: __owned Element) {
     let storage = writable(capacity: count + 1)
     (storage.places + storage.ring.pointee.place(storage.ring.pointee.count)).initialize(to: element)
     storage.ring.pointee.count += 1
@@ -127,10 +127,11 @@ extension Deque: RandomAccessCollection, MutableCollection, RangeReplaceableColl
   /// The element at an index, counted from the beginning.
   @inlinable
   public subscript(index: Int) -> Element {
-    get {
+    _read {
       precondition(index >= 0 && index < count, "The index is outside of the queue")
       let storage = storage.unsafelyUnwrapped
-      return storage.places[storage.ring.pointee.place(index)]
+      defer { withExtendedLifetime(storage) {} }
+      yield storage.places[storage.ring.pointee.place(index)]
     }
     _modify {
       precondition(index >= 0 && index < count, "The index is outside of the queue")
@@ -150,6 +151,17 @@ extension Deque: RandomAccessCollection, MutableCollection, RangeReplaceableColl
     reserveCapacity(count + elements.count + rest.count)
     for element in elements { append(element) }
     for element in rest { append(element) }
+  }
+
+  /// The first index whose element is `isBehind`, which is false up to some element and true from there on; `count` if none is.
+  @inlinable
+  public func partitioningIndex(where isBehind: (borrowing Element) -> Bool) -> Int {
+    var (low, high) = (0, count)
+    while low < high {
+      let middle = (low + high) / 2
+      if isBehind(self[middle]) { high = middle } else { low = middle + 1 }
+    }
+    return low
   }
 
   /// Takes an element out of the middle; the shorter side moves up.

@@ -1,3 +1,5 @@
+import EventLoops
+
 #if canImport(Glibc)
   import Glibc
 #elseif canImport(Musl)
@@ -20,6 +22,8 @@ struct Ballast {
   private let shared: [String]
   /// Whether the disk did not let it be set aside.
   private var isRefused = false
+  /// Sets it aside for the first time.
+  private var first: SystemThread?
 
   init(directory: String, size: Int, shared: [String]) {
     self.directory = directory
@@ -29,6 +33,7 @@ struct Ballast {
 
   /// Gives space back until `needed` bytes are free, or there is none to give. Returns what is free then.
   mutating func release(until needed: Int, free: Int) -> Int {
+    settle()
     var free = free
     guard let disk = Self.status(directory)?.st_dev else { return free }
     for path in ([directory] + shared).map(Self.file) {
@@ -43,8 +48,20 @@ struct Ballast {
     return free
   }
 
+  /// As ``restore(free:)``, while the database begins to work: some file systems take longer for it than for all the rest of a start.
+  mutating func restoreMeanwhile(free: Int) {
+    first = SystemThread(name: "ballast") { [self] in
+      var ballast = self
+      ballast.restore(free: free)
+    }
+  }
+
+  /// Waits for ``restoreMeanwhile(free:)``.
+  mutating func settle() { first.take()?.join() }
+
   /// Sets the space aside if it is not, and if the disk has plenty.
   mutating func restore(free: Int) {
+    guard first?.hasEnded != false else { return }
     let path = Self.file(directory)
     guard size > 0, free / Self.plenty > size, !isRefused, Int(Self.status(path)?.st_size ?? 0) < size else { return }
     let descriptor = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o644)

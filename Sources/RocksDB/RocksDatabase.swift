@@ -51,7 +51,7 @@ public final class RocksDatabase: @unchecked Sendable {
       _ = ballast.release(until: settings.reservedSpace + Self.openingSpace(path), free: free)
     }
     handle = try RocksHandle(path, settings)
-    if let free = Self.freeBytes(path) { ballast.restore(free: free) }
+    if let free = Self.freeBytes(path) { ballast.restoreMeanwhile(free: free) }
     readOptions = rocksdb_readoptions_create()
     writeOptions = [Durability.synced, .logged, .unlogged].map { durability in
       let write = rocksdb_writeoptions_create()
@@ -73,6 +73,7 @@ public final class RocksDatabase: @unchecked Sendable {
   /// Waits for the calls in progress, closes the database and releases its lock. Calling it again does nothing.
   /// Must not be called from inside `withIterator` or `withValue`.
   public func close() {
+    writing.withLock { ballast.settle() }
     idle.lock(whenValue: true)
     handle = nil
     isClosed = true

@@ -3,8 +3,8 @@ import EventLoops
 /// Messages and bytes per second over the last ten seconds, and their totals. No allocation, no clock of its own.
 public struct RateMeter: Sendable {
   /// One slot for each second, used in turn; the second that slot `i` belongs to is `i` modulo 16.
-  private var messageSlots = SIMD16<Int64>()
-  private var byteSlots = SIMD16<Int64>()
+  /// There are none until something is recorded.
+  private var slots: [(messages: Int64, bytes: Int64)] = []
   private var currentSecond: Int64 = -1
   private var firstSecond: Int64 = -1
 
@@ -25,8 +25,8 @@ public struct RateMeter: Sendable {
     let second = Self.second(now)
     if second > currentSecond { advance(to: second) }
     let slot = Int(currentSecond & 15)
-    messageSlots[slot] &+= Int64(messages)
-    byteSlots[slot] &+= Int64(bytes)
+    slots[slot].messages &+= Int64(messages)
+    slots[slot].bytes &+= Int64(bytes)
     totalMessages &+= Int64(messages)
     totalBytes &+= Int64(bytes)
   }
@@ -41,8 +41,8 @@ public struct RateMeter: Sendable {
     var bytes: Int64 = 0
     // The running second counts too, so that a burst shows at once; the span is what really went by.
     for age in 0..<Self.windowSeconds where second - age >= 0 {
-      messages &+= copy.messageSlots[Int((second - age) & 15)]
-      bytes &+= copy.byteSlots[Int((second - age) & 15)]
+      messages &+= copy.slots[Int((second - age) & 15)].messages
+      bytes &+= copy.slots[Int((second - age) & 15)].bytes
     }
     let span = Double(min(Self.windowSeconds, max(1, second - firstSecond + 1)))
     return (Double(messages) / span, Double(bytes) / span)
@@ -50,13 +50,12 @@ public struct RateMeter: Sendable {
 
   private mutating func advance(to second: Int64) {
     if currentSecond < 0 || second - currentSecond >= 16 {
-      messageSlots = SIMD16<Int64>()
-      byteSlots = SIMD16<Int64>()
+      slots = Array(repeating: (0, 0), count: 16)
       if currentSecond < 0 { firstSecond = second }
     } else {
       for passed in (currentSecond + 1)...second {
-        messageSlots[Int(passed & 15)] = 0
-        byteSlots[Int(passed & 15)] = 0
+        slots[Int(passed & 15)].messages = 0
+        slots[Int(passed & 15)].bytes = 0
       }
     }
     currentSecond = second

@@ -76,18 +76,18 @@ extension Subscription {
 
   private func deliverToActive(_ budget: inout Int) {
     guard let key = single.activeConsumer, let consumer = roster[key], single.demand > 0 else { return }
-    while budget > 0, !limits.isOverdrawn, let entry = readAhead.first {
-      guard let facts = wanted(entry, needsKey: false) else {
-        readAhead.removeFirst()
-        budget -= 1
-        continue
+    let (entries, isLimited) = (readAhead.waiting.prefix(budget), limits.isActive)
+    consumer.outgoing.reserveCapacity(min(entries.count, single.demand))
+    for entry in entries {
+      guard !isLimited || !limits.isOverdrawn else { return }
+      if let facts = wanted(entry, needsKey: false) {
+        let ackSet = cursor.remainingBatchBits(entry.position)
+        let messages = ackSet.map { max(1, $0.setBits) } ?? facts.messages
+        guard case .deliver = single.offer(messages: messages) else { return }
+        hand(entry, facts, messages: messages, ackSet: ackSet, redeliveryCount: 0, to: consumer)
       }
-      let ackSet = cursor.remainingBatchBits(entry.position)
-      let messages = ackSet.map { max(1, $0.setBits) } ?? facts.messages
-      guard case .deliver = single.offer(messages: messages) else { return }
       readAhead.removeFirst()
       budget -= 1
-      hand(entry, facts, messages: messages, ackSet: ackSet, redeliveryCount: 0, to: consumer)
     }
   }
 
@@ -184,7 +184,7 @@ extension Subscription {
     for consumer in round where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
       consumer.outgoing = []
-      consumer.outgoing.reserveCapacity(min(batch.count, 128))
+
       var messages = 0
       var bytes = 0
       for delivery in batch {

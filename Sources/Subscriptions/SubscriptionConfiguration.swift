@@ -10,7 +10,7 @@ public struct SubscriptionConfiguration: Sendable {
   /// The bytes of entries that one subscription may hold read but not yet handed out (`dispatcherMaxReadSizeBytes`).
   public var dispatcherMaxReadSizeBytes = 5 * 1024 * 1024
   /// The number of entries handed out before other work of the event loop gets its turn.
-  public var maxEntriesPerRound = 500
+  public var maxEntriesPerRound = 1_000
   /// Messages that one consumer of a shared kind may hold unacknowledged (`maxUnackedMessagesPerConsumer`); it gets
   /// more when half of them are acknowledged. 0: no limit.
   public var maxUnackedMessagesPerConsumer = 50_000

@@ -61,6 +61,7 @@ public struct Histogram<Count: FixedWidthInteger & UnsignedInteger & Sendable>: 
   /// Counts a value, or several of the same.
   /// - Returns: false if it is beyond the range and was left out.
   @discardableResult
+  @_specialize(where Count == UInt64)
   public mutating func record(_ value: UInt64, count: Count = 1) -> Bool {
     guard value <= highest else { return false }
     counts[slot(of: value)] += count

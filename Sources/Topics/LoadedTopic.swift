@@ -25,10 +25,11 @@ package enum LoadedTopic: Sendable {
   }
 
   /// On the topic's loop.
-  package func publish(_ producer: TopicProducer, _ request: PublishRequest, nowMs: Int64) {
+  package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
     switch self {
-    case .persistent(let topic): topic.publish(producer, request, nowMs: nowMs)
-    case .nonPersistent(let topic): topic.publish(producer, request, nowMs: nowMs)
+    case .persistent(let topic): topic.publish(producer, run, nowMs: nowMs)
+    case .nonPersistent(let topic):
+      for send in run.sends { topic.publish(producer, PublishRequest(send, of: run), nowMs: nowMs) }
     }
   }
 

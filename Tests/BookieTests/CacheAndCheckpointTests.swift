@@ -222,4 +222,22 @@ struct CacheAndCheckpointTests {
     #expect(selection.round(local: 5, missing: [2, 3, 4, 5], confirmed: 3) == .delete([2, 3]))
     #expect(selection.round(local: 3, missing: [1, 4, 5], confirmed: 3) == .refuse(missing: 3, of: 3))
   }
+
+  @Test("A batch read gets the newest copy of each entry, at its stride, up to a gap")
+  func batches() {
+    var cache = WriteCache(capacity: 1000)
+    Self.insert(&cache, 1, [2, 3, 4, 5, 6], "old")
+    _ = cache.swap()
+    Self.insert(&cache, 1, [4, 8], "new")
+    func read(from: Int64, stride: Int) -> (texts: [String], end: Int64) {
+      let read = BatchReadRequest(
+        requestID: 1, flags: .init(stride: stride), ledgerID: 1, startEntryID: from, maxCount: 0, maxSize: 0)
+      var batch = BatchFilling(read, limit: 1000)
+      let ends = (0..<3).map { _ in cache.fill(&batch) }
+      return (batch.entries.map { String(buffer: $0) }, ends[0])
+    }
+    #expect(read(from: 2, stride: 1).texts == ["old2", "old3", "new4", "old5", "old6"])
+    #expect(read(from: 2, stride: 2).texts == ["old2", "new4", "old6", "new8"])
+    #expect(read(from: 0, stride: 1) == ([], 2))
+  }
 }

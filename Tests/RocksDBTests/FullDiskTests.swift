@@ -1,5 +1,5 @@
 import Foundation
-import RocksDB
+@testable import RocksDB
 import TestSupport
 import Testing
 
@@ -123,10 +123,11 @@ struct FullDiskTests {
         let attributes = try? FileManager.default.attributesOfItem(atPath: disk.path + "/db/ballast")
         return attributes?[.size] as? Int ?? 0
       }
-      #expect(setAside() == 10 << 20)
       database.close()
+      #expect(setAside() == 10 << 20)
       disk.fill()
       database = try RocksDatabase(path: disk.path + "/db", options: options)
+      database.ballast.settle()
       #expect(setAside() < 10 << 20)
       try check(database, written)
       try database.delete([0], .synced)

@@ -4,16 +4,17 @@ import Transport
 
 /// Runs a test that waits for deadlines in virtual time. Its listeners and connections are joined in memory.
 public func inVirtualTime(
-  sourceLocation: SourceLocation = #_sourceLocation, _ body: @escaping @Sendable () async throws -> Void
+  seed: UInt64 = 1, sourceLocation: SourceLocation = #_sourceLocation,
+  _ body: @escaping @Sendable () async throws -> Void
 ) throws {
-  let world = World()
+  let world = World(seed: seed)
   let process = world.makeProcess()
   process.network = Loopback()
   let end: Void? = try world.run(on: process.next(), body)
   #expect(end != nil, "The test waits for something that never comes.", sourceLocation: sourceLocation)
 }
 
-/// The loops of the test: virtual ones within ``inVirtualTime(sourceLocation:_:)``.
+/// The loops of the test: virtual ones within ``inVirtualTime(seed:sourceLocation:_:)``.
 public var testLoops: any EventLoopGroup { VirtualProcess.current ?? MultiThreadedEventLoopGroup.singleton }
 
 private final class Loopback: VirtualNetwork {

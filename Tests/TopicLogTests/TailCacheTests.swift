@@ -10,8 +10,9 @@ struct TailCacheTests {
     var cache = TailCache()
     for entry in 0..<10 {
       cache.append(
-        Position(ledgerID: entry < 5 ? 1 : 3, entryID: Int64(entry % 5)), header: ByteBuffer(string: "ab"),
-        body: ByteBuffer(string: "cdefg\(entry)"), cumulativeLength: Int64(entry % 5 + 1) * 8,
+        EntryRun(head: ByteBuffer(string: "ab"), body: ByteBuffer(string: "cdefg\(entry)")),
+        at: Position(ledgerID: entry < 5 ? 1 : 3, entryID: Int64(entry % 5)),
+        cumulativeLength: Int64(entry % 5 + 1) * 8,
         now: .uptimeNanoseconds(UInt64(entry)))
     }
     return cache

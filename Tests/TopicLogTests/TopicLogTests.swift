@@ -1,3 +1,4 @@
+import Bytes
 import EventLoops
 import TestSupport
 import Testing
@@ -78,6 +79,37 @@ struct TopicLogTests {
     let next = try await TopicLog.fake(ledgers, metadata)
     #expect(try await next.readAll() == texts(0..<11))
     try await next.close()
+  }
+
+  @Test("a run that a failing ledger cuts goes on in the next one", arguments: [0, 2])
+  func cutRun(storedWithoutAnswer: Int) async throws {
+    let log = try await TopicLog.fake(ledgers, metadata)
+    _ = try await log.openCursor("s", initial: .earliest)
+    ledgers.state.withLockedValue {
+      ($0.appendsUntilFailure, $0.ledgersThatFail, $0.closesThatFail) = (4, 1, 1)
+      $0.storedWithoutAnswer = storedWithoutAnswer
+    }
+    let told = NIOLockedValueBox<[Position]>([])
+    try await log.on {
+      var run = EntryRun(bodies: ByteBuffer(string: texts(0..<10).joined()), entries: 10, headBytes: 0)
+      for index in 0..<10 { run.append(body: 2 * index..<2 * index + 2) { $0.writeString("h:") } }
+      log.append(run) { indices, result in
+        guard case .success(let first) = result, indices.lowerBound == told.withLockedValue({ $0.count }) else {
+          return
+        }
+        let positions = (0..<Int64(indices.count)).map {
+          Position(ledgerID: first.ledgerID, entryID: first.entryID + $0)
+        }
+        told.withLockedValue { $0 += positions }
+      }
+    }
+    await eventually { told.withLockedValue { $0.count } == 10 }
+    let positions = told.withLockedValue { $0 }
+    #expect(positions[4 + storedWithoutAnswer].entryID == 0)
+    for (index, position) in positions.enumerated() {
+      #expect(try await log.readAll(from: position) == texts(index..<10))
+    }
+    try await log.close()
   }
 
   @Test("goes over to another ledger when there are more bookies than the one at hand could be given")

@@ -28,7 +28,7 @@ MISTAKES: list[tuple[str, str, str, str]] = [
     (
         "a failed ledger's entries are appended again",
         "TopicLog+Append",
-        "for _ in 0..<(entries - known) { confirmFirst() }",
+        "confirmFirst(Int(entries - known))",
         "if ON { for _ in known..<entries { _ = chain.confirm(size: 1) } } else { @ }",
     ),
     (

@@ -6,17 +6,20 @@ import Queues
 final class ReadCache: Sendable {
   /// Consecutive records of one ledger.
   private struct Block {
-    var number: UInt64
+    /// The first and the last of `entryIDs`: a search touches nothing else.
+    var first: Int64
+    var last: Int64
     var entryIDs: [Int64]
     var entries: [ByteBuffer]
     var byteCount: Int
   }
 
   private struct State {
-    var blocks: [Int64: [Block]] = [:]
-    var order: CircularBuffer<(ledgerID: Int64, number: UInt64)> = []
+    var blocks: [Int64: Deque<Block>] = [:]
+    /// The ledger of each block, oldest first.
+    var order: Deque<Int64> = []
     var byteCount = 0
-    var nextNumber: UInt64 = 0
+
   }
 
   private let capacity: Int
@@ -29,53 +32,39 @@ final class ReadCache: Sendable {
   var byteCount: Int { state.withLockedValue { $0.byteCount } }
 
   func entry(ledgerID: Int64, entryID: Int64) -> ByteBuffer? {
-    state.withLockedValue { state in
-      guard let blocks = state.blocks[ledgerID] else { return nil }
-      for block in blocks.reversed() {
-        guard let first = block.entryIDs.first, let last = block.entryIDs.last, first <= entryID, entryID <= last else {
-          continue
-        }
-        if let index = Self.index(of: entryID, in: block.entryIDs) { return block.entries[index] }
-      }
-      return nil
+    find(ledgerID, entryID).map { $0.block.entries[$0.index] }
+  }
+
+  /// Takes the entries that a batch read wants next, as far as they were read together.
+  func fill(_ batch: inout BatchFilling, before end: Int64) {
+    guard let (block, start) = find(batch.ledgerID, batch.next) else { return }
+    for index in start..<block.entries.count {
+      guard block.entryIDs[index] < end, batch.take(block.entryIDs[index], block.entries[index]) else { return }
     }
   }
 
-  /// Entries with consecutive numbers from `entryID` on that were read together: at most `count`, and not many more than
-  /// `bytes` in all.
-  func entries(ledgerID: Int64, from entryID: Int64, atMost count: Int, bytes: Int64) -> [ByteBuffer] {
+  private func find(_ ledgerID: Int64, _ entryID: Int64) -> (block: Block, index: Int)? {
     state.withLockedValue { state in
-      for block in (state.blocks[ledgerID] ?? []).reversed() {
-        guard let first = block.entryIDs.first, let last = block.entryIDs.last, first <= entryID, entryID <= last,
-          let start = Self.index(of: entryID, in: block.entryIDs)
-        else { continue }
-        var end = start
-        var size: Int64 = 0
-        while end < block.entries.count, end - start < count, size <= bytes,
-          block.entryIDs[end] == entryID + Int64(end - start)
-        {
-          size += 4 + Int64(block.entries[end].readableBytes)
-          end += 1
-        }
-        return Array(block.entries[start..<end])
+      guard let blocks = state.blocks[ledgerID] else { return nil }
+      for place in blocks.indices.reversed() where entryID <= blocks[place].last && blocks[place].first <= entryID {
+        if let index = Self.index(of: entryID, in: blocks[place].entryIDs) { return (blocks[place], index) }
       }
-      return []
+      return nil
     }
   }
 
   /// Keeps entries, which are in order.
   func insert(ledgerID: Int64, entryIDs: [Int64], entries: [ByteBuffer]) {
     let byteCount = entries.reduce(64) { $0 + $1.readableBytes + 32 }
-    guard byteCount <= capacity else { return }
+    guard byteCount <= capacity, let first = entryIDs.first, let last = entryIDs.last else { return }
     state.withLockedValue { state in
-      let number = state.nextNumber
-      state.nextNumber += 1
       state.blocks[ledgerID, default: []].append(
-        Block(number: number, entryIDs: entryIDs, entries: entries, byteCount: byteCount))
-      state.order.append((ledgerID, number))
+        Block(first: first, last: last, entryIDs: entryIDs, entries: entries, byteCount: byteCount))
+      state.order.append(ledgerID)
       state.byteCount += byteCount
       while state.byteCount > capacity, let oldest = state.order.popFirst() {
-        Self.remove(oldest.ledgerID, &state) { $0.number == oldest.number }
+        state.byteCount -= state.blocks[oldest]?.popFirst()?.byteCount ?? 0
+        if state.blocks[oldest]?.isEmpty == true { state.blocks[oldest] = nil }
       }
     }
   }
@@ -83,20 +72,10 @@ final class ReadCache: Sendable {
   /// Forgets a ledger: it was deleted, or entries of it were replaced.
   func remove(ledgerID: Int64) {
     state.withLockedValue { state in
-      guard state.blocks[ledgerID] != nil else { return }
-      Self.remove(ledgerID, &state) { _ in true }
-      state.order = CircularBuffer(state.order.filter { $0.ledgerID != ledgerID })
+      guard let blocks = state.blocks.removeValue(forKey: ledgerID) else { return }
+      for block in blocks { state.byteCount -= block.byteCount }
+      state.order = state.order.filter { $0 != ledgerID }
     }
-  }
-
-  private static func remove(_ ledgerID: Int64, _ state: inout State, where isGone: (Block) -> Bool) {
-    guard var blocks = state.blocks[ledgerID] else { return }
-    blocks.removeAll { block in
-      guard isGone(block) else { return false }
-      state.byteCount -= block.byteCount
-      return true
-    }
-    state.blocks[ledgerID] = blocks.isEmpty ? nil : blocks
   }
 
   private static func index(of entryID: Int64, in ids: [Int64]) -> Int? {

@@ -44,8 +44,12 @@ enum EntryLogFormat {
   }
 
   static func checksum(_ entry: UnsafeRawBufferPointer, seed: UInt64) -> UInt32 {
-    let prefix = (seed.bigEndian, UInt64(entry.count).bigEndian)
-    return CRC32C.checksum(entry, extending: withUnsafeBytes(of: prefix) { CRC32C.checksum($0) })
+    CRC32C.checksum(entry, extending: checksumBefore(entry.count, seed: seed))
+  }
+
+  /// What the checksum of a record with an entry of `size` bytes begins with.
+  static func checksumBefore(_ size: Int, seed: UInt64) -> UInt32 {
+    withUnsafeBytes(of: (seed.bigEndian, UInt64(size).bigEndian)) { CRC32C.checksum($0) }
   }
 
   /// The bytes of each ledger that a trailer names; nil if it is damaged. `bytes` are all of it, to the end of the file.

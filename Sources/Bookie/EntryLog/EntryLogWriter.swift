@@ -1,9 +1,14 @@
+import Checksums
+import BookieWire
 import Bytes
 
 /// Appends entries to one entry log. Belongs to one thread.
 ///
 /// What was appended since the last `commit` can be taken back, so that a flush that met a full disk leaves nothing behind.
 final class EntryLogWriter {
+  /// From this size on a write of its own is cheaper than a copy.
+  private static let copyLimit = 64 * 1024
+
   let logID: UInt32
   let path: String
   private let seed: UInt64
@@ -35,38 +40,24 @@ final class EntryLogWriter {
 
   /// Appends an entry of `ledgerID`.
   func append(_ entry: ByteBuffer, ledgerID: Int64) throws(BookieError) {
-    let size = entry.readableBytes
-    let crc = entry.withUnsafeReadableBytes { EntryLogFormat.checksum($0, seed: seed) }
-    let total = LocationRun.recordOverhead + size
-    if buffered + total > buffer.bytes.count { try drain() }
-    if total <= buffer.bytes.count {
-      buffer.bytes.storeBytes(of: UInt32(size).bigEndian, toByteOffset: buffered, as: UInt32.self)
-      buffer.bytes.storeBytes(of: crc.bigEndian, toByteOffset: buffered + 4, as: UInt32.self)
-      entry.withUnsafeReadableBytes { bytes in
-        UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[(buffered + 8)..<(buffered + total)])
-          .copyMemory(from: bytes)
-      }
-      buffered += total
-    } else {
-      try appendLarge(entry, UInt32(size), crc)
+    try entry.withUnsafeReadableBytes { bytes throws(BookieError) in
+      try begin(bytes.count, EntryLogFormat.checksum(bytes, seed: seed), ledgerID)
+      try append(bytes)
     }
-    usage[ledgerID, default: 0] += Int64(total)
   }
 
-  /// Appends an entry that is larger than the buffer.
-  private func appendLarge(_ entry: ByteBuffer, _ size: UInt32, _ crc: UInt32) throws(BookieError) {
-    var failure: BookieError?
-    withUnsafeBytes(of: (size.bigEndian, crc.bigEndian)) { prefix in
-      entry.withUnsafeReadableBytes { bytes in
-        do throws(BookieError) {
-          try append(prefix)
-          try append(bytes)
-        } catch {
-          failure = error
-        }
-      }
+  /// Appends an entry in pieces, whose plain CRC32C is known.
+  func append(_ entry: EntryBytes, checksum: UInt32, ledgerID: Int64) throws(BookieError) {
+    let before = EntryLogFormat.checksumBefore(entry.count, seed: seed)
+    try begin(entry.count, CRC32C.combine(before, checksum, lengthOfB: entry.count), ledgerID)
+    for piece in [entry.head, entry.body, entry.tail] {
+      try piece.withUnsafeReadableBytes { bytes throws(BookieError) in try append(bytes) }
     }
-    if let failure { throw failure }
+  }
+
+  private func begin(_ size: Int, _ crc: UInt32, _ ledgerID: Int64) throws(BookieError) {
+    try withUnsafeBytes(of: (UInt32(size).bigEndian, crc.bigEndian)) { bytes throws(BookieError) in try append(bytes) }
+    usage[ledgerID, default: 0] += Int64(LocationRun.recordOverhead + size)
   }
 
   /// Counts nothing of this ledger any more: it was deleted.
@@ -116,8 +107,9 @@ final class EntryLogWriter {
   }
 
   private func append(_ bytes: UnsafeRawBufferPointer) throws(BookieError) {
-    if buffered + bytes.count > buffer.bytes.count { try drain() }
-    guard bytes.count <= buffer.bytes.count else {
+    let isLarge = bytes.count >= Self.copyLimit
+    if isLarge || buffered + bytes.count > buffer.bytes.count { try drain() }
+    guard !isLarge else {
       try file.write(bytes, at: written)
       written += bytes.count
       return

@@ -38,6 +38,8 @@ struct EntrySegment {
   private struct Payload {
     var offset: Int
     var entry: EntryBytes
+    /// Computed once, for the journal and the entry log.
+    var checksum: UInt32
   }
 
   private var arena: ByteBuffer
@@ -60,17 +62,44 @@ struct EntrySegment {
   /// Appends an entry. Returns where its item header is, for `void`, and where its bytes are.
   mutating func append(_ entry: EntryBytes) -> (item: Int, location: Location) {
     let size = entry.count
-    let item = arena.writerIndex
-    knownChecksum = nil
-    arena.writeInteger(JournalItemKind.entry.header(size: size))
-    byteCount += 4 + size
+    let item = begin(size)
     let offset = UInt32(arena.writerIndex)
     guard size >= Self.gatherLimit else {
       entry.copy(into: &arena)
       return (item, Location(offset: offset, length: UInt32(size), payload: -1))
     }
-    payloads.append(Payload(offset: arena.writerIndex, entry: entry))
+    var checksum: UInt32 = 0
+    entry.forEachPiece { checksum = CRC32C.checksum($0, extending: checksum) }
+    payloads.append(Payload(offset: arena.writerIndex, entry: entry, checksum: checksum))
     return (item, Location(offset: offset, length: UInt32(size), payload: Int32(payloads.count - 1)))
+  }
+
+  /// The same for an entry of a run.
+  mutating func append(_ index: Int, of run: EntryRun) -> (item: Int, location: Location) {
+    let size = run.size(at: index)
+    guard size < Self.gatherLimit else {
+      return append(EntryBytes(head: run.head(at: index), body: run.body(at: index)))
+    }
+    let item = begin(size)
+    run.withBytes(at: index) { head, body in
+      arena.writeBytes(head)
+      arena.writeBytes(body)
+    }
+    return (item, Location(offset: UInt32(item + 4), length: UInt32(size), payload: -1))
+  }
+
+  private mutating func begin(_ size: Int) -> Int {
+    knownChecksum = nil
+    byteCount += 4 + size
+    arena.writeInteger(JournalItemKind.entry.header(size: size))
+    return arena.writerIndex - 4
+  }
+
+  /// Appends the entry at `location` to an entry log.
+  func write(_ location: Location, ledgerID: Int64, to log: EntryLogWriter) throws(BookieError) {
+    guard location.payload >= 0 else { return try log.append(entry(at: location), ledgerID: ledgerID) }
+    let payload = payloads[Int(location.payload)]
+    try log.append(payload.entry, checksum: payload.checksum, ledgerID: ledgerID)
   }
 
   /// Appends what must be remembered of a ledger.
@@ -101,8 +130,13 @@ struct EntrySegment {
   var checksum: UInt32 {
     if let knownChecksum { return knownChecksum }
     var crc: UInt32 = 0
-    forEachPiece { crc = CRC32C.checksum($0, extending: crc) }
-    return crc
+    var from = 0
+    for payload in payloads {
+      crc = CRC32C.checksum(arena.subslice(from..<payload.offset), extending: crc)
+      crc = CRC32C.combine(crc, payload.checksum, lengthOfB: payload.entry.count)
+      from = payload.offset
+    }
+    return CRC32C.checksum(arena.subslice(from..<arena.readableBytes), extending: crc)
   }
 
   /// Computes the checksum now, so that whoever asks for it later has it for nothing.

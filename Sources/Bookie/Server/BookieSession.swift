@@ -7,11 +7,13 @@ struct BookieSession {
   /// Ordinary batches of each journal, then urgent ones.
   private var batches: [AddBatch?]
   private var isEmpty = true
+  private let largestEntry: Int
   /// Ordinary batches that wait for room, in the write cache or in the journal's queue.
   private(set) var waiting = 0
 
   init(storage: BookieStorage) {
     self.storage = storage
+    largestEntry = storage.configuration.maximumFrameSize
     batches = Array(repeating: nil, count: 2 * storage.journals.count)
   }
 
@@ -20,22 +22,15 @@ struct BookieSession {
   mutating func receive(_ request: BookieRequest, from target: any ReplyTarget, capacity: Int) -> BookieResponse? {
     switch request {
     case .add(let add):
-      guard add.ledgerID >= 0, add.entryID >= 0, add.entry.count <= storage.configuration.maximumFrameSize else {
+      guard isValid(add.ledgerID, .init(id: add.entryID, size: add.entry.count)) else {
         return request.failure(.badRequest)
       }
       if add.flags.contains(.recoveryAdd), storage.isTooFull {
         storage.confirm(add, from: target)
         return nil
       }
-      let journal = storage.journal(of: add.ledgerID)
-      let isUrgent = !add.flags.isDisjoint(with: [.recoveryAdd, .highPriority])
-      let index = isUrgent ? storage.journals.count + journal : journal
-      if batches[index] == nil {
-        batches[index] = AddBatch(
-          capacity: capacity, journal: journal, isUrgent: isUrgent, at: storage.environment.now())
-      }
+      let index = open(add.ledgerID, isUrgent: !add.flags.isDisjoint(with: [.recoveryAdd, .highPriority]), capacity)
       batches[index]?.append(add)
-      isEmpty = false
       return nil
     case .read, .batchRead:
       // Adds of this connection that came before must be seen by the read.
@@ -45,6 +40,31 @@ struct BookieSession {
     case .auth(let message):
       return .auth(message.answer)
     }
+  }
+
+  /// Takes a run of adds.
+  mutating func receive(_ run: AddRun, from target: any ReplyTarget, capacity: Int) {
+    guard run.entries.allSatisfy({ isValid(run.ledgerID, $0) }) else {
+      let refusals = run.entries.indices.compactMap { receive(run.request(at: $0), from: target, capacity: capacity) }
+      return target.deliver([.responses(refusals)])
+    }
+    let index = open(run.ledgerID, isUrgent: false, capacity)
+    batches[index]?.append(run)
+  }
+
+  private func isValid(_ ledgerID: Int64, _ entry: AddRun.Entry) -> Bool {
+    ledgerID >= 0 && entry.id >= 0 && entry.size <= largestEntry
+  }
+
+  /// Where the batch for such an add is; it is made if there is none.
+  private mutating func open(_ ledgerID: Int64, isUrgent: Bool, _ capacity: Int) -> Int {
+    let journal = storage.journal(of: ledgerID)
+    let index = isUrgent ? storage.journals.count + journal : journal
+    if batches[index] == nil {
+      batches[index] = AddBatch(capacity: capacity, journal: journal, isUrgent: isUrgent, at: storage.environment.now())
+    }
+    isEmpty = false
+    return index
   }
 
   /// Hands the batches over. While `waiting` is not 0 the connection should not be read.

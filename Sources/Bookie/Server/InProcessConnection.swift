@@ -11,7 +11,7 @@ final class InProcessConnection: LocalBookieConnection, ReplyTarget, @unchecked 
   private let eventLoop: any EventLoop
   private var session: BookieSession
   /// Adds that came while earlier ones wait for room: as if they were still in a socket that is not read.
-  private var held: Deque<AddRequest> = []
+  private var held: Deque<AddRun> = []
   private var onResponses: (([BookieResponse]) -> Void)?
   private var onClose: (() -> Void)?
 
@@ -27,61 +27,45 @@ final class InProcessConnection: LocalBookieConnection, ReplyTarget, @unchecked 
 
   func submit(_ requests: [BookieRequest]) {
     eventLoop.assertInEventLoop()
-    guard !held.isEmpty || session.waiting > 0 || Self.bytes(of: requests) > Self.batchBytes else {
-      return pass(requests)
-    }
-    var batch: [BookieRequest] = []
-    var size = 0
-    for request in requests {
-      if case .add(let add) = request {
-        if add.flags.isEmpty, !held.isEmpty || session.waiting > 0 {
-          held.append(add)
-          continue
-        }
-        size += add.entry.count
-      }
-      batch.append(request)
-      if size >= Self.batchBytes {
-        pass(batch)
-        batch.removeAll(keepingCapacity: true)
-        size = 0
-      }
-    }
-    pass(batch)
-  }
-
-  private static func bytes(of requests: [BookieRequest]) -> Int {
-    requests.reduce(0) { sum, request in
-      if case .add(let add) = request { sum + add.entry.count } else { sum }
-    }
-  }
-
-  private func pass(_ requests: [BookieRequest]) {
-    var capacity = 0
-    for request in requests {
-      guard case .add(let add) = request else { continue }
-      capacity += 8 + min(add.entry.count, EntrySegment.gatherLimit)
-    }
     var responses: [BookieResponse] = []
     for request in requests {
-      if let response = session.receive(request, from: self, capacity: capacity) { responses.append(response) }
+      if case .add(let add) = request, add.flags.isEmpty {
+        held.append(AddRun(add))
+        continue
+      }
+      passHeld()
+      if let response = session.receive(request, from: self, capacity: 0) { responses.append(response) }
     }
+    passHeld()
     session.flush(to: self)
     if !responses.isEmpty { deliver([.responses(responses)]) }
   }
 
-  /// There may be room again: what was held goes on, until something has to wait once more.
+  func submit(runs: [AddRun]) {
+    eventLoop.assertInEventLoop()
+    for run in runs { held.append(run) }
+    passHeld()
+  }
+
+  /// Adds go on to the storage, until something has to wait for room.
+  private func passHeld() {
+    while session.waiting == 0, !held.isEmpty {
+      var (runs, size, capacity) = (0, 0, 0)
+      while runs < held.count, size < Self.batchBytes {
+        for entry in held[runs].entries {
+          size += entry.size
+          capacity += 8 + (entry.size < EntrySegment.gatherLimit ? entry.size : 0)
+        }
+        runs += 1
+      }
+      for _ in 0..<runs { session.receive(held.removeFirst(), from: self, capacity: capacity) }
+      session.flush(to: self)
+    }
+  }
+
   private func resume() {
     session.resume()
-    while session.waiting == 0, !held.isEmpty {
-      var batch: [BookieRequest] = []
-      var size = 0
-      while size < Self.batchBytes, let add = held.popFirst() {
-        batch.append(.add(add))
-        size += add.entry.count
-      }
-      pass(batch)
-    }
+    passHeld()
   }
 
   func close() {

@@ -24,24 +24,25 @@ protocol ReplyTarget: AnyObject, Sendable {
 struct AddReceipts {
   private var encoded: ByteBuffer?
   private var responses: [BookieResponse] = []
+  private var last: AddResponse?
   private(set) var count = 0
 
   init(isEncoded: Bool, capacity: Int) {
     if isEncoded {
       encoded = ByteBufferAllocator().buffer(capacity: capacity * 36)
-    } else {
-      responses.reserveCapacity(capacity)
     }
   }
 
-  mutating func append(_ response: AddResponse) {
+  mutating func append(_ response: AddResponse, continuesRun: Bool) {
     count += 1
     if encoded == nil {
-      responses.append(.add(response))
+      if continuesRun, last?.absorb(response) == true { return }
+      if let last { responses.append(.add(last)) }
+      last = response
     } else {
       BookieResponse.writeAdd(response, into: &encoded!)
     }
   }
 
-  var reply: BookieReply { encoded.map { .encoded($0) } ?? .responses(responses) }
+  var reply: BookieReply { encoded.map { .encoded($0) } ?? .responses(last.map { responses + [.add($0)] } ?? []) }
 }

@@ -12,6 +12,8 @@ struct AddBatch {
     var requestID: UInt64?
     var item: Int
     var location: EntrySegment.Location
+    /// Whether one answer may stand for it and the add before it.
+    var continuesRun = false
   }
 
   private(set) var adds: [Add] = []
@@ -39,6 +41,17 @@ struct AddBatch {
       Add(
         ledgerID: add.ledgerID, entryID: add.entryID, key: add.masterKey, isRecovery: add.flags.contains(.recoveryAdd),
         requestID: add.requestID, item: item, location: location))
+  }
+
+  mutating func append(_ run: AddRun) {
+    if adds.isEmpty { adds.reserveCapacity(run.entries.count) }
+    for (index, entry) in run.entries.enumerated() {
+      let (item, location) = segment.append(Int(entry.id - run.firstEntryID), of: run.bytes)
+      adds.append(
+        Add(
+          ledgerID: run.ledgerID, entryID: entry.id, key: run.masterKey, isRecovery: false,
+          requestID: run.firstRequestID + UInt64(index), item: item, location: location, continuesRun: index > 0))
+    }
   }
 
   /// The adds from `start` on that are of the same ledger in the same way: where they end, and the highest entry among them.

@@ -92,11 +92,11 @@ extension BookieStorage {
           }
           entries.append((add.ledgerID, add.entryID, add.location))
           state.statistics.addedBytes += Int64(add.location.length)
-          receipts.append(response)
+          receipts.append(response, continuesRun: add.continuesRun)
         } else {
           batch.void(index)
           refusedIndices.insert(index)
-          refusals.append(response)
+          refusals.append(response, continuesRun: add.continuesRun)
         }
       }
       start = end

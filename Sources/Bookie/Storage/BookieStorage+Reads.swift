@@ -66,42 +66,26 @@ extension BookieStorage {
 
   /// A prefix of the entries asked for, within the limits; the first one always, if it can be read.
   private func batch(_ read: BatchReadRequest, _ disk: DiskUse) -> BookieResponse? {
-    let limit = Int64(configuration.maximumBatchReadSize)
-    let maxSize = read.maxSize <= 0 ? limit : min(read.maxSize, limit)
-    let maxCount = read.maxCount <= 0 ? Int.max : Int(read.maxCount)
+
     var response = BatchReadResponse(
       requestID: read.requestID, code: .ok, ledgerID: read.ledgerID, startEntryID: read.startEntryID)
     guard read.startEntryID >= 0 else {
       response.code = .badRequest
       return .batchRead(response)
     }
-    var size: Int64 = 36
-    var bytes: Int64 = 0
-    while response.entries.count < maxCount {
-      let (entryID, overflow) = read.startEntryID.addingReportingOverflow(Int64(response.entries.count))
-      guard !overflow else { break }
-      let found: [ByteBuffer]
-      switch entries(
-        read.ledgerID, entryID, atMost: maxCount - response.entries.count, bytes: maxSize - size, disk)
-      {
+    var batch = BatchFilling(read, limit: configuration.maximumBatchReadSize)
+    filling: while !batch.isFull {
+      if fillFromMemory(&batch) { continue }
+      switch entry(read.ledgerID, batch.next, disk) {
       case nil: return nil
+      case .success(let entry): batch.take(batch.next, entry)
       case .failure(let refusal):
-        if response.entries.isEmpty { response.code = refusal.code }
-        found = []
-      case .success(let entries): found = entries
+        if batch.entries.isEmpty { response.code = refusal.code }
+        break filling
       }
-      guard !found.isEmpty else { break }
-      var isFull = false
-      for entry in found {
-        size += 4 + Int64(entry.readableBytes)
-        isFull = size > maxSize && !response.entries.isEmpty
-        if isFull { break }
-        bytes += Int64(entry.readableBytes)
-        response.entries.append(entry)
-      }
-      if isFull { break }
     }
-    count(max(1, response.entries.count), bytes: bytes)
+    response.entries = batch.entries
+    count(max(1, batch.entries.count), bytes: batch.bytes)
     return .batchRead(response)
   }
 
@@ -112,24 +96,20 @@ extension BookieStorage {
     }
   }
 
-  /// Entries that follow each other, at least one: as many as are in the same place in memory, and the one asked for from
-  /// wherever it is. Nil if that needs the disk, which may not be asked.
-  private func entries(
-    _ ledgerID: Int64, _ entryID: Int64, atMost count: Int, bytes: Int64, _ disk: DiskUse
-  ) -> Result<[ByteBuffer], Refusal>? {
-    let known = readCache.entries(ledgerID: ledgerID, from: entryID, atMost: count, bytes: bytes)
-    if !known.isEmpty {
-      // The table has the last word: it may have been deleted, or written anew, since it was read.
-      let isCurrent = state.withLockedValue { state in
-        guard let ledger = state.table[ledgerID], !ledger.isDeleted, !state.cache.contains(ledgerID: ledgerID) else {
-          return false
-        }
-        state.statistics.readCacheHits += Int64(known.count)
-        return true
-      }
-      if isCurrent { return .success(known) }
+  /// Takes the next entries from one of the caches. Returns whether that has got the batch any further.
+  private func fillFromMemory(_ batch: inout BatchFilling) -> Bool {
+    let before = batch.entries.count
+    // The table and the write cache have the last word: what was read may have been deleted, or written anew, since.
+    let end = state.withLockedValue { state -> Int64 in
+      guard let ledger = state.table[batch.ledgerID], !ledger.isDeleted else { return 0 }
+      defer { state.statistics.writeCacheHits += Int64(batch.entries.count - before) }
+      return state.cache.fill(&batch)
     }
-    return entry(ledgerID, entryID, disk)?.map { [$0] }
+    if batch.next < end, batch.entries.count == before {
+      readCache.fill(&batch, before: end)
+      state.withLockedValue { $0.statistics.readCacheHits += Int64(batch.entries.count - before) }
+    }
+    return batch.isFull || batch.entries.count > before
   }
 
   /// One entry; nil if that needs the disk, which may not be asked.

@@ -34,12 +34,12 @@ struct FlushPass {
     for item in items {
       let writer = try appender.writer()
       let isAgain = item.entryID <= flushedThrough
-      if isAgain || run.map({ $0.isFull || $0.logID != writer.logID }) ?? false { close(&run, id) }
-      let entry = half.entry(item)
+      if isAgain || run?.isFull == true || run?.logID != writer.logID { close(&run, id) }
+
       if run == nil { run = LocationRun(logID: writer.logID, offset: writer.offset) }
-      try writer.append(entry, ledgerID: id)
+      try half.write(item, ledgerID: id, to: writer)
       // In place: a copy of the run for each entry would cost more than the entry.
-      run?.append(LocationRun.Item(entryID: item.entryID, size: entry.readableBytes))
+      run?.append(LocationRun.Item(entryID: item.entryID, size: Int(item.location.length)))
       // Alone in its run: it may lie between entries of older runs, which no run may span.
       if isAgain { close(&run, id) }
     }

@@ -21,10 +21,22 @@ public struct LedgerEntryCodec: Sendable {
   public func encode(_ header: LedgerEntryHeader, _ first: ByteBuffer, _ second: ByteBuffer = ByteBuffer())
     -> EntryBytes
   {
-    var head = ByteBufferAllocator().buffer(capacity: overhead)
-    header.write(into: &head)
-    appendDigest(to: &head, first, second)
+    var head = ByteBuffer(repeating: 0, count: overhead)
+    head.withUnsafeMutableReadableBytes { front in
+      first.withUnsafeReadableBytes { first in second.withUnsafeReadableBytes { write(header, first, $0, to: front) } }
+    }
     return EntryBytes(head: head, body: first, tail: second)
+  }
+
+  /// The entries of a run as they are stored, numbered on from `previous`: the header of the entry before them, with the last
+  /// confirmed entry as it is now.
+  public func encode(_ run: EntryRun, after previous: LedgerEntryHeader) -> EntryRun {
+    var header = previous
+    return run.prefixed(by: overhead) { front, head, body in
+      header.entryID += 1
+      header.length += Int64(head.count + body.count)
+      write(header, head, body, to: front)
+    }
   }
 
   /// Takes an entry apart that a bookie returned, after verifying its size, its digest and that it is the one asked for.
@@ -38,42 +50,51 @@ public struct LedgerEntryCodec: Sendable {
     _ entry: ByteBuffer, ledgerID: Int64, entryID: Int64?
   ) throws(BookieWireError) -> (header: LedgerEntryHeader, payload: ByteBuffer) {
     var rest = entry
-    guard let header = LedgerEntryHeader(reading: &rest), let digest = rest.readSlice(length: digest.byteCount) else {
+    guard let header = LedgerEntryHeader(reading: &rest), entry.readableBytes >= overhead else {
       throw .entryTooShort(entry.readableBytes, atLeast: overhead)
     }
     guard header.ledgerID == ledgerID, entryID == nil || header.entryID == entryID else {
       throw .entryMismatch(
         expectedLedger: ledgerID, expectedEntry: entryID, ledgerID: header.ledgerID, entryID: header.entryID)
     }
-    var expected = ByteBufferAllocator().buffer(capacity: overhead)
-    expected.writeImmutableBuffer(entry.getSlice(at: entry.readerIndex, length: LedgerEntryHeader.byteCount) ?? entry)
-    appendDigest(to: &expected, rest, ByteBuffer())
-    expected.moveReaderIndex(forwardBy: LedgerEntryHeader.byteCount)
-    guard expected == digest else { throw .digestMismatch(ledgerID: header.ledgerID, entryID: header.entryID) }
+    guard entry.withUnsafeReadableBytes({ hasDigest($0, header) }) else {
+      throw .digestMismatch(ledgerID: header.ledgerID, entryID: header.entryID)
+    }
+    rest.moveReaderIndex(forwardBy: digest.byteCount)
     return (header, rest)
   }
 
-  /// Appends the digest over what `head` holds and the two payload pieces.
-  private func appendDigest(to head: inout ByteBuffer, _ first: ByteBuffer, _ second: ByteBuffer) {
-    switch digest {
-    case .crc32c:
-      head.writeInteger(Self.fold(head, first, second) { CRC32C.checksum($0, extending: $1) })
-    case .crc32:
-      head.writeInteger(UInt64(Self.fold(head, first, second) { CRC32IEEE.checksum($0, extending: $1) }))
-    case .hmac:
-      let message = Array(head.readableBytesView) + first.readableBytesView + second.readableBytesView
-      head.writeBytes(SHA1.authenticationCode(of: message, key: authenticationKey))
-    case .dummy:
-      break
+  private func hasDigest(_ entry: UnsafeRawBufferPointer, _ header: LedgerEntryHeader) -> Bool {
+    withUnsafeTemporaryAllocation(byteCount: 64, alignment: 8) { front in
+      write(header, .init(rebasing: entry[overhead...]), .init(start: nil, count: 0), to: front)
+      return (LedgerEntryHeader.byteCount..<overhead).allSatisfy { front[$0] == entry[$0] }
     }
   }
 
-  private static func fold(
-    _ head: ByteBuffer, _ first: ByteBuffer, _ second: ByteBuffer,
-    _ checksum: (UnsafeRawBufferPointer, UInt32) -> UInt32
-  ) -> UInt32 {
-    var value = head.withUnsafeReadableBytes { checksum($0, 0) }
-    value = first.withUnsafeReadableBytes { checksum($0, value) }
-    return second.readableBytes == 0 ? value : second.withUnsafeReadableBytes { checksum($0, value) }
+  /// Writes the header, and the digest over it and the two pieces of the payload.
+  private func write(
+    _ header: LedgerEntryHeader, _ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer,
+    to front: UnsafeMutableRawBufferPointer
+  ) {
+    let end = LedgerEntryHeader.byteCount
+    front.storeBytes(
+      of: (
+        header.ledgerID.bigEndian, header.entryID.bigEndian, header.lastAddConfirmed.bigEndian, header.length.bigEndian
+      ), as: (Int64, Int64, Int64, Int64).self)
+    let head = UnsafeRawBufferPointer(rebasing: front[..<end])
+    switch digest {
+    case .crc32c:
+      var sum = CRC32C.checksum(first, extending: CRC32C.checksum(head))
+      if !second.isEmpty { sum = CRC32C.checksum(second, extending: sum) }
+      front.storeBytes(of: sum.bigEndian, toByteOffset: end, as: UInt32.self)
+    case .crc32:
+      let sum = [head, first, second].reduce(0) { CRC32IEEE.checksum($1, extending: $0) }
+      front.storeBytes(of: UInt64(sum).bigEndian, toByteOffset: end, as: UInt64.self)
+    case .hmac:
+      front[end...].copyBytes(
+        from: SHA1.authenticationCode(of: Array(head) + Array(first) + Array(second), key: authenticationKey))
+    case .dummy: break
+    }
   }
+
 }

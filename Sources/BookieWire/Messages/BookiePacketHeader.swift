@@ -28,6 +28,13 @@ public struct BookieRequestFlags: OptionSet, Hashable, Sendable {
   public static let highPriority = BookieRequestFlags(rawValue: 0x0004)
   /// An 8-byte request id follows the packet header (Meridian's extension; see `BookieAuthMessage.requestIDs`).
   public static let requestID = BookieRequestFlags(rawValue: 0x8000)
+
+  /// A batch read wants every `stride`-th entry, 1 to 64 (Meridian's extension, for striped ledgers). A bookie that does not know
+  /// it answers with consecutive entries, of which the first is the right one.
+  public init(stride: Int) { rawValue = UInt16(stride - 1) << 8 }
+
+  /// The distance between the entries that a batch read wants.
+  public var stride: Int { Int(rawValue >> 8 & 63) + 1 }
 }
 
 /// The 4 bytes (and the request id of the extension) that begin every packet.

@@ -10,6 +10,8 @@ public struct AddResponse: Hashable, Sendable {
   public var ledgerID: Int64
   /// The request's entry.
   public var entryID: Int64
+  /// How many requests it answers, from its own id on. More than one only for an ``AddRun`` within a process.
+  public var count = 1
 
   /// An answer of the given fields.
   public init(requestID: UInt64? = nil, code: BookieReturnCode, ledgerID: Int64, entryID: Int64) {
@@ -17,6 +19,16 @@ public struct AddResponse: Hashable, Sendable {
     self.code = code
     self.ledgerID = ledgerID
     self.entryID = entryID
+  }
+}
+
+extension AddResponse {
+  /// Answers the requests of `next` too, if they follow its own and ended alike. Returns whether it does.
+  @inlinable
+  public mutating func absorb(_ next: AddResponse) -> Bool {
+    guard let requestID, next.requestID == requestID &+ UInt64(count), next.code == code else { return false }
+    count += next.count
+    return true
   }
 }
 

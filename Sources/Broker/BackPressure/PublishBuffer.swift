@@ -64,8 +64,8 @@ final class PendingPublishes: @unchecked Sendable {
 
   init(buffer: PublishBuffer) { self.buffer = buffer }
 
-  func add(bytes more: Int) {
-    count += 1
+  func add(count sends: Int = 1, bytes more: Int) {
+    count += sends
     bytes += more
   }
 

@@ -6,11 +6,24 @@ import EventLoops
 package final class TopicDirectory: Sendable {
   private struct Slot {
     var number: UInt64
-    var task: Task<LoadedTopic, any Error>
-    /// Set when the task is done.
-    var loaded: LoadedTopic?
+    var stage: Stage
     /// Whether somebody has it who may use it.
     var isWanted = false
+
+    var loaded: LoadedTopic? { if case .loaded(let topic) = stage { topic } else { nil } }
+
+    func topic() async throws -> LoadedTopic {
+      switch stage {
+      case .loading(let task): try await task.value
+      case .loaded(let topic): topic
+      }
+    }
+  }
+
+  /// A task that has ended keeps its stack, which is larger than the topic.
+  private enum Stage {
+    case loading(Task<LoadedTopic, any Error>)
+    case loaded(LoadedTopic)
   }
 
   private struct State {
@@ -68,10 +81,10 @@ package final class TopicDirectory: Sendable {
   ) async throws -> LoadedTopic {
     let (slot, isNew) = try await obtain(name, isVisit: isVisit, load)
     do {
-      let topic = try await slot.task.value
+      let topic = try await slot.topic()
       if isNew {
         state.withLockedValue { state in
-          if state.slots[name]?.number == slot.number { state.slots[name]?.loaded = topic }
+          if state.slots[name]?.number == slot.number { state.slots[name]?.stage = .loaded(topic) }
         }
       }
       return topic
@@ -98,7 +111,7 @@ package final class TopicDirectory: Sendable {
         }
         state.nextNumber += 1
         let slot = Slot(
-          number: state.nextNumber, task: Task(on: group.next()) { try await load() }, isWanted: !isVisit)
+          number: state.nextNumber, stage: .loading(Task(on: group.next()) { try await load() }), isWanted: !isVisit)
         state.slots[name] = slot
         return (slot, true)
       }
@@ -114,7 +127,7 @@ package final class TopicDirectory: Sendable {
         if let leaving = state.leaving[name] { return (leaving, false) }
         let slot = state.slots.removeValue(forKey: name)
         let task = Task(on: group.next()) {
-          await end(try? await slot?.task.value)
+          await end(try? await slot?.topic())
           self.state.withLockedValue { $0.leaving[name] = nil }
         }
         state.leaving[name] = task
@@ -135,7 +148,7 @@ package final class TopicDirectory: Sendable {
       guard let slot = state.slots[name], !unlessWanted || !slot.isWanted else { return nil }
       state.slots[name] = nil
       let task = Task(on: group.next()) {
-        if let topic = try? await slot.task.value { await end(topic) }
+        if let topic = try? await slot.topic() { await end(topic) }
         self.state.withLockedValue { $0.leaving[name] = nil }
       }
       state.leaving[name] = task

@@ -58,6 +58,8 @@ extension ClientSession {
   /// Handles one frame. Requests to topics that came before it in the same read are passed on first where order
   /// matters: every path to a topic goes through its outbox, or flushes it.
   func handle(_ frame: PulsarFrame) {
+    passSends()
+    guard !isClosed else { return }
     guard client != nil else {
       guard case .other(let command) = frame.command, command.type == .connect else {
         return abort("its first command is not CONNECT")
@@ -65,7 +67,7 @@ extension ClientSession {
       return connect(command.connect)
     }
     switch frame.command {
-    case .send(let send): handle(send, frame.payload)
+    case .send: IllegalEvent.note(in: "SEND has a method of its own")
     case .ack(let ack): handle(ack)
     case .flow(let flow):
       if case .open(_, _, let consumer, _, let outbox) = consumers[flow.consumerID] {

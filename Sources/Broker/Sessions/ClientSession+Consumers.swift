@@ -155,7 +155,7 @@ extension ClientSession {
     }
     let ids = ack.messageIDs.map { id in
       Acknowledgement(
-        Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.ackSet.isEmpty ? nil : id.ackSet,
+        Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.bits,
         batchSize: id.batchSize.map { Int($0) })
     }
     switch ack.type {
@@ -222,7 +222,7 @@ extension ClientSession {
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
         try await subscription.seek(
-          to: Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.ackSet.isEmpty ? nil : id.ackSet)
+          to: Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.bits)
       } else {
         try await subscription.seek(toTimeMs: Int64(clamping: command.messagePublishTime))
       }

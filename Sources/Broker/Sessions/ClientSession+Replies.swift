@@ -9,7 +9,7 @@ extension ClientSession {
   func receive(_ replies: [PublishReply]) {
     eventLoop.assertInEventLoop()
     guard !isClosed else { return }
-    var buffer = ByteBuffer()
+    var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * $1.settled })
     for reply in replies { encode(reply, into: &buffer) }
     if buffer.readableBytes > 0 { write(buffer) }
     if pending.isHalfFree(
@@ -32,6 +32,16 @@ extension ClientSession {
       return
     }
     switch reply.outcome {
+    case .receipts(let receipts):
+      var command = SendReceiptCommand(
+        producerID: reply.producerID, sequenceID: 0, messageID: MessageIDData(ledgerID: 0, entryID: 0))
+      for receipt in receipts {
+        command.sequenceID = receipt.sequenceID
+        command.highestSequenceID = receipt.highestSequenceID
+        command.messageID?.ledgerID = receipt.position.ledgerID
+        command.messageID?.entryID = receipt.position.entryID
+        PulsarFrameEncoder.encode(command, into: &buffer)
+      }
     case .receipt(let sequenceID, let highest, let position):
       PulsarFrameEncoder.encode(
         SendReceiptCommand(

@@ -11,7 +11,7 @@ import Transport
 ///
 /// Confined to the connection's loop. It decides nothing about messages: it knows which producer and consumer ids are
 /// open on the connection, keeps the requests of each in order, and bounds what is in flight.
-final class ClientSession: ConnectionOwner, @unchecked Sendable {
+final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Sendable {
   /// A producer of this connection. A client may use an id again: `life` tells one producer from the next.
   enum ProducerState {
     /// Being created; the flag says that the client closed it meanwhile.
@@ -49,6 +49,10 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
   let host: String
   var outboxes: [Int: TopicOutbox] = [:]
   private var decoder: PulsarFrameDecoder
+  /// The SENDs that were decoded last.
+  private var sends: PublishRun?
+  private var sendingProducer: UInt64?
+
   let pending: PendingPublishes
   var pendingRequests = 0
   var lastProducerLife: UInt64 = 0
@@ -131,7 +135,10 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
     while gate.isOpen, let buffer = held.popFirst() {
       do {
         decoder.feed(buffer)
-        while !isClosed, let frame = try decoder.next() { handle(frame) }
+        while !isClosed, let frames = try decoder.nextFrames() {
+          defer { passSends() }
+          try frames.hand(to: self)
+        }
       } catch {
         held = []
         guard client == nil, let stranger = MisdirectedRequest.name(of: buffer) else { return abort("\(error)") }
@@ -276,19 +283,28 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
 
   // MARK: Publishing
 
-  func handle(_ send: SendCommand, _ payload: ByteBuffer?) {
-    guard case .open(_, let topic, let producer, let outbox) = producers[send.producerID] else {
-      // A producer that was closed a moment ago: its client knows that nothing it still sends is stored.
+  func handle(_ send: SendCommand, entry: Range<Int>, in bytes: ByteBuffer) {
+    if sendingProducer != send.producerID {
+      guard client != nil else { return abort("its first command is not CONNECT") }
+      passSends()
+      sendingProducer = send.producerID
+      sends = PublishRun(producerID: send.producerID, bytes: bytes)
+    }
+    sends?.append(send, entry: entry, maxMessageSize: decoder.maxMessageSize)
+  }
+
+  /// Ends the run of SENDs: whatever comes next stays behind them.
+  func passSends() {
+    sendingProducer = nil
+    // Of a producer that was closed a moment ago, its client knows that nothing it still sends is stored.
+    guard let run = sends.take(), case .open(_, let topic, let producer, let outbox) = producers[run.producerID] else {
       return
     }
-    let limit = broker.configuration.maxMessageSize
-    let request = PublishRequest(send, payload: payload ?? ByteBuffer(), maxMessageSize: limit)
-    // As the topic counts it when it answers.
-    pending.add(bytes: request.body.readableBytes)
-    outbox.append(.publish(topic, producer, request))
+    pending.add(count: run.count, bytes: run.byteCount)
+    outbox.append(.publish(topic, producer, run))
     if broker.publishLimit != nil, !producer.kind.isReplicator {
-      published.messages += request.messages
-      published.bytes += request.body.readableBytes
+      published.messages += run.messages
+      published.bytes += run.byteCount
     }
   }
 
@@ -320,22 +336,23 @@ final class ClientSession: ConnectionOwner, @unchecked Sendable {
     eventLoop.assertInEventLoop()
     guard !isClosed, sink.isAttached, let client else { return }
     let keepsBrokerMetadata = client.features.supportsBrokerEntryMetadata
-    var buffer = ByteBuffer()
+    var command = MessageCommand(
+      consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))
+    var buffer = ByteBuffer(
+      capacity: batch.reduce(0) { $0 + 48 + ($1.entry.readableBytes <= Self.copyLimit ? $1.entry.readableBytes : 0) })
     for delivery in batch {
-      var entry = delivery.entry
-      if !keepsBrokerMetadata { entry.moveReaderIndex(forwardBy: delivery.brokerMetadataLength) }
-      PulsarFrameEncoder.encode(
-        MessageCommand(
-          consumerID: sink.consumerID,
-          messageID: MessageIDData(
-            ledgerID: delivery.position.ledgerID, entryID: delivery.position.entryID, partition: sink.partition),
-          redeliveryCount: delivery.redeliveryCount, ackSet: delivery.ackSet ?? []),
-        payloadLength: entry.readableBytes, into: &buffer)
-      if entry.readableBytes <= Self.copyLimit {
-        buffer.writeImmutableBuffer(entry)
+      let entry = (keepsBrokerMetadata ? 0 : delivery.brokerMetadataLength)..<delivery.entry.readableBytes
+      command.messageID.ledgerID = delivery.position.ledgerID
+      command.messageID.entryID = delivery.position.entryID
+      command.redeliveryCount = delivery.redeliveryCount
+      if let ackSet = delivery.ackSet { command.ackSet = ackSet }
+      PulsarFrameEncoder.encode(command, payloadLength: entry.count, into: &buffer)
+      if delivery.ackSet != nil { command.ackSet = [] }
+      if entry.upperBound <= Self.copyLimit {
+        delivery.entry.withUnsafeReadableBytes { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[entry])) }
       } else {
         connection.write(buffer)
-        connection.write(entry)
+        connection.write(delivery.entry.subslice(entry))
         buffer = ByteBuffer()
       }
     }

@@ -6,7 +6,7 @@ import TopicLog
 
 /// Something that a session asks of a topic's loop, on the path that every message takes.
 enum TopicRequest: Sendable {
-  case publish(LoadedTopic, TopicProducer, PublishRequest)
+  case publish(LoadedTopic, TopicProducer, PublishRun)
   case closeProducer(LoadedTopic, TopicProducer, requestID: UInt64?)
   /// The topic has all that the region of this stream has, which closes it now.
   case completeStream(Topic, TopicProducer)
@@ -21,6 +21,7 @@ enum TopicRequest: Sendable {
     switch self {
     case .acknowledge(_, let ids, _): max(1, ids.count)
     case .redeliver(_, let positions): max(1, positions.count)
+    case .publish(_, _, let run): run.count
     default: 1
     }
   }
@@ -59,7 +60,7 @@ final class TopicOutbox: @unchecked Sendable {
   func flush() -> Bool {
     guard !requests.isEmpty else { return false }
     let batch = requests
-    requests.removeAll(keepingCapacity: true)
+    requests = []
     if eventLoop.inEventLoop {
       weight = 0
       Self.run(batch)
@@ -78,7 +79,7 @@ final class TopicOutbox: @unchecked Sendable {
     let nowMs = WallClock.nowMs()
     for request in batch {
       switch request {
-      case .publish(let topic, let producer, let request): topic.publish(producer, request, nowMs: nowMs)
+      case .publish(let topic, let producer, let run): topic.publish(producer, run, nowMs: nowMs)
       case .closeProducer(let topic, let producer, let requestID): topic.close(producer, requestID: requestID)
       case .completeStream(let topic, let producer): topic.noteComplete(producer)
       case .flow(let consumer, let permits): consumer.flow(permits: permits)

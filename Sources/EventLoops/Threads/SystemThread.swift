@@ -31,6 +31,9 @@ public final class SystemThread: Sendable {
     done.unlock()
   }
 
+  /// Whether its work is done.
+  public var hasEnded: Bool { done.value }
+
   private final class Start {
     let body: @Sendable () -> Void
     init(_ body: @escaping @Sendable () -> Void) { self.body = body }

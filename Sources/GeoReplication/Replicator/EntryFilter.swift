@@ -33,7 +33,7 @@ struct EntryFilter {
       if metadata.isReplicated || metadata.markerType != nil { return .skip(facts) }
       if let regions = metadata.replicateTo, !regions.isEmpty, !regions.contains(remote) { return .skip(facts) }
       facts.bytes = entry.payload.readableBytes - header.producerBytesOffset
-      facts.messages = metadata.messageCount(inBytes: facts.bytes)
+      facts.messages = metadata.facts.messageCount(inBytes: facts.bytes)
       return .send(facts, header, metadata)
     } catch {
       return .blocked("entry \(entry.position) cannot be read: \(error)")
@@ -58,7 +58,7 @@ struct EntryFilter {
     var bytes = UInt64(bitPattern: broker.localBytes ?? 0)
     if broker.origin == nil, let metadata = try? MessageMetadataView(header.metadata), !metadata.isReplicated {
       let size = header.entry.readableBytes - header.producerBytesOffset
-      messages -= min(messages, UInt64(metadata.messageCount(inBytes: size)))
+      messages -= min(messages, UInt64(metadata.facts.messageCount(inBytes: size)))
       bytes -= min(bytes, UInt64(size))
     }
     return (broker.brokerTimestampMs ?? 0, messages, bytes)

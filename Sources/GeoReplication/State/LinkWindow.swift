@@ -4,7 +4,7 @@ import EventLoops
 ///
 /// The window is twice the bandwidth-delay product, from the best delivery rate and the shortest round trip seen of
 /// late, within fixed bounds. While the path is not full, the rate that is measured is the window divided by the round
-/// trip, so the window doubles with every round trip until the path or the receiver becomes the limit.
+/// trip. So as long as round trips show no queue, the window is eight times the product: it fills a long path in two round trips.
 public struct LinkWindow: Sendable {
   /// Smallest and largest window, in bytes.
   public struct Bounds: Sendable, Equatable {
@@ -27,6 +27,7 @@ public struct LinkWindow: Sendable {
 
   private let bounds: Bounds
   private var delivered: Int = 0
+  private var lastRoundTrip: Int64 = 0
   private var rate = WindowedExtreme<Double>(memory: rateMemory, isBetter: { $0 > $1 })
   private var roundTrip = WindowedExtreme<Int64>(memory: roundTripMemory, isBetter: { $0 < $1 })
 
@@ -43,7 +44,8 @@ public struct LinkWindow: Sendable {
     guard let rate = rate.value, let roundTrip = roundTrip.value else { return bounds.minimum }
     let product = rate * Double(roundTrip) / 1e9
     guard product.isFinite else { return bounds.minimum }
-    return Int(min(max(2 * product, Double(bounds.minimum)), Double(bounds.maximum)))
+    let gain = lastRoundTrip - roundTrip < roundTrip / 2 ? 8.0 : 2
+    return Int(min(max(gain * product, Double(bounds.minimum)), Double(bounds.maximum)))
   }
 
   /// The shortest round trip of late, from sending an entry to the word that it is stored.
@@ -60,6 +62,7 @@ public struct LinkWindow: Sendable {
     delivered += bytes
     let elapsed = (now - sentAt).nanoseconds
     guard elapsed > 0 else { return }
+    lastRoundTrip = elapsed
     roundTrip.add(elapsed, now: now)
     rate.add(Double(delivered - deliveredWhenSent) * 1e9 / Double(elapsed), now: now)
   }

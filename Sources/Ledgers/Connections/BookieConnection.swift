@@ -29,6 +29,7 @@ final class BookieConnection: @unchecked Sendable {
   private var epoch: UInt64 = 0
   private var table = BookieRequestTable()
   private var outbox: [BookieRequest] = []
+  private var runs: [AddRun] = []
   private var refused: [BookieRequestTable.Waiter] = []
   private var isFlushScheduled = false
   private var isTimerScheduled = false
@@ -71,25 +72,34 @@ final class BookieConnection: @unchecked Sendable {
     _ bytes: EntryBytes, ledgerID: LedgerID, entryID: EntryID, flags: BookieRequestFlags, key: LedgerMasterKey,
     receiver: any BookieAddReceiver, slot: Int, generation: UInt32
   ) {
-    eventLoop.assertInEventLoop()
-    let size = bytes.count
-    let waiter = BookieRequestTable.Waiter.add(receiver, entryID, slot: slot, generation: generation, size: size)
-    let wasBehind = table.isBehind
-    guard table.hasRoom(forAdd: size, budget: configuration.maximumQueuedBytesPerBookie) else {
-      if !wasBehind {
-        logger.warning(
-          "A bookie is too far behind the others and gets no more entries until it has caught up.",
-          metadata: ["bookie": "\(bookieID)", "bytes": "\(table.addBytes)"])
-      }
-      refused.append(waiter)
-      return scheduleFlush()
-    }
-    let id = table.register(waiter, now: .now(), timeout: configuration.addEntryTimeout)
+    guard let id = admit(.add(receiver, [.init(id: entryID, size: bytes.count)], slot: slot, generation: generation))
+    else { return }
     outbox.append(
-      .add(
-        AddRequest(
-          requestID: id, flags: flags, masterKey: key, ledgerID: ledgerID, entryID: entryID, entry: bytes)))
+      .add(AddRequest(requestID: id, flags: flags, masterKey: key, ledgerID: ledgerID, entryID: entryID, entry: bytes)))
+  }
+
+  /// Stores a run of entries.
+  func add(_ run: consuming AddRun, receiver: any BookieAddReceiver, slot: Int, generation: UInt32) {
+    guard let id = admit(.add(receiver, run.entries[...], slot: slot, generation: generation)) else { return }
+    run.firstRequestID = id
+    runs.append(run)
+  }
+
+  /// The first request id of adds; nil if they are refused.
+  private func admit(_ adds: BookieRequestTable.Waiter) -> UInt64? {
+    eventLoop.assertInEventLoop()
     scheduleFlush()
+    let wasBehind = table.isBehind
+    if table.hasRoom(for: adds, budget: configuration.maximumQueuedBytesPerBookie) {
+      return table.register(adds, now: .now(), timeout: configuration.addEntryTimeout)
+    }
+    if !wasBehind {
+      logger.warning(
+        "A bookie is too far behind the others and gets no more entries until it has caught up.",
+        metadata: ["bookie": "\(bookieID)", "bytes": "\(table.addBytes)"])
+    }
+    refused.append(adds)
+    return nil
   }
 
   /// Reads an entry, or the last one (`ReadRequest.lastEntry`); fences first if a key is given.
@@ -111,18 +121,19 @@ final class BookieConnection: @unchecked Sendable {
   /// Reads up to `count` entries from `from` on, about `maxBytes` at most: fewer may come, and one by one from a bookie
   /// that knows no batches.
   func batchRead(
-    ledgerID: LedgerID, from: EntryID, count: Int, maxBytes: Int,
+    ledgerID: LedgerID, from: EntryID, count: Int, stride: Int = 1, maxBytes: Int,
     completion: @escaping (BookieReturnCode?, [ByteBuffer]) -> Void
   ) {
     eventLoop.assertInEventLoop()
     let wanted = BookieRequestTable.BatchRead(
-      ledgerID: ledgerID, from: from, count: count, maxBytes: maxBytes, completion: completion)
+      ledgerID: ledgerID, from: from, count: count, stride: stride, maxBytes: maxBytes, completion: completion)
     guard batchReads.mayBeUsed else { return readOneByOne(wanted) }
     let id = table.register(.batchRead(wanted), now: .now(), timeout: configuration.readEntryTimeout)
     outbox.append(
       .batchRead(
         BatchReadRequest(
-          requestID: id, ledgerID: ledgerID, startEntryID: from, maxCount: Int32(clamping: count),
+          requestID: id, flags: .init(stride: stride), ledgerID: ledgerID, startEntryID: from,
+          maxCount: Int32(clamping: count),
           maxSize: Int64(min(maxBytes, configuration.maximumFrameSize)))))
     scheduleFlush()
   }
@@ -130,7 +141,9 @@ final class BookieConnection: @unchecked Sendable {
   private func readOneByOne(_ wanted: BookieRequestTable.BatchRead) {
     let gathering = GatheredReads(wanted)
     for index in 0..<gathering.count {
-      read(ledgerID: wanted.ledgerID, entryID: wanted.from + EntryID(index)) { gathering.answered(index, $0, $1) }
+      read(ledgerID: wanted.ledgerID, entryID: wanted.from + EntryID(index * wanted.stride)) {
+        gathering.answered(index, $0, $1)
+      }
     }
   }
 
@@ -162,16 +175,17 @@ final class BookieConnection: @unchecked Sendable {
       refused.removeAll()
       for waiter in now { waiter.fail(.tooManyRequests) }
     }
-    guard !outbox.isEmpty else { return }
+    guard !outbox.isEmpty || !runs.isEmpty else { return }
     switch state {
     case .idle: connect()
     case .backingOff(let until) where until <= .now(): connect()
     case .backingOff, .shutDown: failAll()
     case .connecting, .negotiating: break
     case .local(let connection):
-      let batch = outbox
-      outbox = []
-      connection.submit(batch)
+      let (adds, others) = (runs, outbox)
+      (runs, outbox) = ([], [])
+      if !adds.isEmpty { connection.submit(runs: adds) }
+      if !others.isEmpty { connection.submit(others) }
     case .network(let socket, let hasRequestIDs):
       send(on: socket, hasRequestIDs: hasRequestIDs)
     }
@@ -181,7 +195,7 @@ final class BookieConnection: @unchecked Sendable {
   private func send(on socket: Connection, hasRequestIDs: Bool) {
     var writer = BookieFrameWriter()
     let emit = { (bytes: ByteBuffer) in socket.write(bytes) }
-    for request in outbox {
+    func send(_ request: BookieRequest) {
       if hasRequestIDs {
         writer.append(request, emit: emit)
       } else if plain.mayBeMistaken(request) {
@@ -190,6 +204,9 @@ final class BookieConnection: @unchecked Sendable {
         writer.append(plain.sent(request), emit: emit)
       }
     }
+    for run in runs { for index in run.entries.indices { send(run.request(at: index)) } }
+    for request in outbox { send(request) }
+    runs.removeAll(keepingCapacity: true)
     outbox.removeAll(keepingCapacity: true)
     writer.finish(emit: emit)
     socket.flush()
@@ -252,15 +269,13 @@ final class BookieConnection: @unchecked Sendable {
     eventLoop.assertInEventLoop()
     guard epoch == self.epoch else { return }
     lastReceived = .now()
-    for response in responses {
+    var rest = responses[...]
+    while let response = rest.popFirst() {
       switch response {
       case .auth(let answer): negotiated(answer)
-      case .add(let add):
-        let key = PlainRequests.Key(ledgerID: add.ledgerID, entryID: add.entryID, isAdd: true)
-        if let (waiter, since) = waiter(add.requestID, key) {
-          addLatency.add(lastReceived - since)
-          waiter.answer(response)
-        }
+      case .add(var add):
+        while case .add(let next)? = rest.first, add.absorb(next) { rest.removeFirst() }
+        answered(add)
       case .read(let read):
         let key = PlainRequests.Key(ledgerID: read.ledgerID, entryID: read.entryID, isAdd: false)
         waiter(read.requestID, key)?.waiter.answer(response)
@@ -277,6 +292,18 @@ final class BookieConnection: @unchecked Sendable {
       outbox = held + outbox
       held.removeAll()
       scheduleFlush()
+    }
+  }
+
+  private func answered(_ add: AddResponse) {
+    let key = PlainRequests.Key(ledgerID: add.ledgerID, entryID: add.entryID, isAdd: true)
+    var done = 0
+    while done < add.count {
+      let found = waiter(add.requestID.map { $0 &+ UInt64(done) }, count: add.count - done, key)
+      done += found?.waiter.count ?? 1
+      guard let found else { continue }
+      addLatency.add(lastReceived - found.since)
+      found.waiter.answer(.add(add))
     }
   }
 
@@ -325,9 +352,9 @@ final class BookieConnection: @unchecked Sendable {
   }
 
   private func waiter(
-    _ id: UInt64?, _ key: PlainRequests.Key
+    _ id: UInt64?, count: Int = 1, _ key: PlainRequests.Key
   ) -> (waiter: BookieRequestTable.Waiter, since: NIODeadline)? {
-    if let id { return table.take(id, now: lastReceived) }
+    if let id { return table.take(id, count: count, now: lastReceived) }
     while let next = plain.next(key) {
       if let found = table.take(next, now: lastReceived) { return found }
     }
@@ -336,6 +363,7 @@ final class BookieConnection: @unchecked Sendable {
 
   private func failAll() {
     outbox.removeAll()
+    runs.removeAll()
     held.removeAll()
     plain = PlainRequests()
     for waiter in table.takeAll() { waiter.fail() }
@@ -359,9 +387,10 @@ final class BookieConnection: @unchecked Sendable {
     let expired = table.takeExpired(
       now: now, shortest: min(configuration.addEntryTimeout, configuration.readEntryTimeout))
     guard !expired.isEmpty else { return }
+    let count = expired.reduce(0) { $0 + $1.count }
     logger.info(
-      "Requests timed out.", metadata: ["bookie": "\(bookieID)", "count": "\(expired.count)"])
-    directory.noteFailure(of: bookieID, count: min(expired.count, 10))
+      "Requests timed out.", metadata: ["bookie": "\(bookieID)", "count": "\(count)"])
+    directory.noteFailure(of: bookieID, count: min(count, 10))
     for waiter in expired { waiter.fail() }
     // A peer that has been silent for as long as a request may take is not worth waiting for; nor is one that takes no
     // bytes, whose requests we no longer count but still hold.

@@ -40,7 +40,7 @@ struct LedgerReadAhead {
     var lastUsed: NIODeadline
     var isContinued = false
     /// From `next` on.
-    var buffer = Deque<LedgerEntry>()
+    var buffer = ArraySlice<LedgerEntry>()
     var bufferBytes = 0
     var fetch: Fetch?
     var waiting: Request?
@@ -48,7 +48,7 @@ struct LedgerReadAhead {
     var heldBytes: Int { bufferBytes + (fetch?.bytes ?? 0) }
 
     mutating func drop() {
-      buffer.removeAll()
+      buffer = []
       bufferBytes = 0
       fetch = nil
     }
@@ -132,7 +132,7 @@ struct LedgerReadAhead {
       if let waiting { actions.append(.read(waiting)) }
       return
     }
-    streams[index].buffer = Deque(entries)
+    streams[index].buffer = entries[...]
     streams[index].bufferBytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
     if let waiting {
       streams[index].lastUsed = now
@@ -162,15 +162,10 @@ struct LedgerReadAhead {
   }
 
   private mutating func serve(_ index: Int, _ request: Request, _ actions: inout [Action]) {
-    var entries: [LedgerEntry] = []
-    var bytes = 0
-    while let first = streams[index].buffer.first, first.entryID <= request.through {
-      let size = first.payload.readableBytes
-      guard entries.isEmpty || bytes + size <= request.maxBytes else { break }
-      streams[index].buffer.removeFirst()
-      entries.append(first)
-      bytes += size
-    }
+    let buffer = streams[index].buffer
+    let (count, bytes) = buffer.fitting(through: request.through, bytes: request.maxBytes, atLeastOne: true)
+    let entries = Array(buffer.prefix(count))
+    streams[index].buffer = count == buffer.count ? [] : buffer.dropFirst(count)
     streams[index].bufferBytes -= bytes
     streams[index].next += EntryID(entries.count)
     actions.append(.answer(request.id, entries))

@@ -77,7 +77,8 @@ final class LedgerReadOperation: @unchecked Sendable {
     let start = asked(bookie)
     let wanted = maxBytes.addingReportingOverflow(36 + (codec.overhead + 4) * min(count, 64))
     bookies.connection(to: bookie).batchRead(
-      ledgerID: ledgerID, from: from, count: count, maxBytes: wanted.overflow ? Int.max : wanted.partialValue
+      ledgerID: ledgerID, from: from, count: count, stride: reader.stride,
+      maxBytes: wanted.overflow ? Int.max : wanted.partialValue
     ) { code, entries in
       self.bookies.health.answered(bookie, after: .now() - start, isAnswer: code != nil)
       self.answered(from, bookie, code, entries)
@@ -109,11 +110,15 @@ final class LedgerReadOperation: @unchecked Sendable {
     var entries: [LedgerEntry] = []
     entries.reserveCapacity(raw.count)
     for (index, bytes) in raw.enumerated() {
-      do {
-        let (header, payload) = try codec.decode(bytes, ledgerID: ledgerID, entryID: from + EntryID(index))
+      do throws(BookieWireError) {
+        let (header, payload) = try codec.decode(
+          bytes, ledgerID: ledgerID, entryID: from + EntryID(index * reader.stride))
         entries.append(
           LedgerEntry(
             ledgerID: ledgerID, entryID: header.entryID, cumulativeLength: header.length, payload: payload))
+      } catch .entryMismatch where index == 1 && reader.stride > 1 {
+        // The bookie knows no strides.
+        break
       } catch {
         bookies.figures.damagedAnswers += 1
         bookies.logger.warning(

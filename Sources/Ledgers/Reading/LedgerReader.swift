@@ -5,10 +5,11 @@ import Queues
 ///
 /// Each entry is asked of one bookie of its write set; the next is asked when that one fails, has no such entry or damaged
 /// bytes, or is slow (a speculative read: the first good answer wins). Where every bookie has every entry, one bookie is
-/// asked for many entries at once. The result is the contiguous run from the first entry, at least one entry long.
+/// asked for many entries at once. Of a striped ledger with small entries, those with the same write set are asked for at once: a
+/// lane. The result is the contiguous run from the first entry, at least one entry long.
 struct LedgerReader {
   enum Action: Equatable {
-    /// Ask `bookie` for `count` entries from `from` on (one, unless in batches).
+    /// Ask `bookie` for `count` entries from `from` on (one, unless in batches), ``stride`` apart.
     case read(from: EntryID, count: Int, maxBytes: Int, bookie: String)
     /// The bookie lacks its copy of the entry, or has it damaged, and another bookie has it.
     case repair(EntryID, bookie: String)
@@ -18,7 +19,7 @@ struct LedgerReader {
 
   /// A bookie's answer.
   enum Answer: Equatable {
-    /// Entries whose digests are right: contiguous, from the one asked for, at least one.
+    /// Entries whose digests are right: in order from the one asked for, at least one.
     case entries([LedgerEntry])
     /// It has no such entry.
     case absent
@@ -32,6 +33,8 @@ struct LedgerReader {
     var maximumInFlight = 64
     var speculativeDelay = TimeAmount.milliseconds(500)
     var allowBatches = true
+    /// Whether the bookies may be asked for lanes.
+    var allowLanes = false
     /// Which bookie is asked first where all have every entry; nil: each entry is asked of its own first place, so that the
     /// bookies share the reading, and batches cannot be used.
     var stickySlot: Int? = 0
@@ -62,7 +65,9 @@ struct LedgerReader {
   private let striping: LedgerStriping
   private let parameters: Parameters
   private let ranks: [String: Int]
-  private let usesBatches: Bool
+  private var usesBatches: Bool
+  /// The distance between the entries of a batch, which is the number of lanes.
+  let stride: Int
 
   private var units = Deque<Unit>()
   private var nextToAsk: EntryID
@@ -88,9 +93,14 @@ struct LedgerReader {
     self.nextToAsk = from
     self.striping = LedgerStriping(
       ensembleSize: metadata.ensembleSize, writeQuorum: metadata.writeQuorumSize, ackQuorum: metadata.ackQuorumSize)
+    let isStriped = metadata.ensembleSize > metadata.writeQuorumSize
+    let wanted = min(through - from + 1, EntryID(maxBytes / max(1, parameters.expectedEntrySize)))
+    let usesLanes =
+      isStriped && parameters.allowLanes && wanted >= 4 * metadata.ensembleSize
+      && parameters.expectedEntrySize < 16 << 10
     self.usesBatches =
-      parameters.allowBatches && parameters.stickySlot != nil
-      && metadata.ensembleSize == metadata.writeQuorumSize && through > from
+      parameters.allowBatches && (isStriped ? usesLanes : parameters.stickySlot != nil && through > from)
+    self.stride = usesBatches && isStriped ? metadata.ensembleSize : 1
   }
 
   /// When `tick` should be called next, if at all.
@@ -108,13 +118,14 @@ struct LedgerReader {
     from: EntryID, bookie: String, _ answer: Answer, now: NIODeadline, _ actions: inout [Action]
   ) {
     guard !isFinished, let first = units.first, from >= first.from else { return }
-    let index = usesBatches ? 0 : Int(from - first.from)
+    let index = Int(from - first.from)
     guard index < units.count, units[index].from == from, units[index].received == nil,
       units[index].answered.insert(bookie).inserted
     else { return }
     switch answer {
     case .entries(let entries) where !entries.isEmpty:
-      units[index].received = entries
+      // It may be the late answer to a longer request.
+      units[index].received = Array(entries.prefix(units[index].count))
       inFlight -= 1
       for suspect in units[index].suspects { actions.append(.repair(from, bookie: suspect)) }
       seenEntries += entries.count
@@ -131,6 +142,7 @@ struct LedgerReader {
       } else if units[index].isExhausted {
         inFlight -= 1
         takePrefix(&actions)
+        if !isFinished, units.isEmpty { askMore(now: now, &actions) }
       }
     }
   }
@@ -153,11 +165,19 @@ struct LedgerReader {
         // What is left of the budget would hardly hold another entry.
         if !prefix.isEmpty { return finish(.success(prefix), &actions) }
       }
-      let count = usesBatches ? Int(min(through - nextToAsk + 1, 10_000)) : 1
-      units.append(Unit(from: nextToAsk, count: count, order: order(for: nextToAsk)))
+      var count = usesBatches ? Int(min(through - nextToAsk + 1, 10_000)) : 1
+      if stride > 1 {
+        // A lane has other bookies in the next segment.
+        let end = metadata.segments.first { $0.firstEntry > nextToAsk }?.firstEntry ?? .max
+        count = min(count, Int(end - nextToAsk), max(1, (maxBytes - prefixBytes) / max(1, average)))
+      }
+      for lane in 0..<min(stride, count) {
+        let from = nextToAsk + EntryID(lane)
+        units.append(Unit(from: from, count: (count - lane + stride - 1) / stride, order: order(for: from)))
+        inFlight += 1
+        ask(units.count - 1, now: now, &actions)
+      }
       nextToAsk += EntryID(count)
-      inFlight += 1
-      ask(units.count - 1, now: now, &actions)
     }
   }
 
@@ -187,18 +207,31 @@ struct LedgerReader {
     return (0...3).flatMap { rank in bookies.filter { ranks[$0, default: 0] == rank } }
   }
 
+  /// Makes one unit of all lanes: their entries in order, up to the first that none has brought.
+  private mutating func joinLanes() {
+    let lanes = units.map { $0.received ?? [] }
+    let count = lanes.indices.map { lanes[$0].count * lanes.count + $0 }.min() ?? 0
+    guard count > 0 else { return }
+    units[0].received = (0..<count).map { lanes[$0 % lanes.count][$0 / lanes.count] }
+    units = [units[0]]
+    nextToAsk = units[0].from + EntryID(count)
+    // A bookie of an earlier version brings one entry of its lane: asking one by one is quicker then.
+    if count < 2 * stride { usesBatches = false }
+  }
+
   private mutating func takePrefix(_ actions: inout [Action]) {
+    if usesBatches, stride > 1 {
+      guard inFlight == 0 else { return }
+      joinLanes()
+    }
     while let unit = units.first {
       if let entries = unit.received {
         units.removeFirst()
-        for entry in entries {
-          let size = entry.payload.readableBytes
-          guard prefix.isEmpty || prefixBytes + size <= maxBytes, entry.entryID <= through else {
-            return finish(.success(prefix), &actions)
-          }
-          prefix.append(entry)
-          prefixBytes += size
-        }
+        let (count, bytes) = entries.fitting(
+          through: through, bytes: maxBytes - prefixBytes, atLeastOne: prefix.isEmpty)
+        if prefix.isEmpty, count == entries.count { prefix = entries } else { prefix += entries[..<count] }
+        prefixBytes += bytes
+        if count < entries.count { return finish(.success(prefix), &actions) }
         // A bookie may stop early: the rest is asked for anew.
         if usesBatches { nextToAsk = unit.from + EntryID(entries.count) }
         if prefixBytes >= maxBytes { return finish(.success(prefix), &actions) }

@@ -112,6 +112,7 @@ enum LedgerReads {
     parameters.maximumInFlight = bookies.configuration.maximumReadsInFlight
     parameters.speculativeDelay = bookies.speculativeDelay()
     parameters.allowBatches = bookies.configuration.batchReadEnabled
+    parameters.allowLanes = true
     // Else each entry is asked of its own first place, and none of the bookies works more than others.
     let stickySlot = Int(id.magnitude % UInt64(max(1, metadata.ensembleSize)))
     parameters.stickySlot = bookies.configuration.stickyReadsEnabled ? stickySlot : nil

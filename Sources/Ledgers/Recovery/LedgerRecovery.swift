@@ -340,7 +340,7 @@ struct LedgerRecovery {
     var confirmed = false
     for action in writerActions {
       switch action {
-      case .send(let entry, let slot, let generation):
+      case .send(let entry, let slot, let generation, _):
         actions.append(.write(entry, slot: slot, generation: generation))
       case .confirm(let entry):
         confirmed = true

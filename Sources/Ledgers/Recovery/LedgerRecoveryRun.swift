@@ -200,7 +200,7 @@ final class LedgerRecoveryRun: @unchecked Sendable {
   }
 }
 
-extension LedgerRecoveryRun: BookieAddReceiver {
+extension LedgerRecoveryRun: SingleAddReceiver {
   func addAnswered(_ entry: EntryID, slot: Int, generation: UInt32, _ code: BookieReturnCode?) {
     if code == .ok {
       recovery.addAcknowledged(entry, slot: slot, generation: generation, now: .now(), &actions)

@@ -90,30 +90,50 @@ struct LedgerWriter {
 
   /// An entry of `size` payload bytes is appended: its number, or nil if the ledger has failed.
   mutating func append(size: Int, now: NIODeadline, _ actions: inout [Action]) -> EntryID? {
+    append(count: 1, now: now, &actions) { _ in size }
+  }
+
+  /// A run of entries is appended: the number of the first, or nil if the ledger has failed.
+  mutating func append(count: Int, now: NIODeadline, _ actions: inout [Action], size: (Int) -> Int) -> EntryID? {
     guard failure == nil else { return nil }
     if change == nil, slots.contains(where: { $0.state == .failed }) { startChange(&actions) }
-    let entry = nextEntry
-    nextEntry += 1
-    length += Int64(size)
-    pendingBytes += size
-    pending.append(Pending(size: size, cumulativeLength: length, appendedAt: now, sentAt: now))
-    for index in 0..<striping.writeQuorum {
-      let slot = striping.slot(index, of: entry)
+    let first = nextEntry
+    nextEntry += EntryID(count)
+    for index in 0..<count {
+      let size = size(index)
+      length += Int64(size)
+      pendingBytes += size
+      pending.append(Pending(size: size, cumulativeLength: length, appendedAt: now, sentAt: now))
+    }
+    // Each further entry reaches one place more.
+    for index in 0..<min(striping.writeQuorum + count - 1, striping.ensembleSize) {
+      let slot = striping.slot(index, of: first)
       if slots[slot].state == .healthy {
-        actions.append(.send(entry, slot: slot, generation: slots[slot].generation))
+        actions.append(.send(first, slot: slot, generation: slots[slot].generation, count: count))
       }
     }
-    return entry
+    return first
   }
 
   /// The bookie at `slot` has the entry durably.
   mutating func acknowledged(_ entry: EntryID, slot: Int, generation: UInt32, _ actions: inout [Action]) {
+    acknowledged(CollectionOfOne(entry), slot: slot, generation: generation, &actions)
+  }
+
+  /// The same for many entries.
+  mutating func acknowledged(
+    _ entries: some Sequence<EntryID>, slot: Int, generation: UInt32, _ actions: inout [Action]
+  ) {
     guard failure == nil, slots.indices.contains(slot), slots[slot].generation == generation else { return }
-    let index = entry - lastAddConfirmed - 1
-    guard index >= 0 else { return arrived(entry, slot) }
-    guard index < Int64(pending.count), striping.contains(slot, for: entry) else { return }
-    pending[Int(index)].acks |= 1 << UInt64(slot)
-    if index == 0 { advance(&actions) }
+    for entry in entries {
+      let index = entry - lastAddConfirmed - 1
+      if index < 0 {
+        arrived(entry, slot)
+      } else if index < Int64(pending.count), striping.contains(slot, for: entry) {
+        pending[Int(index)].acks |= 1 << UInt64(slot)
+      }
+    }
+    advance(&actions)
   }
 
   /// The bookie at `slot` refused the entry, did not answer in time, or is gone.
@@ -322,12 +342,7 @@ struct LedgerWriter {
       return
     }
     // There may be a million of them.
-    var low = 0
-    var high = slots[slot].late.count
-    while low < high {
-      let middle = (low + high) / 2
-      if slots[slot].late[middle] < entry { low = middle + 1 } else { high = middle }
-    }
+    let low = slots[slot].late.partitioningIndex { $0 >= entry }
     if low < slots[slot].late.count, slots[slot].late[low] == entry { slots[slot].late.remove(at: low) }
   }
 

@@ -1,8 +1,8 @@
 /// What a ``LedgerWriter`` asks for, and what it is told.
 extension LedgerWriter {
   enum Action: Equatable {
-    /// Send the entry to the bookie at `slot`; the answer must name the generation.
-    case send(EntryID, slot: Int, generation: UInt32)
+    /// Of `count` entries from this one on, send the bookie at `slot` those that are its own. Answers must name the generation.
+    case send(EntryID, slot: Int, generation: UInt32, count: Int = 1)
     /// All entries up to this one are written.
     case confirm(through: EntryID)
     /// Find replacements, record the segment, then call `ensembleChanged` or `ensembleChangeFailed`.

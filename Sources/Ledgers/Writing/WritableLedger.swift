@@ -8,7 +8,8 @@ import Telemetry
 /// The one handle through which a ledger is written. Confined to `eventLoop`; only `close()` may be called anywhere.
 public final class WritableLedger: @unchecked Sendable {
   private struct Outgoing {
-    var bytes: EntryBytes
+    var ids: Range<EntryID>
+    var bytes: EntryRun
     var start: NIODeadline
     var completion: (Result<EntryID, LedgerError>) -> Void
   }
@@ -33,7 +34,7 @@ public final class WritableLedger: @unchecked Sendable {
   private var isPerforming = false
   private var isTimerScheduled = false
   private var connections: [BookieConnection] = []
-  /// From the first entry that is not confirmed on.
+  /// The runs that have an entry which is not confirmed.
   private var outgoing = Deque<Outgoing>()
   var closing: EventLoopPromise<CloseResult>?
   private var lateCopiesUntil: NIODeadline?
@@ -85,21 +86,28 @@ public final class WritableLedger: @unchecked Sendable {
   public func append(
     _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<EntryID, LedgerError>) -> Void
   ) {
+    append(EntryRun(head: header, body: body), completion: completion)
+  }
+
+  /// The same for a run that is not empty. `completion` is told the last of its entries that is stored: once, or part by part.
+  /// A failure is that of all the rest.
+  public func append(_ run: EntryRun, completion: @escaping (Result<EntryID, LedgerError>) -> Void) {
     eventLoop.assertInEventLoop()
     if let failure = writer.failure { return eventLoop.failLater(failure, completion) }
     guard closing == nil else { return eventLoop.failLater(.closed(id), completion) }
-    let size = header.readableBytes + body.readableBytes
     let limit = bookies.configuration.maximumFrameSize - 128
-    guard size <= limit else {
+    if run.byteCount > limit, let size = (0..<run.count).map(run.size).max(), size > limit {
       return eventLoop.failLater(
         .invalidRequest("an entry of \(size) bytes is larger than the limit of \(limit)."), completion)
     }
-    let entryHeader = LedgerEntryHeader(
-      ledgerID: id, entryID: writer.nextEntry, lastAddConfirmed: writer.lastAddConfirmed,
-      length: writer.length + Int64(size))
-    let now = NIODeadline.now()
-    outgoing.append(Outgoing(bytes: codec.encode(entryHeader, header, body), start: now, completion: completion))
-    _ = writer.append(size: size, now: now, &actions)
+    let (first, now) = (writer.nextEntry, NIODeadline.now())
+    let previous = LedgerEntryHeader(
+      ledgerID: id, entryID: first - 1, lastAddConfirmed: writer.lastAddConfirmed, length: writer.length)
+    outgoing.append(
+      Outgoing(
+        ids: first..<first + EntryID(run.count), bytes: codec.encode(run, after: previous), start: now,
+        completion: completion))
+    _ = writer.append(count: run.count, now: now, &actions) { run.size(at: $0) }
     perform()
   }
 
@@ -229,7 +237,7 @@ public final class WritableLedger: @unchecked Sendable {
       let action = actions[next]
       next += 1
       switch action {
-      case .send(let entry, let slot, let generation): send(entry, slot, generation)
+      case .send(let entry, let slot, let generation, let count): send(entry..<entry + EntryID(count), slot, generation)
       case .confirm(let through): confirm(through: through)
       case .changeEnsemble(let change): changeEnsemble(change)
       case .lookForBookies: lookForBookies()
@@ -243,25 +251,33 @@ public final class WritableLedger: @unchecked Sendable {
     if closing != nil { closeWhenIdle() }
   }
 
-  private func send(_ entry: EntryID, _ slot: Int, _ generation: UInt32) {
+  /// Sends entries of one run.
+  private func send(_ ids: Range<EntryID>, _ slot: Int, _ generation: UInt32) {
     if connections.isEmpty { connect() }
+    let index = outgoing.partitioningIndex { $0.ids.upperBound > ids.lowerBound }
     // Entries confirmed by an earlier action of the same batch are not waited for any more.
-    let index = entry - firstOutgoing
-    guard index >= 0, index < Int64(outgoing.count) else { return }
+    guard index < outgoing.count, ids.upperBound > firstOutgoing else { return }
+    let (first, bytes, striping) = (outgoing[index].ids.lowerBound, outgoing[index].bytes, writer.striping)
+    var entries: [AddRun.Entry] = []
+    entries.reserveCapacity(ids.count)
+    for entry in ids where striping.contains(slot, for: entry) {
+      entries.append(.init(id: entry, size: bytes.size(at: Int(entry - first))))
+    }
     connections[slot].add(
-      outgoing[Int(index)].bytes, ledgerID: id, entryID: entry, flags: [], key: key, receiver: self, slot: slot,
-      generation: generation)
+      AddRun(masterKey: key, ledgerID: id, bytes: bytes, firstEntryID: first, entries: entries), receiver: self,
+      slot: slot, generation: generation)
   }
 
   private var firstOutgoing: EntryID = 0
 
   private func confirm(through entry: EntryID) {
     let now = NIODeadline.now()
-    while firstOutgoing <= entry, let done = outgoing.popFirst() {
-      let confirmed = firstOutgoing
-      firstOutgoing += 1
-      bookies.figures.adds.latency.record(nanoseconds: (now - done.start).nanoseconds)
-      done.completion(.success(confirmed))
+    while firstOutgoing <= entry, let run = outgoing.first {
+      let end = min(entry + 1, run.ids.upperBound)
+      if end == run.ids.upperBound { outgoing.removeFirst() }
+      bookies.figures.adds.latency.record(nanoseconds: (now - run.start).nanoseconds, times: Int(end - firstOutgoing))
+      firstOutgoing = end
+      run.completion(.success(end - 1))
     }
   }
 
@@ -269,10 +285,10 @@ public final class WritableLedger: @unchecked Sendable {
     // A client that ends with nothing under way has lost nothing.
     logger.log(
       level: error == .shutDown && outgoing.isEmpty ? .debug : .warning, "Writing to a ledger failed.",
-      metadata: ["error": "\(error)", "pending": "\(outgoing.count)"])
+      metadata: ["error": "\(error)", "pending": "\(writer.nextEntry - firstOutgoing)"])
     while let lost = outgoing.popFirst() {
-      firstOutgoing += 1
-      bookies.figures.adds.failures += 1
+      bookies.figures.adds.failures += lost.ids.upperBound - firstOutgoing
+      firstOutgoing = lost.ids.upperBound
       lost.completion(.failure(error))
     }
   }
@@ -299,12 +315,12 @@ public final class WritableLedger: @unchecked Sendable {
 }
 
 extension WritableLedger: BookieAddReceiver {
-  func addAnswered(_ entry: EntryID, slot: Int, generation: UInt32, _ code: BookieReturnCode?) {
+  func addsAnswered(_ entries: ArraySlice<AddRun.Entry>, slot: Int, generation: UInt32, _ code: BookieReturnCode?) {
     if code == .ok {
-      writer.acknowledged(entry, slot: slot, generation: generation, &actions)
+      writer.acknowledged(entries.lazy.map(\.id), slot: slot, generation: generation, &actions)
     } else {
       let failure = LedgerWriter.Failure(code)
-      writer.failed(entry, slot: slot, generation: generation, failure, &actions)
+      for entry in entries { writer.failed(entry.id, slot: slot, generation: generation, failure, &actions) }
       scheduleTimer()
     }
     if !actions.isEmpty || closing != nil { perform() }

@@ -123,7 +123,8 @@ private final class ConnectionFeeder: ConnectionOwner {
   func received(_ bytes: ByteBuffer, on connection: Connection) {
     frames.feed(bytes)
     do {
-      while let frame = try frames.next() { received(frame, connection) }
+      while client == nil, let frame = try frames.next() { greeted(frame, connection) }
+      while let client, let whole = try frames.nextFrames() { try client.received(whole) }
     } catch {
       if client == nil, bytes.readableBytesView.starts(with: "HTTP/".utf8) {
         fail(
@@ -156,11 +157,7 @@ private final class ConnectionFeeder: ConnectionOwner {
     client?.closed(reason)
   }
 
-  private func received(_ frame: PulsarFrame, _ connection: Connection) {
-    if let client {
-      client.received(frame)
-      return
-    }
+  private func greeted(_ frame: PulsarFrame, _ connection: Connection) {
     guard case .other(let command) = frame.command else {
       fail("\(address) did not begin with CONNECTED")
       connection.close()

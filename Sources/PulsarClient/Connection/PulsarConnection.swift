@@ -25,8 +25,10 @@ public final class PulsarConnection: @unchecked Sendable {
   private let logger: Logger
   private let keepAliveInterval: TimeAmount
   private var requests: [UInt64: EventLoopPromise<ProtoBaseCommand>] = [:]
-  private var producers: [UInt64: any ConnectionProducer] = [:]
-  private var consumers: [UInt64: any ConnectionConsumer] = [:]
+  private var producers: [UInt64: any ConnectionProducer] = [:] { didSet { registrations += 1 } }
+  private var consumers: [UInt64: any ConnectionConsumer] = [:] { didSet { registrations += 1 } }
+  /// How often those have changed.
+  private var registrations = 0
   private var touched: [any ConnectionConsumer] = []
   private var nextID: UInt64 = 0
   private var heardSinceKeepAlive = true
@@ -192,14 +194,49 @@ public final class PulsarConnection: @unchecked Sendable {
 
   // MARK: - From the feeder
 
-  func received(_ frame: PulsarFrame) {
+  func received(_ frames: PulsarFrames) throws(PulsarWireError) {
     heardSinceKeepAlive = true
+    try frames.hand(to: Router(self))
+  }
+
+  /// Hands the frames of one buffer on. Most in a row are for the same producer or consumer, which it looks up once.
+  private final class Router: PulsarFrameHandler {
+    private let connection: PulsarConnection
+    private var producer: (id: UInt64, target: (any ConnectionProducer)?)?
+    private var consumer: (id: UInt64, target: (any ConnectionConsumer)?)?
+    private var registrations = 0
+
+    init(_ connection: PulsarConnection) { self.connection = connection }
+
+    func handle(_ message: MessageCommand, entry: Range<Int>, in bytes: ByteBuffer) {
+      forgetIfChanged()
+      if consumer?.id != message.consumerID {
+        consumer = (message.consumerID, connection.consumers[message.consumerID])
+        if let target = consumer?.target { connection.touched.append(target) }
+      }
+      if !entry.isEmpty { consumer?.target?.received(message: message, entry: bytes.subslice(entry)) }
+    }
+
+    func handle(_ receipt: SendReceiptCommand) {
+      forgetIfChanged()
+      if producer?.id != receipt.producerID {
+        producer = (receipt.producerID, connection.producers[receipt.producerID])
+      }
+      producer?.target?.received(receipt: receipt)
+    }
+
+    func handle(_ frame: PulsarFrame) { connection.received(frame) }
+
+    private func forgetIfChanged() {
+      if registrations != connection.registrations {
+        (producer, consumer, registrations) = (nil, nil, connection.registrations)
+      }
+    }
+  }
+
+  private func received(_ frame: PulsarFrame) {
     switch frame.command {
-    case .message(let message):
-      guard let consumer = consumers[message.consumerID], let entry = frame.payload else { return }
-      if touched.last !== consumer { touched.append(consumer) }
-      consumer.received(message: message, entry: entry)
-    case .sendReceipt(let receipt): producers[receipt.producerID]?.received(receipt: receipt)
+    case .message, .sendReceipt: IllegalEvent.note(in: "the router takes these itself")
     case .ping(let clockMs):
       var buffer = ByteBuffer(capacity: 32)
       PulsarFrameEncoder.encodePong(echoedClockMs: clockMs, into: &buffer)

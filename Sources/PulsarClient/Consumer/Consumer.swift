@@ -13,7 +13,7 @@ public final class Consumer: Sendable {
   let queue: MessageQueue
   private let source: PartitionConsumerSource
   private let list: PartitionList<PartitionConsumer>
-  private let timerLoop: any EventLoop
+  private let first: PartitionConsumer
   var partitions: [PartitionConsumer] { list.all }
 
   init(source: PartitionConsumerSource, first: PartitionConsumer, partitions: [PartitionConsumer]) {
@@ -23,7 +23,7 @@ public final class Consumer: Sendable {
     queue = source.queue
     self.source = source
     list = PartitionList(partitions)
-    timerLoop = first.eventLoop
+    self.first = first
     id = client.makeID()
     client.onClose(id) { [weak self] in await self?.close() }
     if first.partition >= 0, let interval = source.configuration.autoUpdatePartitionsInterval {
@@ -82,7 +82,7 @@ public final class Consumer: Sendable {
   ///
   /// - Throws: ``PulsarClientError`` when the consumer is closed or refused, `CancellationError`.
   public func receive() async throws -> ReceivedMessage {
-    guard let message = try await queue.next(timeout: nil, on: timerLoop) else {
+    guard let message = try await queue.next(timeout: nil, on: first.eventLoop) else {
       throw PulsarClientError.closed
     }
     return message
@@ -90,7 +90,7 @@ public final class Consumer: Sendable {
 
   /// The next message, or `nil` if none came in time.
   public func receive(timeout: TimeAmount) async throws -> ReceivedMessage? {
-    try await queue.next(timeout: timeout, on: timerLoop)
+    try await queue.next(timeout: timeout, on: first.eventLoop)
   }
 
   /// The messages that are there, at least one; waits for the first.
@@ -102,8 +102,8 @@ public final class Consumer: Sendable {
   public func receive(atMost count: Int, timeout: TimeAmount? = nil) async throws -> [ReceivedMessage] {
     let available = queue.takeAvailable(atMost: count)
     if !available.isEmpty { return available }
-    guard let first = try await queue.next(timeout: timeout, on: timerLoop) else { return [] }
-    return [first] + queue.takeAvailable(atMost: count - 1)
+    guard let message = try await queue.next(timeout: timeout, on: first.eventLoop) else { return [] }
+    return [message] + queue.takeAvailable(atMost: count - 1)
   }
 
   /// All messages, until the consumer is closed.
@@ -138,6 +138,16 @@ public final class Consumer: Sendable {
 
   /// The message is done: it is not delivered again. The broker hears of it within the group time.
   public func acknowledge(_ id: MessageID) { partition(of: id)?.submit(.acknowledge(id)) }
+
+  /// The messages are done. That costs less than saying it of each.
+  public func acknowledge(_ messages: [ReceivedMessage]) {
+    var rest = messages.map(\.id)[...]
+    while let first = rest.first {
+      let ids = rest.prefix { $0.partition == first.partition }
+      partition(of: first)?.submit(.acknowledgeAll(ids))
+      rest = rest.dropFirst(ids.count)
+    }
+  }
 
   /// The message and all before it on its partition are done. Not for shared subscriptions.
   public func acknowledgeCumulative(_ message: ReceivedMessage) { acknowledgeCumulative(message.id) }
@@ -238,7 +248,8 @@ public final class Consumer: Sendable {
   }
 
   private func partition(of id: MessageID) -> PartitionConsumer? {
-    let index = max(0, Int(id.partition))
+    guard id.partition > 0 else { return first }
+    let index = Int(id.partition)
     let partitions = self.partitions
     return index < partitions.count ? partitions[index] : nil
   }

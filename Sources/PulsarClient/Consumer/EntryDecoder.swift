@@ -16,17 +16,23 @@ struct EntryDecoder {
   struct Part {
     var index: Int32
     var payload: ByteBuffer
-    var single: SingleMessageMetadata?
+    var key: String?
+    var properties: [MessageProperty]?
+    var sequenceID: UInt64
+    var eventTimeMs: Int64
   }
 
-  let header: EntryHeader
+  let payload: ByteBuffer
   let metadata: MessageMetadataView
 
+  @inline(__always)
   init(_ entry: ByteBuffer) throws(Corrupt) {
     do {
-      header = try EntryHeader.parse(entry)
-      try header.verifyChecksum()
-      metadata = try MessageMetadataView(header.metadata)
+      let layout = try entry.withUnsafeReadableBytes(EntryLayout.init)
+      try entry.withUnsafeReadableBytes(layout.verifyChecksum)
+      metadata = MessageMetadataView(
+        entry.subslice(layout.metadata), facts: try entry.withUnsafeReadableBytes(layout.facts))
+      payload = entry.subslice(layout.metadata.upperBound..<entry.readableBytes)
     } catch {
       let reason: ProtoCommandAck.ValidationError =
         if case .checksumMismatch = error { .checksumMismatch } else { .batchDeSerializeError }
@@ -38,8 +44,12 @@ struct EntryDecoder {
   var messageCount: Int { min(metadata.messageCount, max(1, Int(PulsarProtocol.defaultMaxMessageSize))) }
   var isBatch: Bool { metadata.numMessagesInBatch != nil }
 
+  @inline(__always)
   func decompress(_ payload: ByteBuffer, limit: Int) throws(Corrupt) -> ByteBuffer {
-    guard metadata.compression != .none else { return payload }
+    metadata.compression == .none ? payload : try expand(payload, limit: limit)
+  }
+
+  private func expand(_ payload: ByteBuffer, limit: Int) throws(Corrupt) -> ByteBuffer {
     guard let codec = metadata.compression.codec else {
       throw Corrupt(
         reason: .decompressionError, description: "compression \(metadata.compression.rawValue) is not known here",
@@ -66,7 +76,12 @@ struct EntryDecoder {
     do {
       while let message = try reader.next() {
         if message.metadata.compactedOut { continue }
-        parts.append(Part(index: Int32(message.index), payload: message.payload, single: message.metadata))
+        parts.append(
+          Part(
+            index: Int32(message.index), payload: message.payload, key: message.metadata.partitionKey,
+            properties: message.metadata.properties.isEmpty ? nil : message.metadata.properties,
+            sequenceID: message.metadata.sequenceID ?? metadata.sequenceID &+ UInt64(message.index),
+            eventTimeMs: message.metadata.eventTimeMs))
       }
     } catch {
       throw Corrupt(reason: .batchDeSerializeError, description: "\(error)", permits: messageCount)
@@ -74,14 +89,11 @@ struct EntryDecoder {
     return parts
   }
 
-  func message(_ part: Part, id: MessageID, topic: String, redeliveryCount: Int) -> ReceivedMessage {
-    let single = part.single
-    return ReceivedMessage(
-      id: id, topic: topic, payload: part.payload,
-      key: single?.partitionKey ?? (single == nil ? metadata.partitionKey : nil),
-      properties: single?.properties ?? metadata.properties, producerName: metadata.producerName,
-      sequenceID: single.map { $0.sequenceID ?? metadata.sequenceID &+ UInt64(part.index) } ?? metadata.sequenceID,
-      publishTimeMs: metadata.publishTimeMs, eventTimeMs: single?.eventTimeMs ?? metadata.eventTimeMs,
-      redeliveryCount: redeliveryCount, replicatedFrom: metadata.replicatedFrom, schemaVersion: metadata.schemaVersion)
+  /// The one message of an entry that is no batch.
+  func whole(_ payload: ByteBuffer) -> Part {
+    Part(
+      index: -1, payload: payload, key: metadata.partitionKey,
+      properties: metadata.hasProperties ? metadata.properties : nil, sequenceID: metadata.sequenceID,
+      eventTimeMs: metadata.eventTimeMs)
   }
 }

@@ -3,10 +3,11 @@ import Queues
 
 /// The messages of all partitions of a consumer that wait to be received, and the tasks that wait for messages.
 final class MessageQueue: Sendable {
+  /// What is left of the messages that came together; never none.
   private struct Item {
     var partition: Int
     var epoch: UInt64
-    var message: ReceivedMessage
+    var messages: ArraySlice<ReceivedMessage>
   }
 
   private struct Waiter {
@@ -24,13 +25,19 @@ final class MessageQueue: Sendable {
     var cancelled: Set<UInt64> = []
 
     mutating func take() -> (message: ReceivedMessage, partition: Int, grant: Int?)? {
-      guard let item = items.popFirst() else { return nil }
-      return (item.message, item.partition, account(item))
+      take(atMost: 1).map { ($0.messages[$0.messages.startIndex], $0.partition, $0.grant) }
     }
 
-    mutating func account(_ item: Item) -> Int? {
-      lastTaken[item.partition] = item.message.id
-      return permits[item.partition].free(1, epoch: item.epoch)
+    mutating func take(atMost count: Int) -> (messages: ArraySlice<ReceivedMessage>, partition: Int, grant: Int?)? {
+      guard let item = items.first else { return nil }
+      let taken = item.messages.prefix(count)
+      if taken.count == item.messages.count {
+        items.removeFirst()
+      } else {
+        items[0].messages = item.messages.dropFirst(count)
+      }
+      lastTaken[item.partition] = taken.last?.id
+      return (taken, item.partition, permits[item.partition].free(taken.count, epoch: item.epoch))
     }
   }
 
@@ -73,9 +80,9 @@ final class MessageQueue: Sendable {
   /// Forgets what waits of a partition while the consumer stays open; the permits are given back.
   func drop(_ partition: Int) {
     let grant = state.withLockedValue { state -> Int? in
-      let before = state.items.count
+      let count = state.items.reduce(0) { $0 + ($1.partition == partition ? $1.messages.count : 0) }
       state.items.removeAll { $0.partition == partition }
-      return state.permits[partition].free(before - state.items.count, epoch: state.permits[partition].epoch)
+      return state.permits[partition].free(count, epoch: state.permits[partition].epoch)
     }
     if let grant { onPermits(partition, grant) }
   }
@@ -95,14 +102,11 @@ final class MessageQueue: Sendable {
     let grant = state.withLockedValue { state -> Int? in
       guard epoch == state.permits[partition].epoch else { return nil }
       var grant = dropped > 0 ? state.permits[partition].free(dropped, epoch: epoch) : nil
-      for message in messages {
-        let item = Item(partition: partition, epoch: epoch, message: message)
-        if let waiter = state.waiters.popFirst() {
-          if let more = state.account(item) { grant = (grant ?? 0) + more }
-          ready.append((waiter.continuation, message))
-        } else {
-          state.items.append(item)
-        }
+      if !messages.isEmpty { state.items.append(Item(partition: partition, epoch: epoch, messages: messages[...])) }
+      // Tasks wait only while nothing is there: what they get is of this partition.
+      while !state.waiters.isEmpty, let (message, _, more) = state.take() {
+        if let more { grant = (grant ?? 0) + more }
+        ready.append((state.waiters.removeFirst().continuation, message))
       }
       return grant
     }
@@ -130,8 +134,8 @@ final class MessageQueue: Sendable {
     var grants: [(Int, Int)] = []
     let messages = state.withLockedValue { state in
       var messages: [ReceivedMessage] = []
-      while messages.count < count, let (message, partition, grant) = state.take() {
-        messages.append(message)
+      while messages.count < count, let (taken, partition, grant) = state.take(atMost: count - messages.count) {
+        messages += taken
         if let grant { grants.append((partition, grant)) }
       }
       return messages

@@ -31,6 +31,8 @@ extension PartitionConsumer {
       case .acknowledgeCumulative(let id, let receipt):
         if let receipt { receiptWaiters.append(receipt) }
         acks.acknowledgeCumulative(id)
+      case .acknowledgeAll(let ids):
+        for id in ids where acks.acknowledge(id) { sendAcknowledgements() }
       case .negativeAcknowledge(let id):
         for entry in acks.entries(of: id) { nacks.add(entry, now: .now()) }
         scheduleRedelivery()

@@ -14,6 +14,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
     /// The promise is kept when the broker has confirmed it.
     case acknowledge(MessageID, EventLoopPromise<Void>? = nil)
     case acknowledgeCumulative(MessageID, EventLoopPromise<Void>? = nil)
+    case acknowledgeAll(ArraySlice<MessageID>)
     case negativeAcknowledge(MessageID)
   }
 
@@ -48,10 +49,12 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   var resumeAt: AckTracker.Entry?
   private(set) var isActive = true
   var hasReachedEnd = false
-  private(set) var corruptEntries = 0
+  var corruptEntries = 0
   private var isConnectPending = false
   var epoch: UInt64 = 0
   var gathered: [ReceivedMessage] = []
+  /// Of the last entry.
+  var sender: ReceivedMessage.Sender?
   var dropped = 0
   var ackTimer: Scheduled<Void>?
   var nackTimer: Scheduled<Void>?
@@ -225,111 +228,6 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   }
 
   // MARK: - From the connection
-
-  func received(message: MessageCommand, entry: ByteBuffer) {
-    guard case .open = state else { return }
-    if isSeeking {
-      heldWhileSeeking.append((message, entry))
-      return
-    }
-    do {
-      try take(message, EntryDecoder(entry))
-    } catch {
-      corruptEntries += 1
-      dropped += error.permits
-      logger.warning(
-        "an entry of \(topic) at \(message.messageID.ledgerID):\(message.messageID.entryID) is of no use: \(error.description)"
-      )
-      guard case .open(let connection) = state else { return }
-      connection.send(
-        AckCommand(
-          consumerID: id, type: .individual,
-          messageIDs: [MessageIDData(ledgerID: message.messageID.ledgerID, entryID: message.messageID.entryID)],
-          validationError: error.reason))
-    }
-  }
-
-  private func take(_ command: MessageCommand, _ decoder: EntryDecoder) throws(EntryDecoder.Corrupt) {
-    let entry = AckTracker.Entry(ledgerID: command.messageID.ledgerID, entryID: command.messageID.entryID)
-    let metadata = decoder.metadata
-    if metadata.markerType != nil {
-      dropped += 1
-      acknowledgeNow(entry)
-      return
-    }
-    var payload = decoder.header.payload
-    if metadata.isEncrypted {
-      // Only the application has the keys: it gets the bytes as they are.
-      offer(decoder, .init(index: -1, payload: payload), entry, 0, command)
-      dropped += decoder.messageCount - 1
-      return
-    }
-    if metadata.isChunk, let uuid = metadata.uuid {
-      resumeAt = nil  // from here on the assembler knows
-      let outcome = chunks.add(
-        uuid: uuid, chunk: Int(metadata.chunkID ?? -1), of: Int(metadata.numChunksFromMessage ?? 0),
-        total: Int(metadata.totalChunkMessageSize ?? 0), payload: payload, entry: entry)
-      guard case .complete(let whole) = outcome else {
-        dropped += 1
-        return
-      }
-      do {
-        payload = try decoder.decompress(whole.payload, limit: configuration.maxMessageBytes)
-      } catch {
-        // The last chunk is acknowledged with the reason; the others go with it.
-        for chunk in whole.entries.dropLast() { acknowledgeNow(chunk) }
-        throw error
-      }
-      acks.delivered(chunks: whole.entries)
-      let begin = whole.entries.first.map { MessageID.Chunk(ledgerID: $0.ledgerID, entryID: $0.entryID) }
-      offer(decoder, .init(index: -1, payload: payload), entry, 0, command, firstChunk: begin)
-      return
-    }
-    payload = try decoder.decompress(payload, limit: configuration.maxMessageBytes)
-    guard decoder.isBatch else {
-      offer(decoder, .init(index: -1, payload: payload), entry, 0, command)
-      return
-    }
-    let parts = try decoder.parts(of: payload)
-    let count = decoder.messageCount
-    let wanted = acks.delivered(batch: entry, count: count, ackSet: command.ackSet)
-    dropped += count - parts.count
-    for part in parts {
-      if wanted.contains(Int(part.index)) {
-        offer(decoder, part, entry, Int32(clamping: count), command)
-      } else {
-        dropped += 1
-      }
-    }
-  }
-
-  private func acknowledgeNow(_ entry: AckTracker.Entry) {
-    if acks.acknowledge(MessageID(ledgerID: entry.ledgerID, entryID: entry.entryID)) { sendAcknowledgements() }
-  }
-
-  private func offer(
-    _ decoder: EntryDecoder, _ part: EntryDecoder.Part, _ entry: AckTracker.Entry, _ batchSize: Int32,
-    _ command: MessageCommand, firstChunk: MessageID.Chunk? = nil
-  ) {
-    let id = MessageID(
-      ledgerID: entry.ledgerID, entryID: entry.entryID, partition: partition, batchIndex: part.index,
-      batchSize: batchSize, firstChunk: firstChunk)
-    if let start, start.drops(id) {
-      dropped += 1
-      return
-    }
-    gathered.append(decoder.message(part, id: id, topic: topic, redeliveryCount: Int(command.redeliveryCount)))
-  }
-
-  func receivedAll() {
-    guard !gathered.isEmpty || dropped > 0 else { return }
-    let messages = gathered
-    let count = dropped
-    gathered = []
-    gathered.reserveCapacity(messages.count)
-    dropped = 0
-    queue.offer(messages, dropped: count, partition: index, epoch: epoch)
-  }
 
   func activeChanged(_ isActive: Bool) { self.isActive = isActive }
 

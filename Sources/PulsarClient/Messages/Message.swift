@@ -10,7 +10,12 @@ public struct Message: Sendable {
   /// Orders within Key_Shared subscriptions, in place of ``key``.
   public var orderingKey: ByteBuffer?
   /// Text for consumers, beside the payload.
-  public var properties: [MessageProperty]
+  public var properties: [MessageProperty] {
+    get { someProperties ?? [] }
+    set { someProperties = newValue.isEmpty ? nil : newValue }
+  }
+  /// Unlike an empty array, nil costs nothing to copy.
+  private(set) var someProperties: [MessageProperty]?
   /// The application's own time, in milliseconds since 1970; 0 is none.
   public var eventTimeMs: Int64
   /// The application's own sequence number; the producer's next one without it.
@@ -28,7 +33,7 @@ public struct Message: Sendable {
     self.payload = payload
     self.key = key
     self.orderingKey = orderingKey
-    self.properties = properties
+    someProperties = properties.isEmpty ? nil : properties
     self.eventTimeMs = eventTimeMs
     self.sequenceID = sequenceID
     self.replicateTo = replicateTo

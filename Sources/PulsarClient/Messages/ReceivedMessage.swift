@@ -6,15 +6,15 @@ public struct ReceivedMessage: Sendable {
   /// Where it is.
   public let id: MessageID
   /// The topic, with its partition.
-  public let topic: String
+  public var topic: String { sender.topic }
   /// What was published, decompressed.
   public let payload: ByteBuffer
   /// Its key.
   public let key: String?
   /// Text beside the payload.
-  public let properties: [MessageProperty]
+  public var properties: [MessageProperty] { someProperties ?? [] }
   /// Who published it.
-  public let producerName: String
+  public var producerName: String { sender.metadata.producerName }
   /// The producer's number for it.
   public let sequenceID: UInt64
   /// When it was published, in milliseconds since 1970.
@@ -24,9 +24,24 @@ public struct ReceivedMessage: Sendable {
   /// How often it was delivered before.
   public let redeliveryCount: Int
   /// The region that it was published in, if it came from another.
-  public let replicatedFrom: String?
+  public var replicatedFrom: String? { sender.metadata.replicatedFrom }
   /// Version of its schema, if it has one.
-  public let schemaVersion: ByteBuffer?
+  public var schemaVersion: ByteBuffer? { sender.metadata.schemaVersion }
+
+  let someProperties: [MessageProperty]?
+  let sender: Sender
+
+  /// What the messages of one producer have in common: those that come in a row share it.
+  final class Sender: Sendable {
+    let topic: String
+    let metadata: MessageMetadataView
+
+    init(topic: String, _ metadata: MessageMetadataView) {
+      self.topic = topic
+      // A copy: it must not keep all that was read with it.
+      self.metadata = MessageMetadataView(ByteBuffer(bytes: metadata.encoded.readableBytesView), facts: metadata.facts)
+    }
+  }
 
   /// The value of the first property of that name.
   public func property(_ key: String) -> String? {

@@ -26,17 +26,15 @@ extension PartitionProducer {
       release(messages: entry.messages, bytes: entry.bytes)
       let id = receipt.messageID
       let isBatch = entry.payload.isBatch
-      if let chunk = entry.payload.chunk, chunk.index == 0 {
+      if entry.payload.chunk == 0 {
         firstChunk = id.map { MessageID.Chunk(ledgerID: $0.ledgerID, entryID: $0.entryID) }
       }
       let begin = entry.payload.chunk == nil ? nil : firstChunk
-      for (index, completion) in entry.payload.completions.enumerated() {
-        completion(
-          .success(
-            MessageID(
-              ledgerID: id?.ledgerID ?? -1, entryID: id?.entryID ?? -1, partition: partition,
-              batchIndex: isBatch ? Int32(index) : -1, batchSize: isBatch ? Int32(entry.messages) : 0,
-              firstChunk: begin)))
+      entry.payload.completions.tell { index in
+        .success(
+          MessageID(
+            ledgerID: id?.ledgerID ?? -1, entryID: id?.entryID ?? -1, partition: partition,
+            batchIndex: isBatch ? Int32(index) : -1, batchSize: isBatch ? Int32(entry.messages) : 0, firstChunk: begin))
       }
       notifyFlushed()
     }
@@ -114,7 +112,7 @@ extension PartitionProducer {
     for entry in pending.removeAll() { fail(entry.payload.completions, entry.bytes, entry.messages, error) }
     if batch.count > 0 {
       let count = batch.count
-      let completions = batchCompletions
+      let completions = SentEntry.Completions(batch: batchCompletions)
       let reserved = batchReserved
       batchTimer?.cancel()
       batchTimer = nil
@@ -127,9 +125,9 @@ extension PartitionProducer {
     notifyFlushed()
   }
 
-  func fail(_ completions: [Completion], _ bytes: Int, _ count: Int, _ error: PulsarClientError) {
+  func fail(_ completions: SentEntry.Completions, _ bytes: Int, _ count: Int, _ error: PulsarClientError) {
     release(messages: count, bytes: bytes)
-    for completion in completions { completion(.failure(error)) }
+    completions.tell { _ in .failure(error) }
   }
 
   func notifyFlushed() {

@@ -4,6 +4,10 @@ import EventLoops
 import PulsarWire
 
 extension PartitionProducer {
+  /// Payloads up to this size are copied behind their frames: cheaper than a buffer of their own.
+  private static let copyLimit = 4096
+  private static let framesLimit = 60 * 1024
+
   /// Takes a message for which room was reserved.
   func enqueue(_ message: Message, _ completion: @escaping Completion) {
     eventLoop.assertInEventLoop()
@@ -24,7 +28,7 @@ extension PartitionProducer {
       configuration.batchingEnabled && message.replicateTo == nil && message.deliverAtTimeMs == nil
       && !(configuration.chunkingEnabled && message.payload.readableBytes > entryLimit)
     guard batches else {
-      sendBatch()
+      if batch.count > 0 { sendBatch() }
       sendSingle(message, sequence, completion)
       return
     }
@@ -39,12 +43,12 @@ extension PartitionProducer {
       sendBatch()
     }
     if batch.count == 0 {
-      batch = BatchBuilder(capacity: min(configuration.batchingMaxBytes, max(4096, size)))
+      batch = BatchBuilder(capacity: min(configuration.batchingMaxBytes, max(4096, size, lastBatchBytes)))
       batchFirst = (sequence, message)
       if configuration.batchingMaxPublishDelay > .zero {
-        batchTimer = eventLoop.scheduleTask(in: configuration.batchingMaxPublishDelay) { [weak self] in
-          self?.batchTimer = nil
-          self?.sendBatch()
+        batchTimer = eventLoop.scheduleTask(in: configuration.batchingMaxPublishDelay) {
+          self.batchTimer = nil
+          self.sendBatch()
         }
       }
     }
@@ -65,8 +69,9 @@ extension PartitionProducer {
     batchTimer?.cancel()
     batchTimer = nil
     let count = batch.count
-    let completions = batchCompletions
+    let completions = SentEntry.Completions(batch: batchCompletions)
     let payload = batch.finish()
+    lastBatchBytes = payload.readableBytes
     let reserved = batchReserved
     batchCompletions = []
     batchFirst = nil
@@ -77,30 +82,31 @@ extension PartitionProducer {
     metadata.partitionKey = first.message.key
     metadata.orderingKey = first.message.orderingKey
     send(
-      metadata, payload, reserved: reserved, sequence: first.sequence, last: batchLastSequence, count: count,
+      &metadata, payload, reserved: reserved, sequence: first.sequence, last: batchLastSequence, count: count,
       completions)
   }
 
   private func sendSingle(_ message: Message, _ sequence: UInt64, _ completion: @escaping Completion) {
-    var metadata = MessageMetadata(producerName: name, sequenceID: sequence, publishTimeMs: WallClock.nowMs())
-    metadata.properties = message.properties
-    metadata.partitionKey = message.key
-    metadata.orderingKey = message.orderingKey
-    metadata.eventTimeMs = message.eventTimeMs
-    metadata.deliverAtTimeMs = message.deliverAtTimeMs
-    if let replicateTo = message.replicateTo {
-      metadata.replicateTo = replicateTo.isEmpty ? ["__local__"] : replicateTo
-    }
+    // One value serves all messages: making it anew costs more than encoding it.
+    single.sequenceID = sequence
+    single.publishTimeMs = time.wallMs
+    single.partitionKey = message.key
+    single.orderingKey = message.orderingKey
+    single.eventTimeMs = message.eventTimeMs
+    single.deliverAtTimeMs = message.deliverAtTimeMs
+    if let properties = message.someProperties { single.properties = properties }
+    if let replicateTo = message.replicateTo { single.replicateTo = replicateTo.isEmpty ? ["__local__"] : replicateTo }
     send(
-      metadata, message.payload, reserved: message.payload.readableBytes, sequence: sequence, last: sequence, count: 1,
-      [completion])
+      &single, message.payload, reserved: message.payload.readableBytes, sequence: sequence, last: sequence, count: 1,
+      .init(only: completion))
+    if !single.properties.isEmpty { single.properties = [] }
+    if !single.replicateTo.isEmpty { single.replicateTo = [] }
   }
 
   private func send(
-    _ metadata: MessageMetadata, _ payload: ByteBuffer, reserved: Int, sequence: UInt64, last: UInt64, count: Int,
-    _ completions: [Completion]
+    _ metadata: inout MessageMetadata, _ payload: ByteBuffer, reserved: Int, sequence: UInt64, last: UInt64, count: Int,
+    _ completions: SentEntry.Completions
   ) {
-    var metadata = metadata
     var payload = payload
     metadata.schemaVersion = schemaVersion
     if configuration.compression != .none {
@@ -125,15 +131,18 @@ extension PartitionProducer {
       return
     }
     sendEntry(
-      metadata, payload, reserved: reserved, sequence: sequence, last: last, count: count, chunk: nil, completions)
+      &metadata, size: front, payload, reserved: reserved, sequence: sequence, last: last, count: count, chunk: nil,
+      completions)
   }
 
   /// Bytes of an entry, beyond which a message is cut into chunks.
   private var entryLimit: Int { min(maxMessageSize, max(1, configuration.chunkMaxMessageSize ?? .max)) }
 
   /// Cuts a message that is too large for one entry. Its chunks share its sequence id, and follow one another.
+  @inline(never)
   private func sendChunks(
-    _ metadata: MessageMetadata, _ payload: ByteBuffer, reserved: Int, sequence: UInt64, _ completions: [Completion]
+    _ metadata: MessageMetadata, _ payload: ByteBuffer, reserved: Int, sequence: UInt64,
+    _ completions: SentEntry.Completions
   ) {
     guard
       let plan = ChunkPlan(
@@ -155,45 +164,64 @@ extension PartitionProducer {
       let isLast = index == plan.count - 1
       // The message is one: what was reserved, and who waits, belong to its last chunk.
       sendEntry(
-        front, piece, reserved: isLast ? reserved : 0, sequence: sequence, last: sequence, count: isLast ? 1 : 0,
-        chunk: (index, plan.count), isLast ? completions : [])
+        &front, size: EntryEncoder.frontSize(front), piece, reserved: isLast ? reserved : 0, sequence: sequence,
+        last: sequence, count: isLast ? 1 : 0,
+        chunk: index, isLast ? completions : .init())
     }
   }
 
   private func sendEntry(
-    _ metadata: MessageMetadata, _ payload: ByteBuffer, reserved: Int, sequence: UInt64, last: UInt64, count: Int,
-    chunk: (index: Int, count: Int)?, _ completions: [Completion]
+    _ metadata: inout MessageMetadata, size front: Int, _ payload: ByteBuffer, reserved: Int, sequence: UInt64,
+    last: UInt64,
+    count: Int,
+    chunk: Int?, _ completions: SentEntry.Completions
   ) {
-    var entry = ByteBufferAllocator().buffer(capacity: 128)
-    EntryEncoder.encode(metadata, payload: payload, into: &entry)
-    let entrySize = entry.readableBytes + payload.readableBytes
-    var header = ByteBufferAllocator().buffer(capacity: 64 + entry.readableBytes)
+    let frames = unsent ?? beginFrames()
+    let (start, size, isLarge) = (
+      frames.bytes.writerIndex, front + payload.readableBytes, payload.readableBytes > Self.copyLimit
+    )
     PulsarFrameEncoder.encode(
       SendCommand(
         producerID: id, sequenceID: sequence, numMessages: chunk == nil ? Int32(count) : 1,
-        highestSequenceID: last == sequence ? nil : last, isChunk: chunk != nil),
-      payloadLength: entrySize, into: &header)
-    header.writeImmutableBuffer(entry)
+        highestSequenceID: last == sequence ? nil : last, isChunk: chunk != nil), payloadLength: size,
+      into: &frames.bytes)
+    EntryEncoder.encode(metadata, payload: payload, frontSize: front, into: &frames.bytes)
+    if !isLarge { frames.bytes.writeImmutableBuffer(payload) }
+    let isBatch = metadata.numMessagesInBatch != nil
     pending.append(
       .init(
-        firstSequence: sequence, lastSequence: last, messages: count, bytes: reserved, enqueuedAt: .now(),
-        payload: Sent(
-          header: header, payload: payload, size: entrySize, isBatch: metadata.numMessagesInBatch != nil, chunk: chunk,
-          completions: completions)))
+        firstSequence: sequence, lastSequence: last, messages: count, bytes: reserved,
+        enqueuedAt: isBatch ? .now() : time.now,
+        payload: SentEntry(
+          frames: frames, frame: start..<frames.bytes.writerIndex, payload: isLarge ? payload : ByteBuffer(),
+          size: size, isBatch: isBatch, chunk: chunk, completions: completions)))
     entriesSent += 1
-    guard case .open(let connection) = state else { return }
-    connection.write(header)
-    connection.write(payload)
-    scheduleFlush(connection)
+    if isLarge {
+      writeFrames()?.write(payload)
+    } else if frames.bytes.readableBytes >= Self.framesLimit {
+      _ = writeFrames()
+    }
   }
 
   /// One flush for all that is sent in one turn of the loop.
-  private func scheduleFlush(_ connection: PulsarConnection) {
-    guard !needsFlush else { return }
-    needsFlush = true
-    eventLoop.assumeIsolated().execute {
-      self.needsFlush = false
-      connection.flush()
+  private func beginFrames() -> SentEntry.Frames {
+    if !needsFlush {
+      needsFlush = true
+      eventLoop.execute {
+        self.needsFlush = false
+        self.writeFrames()?.flush()
+      }
     }
+    let frames = SentEntry.Frames()
+    unsent = frames
+    return frames
+  }
+
+  /// Hands the frames to the connection and returns it. Without one, they go out when there is one again.
+  private func writeFrames() -> PulsarConnection? {
+    let frames = unsent.take()
+    guard case .open(let connection) = state else { return nil }
+    if let frames { connection.write(frames.bytes) }
+    return connection
   }
 }

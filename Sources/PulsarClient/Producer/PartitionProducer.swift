@@ -10,17 +10,6 @@ import Transport
 final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   typealias Completion = @Sendable (Result<MessageID, PulsarClientError>) -> Void
 
-  /// What is kept of an entry until its receipt: the frame for a resend, and whom to tell.
-  struct Sent {
-    var header: ByteBuffer
-    var payload: ByteBuffer
-    var size: Int
-    var isBatch: Bool
-    /// Which chunk of its message it is; `nil` for an entry that is whole.
-    var chunk: (index: Int, count: Int)?
-    var completions: [Completion]
-  }
-
   enum State {
     case connecting
     case open(PulsarConnection)
@@ -42,11 +31,16 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   var trouble: PulsarClientError?
   private var epoch: UInt64 = 0
   private(set) var schemaVersion: ByteBuffer?
-  var pending = PendingSends<Sent>()
+  var pending = PendingSends<SentEntry>()
+  /// The frames that have not gone to the connection yet.
+  var unsent: SentEntry.Frames?
+  /// Of the message that is sent by itself.
+  var single = MessageMetadata(producerName: "", sequenceID: 0, publishTimeMs: 0)
   var batch = BatchBuilder()
   var batchFirst: (sequence: UInt64, message: Message)?
   var batchLastSequence: UInt64 = 0
   var batchReserved = 0
+  var lastBatchBytes = 0
   var batchCompletions: [Completion] = []
   var batchTimer: Scheduled<Void>?
   private var timeoutTask: RepeatedTask?
@@ -58,13 +52,21 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   var firstChunk: MessageID.Chunk?
   /// The largest entry that the broker takes, as far as it is known.
   private(set) var maxMessageSize = PulsarProtocol.defaultMaxMessageSize
+  /// When messages were last taken from the inbox.
+  private(set) var time = (now: NIODeadline.distantPast, wallMs: Int64(0))
   var needsFlush = false
   var isClosing = false
 
+  private struct Submitted {
+    let message: Message
+    let completion: Completion
+  }
+
   /// What other threads may see: messages on their way to the loop, how much waits, and who waits for room.
   private struct Room {
-    var inbox: [(message: Message, completion: Completion)] = []
+    var inbox: [Submitted] = []
     var isDrainScheduled = false
+    var isWakingScheduled = false
     var messages = 0
     var bytes = 0
     var waiters: [CheckedContinuation<Void, Never>] = []
@@ -99,7 +101,7 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
       else { return (false, false) }
       room.messages += 1
       room.bytes += bytes
-      room.inbox.append((message, completion))
+      room.inbox.append(Submitted(message: message, completion: completion))
       defer { room.isDrainScheduled = true }
       return (true, !room.isDrainScheduled)
     }
@@ -113,7 +115,8 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
       defer { room.inbox = [] }
       return room.inbox
     }
-    for (message, completion) in messages { enqueue(message, completion) }
+    time = (.now(), WallClock.nowMs())
+    for next in messages { enqueue(next.message, next.completion) }
   }
 
   /// Waits until something was stored, then a reservation is worth another try; any thread.
@@ -132,10 +135,21 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   }
 
   func release(messages: Int, bytes: Int) {
-    let waiters = room.withLockedValue { room in
+    let wakes = room.withLockedValue { room in
       room.messages -= messages
       room.bytes -= bytes
-      defer { room.waiters.removeAll() }
+      guard !room.isWakingScheduled, !room.waiters.isEmpty else { return false }
+      room.isWakingScheduled = true
+      return true
+    }
+    // Behind all receipts of this read: whoever waits then finds room for many.
+    if wakes { eventLoop.execute { self.wakeWaiters() } }
+  }
+
+  private func wakeWaiters() {
+    let waiters = room.withLockedValue { room in
+      room.isWakingScheduled = false
+      defer { room.waiters = [] }
       return room.waiters
     }
     for waiter in waiters { waiter.resume() }
@@ -152,8 +166,9 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     let interval = TimeAmount.milliseconds(250)
     try await eventLoop.submit {
       guard let timeout = self.configuration.sendTimeout else { return }
-      self.timeoutTask = self.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [weak self] _ in
-        self?.failTimedOut(timeout)
+      // Until it ends. One weak reference would slow down every other reference to it.
+      self.timeoutTask = self.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
+        self.failTimedOut(timeout)
       }
     }.get()
   }
@@ -195,6 +210,7 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     trouble = nil
     backoff.reset()
     name = success.producerName
+    single.producerName = name
     if success.hasSchemaVersion { schemaVersion = ByteBuffer(bytes: success.schemaVersion) }
     if configuration.initialSequenceID == nil, lastSequencePushed < success.lastSequenceID {
       lastSequencePushed = success.lastSequenceID
@@ -209,8 +225,9 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
         .messageTooLarge(size: entry.payload.size, limit: maxMessageSize))
     }
     notifyFlushed()
+    unsent = nil
     for entry in pending.entries {
-      connection.write(entry.payload.header)
+      connection.write(entry.payload.frames.bytes.subslice(entry.payload.frame))
       connection.write(entry.payload.payload)
     }
     connection.flush()

@@ -28,16 +28,16 @@ struct PendingSends<Payload> {
   var isEmpty: Bool { entries.isEmpty }
   var oldest: NIODeadline? { entries.first?.enqueuedAt }
 
-  mutating func append(_ entry: Entry) {
-    entries.append(entry)
+  mutating func append(_ entry: __owned Entry) {
     messages += entry.messages
     bytes += entry.bytes
+    entries.append(entry)
   }
 
   mutating func receipt(sequence: UInt64) -> Receipt {
-    guard let first = entries.first, sequence >= first.firstSequence else { return .stale }
-    guard sequence <= first.lastSequence else { return .outOfOrder }
-    entries.removeFirst()
+    guard !isEmpty, sequence >= entries[0].firstSequence else { return .stale }
+    guard sequence <= entries[0].lastSequence else { return .outOfOrder }
+    let first = entries.removeFirst()
     messages -= first.messages
     bytes -= first.bytes
     return .completed(first)

@@ -115,7 +115,8 @@ public final class Producer: Sendable {
   public func enqueue(
     _ message: Message, completion: @escaping @Sendable (Result<MessageID, PulsarClientError>) -> Void
   ) -> Bool {
-    route(message).submit(message, completion: completion)
+    guard isPartitioned else { return first.submit(message, completion: completion) }
+    return route(message).submit(message, completion: completion)
   }
 
   /// Returns when ``enqueue(_:completion:)`` of the message is worth another try.

@@ -3,15 +3,18 @@ import Checksums
 
 /// Makes the front of an entry as a producer sends it.
 public enum EntryEncoder {
-  /// Bytes that ``encode(_:payload:into:)`` appends for this metadata.
+  /// Bytes that ``encode(_:payload:frontSize:into:)`` appends for this metadata.
   public static func frontSize(_ metadata: MessageMetadata) -> Int { 10 + metadata.encodedSize }
 
   /// Appends `[0x0e01 crc32c][metadataSize][metadata]` for a payload that is to follow as its own buffer.
   ///
   /// The checksum covers the payload as well, which is read once and not copied.
-  public static func encode(_ metadata: MessageMetadata, payload: ByteBuffer, into buffer: inout ByteBuffer) {
+  /// - Parameter frontSize: what ``frontSize(_:)`` said, if it was asked.
+  public static func encode(
+    _ metadata: MessageMetadata, payload: ByteBuffer, frontSize: Int? = nil, into buffer: inout ByteBuffer
+  ) {
     let start = buffer.writerIndex
-    let size = metadata.encodedSize
+    let size = (frontSize ?? Self.frontSize(metadata)) - 10
     buffer.writeProtobuf(size: 10 + size) { writer in
       writer.uint16(PulsarProtocol.checksumMagic)
       writer.uint32(0)

@@ -1,9 +1,8 @@
 import Bytes
-import Checksums
+
 import Protobuf
 
-/// The front of an entry, as a producer sends it or as it is stored:
-/// `[0x0e02 size BrokerEntryMetadata]? [0x0e01 crc32c]? [metadataSize][metadata][payload]`.
+/// The front of an entry, as a producer sends it or as it is stored: see ``EntryLayout``.
 ///
 /// It holds the entry's buffer and offsets into it; nothing is copied, the message metadata is not decoded.
 public struct EntryHeader: Hashable, Sendable {
@@ -12,13 +11,14 @@ public struct EntryHeader: Hashable, Sendable {
   /// What the broker put in front, if anything.
   public let brokerEntryMetadata: BrokerEntryMetadataView?
   /// CRC32C of metadata size, metadata and payload, if the producer sent one.
-  public let checksum: UInt32?
+  public var checksum: UInt32? { layout.checksum }
   /// Where the producer's bytes begin: behind the broker's metadata. Offsets count from the entry's reader index.
-  public let producerBytesOffset: Int
+  public var producerBytesOffset: Int { layout.producerBytesOffset }
   /// Where the message metadata is.
-  public let metadataRange: Range<Int>
+  public var metadataRange: Range<Int> { layout.metadata }
   /// Where the payload is.
-  public let payloadRange: Range<Int>
+  public var payloadRange: Range<Int> { layout.metadata.upperBound..<entry.readableBytes }
+  private let layout: EntryLayout
 
   /// The bytes of the `MessageMetadata`.
   public var metadata: ByteBuffer { entry.subslice(metadataRange) }
@@ -34,56 +34,22 @@ public struct EntryHeader: Hashable, Sendable {
 
   /// Finds the parts of an entry; every size is checked against the bytes that are there.
   public static func parse(_ entry: ByteBuffer) throws(PulsarWireError) -> EntryHeader {
-    var buffer = entry
-    let broker = try readBrokerPart(&buffer)
-    let producerBytesOffset = buffer.readerIndex - entry.readerIndex
-    var checksum: UInt32?
-    if buffer.getInteger(at: buffer.readerIndex, as: UInt16.self) == PulsarProtocol.checksumMagic {
-      buffer.moveReaderIndex(forwardBy: 2)
-      guard let stored: UInt32 = buffer.readInteger() else { throw .malformedFrame("the entry ends in its checksum") }
-      checksum = stored
+    let layout = try entry.withUnsafeReadableBytes(EntryLayout.init)
+    var broker: BrokerEntryMetadataView?
+    if layout.producerBytesOffset > 0 {
+      broker = try entry.subslice(6..<layout.producerBytesOffset).parse(BrokerEntryMetadataView.decode)
     }
-    guard let size: UInt32 = buffer.readInteger() else {
-      throw .malformedFrame("the entry ends before its metadata's size")
-    }
-    guard Int(size) <= buffer.readableBytes else {
-      throw .malformedFrame("the entry's metadata of \(size) bytes does not fit the \(buffer.readableBytes) left")
-    }
-    let start = buffer.readerIndex - entry.readerIndex
-    let end = start + Int(size)
-    return EntryHeader(
-      entry: entry,
-      brokerEntryMetadata: try broker?.parse { reader throws(ProtobufError) in
-        try BrokerEntryMetadataView.decode(&reader)
-      }, checksum: checksum, producerBytesOffset: producerBytesOffset, metadataRange: start..<end,
-      payloadRange: end..<entry.readableBytes)
+    return EntryHeader(entry: entry, brokerEntryMetadata: broker, layout: layout)
   }
 
   /// Where the producer's bytes begin, for a dispatcher that needs nothing else of the entry.
   public static func producerBytesOffset(in entry: ByteBuffer) throws(PulsarWireError) -> Int {
-    var buffer = entry
-    _ = try readBrokerPart(&buffer)
-    return buffer.readerIndex - entry.readerIndex
+    try entry.withUnsafeReadableBytes(EntryLayout.producerBytesOffset)
   }
 
   /// Throws `PulsarWireError.checksumMismatch` if the entry carries a checksum and it is not that of its bytes.
   public func verifyChecksum() throws(PulsarWireError) {
-    guard let checksum else { return }
-    let computed = CRC32C.checksum(checksummedBytes)
-    guard computed == checksum else { throw .checksumMismatch(expected: checksum, computed: computed) }
+    try entry.withUnsafeReadableBytes(layout.verifyChecksum)
   }
 
-  private static func readBrokerPart(_ buffer: inout ByteBuffer) throws(PulsarWireError) -> ByteBuffer? {
-    guard buffer.getInteger(at: buffer.readerIndex, as: UInt16.self) == PulsarProtocol.brokerEntryMetadataMagic else {
-      return nil
-    }
-    buffer.moveReaderIndex(forwardBy: 2)
-    guard let size: UInt32 = buffer.readInteger() else {
-      throw .malformedFrame("the entry ends before its broker metadata's size")
-    }
-    guard Int(size) <= maxBrokerEntryMetadataSize, let part = buffer.readSlice(length: Int(size)) else {
-      throw .malformedFrame("the entry's broker metadata of \(size) bytes does not fit")
-    }
-    return part
-  }
 }

@@ -25,31 +25,14 @@ public enum PulsarCommand: Hashable, Sendable {
 extension PulsarCommand {
   /// Decodes the bytes of one `BaseCommand`.
   public init(decoding bytes: ByteBuffer) throws(PulsarWireError) {
-    let hot = try bytes.parse { reader throws(ProtobufError) in try PulsarCommand.decodeHot(&reader) }
-    if let hot { self = hot } else { self = try PulsarCommand.decodeCold(bytes) }
+    var frame = ByteBuffer()
+    frame.writeMultipleIntegers(UInt32(4 + bytes.readableBytes), UInt32(bytes.readableBytes))
+    frame.writeImmutableBuffer(bytes)
+    guard let command = try PulsarFrames(bytes: frame).last()?.command else { throw .missingField("BaseCommand.type") }
+    self = command
   }
 
-  /// The usual encoding of a hot command is its type and then its field, and nothing else. Anything different, legal as
-  /// it may be, is left to the protobuf library.
-  private static func decodeHot(_ reader: inout ProtobufReader) throws(ProtobufError) -> PulsarCommand? {
-    guard try reader.tag() == 8 else { return nil }
-    let type = try reader.varint()
-    guard type >= 6, type <= 19, try reader.tag() == UInt32(truncatingIfNeeded: type << 3 | 2) else { return nil }
-    var body = try reader.nested()
-    guard reader.isAtEnd else { return nil }
-    switch type {
-    case 6: return .send(try SendCommand.decode(&body))
-    case 7: return .sendReceipt(try SendReceiptCommand.decode(&body))
-    case 9: return .message(try MessageCommand.decode(&body))
-    case 10: return .ack(try AckCommand.decode(&body))
-    case 11: return .flow(try FlowCommand.decode(&body))
-    case 18 where body.isAtEnd: return .ping()
-    case 19 where body.isAtEnd: return .pong()
-    default: return nil
-    }
-  }
-
-  private static func decodeCold(_ bytes: ByteBuffer) throws(PulsarWireError) -> PulsarCommand {
+  static func decodeCold(_ bytes: ByteBuffer) throws(PulsarWireError) -> PulsarCommand {
     try requireBody(bytes)
     let command: ProtoBaseCommand
     do {

@@ -1,6 +1,6 @@
 import Bytes
 
-/// Cuts a connection's bytes into frames: `feed` it what was read, then ask for `next` until there is none.
+/// Cuts a connection's bytes into frames: `feed` it what was read, then ask for `nextFrames` until there are none.
 ///
 /// A frame is `[totalSize][commandSize][command][rest]`; both sizes are four bytes, big-endian. Sizes are checked as soon
 /// as they are there, before anything waits for, or makes room for, the bytes they announce. After an error the stream
@@ -29,14 +29,17 @@ public struct PulsarFrameDecoder: Sendable {
     if unread.readableBytes == 0 { unread = bytes } else { unread.writeImmutableBuffer(bytes) }
   }
 
-  /// The next frame, or nil when more has to be read. At the end of a stream an incomplete frame is dropped: its sender
+  /// The next frame as a value, or nil when more has to be read.
+  public mutating func next() throws(PulsarWireError) -> PulsarFrame? { try nextFrames(atMost: 1)?.last() }
+
+  /// The next frames, or nil when more has to be read. At the end of a stream an incomplete frame is dropped: its sender
   /// could not have expected an answer.
-  public mutating func next() throws(PulsarWireError) -> PulsarFrame? {
+  public mutating func nextFrames(atMost count: Int = .max) throws(PulsarWireError) -> PulsarFrames? {
     while partial.readableBytes > 0 {
       let missing = (try frameSize(partial) ?? 8) - partial.readableBytes
       if missing <= 0 {
         defer { partial = ByteBuffer() }
-        return try decode(buffer: &partial)
+        return PulsarFrames(bytes: partial)
       }
       guard let more = unread.readSlice(length: min(missing, unread.readableBytes)), more.readableBytes > 0 else {
         unread = ByteBuffer()
@@ -50,7 +53,7 @@ public struct PulsarFrameDecoder: Sendable {
       unread = ByteBuffer()
       return nil
     }
-    if let frame = try decode(buffer: &unread) { return frame }
+    if let frames = try whole(of: &unread, atMost: count) { return frames }
     partial = ByteBuffer(capacity: try frameSize(unread) ?? 8)
     partial.writeImmutableBuffer(unread)
     unread = ByteBuffer()
@@ -59,21 +62,24 @@ public struct PulsarFrameDecoder: Sendable {
 
   /// The frame at the front of a buffer, or nil when it is not complete.
   public func decode(buffer: inout ByteBuffer) throws(PulsarWireError) -> PulsarFrame? {
-    let start = buffer.readerIndex
-    guard let size = try frameSize(buffer), buffer.readableBytes >= size,
-      let commandSize = buffer.getInteger(at: start + 4, as: UInt32.self).map({ Int($0) }),
-      let command = buffer.getSlice(at: start + 8, length: commandSize)
-    else { return nil }
-    let payloadSize = size - 8 - commandSize
-    let payload = payloadSize == 0 ? nil : buffer.getSlice(at: start + 8 + commandSize, length: payloadSize)
-    let frame = PulsarFrame(command: try PulsarCommand(decoding: command), payload: payload)
-    buffer.moveReaderIndex(forwardBy: size)
-    return frame
+    try whole(of: &buffer, atMost: 1)?.last()
   }
 
-  /// How long the frame at the front is, with its sizes; nil if they are not all there.
-  private func frameSize(_ buffer: ByteBuffer) throws(PulsarWireError) -> Int? {
-    let start = buffer.readerIndex
+  private func whole(of buffer: inout ByteBuffer, atMost count: Int) throws(PulsarWireError) -> PulsarFrames? {
+    var (length, frames) = (0, 0)
+    var next = try frameSize(buffer)
+    while let size = next, length + size <= buffer.readableBytes, frames < count {
+      length += size
+      frames += 1
+      // A wrong size is reported by the next call, after the frames before it.
+      next = try? frameSize(buffer, at: length)
+    }
+    return frames == 0 ? nil : buffer.readSlice(length: length).map(PulsarFrames.init)
+  }
+
+  /// How long a frame is, with its sizes; nil if they are not all there.
+  private func frameSize(_ buffer: ByteBuffer, at offset: Int = 0) throws(PulsarWireError) -> Int? {
+    let start = buffer.readerIndex + offset
     guard let announced: UInt32 = buffer.getInteger(at: start) else { return nil }
     let total = Int(announced)
     let limit = maxMessageSize + PulsarProtocol.frameOverhead

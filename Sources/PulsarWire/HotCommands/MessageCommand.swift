@@ -9,19 +9,23 @@ public struct MessageCommand: Hashable, Sendable {
   /// How often the entry was delivered before.
   public var redeliveryCount: UInt32
   /// For a batch that was acknowledged in part: bits of the messages that are still wanted; empty for all.
-  public var ackSet: [Int64]
+  public var ackSet: [Int64] {
+    get { bits ?? [] }
+    set { bits = newValue.isEmpty ? nil : newValue }
+  }
+  private var bits: [Int64]?
   /// Epoch of the consumer, where the client uses epochs.
   public var consumerEpoch: UInt64?
 
   /// Creates the command.
   public init(
-    consumerID: UInt64, messageID: MessageIDData, redeliveryCount: UInt32 = 0, ackSet: [Int64] = [],
+    consumerID: UInt64, messageID: MessageIDData, redeliveryCount: UInt32 = 0, ackSet: [Int64]? = nil,
     consumerEpoch: UInt64? = nil
   ) {
     self.consumerID = consumerID
     self.messageID = messageID
     self.redeliveryCount = redeliveryCount
-    self.ackSet = ackSet
+    if let ackSet { self.ackSet = ackSet }
     self.consumerEpoch = consumerEpoch
   }
 
@@ -35,36 +39,32 @@ public struct MessageCommand: Hashable, Sendable {
 }
 
 extension MessageCommand {
-  static func decode(_ reader: inout ProtobufReader) throws(ProtobufError) -> MessageCommand {
-    var consumerID: UInt64?
-    var messageID: MessageIDData?
-    var redeliveryCount: UInt32 = 0
-    var ackSet: [Int64] = []
-    var consumerEpoch: UInt64?
+  /// Reads the fields into a command that has none yet.
+  mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
+    var (hasConsumer, hasID) = (false, false)
     while let tag = try reader.tag() {
       switch tag {
-      case 8: consumerID = try reader.varint()
+      case 8:
+        consumerID = try reader.varint()
+        hasConsumer = true
       case 18:
         var nested = try reader.nested()
-        messageID = try MessageIDData.decode(&nested, merging: messageID)
+        messageID = try MessageIDData.decode(&nested, merging: hasID ? messageID : nil)
+        hasID = true
       case 24: redeliveryCount = try reader.uint32()
-      case 32: ackSet.append(try reader.int64())
-      case 34: try reader.packed(into: &ackSet) { Int64(bitPattern: $0) }
+      case 32, 34: try reader.words(tag, into: &bits)
       case 40: consumerEpoch = try reader.varint()
       default: try reader.skip(tag)
       }
     }
-    guard let consumerID else { throw .missingField("CommandMessage.consumer_id") }
-    guard let messageID else { throw .missingField("CommandMessage.message_id") }
-    return MessageCommand(
-      consumerID: consumerID, messageID: messageID, redeliveryCount: redeliveryCount, ackSet: ackSet,
-      consumerEpoch: consumerEpoch)
+    guard hasConsumer else { throw .missingField("CommandMessage.consumer_id") }
+    guard hasID else { throw .missingField("CommandMessage.message_id") }
   }
 
   var encodedSize: Int {
     var size = ProtobufSize.field(8, consumerID) + ProtobufSize.delimited(18, messageID.encodedSize)
     if redeliveryCount != 0 { size += ProtobufSize.field(24, redeliveryCount) }
-    for word in ackSet { size += ProtobufSize.field(32, word) }
+    if let bits { for word in bits { size += ProtobufSize.field(32, word) } }
     if let consumerEpoch { size += ProtobufSize.field(40, consumerEpoch) }
     return size
   }
@@ -74,7 +74,7 @@ extension MessageCommand {
     writer.field(18, UInt64(messageID.encodedSize))
     messageID.write(to: &writer)
     if redeliveryCount != 0 { writer.field(24, redeliveryCount) }
-    for word in ackSet { writer.field(32, word) }
+    if let bits { for word in bits { writer.field(32, word) } }
     if let consumerEpoch { writer.field(40, consumerEpoch) }
   }
 }

@@ -19,11 +19,17 @@ public struct SendCommand: Hashable, Sendable {
   /// Whether the entry is a marker of a replicator and not a message.
   public var marker: Bool
   /// Position of the entry in its source; used by shadow topics only.
-  public var messageID: MessageIDData?
+  public var messageID: MessageIDData? {
+    get { boxedMessageID?.value }
+    set { boxedMessageID = newValue.map(Boxed.init) }
+  }
+  /// It is rare, and would make every command larger.
+  @usableFromInline var boxedMessageID: Boxed<MessageIDData>?
   /// Between Meridian regions: where the entry came from.
   public var origin: OriginStamp?
 
   /// Creates the command.
+  @inlinable @inline(__always)
   public init(
     producerID: UInt64, sequenceID: UInt64, numMessages: Int32 = 1, highestSequenceID: UInt64? = nil,
     isChunk: Bool = false, marker: Bool = false, messageID: MessageIDData? = nil, origin: OriginStamp? = nil,
@@ -37,8 +43,9 @@ public struct SendCommand: Hashable, Sendable {
     self.highestSequenceID = highestSequenceID
     self.isChunk = isChunk
     self.marker = marker
-    self.messageID = messageID
+
     self.origin = origin
+    if let messageID { self.messageID = messageID }
   }
 
   /// The value of the generated type.
@@ -53,36 +60,36 @@ public struct SendCommand: Hashable, Sendable {
 }
 
 extension SendCommand {
-  static func decode(_ reader: inout ProtobufReader) throws(ProtobufError) -> SendCommand {
-    var command = SendCommand(producerID: 0, sequenceID: 0)
+  /// Reads the fields into a command that has none yet.
+  mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
     var hasProducer = false
     var hasSequence = false
     while let tag = try reader.tag() {
       switch tag {
       case 8:
-        command.producerID = try reader.varint()
+        producerID = try reader.varint()
         hasProducer = true
       case 16:
-        command.sequenceID = try reader.varint()
+        sequenceID = try reader.varint()
         hasSequence = true
-      case 24: command.numMessages = try reader.int32()
-      case 32: command.txnLeastBits = try reader.varint()
-      case 40: command.txnMostBits = try reader.varint()
-      case 48: command.highestSequenceID = try reader.varint()
-      case 56: command.isChunk = try reader.bool()
-      case 64: command.marker = try reader.bool()
+      case 24: numMessages = try reader.int32()
+      case 32: txnLeastBits = try reader.varint()
+      case 40: txnMostBits = try reader.varint()
+      case 48: highestSequenceID = try reader.varint()
+      case 56: isChunk = try reader.bool()
+      case 64: marker = try reader.bool()
       case 74:
         var nested = try reader.nested()
-        command.messageID = try MessageIDData.decode(&nested, merging: command.messageID)
+        messageID = try MessageIDData.decode(&nested, merging: messageID)
       case 8002:
         var nested = try reader.nested()
-        command.origin = try OriginStamp.decode(&nested, merging: command.origin)
+        origin = try OriginStamp.decode(&nested, merging: origin)
       default: try reader.skip(tag)
       }
     }
     guard hasProducer else { throw .missingField("CommandSend.producer_id") }
     guard hasSequence else { throw .missingField("CommandSend.sequence_id") }
-    return command
+
   }
 
   var encodedSize: Int {
@@ -93,7 +100,7 @@ extension SendCommand {
     if let highestSequenceID { size += ProtobufSize.field(48, highestSequenceID) }
     if isChunk { size += ProtobufSize.field(56, true) }
     if marker { size += ProtobufSize.field(64, true) }
-    if let messageID { size += ProtobufSize.delimited(74, messageID.encodedSize) }
+    if let messageID = boxedMessageID?.value { size += ProtobufSize.delimited(74, messageID.encodedSize) }
     if let origin { size += ProtobufSize.delimited(8002, origin.encodedSize) }
     return size
   }
@@ -107,7 +114,7 @@ extension SendCommand {
     if let highestSequenceID { writer.field(48, highestSequenceID) }
     if isChunk { writer.field(56, true) }
     if marker { writer.field(64, true) }
-    if let messageID {
+    if let messageID = boxedMessageID?.value {
       writer.field(74, UInt64(messageID.encodedSize))
       messageID.write(to: &writer)
     }

@@ -11,9 +11,15 @@ public struct SendReceiptCommand: Hashable, Sendable {
   /// The entry's last sequence id; towards a Pulsar replicator the source's entry id.
   public var highestSequenceID: UInt64
   /// Between Meridian regions: everything of the stream up to and including this position is stored.
-  public var watermark: OriginStamp?
+  public var watermark: OriginStamp? {
+    get { boxedWatermark?.value }
+    set { boxedWatermark = newValue.map(Boxed.init) }
+  }
+  /// It is rare, and would make every command larger.
+  @usableFromInline var boxedWatermark: Boxed<OriginStamp>?
 
   /// Creates the command.
+  @inlinable @inline(__always)
   public init(
     producerID: UInt64, sequenceID: UInt64, messageID: MessageIDData? = nil, highestSequenceID: UInt64 = 0,
     watermark: OriginStamp? = nil
@@ -22,7 +28,8 @@ public struct SendReceiptCommand: Hashable, Sendable {
     self.sequenceID = sequenceID
     self.messageID = messageID
     self.highestSequenceID = highestSequenceID
-    self.watermark = watermark
+    if let watermark { self.watermark = watermark }
+
   }
 
   /// The value of the generated type.
@@ -36,38 +43,38 @@ public struct SendReceiptCommand: Hashable, Sendable {
 }
 
 extension SendReceiptCommand {
-  static func decode(_ reader: inout ProtobufReader) throws(ProtobufError) -> SendReceiptCommand {
-    var command = SendReceiptCommand(producerID: 0, sequenceID: 0)
+  /// Reads the fields into a command that has none yet.
+  mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
     var hasProducer = false
     var hasSequence = false
     while let tag = try reader.tag() {
       switch tag {
       case 8:
-        command.producerID = try reader.varint()
+        producerID = try reader.varint()
         hasProducer = true
       case 16:
-        command.sequenceID = try reader.varint()
+        sequenceID = try reader.varint()
         hasSequence = true
       case 26:
         var nested = try reader.nested()
-        command.messageID = try MessageIDData.decode(&nested, merging: command.messageID)
-      case 32: command.highestSequenceID = try reader.varint()
+        messageID = try MessageIDData.decode(&nested, merging: messageID)
+      case 32: highestSequenceID = try reader.varint()
       case 8002:
         var nested = try reader.nested()
-        command.watermark = try OriginStamp.decode(&nested, merging: command.watermark)
+        watermark = try OriginStamp.decode(&nested, merging: watermark)
       default: try reader.skip(tag)
       }
     }
     guard hasProducer else { throw .missingField("CommandSendReceipt.producer_id") }
     guard hasSequence else { throw .missingField("CommandSendReceipt.sequence_id") }
-    return command
+
   }
 
   var encodedSize: Int {
     var size = ProtobufSize.field(8, producerID) + ProtobufSize.field(16, sequenceID)
     if let messageID { size += ProtobufSize.delimited(26, messageID.encodedSize) }
     if highestSequenceID != 0 { size += ProtobufSize.field(32, highestSequenceID) }
-    if let watermark { size += ProtobufSize.delimited(8002, watermark.encodedSize) }
+    if let watermark = boxedWatermark?.value { size += ProtobufSize.delimited(8002, watermark.encodedSize) }
     return size
   }
 
@@ -79,7 +86,7 @@ extension SendReceiptCommand {
       messageID.write(to: &writer)
     }
     if highestSequenceID != 0 { writer.field(32, highestSequenceID) }
-    if let watermark {
+    if let watermark = boxedWatermark?.value {
       writer.field(8002, UInt64(watermark.encodedSize))
       watermark.write(to: &writer)
     }

@@ -81,7 +81,9 @@ extension MessageMetadata {
     if uncompressedSize != 0 { size += ProtobufSize.field(72, uncompressedSize) }
     if let numMessagesInBatch { size += ProtobufSize.field(88, numMessagesInBatch) }
     if eventTimeMs != 0 { size += ProtobufSize.field(96, eventTimeMs) }
-    for key in encodedEncryptionKeys { size += ProtobufSize.delimited(106, key.count) }
+    if !encryptionKeys.isEmpty {
+      for key in encodedEncryptionKeys { size += ProtobufSize.delimited(106, key.count) }
+    }
     if let encryptionAlgorithm { size += ProtobufSize.field(114, encryptionAlgorithm) }
     if let encryptionParameter { size += ProtobufSize.field(122, encryptionParameter) }
     if let schemaVersion { size += ProtobufSize.field(130, schemaVersion) }
@@ -118,9 +120,11 @@ extension MessageMetadata {
     if uncompressedSize != 0 { writer.field(72, uncompressedSize) }
     if let numMessagesInBatch { writer.field(88, numMessagesInBatch) }
     if eventTimeMs != 0 { writer.field(96, eventTimeMs) }
-    for key in encodedEncryptionKeys {
-      writer.field(106, UInt64(key.count))
-      key.withUnsafeBytes { writer.copy($0) }
+    if !encryptionKeys.isEmpty {
+      for key in encodedEncryptionKeys {
+        writer.field(106, UInt64(key.count))
+        key.withUnsafeBytes { writer.copy($0) }
+      }
     }
     if let encryptionAlgorithm { writer.field(114, encryptionAlgorithm) }
     if let encryptionParameter { writer.field(122, encryptionParameter) }

@@ -17,13 +17,17 @@ extension ByteBuffer {
     }
   }
 
-  /// The slice at offsets that count from the reader index. The range comes from a parser that checked it.
-  func subslice(_ range: Range<Int>) -> ByteBuffer {
-    getSlice(at: readerIndex + range.lowerBound, length: range.count) ?? ByteBuffer()
-  }
-
   /// The text at offsets that count from the reader index.
   func text(_ range: Range<Int>) -> String {
     getString(at: readerIndex + range.lowerBound, length: range.count) ?? ""
+  }
+}
+
+extension UnsafeRawBufferPointer {
+  /// The big-endian integer at an offset that is not negative; nil if the bytes end before it does.
+  @inline(__always)
+  func integer<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Integer? {
+    guard offset + MemoryLayout<Integer>.size <= count else { return nil }
+    return Integer(bigEndian: loadUnaligned(fromByteOffset: offset, as: Integer.self))
   }
 }

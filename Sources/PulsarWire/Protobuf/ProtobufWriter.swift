@@ -30,12 +30,14 @@ struct ProtobufWriter {
 
   @inline(__always)
   mutating func varint(_ value: UInt64) {
-    var value = value
+    // In a copy, which stays in registers: a store of a byte could change `self`, for all the compiler knows.
+    var (value, writer) = (value, self)
     while value >= 0x80 {
-      byte(UInt8(truncatingIfNeeded: value) | 0x80)
+      writer.byte(UInt8(truncatingIfNeeded: value) | 0x80)
       value >>= 7
     }
-    byte(UInt8(truncatingIfNeeded: value))
+    writer.byte(UInt8(truncatingIfNeeded: value))
+    count = writer.count
   }
 
   @inline(__always)
@@ -44,6 +46,7 @@ struct ProtobufWriter {
     varint(value)
   }
 
+  @inline(__always)
   mutating func field(_ tag: UInt32, _ value: Int64) { field(tag, UInt64(bitPattern: value)) }
   mutating func field(_ tag: UInt32, _ value: Int32) { field(tag, Int64(value)) }
   mutating func field(_ tag: UInt32, _ value: UInt32) { field(tag, UInt64(value)) }
@@ -72,10 +75,11 @@ struct ProtobufWriter {
 /// Sizes of encoded fields, to know a message's length before its first byte is written.
 enum ProtobufSize {
   @inline(__always)
-  static func varint(_ value: UInt64) -> Int { (70 - (value | 1).leadingZeroBitCount) / 7 }
+  static func varint(_ value: UInt64) -> Int { (640 &- 9 &* (value | 1).leadingZeroBitCount) &>> 6 }
 
   @inline(__always)
   static func field(_ tag: UInt32, _ value: UInt64) -> Int { varint(UInt64(tag)) + varint(value) }
+  @inline(__always)
   static func field(_ tag: UInt32, _ value: Int64) -> Int { field(tag, UInt64(bitPattern: value)) }
   static func field(_ tag: UInt32, _ value: Int32) -> Int { field(tag, Int64(value)) }
   static func field(_ tag: UInt32, _ value: UInt32) -> Int { field(tag, UInt64(value)) }

@@ -37,6 +37,7 @@ struct ReadAhead {
   var isEmpty: Bool { head == entries.count }
   var first: LogEntry? { head < entries.count ? entries[head] : nil }
 
+  var waiting: ArraySlice<LogEntry> { entries[head...] }
   /// The next entry that consumers have not seen.
   var frontier: Position { first?.position ?? next }
 

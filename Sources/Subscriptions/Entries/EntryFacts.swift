@@ -42,13 +42,18 @@ extension EntryFacts {
   /// behind it waits for ever.
   /// - Parameter needsKey: whether `keyHash` is wanted.
   package init(_ entry: ByteBuffer, needsKey: Bool) {
-    guard let offset = try? EntryHeader.producerBytesOffset(in: entry) else { return }
-    brokerMetadataLength = offset
-    var producerBytes = entry
-    producerBytes.moveReaderIndex(forwardBy: offset)
-    guard let header = try? EntryHeader.parse(producerBytes),
-      let metadata = try? MessageMetadataView(header.metadata)
-    else { return }
+    do {
+      try entry.withUnsafeReadableBytes { bytes throws(PulsarWireError) in
+        let layout = try EntryLayout(bytes)
+        try take(layout.facts(of: bytes), layout, entry, needsKey: needsKey)
+      }
+    } catch {
+      brokerMetadataLength = (try? EntryHeader.producerBytesOffset(in: entry)) ?? 0
+    }
+  }
+
+  private mutating func take(_ metadata: MessageFacts, _ layout: EntryLayout, _ entry: ByteBuffer, needsKey: Bool) {
+    brokerMetadataLength = layout.producerBytesOffset
     // A wrong count must not eat up all permits.
     messages = metadata.messageCount(inBytes: entry.readableBytes)
     publishTimeMs = metadata.publishTimeMs
@@ -59,7 +64,7 @@ extension EntryFacts {
       isFirstChunk = metadata.chunkID ?? 0 == 0
       isLastChunk = metadata.chunkID ?? 0 >= (metadata.numChunksFromMessage ?? 0) - 1
     }
-    if needsKey { keyHash = Self.keyHash(metadata) }
+    if needsKey { keyHash = Self.keyHash(MessageMetadataView(entry.subslice(layout.metadata), facts: metadata)) }
   }
 
   /// Names the message whose chunk `entry` is: the same for all its chunks, in this process.

@@ -6,6 +6,8 @@ package final class DispatchLimiter {
   private var rate: DispatchRate?
   private var published = (messages: 0.0, bytes: 0.0)
   package private(set) var limit: RateLimit?
+  /// Whether there is a limit, without a copy of it.
+  fileprivate private(set) var isActive = false
   /// Looked at for every entry.
   package private(set) var isOverdrawn = false
 
@@ -35,6 +37,7 @@ package final class DispatchLimiter {
   private func make() {
     limit = rate.map { RateLimit($0, publishedPerSecond: published, now: .now()) }
     if limit?.isUnlimited == true { limit = nil }
+    isActive = limit != nil
     isOverdrawn = false
   }
 
@@ -65,7 +68,7 @@ package struct DispatchLimits {
   package private(set) var counters = Counters()
 
   /// Whether something is limited at all.
-  package var isActive: Bool { own.limit != nil || topic?.limit != nil }
+  package var isActive: Bool { own.isActive || topic?.isActive == true }
   package var isOverdrawn: Bool { own.isOverdrawn || topic?.isOverdrawn == true }
 
   package func take(messages: Int, bytes: Int) {

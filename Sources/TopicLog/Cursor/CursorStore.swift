@@ -92,7 +92,9 @@ final class CursorStore: @unchecked Sendable {
 
   private func append(_ bytes: ByteBuffer, to writer: SegmentWriter) async throws -> Int64 {
     try await withCheckedThrowingContinuation { continuation in
-      writer.append(ByteBuffer(), bytes) { continuation.resume(with: $0.mapError { $0 as any Error }) }
+      writer.append(EntryRun(head: ByteBuffer(), body: bytes)) {
+        continuation.resume(with: $0.mapError { $0 as any Error })
+      }
     }
   }
 

@@ -112,7 +112,7 @@ public final class TopicCursor: @unchecked Sendable {
   /// The messages of a partly acknowledged batch that remain, as set bits; nil if none of the entry's is acknowledged.
   public func remainingBatchBits(_ position: Position) -> [Int64]? {
     log.eventLoop.assertInEventLoop()
-    return state.partial[position]?.map { Int64(bitPattern: $0) }
+    return state.partial.isEmpty ? nil : state.partial[position]?.map { Int64(bitPattern: $0) }
   }
 
   // MARK: Acknowledging

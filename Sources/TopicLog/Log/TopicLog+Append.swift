@@ -12,21 +12,16 @@ extension TopicLog {
   public func append(
     _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<Position, TopicLogError>) -> Void
   ) {
+    append(EntryRun(head: header, body: body)) { completion($1) }
+  }
+
+  /// The same for a run that is not empty. `completion` is called once, or part by part; each part lies in one ledger.
+  public func append(_ run: EntryRun, completion: @escaping RunCompletion) {
     eventLoop.assertInEventLoop()
-    let action = pipeline.append()
-    if case .refuse(let error) = action {
-      completion(.failure(error))
-      return
-    }
-    var header = header
-    if isWriterNew, case .send = action { header = named(header) }
-    pending.append(PendingAppend(header: header, body: body, completion: completion))
-    if case .send = action, let writer, let writerCallback {
-      inFlightBytes += Int64(header.readableBytes + body.readableBytes)
-      writer.append(header, body, completion: writerCallback)
-    } else {
-      perform(action)
-    }
+    let action = pipeline.append(count: run.count)
+    if case .refuse(let error) = action { return completion(0..<run.count, .failure(error)) }
+    pending.append(PendingAppend(rest: run, completion: completion))
+    perform(action)
   }
 
   func perform(_ action: AppendPipeline.Action) {
@@ -42,24 +37,28 @@ extension TopicLog {
 
   private func sendWaiting(_ count: Int) {
     guard let writer, let writerCallback else { return }
-    let first = pipeline.inFlight - count
-    if isWriterNew, count > 0 { pending[first].header = named(pending[first].header) }
-    // Sending may confirm or fail entries at once: what is sent is settled before.
-    let batch = Array(pending[first..<pipeline.inFlight])
-    inFlightBytes += batch.reduce(0) { $0 + Int64($1.size) }
-    for entry in batch { writer.append(entry.header, entry.body, completion: writerCallback) }
-  }
-
-  private func named(_ header: ByteBuffer) -> ByteBuffer {
+    var (first, entries) = (pending.count, 0)
+    while entries < count {
+      first -= 1
+      entries += pending[first].rest.count
+    }
+    if isWriterNew, let named = firstHeader?(pending[first].rest.head(at: 0)) {
+      pending[first].rest.replaceFirstHead(with: named)
+    }
     isWriterNew = false
-    return firstHeader?(header) ?? header
+    // A writer answers in a later turn: the queue stays as it is meanwhile.
+    for index in first..<pending.count {
+      let run = pending[index].rest
+      inFlightBytes += Int64(run.byteCount)
+      writer.append(run, completion: writerCallback)
+    }
   }
 
   private func failPending(_ error: TopicLogError) {
     let failed = pending
     pending = []
     inFlightBytes = 0
-    for entry in failed { entry.completion(.failure(error)) }
+    for run in failed { run.completion(run.confirmed..<run.confirmed + run.rest.count, .failure(error)) }
     resumeDrainWaiters()
   }
 
@@ -77,41 +76,52 @@ extension TopicLog {
   }
 
   private func confirm(_ entryID: Int64) {
-    guard let last = chain.segments.last, last.entries == entryID, !pending.isEmpty else {
+    guard let last = chain.segments.last, (last.entries..<last.entries + Int64(pipeline.inFlight)).contains(entryID)
+    else {
       // The ledger and this log disagree about where entries are: nothing more may be acknowledged.
       fail(.appendUndecided(topic: name, reason: "a ledger confirmed entry \(entryID) out of order"))
       return
     }
-    confirmFirst()
+    confirmFirst(Int(entryID + 1 - last.entries))
   }
 
-  /// The first entry in flight is stored.
-  private func confirmFirst() {
-    let entry = pending.removeFirst()
-    let size = entry.size
-    inFlightBytes -= Int64(size)
-    let (position, length) = chain.confirm(size: size)
-    entriesAdded += 1
-    scheduleNotification()
-    if !cursors.isEmpty { cacheTail(position, entry, length: length) }
-    let action = pipeline.confirmed()
-    entry.completion(.success(position))
-    perform(action)
+  /// The first entries in flight are stored.
+  private func confirmFirst(_ entries: Int) {
+    var left = entries
+    while left > 0, let first = pending.popFirst() {
+      let count = min(left, first.rest.count)
+      let (run, indices) = (first.rest[0..<count], first.confirmed..<first.confirmed + count)
+      if count < first.rest.count {
+        pending.prepend(
+          PendingAppend(
+            rest: first.rest[count..<first.rest.count], confirmed: indices.upperBound, completion: first.completion))
+      }
+      left -= count
+      inFlightBytes -= Int64(run.byteCount)
+      let (position, length) = chain.confirm(size: run.byteCount, count: count)
+      entriesAdded += Int64(count)
+      scheduleNotification()
+      cacheTail(run, at: position, length: length)
+      let action = pipeline.confirmed(count: count)
+      first.completion(indices, .success(position))
+      perform(action)
+    }
     if pending.isEmpty { resumeDrainWaiters() }
   }
 
-  private func cacheTail(_ position: Position, _ entry: PendingAppend, length: Int64) {
-    let size = entry.size
-    if !cacheBudget.reserve(size) {
-      cacheBudget.release(cache.evict(atLeast: size))
-      guard cacheBudget.reserve(size) else {
-        // The cache has no gaps: without this entry nothing before it is of use to who reads on.
-        cacheBudget.release(cache.evictAll())
-        return
-      }
+  private func cacheTail(_ run: EntryRun, at position: Position, length: Int64) {
+    guard cursors.values.contains(where: \.isActive), reserveCache(run.byteCount) else {
+      // The cache has no gaps: without this run nothing before it is of use to who reads on.
+      return cacheBudget.release(cache.evictAll())
     }
-    cache.append(position, header: entry.header, body: entry.body, cumulativeLength: length, now: batchTime)
+    cache.append(run, at: position, cumulativeLength: length, now: batchTime)
     scheduleEviction()
+  }
+
+  private func reserveCache(_ size: Int) -> Bool {
+    if cacheBudget.reserve(size) { return true }
+    cacheBudget.release(cache.evict(atLeast: size))
+    return cacheBudget.reserve(size)
   }
 
   /// One notification for everything that is confirmed before the loop gets to it.
@@ -238,6 +248,7 @@ extension TopicLog {
     writerGeneration += 1
     writerOpenedAt = .now()
     writerCallback = makeCallback()
+    startMaintenance()
     perform(pipeline.ledgerOpened())
   }
 
@@ -309,7 +320,7 @@ extension TopicLog {
           return fail(.appendUndecided(topic: name, reason: "ledger \(failed.id) was closed with \(entries) entries"))
         }
         // Stored, although the answer was lost.
-        for _ in 0..<(entries - known) { confirmFirst() }
+        confirmFirst(Int(entries - known))
         chain.markClosed(failed.id, atMs: WallClock.nowMs())
         if chain.segment(failed.id)?.entries == 0 {
           chain.removeEmpty(failed.id)

@@ -45,6 +45,12 @@ extension TopicLog {
     if !wasClean || !condemned.isEmpty { try await writeRecord() }
     try await recoverCursors()
     if !condemned.isEmpty { Task(on: eventLoop) { await self.deleteCondemned() } }
+    if !chain.segments.isEmpty { startMaintenance() }
+  }
+
+  /// From the first ledger on there may be something to roll over or to trim.
+  func startMaintenance() {
+    guard maintenance == nil, endReason == nil, !isClosing else { return }
     let interval = TimeAmount(configuration.maintenanceInterval)
     var chance = Chance()
     maintenance = eventLoop.scheduleRepeatedTask(

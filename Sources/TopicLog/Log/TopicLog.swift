@@ -16,12 +16,14 @@ public final class TopicLog: @unchecked Sendable {
     let rawValue: UInt64
   }
 
-  struct PendingAppend {
-    var header: ByteBuffer
-    let body: ByteBuffer
-    let completion: (Result<Position, TopicLogError>) -> Void
+  /// Hears what became of the entries of a run with these indices: where the first of them is, or why none of them is confirmed.
+  public typealias RunCompletion = (Range<Int>, Result<Position, TopicLogError>) -> Void
 
-    var size: Int { header.readableBytes + body.readableBytes }
+  struct PendingAppend {
+    /// What is not confirmed of the run.
+    var rest: EntryRun
+    var confirmed = 0
+    let completion: RunCompletion
   }
 
   /// The ledger that is made ready before the current one is full.
@@ -179,6 +181,12 @@ public final class TopicLog: @unchecked Sendable {
   public var totalSize: Int64 {
     eventLoop.assertInEventLoop()
     return chain.totalSize
+  }
+
+  /// Whether it has ledgers that trimming will delete some day.
+  public var holdsLedgers: Bool {
+    eventLoop.assertInEventLoop()
+    return chain.totalEntries > 0 || !condemned.isEmpty
   }
 
   /// Appends that are not confirmed yet.

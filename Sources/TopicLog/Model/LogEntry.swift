@@ -10,6 +10,7 @@ public struct LogEntry: Sendable {
   public var cumulativeLength: Int64
 
   /// Creates an entry.
+  @inlinable
   public init(position: Position, payload: ByteBuffer, cumulativeLength: Int64) {
     self.position = position
     self.payload = payload

@@ -56,20 +56,20 @@ struct AppendPipeline: Sendable {
 
   var queued: Int { inFlight + waiting }
 
-  /// An append came in. `.send` means: send it now (nothing else waits).
+  /// Entries came in. `.send` means: send them now (nothing else waits).
   @inline(__always)
-  mutating func append() -> Action {
+  mutating func append(count: Int = 1) -> Action {
     if let refusal { return .refuse(refusal) }
     switch phase {
     case .writing:
-      inFlight += 1
-      return .send(count: 1)
+      inFlight += count
+      return .send(count: count)
     case .idle:
-      waiting += 1
+      waiting += count
       phase = .opening
       return .openLedger
     case .opening, .draining, .replacing, .stopped:
-      waiting += 1
+      waiting += count
       return .nothing
     }
   }
@@ -94,11 +94,11 @@ struct AppendPipeline: Sendable {
     return drop(error)
   }
 
-  /// The first entry of the queue is stored.
+  /// The first entries of the queue are stored.
   @inline(__always)
-  mutating func confirmed() -> Action {
-    precondition(inFlight > 0, "a confirmation without an append in flight")
-    inFlight -= 1
+  mutating func confirmed(count: Int = 1) -> Action {
+    precondition(inFlight >= count, "a confirmation without an append in flight")
+    inFlight -= count
     failedLedgers = 0
     return inFlight == 0 && phase == .draining ? .rollOver : .nothing
   }

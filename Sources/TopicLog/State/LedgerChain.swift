@@ -81,12 +81,12 @@ struct LedgerChain: Sendable {
     segments.append(segment)
   }
 
-  /// Counts one more confirmed entry in the last ledger; returns its position and the ledger's length with it.
+  /// Counts more confirmed entries in the last ledger; returns the position of the first, and the ledger's length with all.
   @inline(__always)
-  mutating func confirm(size: Int) -> (position: Position, length: Int64) {
+  mutating func confirm(size: Int, count: Int = 1) -> (position: Position, length: Int64) {
     let index = segments.count - 1
     let position = Position(ledgerID: segments[index].ledgerID, entryID: segments[index].entries)
-    segments[index].entries += 1
+    segments[index].entries += Int64(count)
     segments[index].size += Int64(size)
     return (position, segments[index].size)
   }

@@ -6,81 +6,66 @@ import Queues
 ///
 /// Counts bytes, and says what it gave up, so that the owner can settle with the shared budget.
 struct TailCache {
-  private struct Entry {
-    let position: Position
-    /// Empty once the parts are joined.
-    var header: ByteBuffer
-    var body: ByteBuffer
-    let cumulativeLength: Int64
+  private struct Run {
+    let first: Position
+    var entries: EntryRun
+    /// Of its ledger.
+    let lengthBefore: Int64
     let insertedAt: NIODeadline
 
-    var bytes: Int { header.readableBytes + body.readableBytes }
+    var last: Position { position(at: entries.count - 1) }
+
+    func position(at index: Int) -> Position {
+      Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(index))
+    }
   }
 
   /// In order, without gaps.
-  private var entries: Deque<Entry> = []
+  private var runs: Deque<Run> = []
   /// Bytes of the entries.
   private(set) var bytes = 0
 
-  var isEmpty: Bool { entries.isEmpty }
-  var count: Int { entries.count }
-  var firstPosition: Position? { entries.first?.position }
+  var isEmpty: Bool { runs.isEmpty }
+  var count: Int { runs.reduce(0) { $0 + $1.entries.count } }
+  var firstPosition: Position? { runs.first?.first }
   /// When the oldest entry came in.
-  var oldest: NIODeadline? { entries.first?.insertedAt }
+  var oldest: NIODeadline? { runs.first?.insertedAt }
 
-  /// Adds the entry that follows the last one.
-  mutating func append(
-    _ position: Position, header: ByteBuffer, body: ByteBuffer, cumulativeLength: Int64, now: NIODeadline
-  ) {
-    let entry = Entry(
-      position: position, header: header, body: body, cumulativeLength: cumulativeLength, insertedAt: now)
-    bytes += entry.bytes
-    entries.append(entry)
+  /// Adds the entries that follow the last one; `cumulativeLength` is their ledger's length with them.
+  mutating func append(_ entries: EntryRun, at position: Position, cumulativeLength: Int64, now: NIODeadline) {
+    bytes += entries.byteCount
+    runs.append(
+      Run(first: position, entries: entries, lengthBefore: cumulativeLength - Int64(entries.byteCount), insertedAt: now)
+    )
   }
 
   /// Entries from `position` on, as many as the limits allow and at least one; none if `position` is not here.
   ///
-  /// The first read of an entry joins its parts; later readers share the result.
+  /// The first read of a run joins its parts; later readers share the result.
   mutating func read(from position: Position, maxEntries: Int, maxBytes: Int) -> [LogEntry] {
-    guard let first = entries.first, first.position <= position, var index = index(of: position) else { return [] }
+    let start = runs.partitioningIndex { $0.last >= position }
+    guard start < runs.count, runs[start].first <= position else { return [] }
     var result: [LogEntry] = []
-    result.reserveCapacity(min(max(1, maxEntries), entries.count - index))
     var total = 0
-    while index < entries.count, result.count < max(1, maxEntries) {
-      total += entries[index].bytes
-      if !result.isEmpty, total > maxBytes { break }
-      result.append(joined(index))
-      index += 1
+    for place in start..<runs.count {
+      runs[place].entries.join()
+      let run = runs[place]
+      for index in (place == start ? Int(position.entryID - run.first.entryID) : 0)..<run.entries.count {
+        total += run.entries.size(at: index)
+        guard result.isEmpty || (total <= maxBytes && result.count < maxEntries) else { return result }
+        result.append(
+          LogEntry(
+            position: run.position(at: index), payload: run.entries.body(at: index),
+            cumulativeLength: run.lengthBefore + Int64(run.entries.byteCount(through: index))))
+      }
     }
     return result
   }
 
-  private mutating func joined(_ index: Int) -> LogEntry {
-    if entries[index].header.readableBytes > 0 {
-      var whole = entries[index].header
-      whole.reserveCapacity(minimumWritableBytes: entries[index].body.readableBytes)
-      whole.writeImmutableBuffer(entries[index].body)
-      entries[index].body = whole
-      entries[index].header = ByteBuffer()
-    }
-    let entry = entries[index]
-    return LogEntry(position: entry.position, payload: entry.body, cumulativeLength: entry.cumulativeLength)
-  }
-
-  private func index(of position: Position) -> Int? {
-    var low = 0
-    var high = entries.count
-    while low < high {
-      let middle = (low + high) / 2
-      if entries[middle].position < position { low = middle + 1 } else { high = middle }
-    }
-    return low < entries.count && entries[low].position == position ? low : nil
-  }
-
-  // MARK: Giving up; each returns the bytes that became free.
+  // MARK: Giving up whole runs; each returns the bytes that became free.
 
   mutating func evict(before position: Position) -> Int {
-    evict { $0.position < position }
+    evict { $0.last < position }
   }
 
   mutating func evict(olderThan deadline: NIODeadline) -> Int {
@@ -90,26 +75,27 @@ struct TailCache {
   /// Gives up the oldest entries until `bytes` are free or nothing is left.
   mutating func evict(atLeast bytes: Int) -> Int {
     var freed = 0
-    while freed < bytes, !entries.isEmpty { freed += evictFirst() }
+    while freed < bytes, !runs.isEmpty { freed += evictFirst() }
     return freed
   }
 
   mutating func evictAll() -> Int {
     defer {
-      entries = []
+      runs = []
       bytes = 0
     }
     return bytes
   }
 
-  private mutating func evict(while condition: (borrowing Entry) -> Bool) -> Int {
+  private mutating func evict(while condition: (borrowing Run) -> Bool) -> Int {
     var freed = 0
-    while let first = entries.first, condition(first) { freed += evictFirst() }
+    while let first = runs.first, condition(first) { freed += evictFirst() }
     return freed
   }
 
   private mutating func evictFirst() -> Int {
-    let freed = entries.removeFirst().bytes
+    let freed = runs.removeFirst().entries.byteCount
+    if runs.isEmpty { runs = [] }
     bytes -= freed
     return freed
   }

@@ -25,7 +25,7 @@ class SegmentWriter: @unchecked Sendable {
   }
 
   func append(
-    _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<Int64, LedgerError>) -> Void
+    _ run: EntryRun, completion: @escaping (Result<Int64, LedgerError>) -> Void
   ) { completion(.failure(.closed(id))) }
 
   func read(
@@ -90,9 +90,9 @@ struct BookieLedgerProvider: LedgerProvider {
     }
 
     override func append(
-      _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<Int64, LedgerError>) -> Void
+      _ run: EntryRun, completion: @escaping (Result<Int64, LedgerError>) -> Void
     ) {
-      ledger.append(header, body, completion: completion)
+      ledger.append(run, completion: completion)
     }
 
     override func read(

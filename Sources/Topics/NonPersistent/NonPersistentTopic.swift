@@ -375,7 +375,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   }
 }
 
-extension PublishRequest.Fault {
+extension PublishRun.Fault {
   var isChecksum: Bool {
     if case .checksum = self { return true }
     return false

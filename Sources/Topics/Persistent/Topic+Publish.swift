@@ -7,36 +7,55 @@ import Telemetry
 import TopicLog
 
 extension Topic {
-  /// Takes one message of a producer: judges it, hands it to the log, and answers in the order of the calls.
-  package func publish(_ producer: TopicProducer, _ request: PublishRequest, nowMs: Int64) {
+  /// Takes messages of a producer: judges each, hands those that pass to the log as one run, and answers in their order.
+  package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
     eventLoop.assertInEventLoop()
-    let bytes = request.body.readableBytes
-    guard !producer.isClosed else {
-      producer.answer(.silent, bytes: bytes)
-      return
+    let (kind, name, isOfClient) = (producer.kind, producer.name, producer.kind == .client)
+    var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
+    var accepted: [PendingPublish] = []
+    accepted.reserveCapacity(run.count)
+    let deduplicates = policies.isDeduplicationEnabled
+    var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
+    var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    for index in 0..<run.count {
+      let send = run.sends[index]
+      guard !producer.isClosed else {
+        producer.answer(.silent, bytes: send.body.count)
+        continue
+      }
+      if let refusal = refusal(of: send, in: run, isOfClient: isOfClient) {
+        refuse(producer, send, refusal)
+        continue
+      }
+      var pending = PendingPublish(send)
+      switch progress.judge.decide(
+        send, of: run, from: kind, named: name, deduplicates: deduplicates, &pending, &mark)
+      {
+      case .store:
+        if deduplicates || !isOfClient {
+          header.origin = mark.origin
+          marks.append(mark)
+        }
+        stamp(&pending, &header, isLocal: isOfClient)
+        entries.append(body: send.body) { header.encode(into: &$0) }
+        accepted.append(pending)
+        producer.appendStarted()
+        lifecycle.appendStarted()
+      case .refuse(let error): refuse(producer, send, error)
+      case .answer(let outcome): producer.answer(outcome, bytes: pending.bytes)
+      case .repeated(let cluster, let position, let publishTimeMs):
+        noteDuplicate(of: cluster, position, publishedAtMs: publishTimeMs, messages: pending.messages)
+        producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
+      }
     }
-    if let refusal = refusal(of: request, from: producer) {
-      refuse(producer, request, refusal)
-      return
-    }
-    var pending = PendingPublish(request)
-    switch progress.judge.decide(
-      request, from: producer.kind, named: producer.name, deduplicates: policies.isDeduplicationEnabled, &pending)
-    {
-    case .store: append(producer, request, pending, nowMs: nowMs)
-    case .refuse(let error): refuse(producer, request, error)
-    case .answer(let outcome): producer.answer(outcome, bytes: bytes)
-    case .repeated(let cluster, let position, let publishTimeMs):
-      noteDuplicate(of: cluster, position, publishedAtMs: publishTimeMs, messages: pending.messages)
-      producer.answer(pending.receiptOfDuplicate, bytes: bytes)
-    }
+    if !accepted.isEmpty { append(entries, accepted, marks, of: producer, nowMs: nowMs) }
   }
 
   /// Answers with an error. A replicator's stream ends here: what it sends behind a refused entry must not be stored.
-  func refuse(_ producer: TopicProducer, _ request: PublishRequest, _ error: BrokerError) {
-    let bytes = request.body.readableBytes
+  private func refuse(_ producer: TopicProducer, _ send: PublishRun.Send, _ error: BrokerError) {
+    let bytes = send.body.count
     producer.answer(
-      .failed(sequenceID: request.command.sequenceID, error.serverError, error.message), bytes: bytes)
+      .failed(sequenceID: send.sequenceID, error.serverError, error.message), bytes: bytes)
     if producer.kind.isReplicator {
       logger.warning("refused an entry of \(producer.name), its stream is closed", metadata: ["reason": "\(error)"])
       disconnect(producer)
@@ -49,81 +68,95 @@ extension Topic {
 
   // MARK: Storing
 
-  private func append(_ producer: TopicProducer, _ request: PublishRequest, _ pending: PendingPublish, nowMs: Int64) {
-    var pending = pending
+  /// Counts an entry in, and puts the counters into the broker's header.
+  private func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {
     // What this region counts as its own is what its clients published; the bytes are the producer's.
-    pushedCounters.add(messages: pending.messages, bytes: pending.bytes, isLocal: producer.kind == .client)
+    pushedCounters.add(messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
     pending.counters = pushedCounters
-    var header = ByteBuffer()
-    BrokerEntryMetadataView(
-      brokerTimestampMs: nowMs, index: Int64(bitPattern: pushedCounters.nextIndex) - 1,
-      localMessages: Int64(bitPattern: pushedCounters.localMessages),
-      localBytes: Int64(bitPattern: pushedCounters.localBytes), origin: pending.origin
-    ).encode(into: &header)
-    if pending.isChunk { chunksPublished = true }
+    header.index = Int64(bitPattern: pushedCounters.nextIndex) - 1
+    header.localMessages = Int64(bitPattern: pushedCounters.localMessages)
+    header.localBytes = Int64(bitPattern: pushedCounters.localBytes)
+  }
+
+  /// - Parameter marks: one for each entry, or none at all.
+  private func append(
+    _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark], of producer: TopicProducer,
+    nowMs: Int64
+  ) {
+    let sum = PublishCounters(accepted[...])
+    if sum.chunks > 0 { chunksPublished = true }
     lastPublishMs = nowMs
     // What comes from another region was admitted there, and shares a connection with other topics.
     if producer.kind == .client {
-      publishThrottle.published(messages: pending.messages, bytes: pending.bytes, by: producer.port)
+      publishThrottle.published(messages: Int(sum.messages), bytes: Int(sum.bytes), by: producer.port)
     }
-    producer.appendStarted()
-    lifecycle.appendStarted()
-    log.append(header, request.body) { [pending] result in
-      self.lifecycle.appendEnded()
+    log.append(entries) { indices, result in
       switch result {
-      case .success(let position): self.stored(producer, pending, at: position)
-      case .failure(let error): self.failed(producer, pending, error)
+      case .success(var position):
+        var rest = accepted[indices]
+        while !rest.isEmpty {
+          let part = rest.prefix(producer.appendsBeforeNextAnswer)
+          self.stored(producer, part, marks.isEmpty ? [] : marks[part.indices], from: position)
+          position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
+          rest = rest.dropFirst(part.count)
+        }
+      case .failure(let error): for pending in accepted[indices] { self.failed(producer, pending, error) }
       }
     }
   }
 
   /// Counts what was stored: an attempt that failed comes again.
-  private func count(_ producer: TopicProducer, _ pending: PendingPublish) {
-    let (messages, bytes, isChunk) = (pending.messages, pending.bytes, pending.isChunk)
-    counters.add(messages: messages, bytes: bytes, isChunk: isChunk)
-    producer.counters.add(messages: messages, bytes: bytes, isChunk: isChunk)
+  private func count(_ sum: PublishCounters, of producer: TopicProducer) {
+    wakeMaintenance()
+    counters.add(sum)
+    producer.counters.add(sum)
     switch producer.kind {
     case .client:
-      for cluster in policies.plan.withheldClusters { withheld[cluster, default: 0] += Int64(messages) }
+      for cluster in policies.plan.withheldClusters { withheld[cluster, default: 0] += sum.messages }
     case .stream(let key, _):
-      inbound[key.region]?.counters.add(messages: messages, bytes: bytes, isChunk: isChunk)
+      inbound[key.region]?.counters.add(sum)
     case .pulsarReplicator(let cluster, _):
-      inbound[cluster]?.counters.add(messages: messages, bytes: bytes, isChunk: isChunk)
+      inbound[cluster]?.counters.add(sum)
       inbound[cluster]?.duplicates.stored(atMs: lastPublishMs)
     }
   }
 
-  private func stored(_ producer: TopicProducer, _ pending: PendingPublish, at position: Position) {
-    progress.counters = pending.counters
-    progressPosition = position
-    snapshot.entriesSince += 1
-    count(producer, pending)
-    if let (name, sequence) = pending.deduplication { progress.judge.deduplication.persist(name, sequence) }
-    if let origin = pending.origin {
-      let key = OriginKey(region: origin.region, incarnation: origin.incarnation)
-      progress.judge.origins.persist(
-        key, OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), storedAtMs: origin.storedAtMs)
-      if case .stream = producer.kind {
-        let watermark = PublishReply.Outcome.watermark(
-          sequenceID: pending.sequenceID, progress.judge.origins.stamp(key))
-        producer.appendCompleted(watermark, bytes: pending.bytes)
-        // A stream that took over from this one waits for what this one had in flight.
-        if let sender = streams[key], sender !== producer, !sender.isClosed {
-          sender.announce(watermark)
-        }
-        finishRecovery()
-        return
-      }
+  private func stored(
+    _ producer: TopicProducer, _ part: ArraySlice<PendingPublish>, _ marks: ArraySlice<PublishJudge.Mark>,
+    from first: Position
+  ) {
+    guard let last = part.last else { return }
+    func position(_ index: Int) -> Position {
+      Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(index - part.startIndex))
     }
-    producer.appendCompleted(
-      .receipt(
-        sequenceID: pending.sequenceID, highestSequenceID: pending.highestSequenceID, position: position),
-      bytes: pending.bytes)
-    finishRecovery()
+    let sum = PublishCounters(part)
+    lifecycle.appendEnded(count: part.count)
+    progress.counters = last.counters
+    progressPosition = position(part.endIndex - 1)
+    snapshot.entriesSince += part.count
+    count(sum, of: producer)
+    defer { finishRecovery() }
+
+    if case .stream(let key, _) = producer.kind {
+      // A stream's entries are a chain: the last one stands for all.
+      if let mark = marks.last { progress.judge.persist(mark) }
+      let watermark = PublishReply.Outcome.watermark(sequenceID: last.sequenceID, progress.judge.origins.stamp(key))
+      producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
+      // A stream that took over from this one waits for what this one had in flight.
+      if let sender = streams[key], sender !== producer, !sender.isClosed { sender.announce(watermark) }
+      return
+    }
+    for mark in marks { progress.judge.persist(mark) }
+    let receipts = part.indices.map {
+      PublishReply.Receipt(
+        sequenceID: part[$0].sequenceID, highestSequenceID: part[$0].highestSequenceID, position: position($0))
+    }
+    producer.appendCompleted(.receipts(receipts), count: part.count, bytes: Int(sum.bytes))
   }
 
   /// The log did not take an entry. Every producer is sent away and comes back with what it has no receipt for.
   private func failed(_ producer: TopicProducer, _ pending: PendingPublish, _ error: TopicLogError) {
+    lifecycle.appendEnded()
     if producer.kind.isReplicator, !producer.isClosed {
       producer.appendCompleted(
         .failed(sequenceID: pending.sequenceID, .persistenceError, "\(error)"), bytes: pending.bytes)

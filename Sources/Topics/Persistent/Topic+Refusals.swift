@@ -6,8 +6,9 @@ import PulsarWire
 
 /// What a topic does not take, whatever it has stored.
 extension Topic {
-  package func refusal(of request: PublishRequest, from producer: TopicProducer) -> BrokerError? {
-    switch request.fault {
+  @inline(__always)
+  func refusal(of send: PublishRun.Send, in run: PublishRun, isOfClient: Bool) -> BrokerError? {
+    switch run.fault(of: send) {
     case .checksum(let reason): return BrokerError(.checksum, reason)
     case .malformed(let reason): return BrokerError(.notAllowed, "The message cannot be stored: \(reason)")
     case .tooLarge(let size): return tooLarge(size)
@@ -19,20 +20,19 @@ extension Topic {
     case .open: break
     case .recovering, .closed: return BrokerError(.notReady, "Topic \(name) takes no messages at the moment: reconnect")
     }
-    if request.body.readableBytes > policies.maxMessageSize + PulsarProtocol.frameOverhead {
-      return tooLarge(request.body.readableBytes)
+    if send.body.count > policies.maxMessageSize + PulsarProtocol.frameOverhead {
+      return tooLarge(send.body.count)
     }
     // Chunks are as large as the broker allows, and what another region took in is taken here too.
-    if let own = policies.ownMessageSize, request.body.readableBytes > own, producer.kind == .client,
-      !request.command.isChunk
+    if let own = policies.ownMessageSize, send.body.count > own, isOfClient,
+      !send.isChunk
     {
-      return tooLarge(request.body.readableBytes, limit: own)
+      return tooLarge(send.body.count, limit: own)
     }
-    if policies.isEncryptionRequired, producer.kind == .client, request.metadata?.isEncrypted != true {
+    if policies.isEncryptionRequired, isOfClient, !send.isEncrypted {
       return BrokerError(.metadata, "Messages must be encrypted")
     }
-    guard case .client = producer.kind, let metadata = request.metadata else { return nil }
-    return refusal(ofClients: metadata)
+    return isOfClient && !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
   }
 
   private func tooLarge(_ size: Int, limit: Int? = nil) -> BrokerError {
@@ -54,7 +54,7 @@ extension Topic {
       return BrokerError(
         .notAllowed, "Exceeds max allowed delivery delay of \(policies.maxDeliveryDelayMs) milliseconds")
     }
-    guard let version = metadata.schemaVersion, version.readableBytes > 0 else { return nil }
+    guard metadata.hasSchemaVersion, let version = metadata.schemaVersion else { return nil }
     guard let number = SchemaRecord.version(of: version.readableBytesView) else {
       return unknownSchema("of \(version.readableBytes) bytes")
     }

@@ -32,9 +32,14 @@ public final class Topic: @unchecked Sendable {
   /// Which life of the region it is.
   public let incarnation: UInt64
   /// What the namespace and the topic set.
-  public internal(set) var policies: EffectivePolicies
+  public internal(set) var policies: EffectivePolicies {
+    _read { yield sharedPolicies.value }
+    set { sharedPolicies = Shared(newValue) }
+  }
+  private var sharedPolicies: Shared<EffectivePolicies>
 
-  package let configuration: BrokerConfiguration
+  package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
+  private let sharedConfiguration: Shared<BrokerConfiguration>
   let schemas: SchemaRegistry
   /// The topic as the registry names it.
   let schemaPrefix: String
@@ -53,7 +58,7 @@ public final class Topic: @unchecked Sendable {
   var progressPosition: Position
   var snapshot = SnapshotSchedule()
 
-  var producers: [ProducerAdmission.ID: TopicProducer] = [:]
+  var producers: [ProducerAdmission.ID: TopicProducer] = [:] { didSet { wakeMaintenance() } }
   var admission: ProducerAdmission
   var nextProducerID: ProducerAdmission.ID = 1
   /// The open streams of other regions.
@@ -61,7 +66,7 @@ public final class Topic: @unchecked Sendable {
   /// Regions that had nothing more for the topic when they closed their streams, and over which connections.
   var completeRegions: [String: SessionPort] = [:]
 
-  package var subscriptions: NameMap<Subscription> = [:]
+  package var subscriptions: NameMap<Subscription> = [:] { didSet { wakeMaintenance() } }
   var openingSubscriptions: NameMap<EventLoopFuture<Subscription>> = [:]
   let replicators = ReplicatorHost()
   let policyApplier = TopicPolicyApplier()
@@ -81,7 +86,7 @@ public final class Topic: @unchecked Sendable {
   let dispatchLimiter = DispatchLimiter()
   var subscribeThrottle = SubscribeThrottle()
   package var maintenance = MaintenanceSchedule()
-  var maintenanceTask: RepeatedTask?
+  var maintenanceTask: Scheduled<Void>?
   var listener: TopicLog.ListenerID?
   /// Set by the service: the topic cannot go on by itself and must be closed, and loaded again when it is asked for.
   package var onUnusable: ((Topic, BrokerError) -> Void)?
@@ -90,7 +95,8 @@ public final class Topic: @unchecked Sendable {
 
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: TopicProgress, progressPosition: Position,
-    policies: EffectivePolicies, topicEpoch: Int64?, configuration: BrokerConfiguration, schemas: SchemaRegistry,
+    policies: Shared<EffectivePolicies>, topicEpoch: Int64?, configuration: Shared<BrokerConfiguration>,
+    schemas: SchemaRegistry,
     createdAtMs: Int64, logger: Logger
   ) {
     self.name = name
@@ -101,15 +107,16 @@ public final class Topic: @unchecked Sendable {
     self.progress = progress
     self.progressPosition = progressPosition
     self.pushedCounters = progress.counters
-    self.policies = policies
-    self.configuration = configuration
+    self.sharedPolicies = policies
+    self.sharedConfiguration = configuration
     self.schemas = schemas
     self.schemaPrefix = schemas.prefix(name)
-    self.localCluster = configuration.clusterName
-    self.incarnation = configuration.incarnation
+    self.localCluster = configuration.value.clusterName
+    self.incarnation = configuration.value.incarnation
     self.createdAtMs = createdAtMs
     self.lastUseMs = WallClock.nowMs()
-    self.admission = ProducerAdmission(maximumProducers: policies.applied.maxProducersPerTopic, topicEpoch: topicEpoch)
+    self.admission = ProducerAdmission(
+      maximumProducers: policies.value.applied.maxProducersPerTopic, topicEpoch: topicEpoch)
     var logger = logger
     logger[metadataKey: "topic"] = "\(name)"
     self.logger = logger
@@ -170,15 +177,21 @@ public final class Topic: @unchecked Sendable {
     }
   }
 
-  /// Runs `body` on the topic's loop.
+  /// Runs `body` on the topic's loop. The topic then looks whether that has made something due.
   package func onLoop<T: Sendable>(_ body: @escaping @Sendable (Topic) throws -> T) async throws -> T {
-    try await eventLoop.submit { try body(self) }.get()
+    try await eventLoop.submit {
+      self.wakeMaintenance()
+      return try body(self)
+    }.get()
   }
 
   /// The same for a body that cannot fail.
   @discardableResult
   package func perform<T: Sendable>(_ body: @escaping @Sendable (Topic) -> T) async -> T {
-    await eventLoop.perform { body(self) }
+    await eventLoop.perform {
+      self.wakeMaintenance()
+      return body(self)
+    }
   }
 }
 

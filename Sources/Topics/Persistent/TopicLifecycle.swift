@@ -25,9 +25,9 @@ package struct TopicLifecycle: Sendable {
     pendingAppends += 1
   }
 
-  mutating func appendEnded() {
-    guard pendingAppends > 0 else { return IllegalEvent.note(in: self) }
-    pendingAppends -= 1
+  mutating func appendEnded(count: Int = 1) {
+    guard pendingAppends >= count else { return IllegalEvent.note(in: self) }
+    pendingAppends -= count
   }
 
   /// Returns whether this failure begins a recovery.

@@ -12,7 +12,10 @@ package struct TopicLoader: Sendable {
   /// Entries read at once while the log is replayed.
   private static let replayBatch = 1000
 
-  package let configuration: BrokerConfiguration
+  package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
+  private let sharedConfiguration: Shared<BrokerConfiguration>
+  /// Those of the topic that was loaded last: most have the same.
+  private let lastPolicies = NIOLockedValueBox<Shared<EffectivePolicies>?>(nil)
   package let metadata: any MetadataStore
   package let ledgers: LedgerClient
   package let cache: EntryCacheBudget
@@ -23,7 +26,7 @@ package struct TopicLoader: Sendable {
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
     schemas: SchemaRegistry, logger: Logger
   ) {
-    self.configuration = configuration
+    self.sharedConfiguration = Shared(configuration)
     self.metadata = metadata
     self.ledgers = ledgers
     self.cache = cache
@@ -107,15 +110,24 @@ package struct TopicLoader: Sendable {
     return try await log.eventLoop.submit {
       let topic = Topic(
         name: name, log: log, progressCursor: cursor, progress: progress, progressPosition: position,
-        policies: policies, topicEpoch: epoch, configuration: configuration, schemas: schemas,
+        policies: shared(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
         createdAtMs: WallClock.nowMs(), logger: logger)
       topic.lifecycle.isTerminated = log.internalStats.state == "Terminated"
       // What was replayed belongs into a snapshot: the cursor of the last one keeps it from being trimmed.
       if position > cursor.markDelete { topic.snapshot.entriesSince = 1 }
       topic.metadata = metadata
-      log.firstHeader = { [text = name.description] in BrokerEntryMetadataView.front($0, naming: text) }
+      // Nobody reads through it: the tail cache need not wait.
+      cursor.isActive = false
+      log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }
       return topic
     }.get()
+  }
+
+  private func shared(_ policies: EffectivePolicies) -> Shared<EffectivePolicies> {
+    if let last = lastPolicies.withLockedValue({ $0 }), last.value == policies { return last }
+    let new = Shared(policies)
+    lastPolicies.withLockedValue { $0 = new }
+    return new
   }
 
   // MARK: Replay

@@ -77,6 +77,6 @@ extension TopicProgress {
       }
     }
     guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
-    judge.deduplication.replay(metadata.producerName, ProducerDeduplication.Sequence(metadata, highest: nil))
+    judge.deduplication.replay(metadata.producerName, ProducerDeduplication.Sequence(metadata.facts, highest: nil))
   }
 }

@@ -9,15 +9,13 @@ struct PendingPublish {
   /// What its receipt says.
   var sequenceID: UInt64
   var highestSequenceID: UInt64
-  var deduplication: (name: String, sequence: ProducerDeduplication.Sequence)?
-  var origin: OriginStamp?
 
-  init(_ request: PublishRequest) {
-    bytes = request.body.readableBytes
-    messages = request.messages
-    isChunk = request.command.isChunk
-    sequenceID = request.command.sequenceID
-    highestSequenceID = request.command.highestSequenceID ?? 0
+  init(_ send: PublishRun.Send) {
+    bytes = send.body.count
+    messages = send.messages
+    isChunk = send.isChunk
+    sequenceID = send.sequenceID
+    highestSequenceID = send.highestSequenceID
   }
 
   /// What a message gets that is stored already: a receipt without a position.

@@ -17,56 +17,73 @@ struct PublishJudge: Sendable {
     case refuse(BrokerError)
   }
 
+  /// What has to be remembered once a message is stored. Most messages leave none.
+  struct Mark {
+    var deduplication: (name: String, sequence: ProducerDeduplication.Sequence)?
+    var origin: OriginStamp?
+  }
+
   var deduplication: ProducerDeduplication
   var origins = OriginWatermarks()
 
-  /// - Parameter pending: gets what has to be remembered once the message is stored.
+  /// Judges a message without a fault.
   mutating func decide(
-    _ request: PublishRequest, from kind: TopicProducer.Kind, named name: String, deduplicates: Bool,
-    _ pending: inout PendingPublish
+    _ send: PublishRun.Send, of run: PublishRun, from kind: TopicProducer.Kind, named name: String, deduplicates: Bool,
+    _ pending: inout PendingPublish, _ mark: inout Mark
   ) -> Verdict {
     switch kind {
     case .client:
-      guard let metadata = request.metadata else { return .refuse(BrokerError(.notAllowed, Self.unreadable)) }
-      return deduplicates ? deduplicate(name, request, metadata, &pending) : .store
+      return deduplicates ? deduplicate(name, send, &pending, &mark) : .store
     case .stream(let key, _):
-      return decide(request, ofStream: key, &pending)
+      return decide(send, run, ofStream: key, &pending, &mark)
     case .pulsarReplicator(let cluster, let hasPositionReceipts):
       // Markers are the conversation of replicated subscriptions; nothing here takes part in it.
-      guard !request.command.marker else {
+      guard !send.isMarker else {
         pending.highestSequenceID = UInt64(bitPattern: Int64.min)
         return .answer(pending.receiptOfDuplicate)
       }
-      guard let metadata = request.metadata else { return .refuse(BrokerError(.persistence, Self.unreadable)) }
+      let metadata = run.metadata(of: send)
       let key = OriginKey(region: cluster, incarnation: 0)
       if let refusal = OriginAdmission(carrier: key).refusal(of: nil, metadata) { return .refuse(refusal) }
-      if hasPositionReceipts { return decide(metadata, ofPulsar: key, deduplicates: deduplicates, &pending) }
-      return deduplicates ? deduplicate(metadata.producerName, request, metadata, &pending) : .store
+      if hasPositionReceipts { return decide(metadata, ofPulsar: key, deduplicates: deduplicates, &pending, &mark) }
+      return deduplicates ? deduplicate(metadata.producerName, send, &pending, &mark) : .store
     }
   }
 
-  private static let unreadable = "The message's metadata cannot be read"
+  /// A message that was judged is stored.
+  mutating func persist(_ mark: Mark) {
+    if let (name, sequence) = mark.deduplication { deduplication.persist(name, sequence) }
+    guard let origin = mark.origin else { return }
+    origins.persist(
+      OriginKey(region: origin.region, incarnation: origin.incarnation),
+      OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), storedAtMs: origin.storedAtMs)
+  }
 
   private mutating func deduplicate(
-    _ name: String, _ request: PublishRequest, _ metadata: MessageMetadataView, _ pending: inout PendingPublish
+    _ name: String, _ send: PublishRun.Send, _ pending: inout PendingPublish, _ mark: inout Mark
   ) -> Verdict {
-    let sequence = ProducerDeduplication.Sequence(metadata, highest: request.command.highestSequenceID)
+    let sequence = send.sequence
     switch deduplication.push(name, sequence) {
     case .store:
-      pending.deduplication = (name, sequence)
+      mark.deduplication = (name, sequence)
       return .store
     case .duplicate: return .answer(pending.receiptOfDuplicate)
     case .undetermined: return Self.undetermined("message \(sequence.first) of producer \(name)")
     }
   }
 
-  private mutating func decide(_ request: PublishRequest, ofStream key: OriginKey, _ pending: inout PendingPublish)
+  private mutating func decide(
+    _ send: PublishRun.Send, _ run: PublishRun, ofStream key: OriginKey, _ pending: inout PendingPublish,
+    _ mark: inout Mark
+  )
     -> Verdict
   {
-    guard var origin = request.command.origin, let metadata = request.metadata else {
+    guard var origin = run.origin(of: send) else {
       return .refuse(.badRequest("An entry of a link names no origin"))
     }
-    if let refusal = OriginAdmission(carrier: key).refusal(of: origin, metadata) { return .refuse(refusal) }
+    if let refusal = OriginAdmission(carrier: key).refusal(of: origin, run.metadata(of: send)) {
+      return .refuse(refusal)
+    }
     origin.region = key.region
     origin.incarnation = key.incarnation
     let position = OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID)
@@ -76,7 +93,7 @@ struct PublishJudge: Sendable {
       // The chain has been checked: the log's own order says what came before.
       origin.previousLedgerID = -1
       origin.previousEntryID = -1
-      pending.origin = origin
+      mark.origin = origin
       return .store
     case .stored: return .answer(.watermark(sequenceID: pending.sequenceID, origins.stamp(key)))
     case .inFlight: return .answer(.silent)
@@ -90,7 +107,8 @@ struct PublishJudge: Sendable {
   }
 
   private mutating func decide(
-    _ metadata: MessageMetadataView, ofPulsar key: OriginKey, deduplicates: Bool, _ pending: inout PendingPublish
+    _ metadata: MessageMetadataView, ofPulsar key: OriginKey, deduplicates: Bool, _ pending: inout PendingPublish,
+    _ mark: inout Mark
   ) -> Verdict {
     guard let positions = SourcePositions(of: metadata) else {
       return .refuse(
@@ -102,7 +120,7 @@ struct PublishJudge: Sendable {
     let position = positions.actual
     pending.sequenceID = UInt64(positions.expected.ledgerID)
     pending.highestSequenceID = UInt64(positions.expected.entryID)
-    pending.origin = OriginStamp(key, position)
+    mark.origin = OriginStamp(key, position)
     guard deduplicates else {
       origins.follow(key, position)
       return .store
@@ -121,7 +139,7 @@ struct PublishJudge: Sendable {
 
 extension ProducerDeduplication.Sequence {
   /// The ids that a message carries; clients say the last one of a batch in its metadata, if at all.
-  init(_ metadata: MessageMetadataView, highest: UInt64?) {
+  init(_ metadata: MessageFacts, highest: UInt64?) {
     let first = Int64(bitPattern: metadata.sequenceID)
     let last = max(Int64(bitPattern: metadata.highestSequenceID), Int64(bitPattern: highest ?? 0))
     let chunk = metadata.isChunk ? (metadata.chunkID ?? 0, metadata.numChunksFromMessage ?? 1) : nil

@@ -69,7 +69,7 @@ package final class SessionPort: @unchecked Sendable {
     isFlushScheduled = false
     guard !pending.isEmpty else { return }
     let batch = pending
-    pending.removeAll(keepingCapacity: true)
+    pending = []
     if sessionLoop.inEventLoop {
       receive(batch)
     } else {

@@ -140,10 +140,13 @@ package final class TopicProducer: @unchecked Sendable {
   /// A message was handed to the log.
   func appendStarted() { pushed += 1 }
 
-  /// The log is done with the oldest message in flight.
-  func appendCompleted(_ outcome: PublishReply.Outcome, bytes: Int) {
-    completed += 1
-    emit(reply(outcome, bytes: bytes))
+  /// How many of the messages in flight may be answered together: then comes the answer to one that did not go to the log.
+  var appendsBeforeNextAnswer: Int { deferred.first.map { Int($0.after - completed) } ?? .max }
+
+  /// The log is done with the oldest messages in flight.
+  func appendCompleted(_ outcome: PublishReply.Outcome, count: Int = 1, bytes: Int) {
+    completed += UInt64(count)
+    emit(reply(outcome, settled: count, bytes: bytes))
     while let first = deferred.first, first.after <= completed {
       deferred.removeFirst()
       emit(first.reply)
@@ -152,8 +155,7 @@ package final class TopicProducer: @unchecked Sendable {
 
   /// Answers a message that does not go to the log, behind those in flight.
   package func answer(_ outcome: PublishReply.Outcome, bytes: Int, settled: Int = 1) {
-    var reply = reply(outcome, bytes: bytes)
-    reply.settled = settled
+    let reply = reply(outcome, settled: settled, bytes: bytes)
     if pushed == completed {
       emit(reply)
     } else {
@@ -173,24 +175,11 @@ package final class TopicProducer: @unchecked Sendable {
     isMute = isMute || mute
   }
 
-  private func reply(_ outcome: PublishReply.Outcome, bytes: Int) -> PublishReply {
+  private func reply(_ outcome: PublishReply.Outcome, settled: Int, bytes: Int) -> PublishReply {
     PublishReply(
-      producerID: spec.producerID, life: spec.life, outcome: isMute ? .silent : outcome, settled: 1,
+      producerID: spec.producerID, life: spec.life, outcome: isMute ? .silent : outcome, settled: settled,
       settledBytes: bytes)
   }
 
   private func emit(_ reply: PublishReply) { port.send(reply) }
-}
-
-/// What a producer, or a topic, was sent since it came.
-struct PublishCounters: Hashable, Sendable {
-  var messages: Int64 = 0
-  var bytes: Int64 = 0
-  var chunks: Int64 = 0
-
-  mutating func add(messages: Int, bytes: Int, isChunk: Bool) {
-    self.messages += Int64(messages)
-    self.bytes += Int64(bytes)
-    if isChunk { chunks += 1 }
-  }
 }

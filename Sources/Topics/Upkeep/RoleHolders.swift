@@ -61,6 +61,11 @@ extension Topic {
   /// How often holders are asked while somebody waits for their role.
   private static let checkIntervalMs: Int64 = 2000
 
+  /// Whether somebody waits for a role that another has.
+  var isRoleContested: Bool {
+    admission.waitingCount > 0 || subscriptions.values.contains { $0.type == .failover && $0.consumers.count > 1 }
+  }
+
   /// Asks the holders of roles for which others wait. A dead one's session ends, and with it the role.
   func checkHolders(nowMs: Int64) {
     guard !maintenance.isCheckingHolders,

@@ -8,7 +8,7 @@ import TopicLog
 extension Topic {
   /// The property of a cursor that says since when its subscription has had no consumer, in milliseconds since 1970.
   static let idleSinceProperty = "meridian.idle.since"
-  private static let idlenessCheckMs: Int64 = 30_000
+  static let idlenessCheckMs: Int64 = 30_000
 
   /// Deletes subscriptions that have had no consumer for as long as the policy allows. It is written down since when, so
   /// that a restart does not begin anew.

@@ -9,6 +9,8 @@ package struct MaintenanceSchedule: Sendable {
   package var lastAgeCheckMs: Int64 = 0
   var lastHolderCheckMs: Int64 = 0
   var lastIdlenessMs: Int64 = 0
+  /// Whether the next look is more than a tick away, or there is none.
+  var isAsleep = false
   var isTrimming = false
   var isExpiring = false
   var isEvicting = false
@@ -31,8 +33,8 @@ package struct MaintenanceSchedule: Sendable {
 }
 
 extension Topic {
-  /// How often a topic looks whether something is due.
-  private static let tick = TimeAmount.seconds(1)
+  /// How often a topic in use looks whether something is due.
+  private static let tickMs: Int64 = 1000
 
   func startMaintenance() {
     eventLoop.assertInEventLoop()
@@ -42,10 +44,60 @@ extension Topic {
     maintenance.lastAgeCheckMs = nowMs
     snapshot.lastMs = nowMs
     // Spread over the second: a broker has thousands of topics.
-    let delay = TimeAmount.milliseconds(Chance.number(in: 0...999))
-    maintenanceTask = eventLoop.scheduleRepeatedTask(initialDelay: delay, delay: Self.tick) { [weak self] _ in
-      self?.maintain(nowMs: WallClock.nowMs())
+    look(inMs: Chance.number(in: 0...Self.tickMs - 1))
+  }
+
+  /// Something is about to change: a topic that sleeps looks again after a tick.
+  func wakeMaintenance() {
+    guard maintenance.isAsleep else { return }
+    // Rates count from here, not from when it fell asleep.
+    sampleRates(nowMs: WallClock.nowMs())
+    look(inMs: Self.tickMs)
+  }
+
+  private func look(inMs delay: Int64?) {
+    maintenanceTask?.cancel()
+    maintenanceTask = nil
+    maintenance.isAsleep = delay ?? .max > Self.tickMs
+    guard let delay, state != .closed else { return }
+    maintenanceTask = eventLoop.scheduleTask(in: .milliseconds(delay)) { [weak self] in
+      guard let self else { return }
+      let nowMs = WallClock.nowMs()
+      maintain(nowMs: nowMs)
+      look(inMs: pauseMs(nowMs: nowMs))
     }
+  }
+
+  /// How long nothing is due unless somebody uses the topic; nil for ever.
+  private func pauseMs(nowMs: Int64) -> Int64? {
+    guard state == .open, rates.messagesPerSecond == 0, exceededQuotas.isEmpty, !isRoleContested else {
+      return Self.tickMs
+    }
+    var pause: Int64?
+    func due(_ lastMs: Int64, everyMs interval: Int64) {
+      pause = min(pause ?? .max, max(Self.tickMs, interval - max(0, nowMs - lastMs)))
+    }
+    if snapshot.entriesSince > 0 {
+      let isMuch = snapshot.entriesSince >= configuration.brokerDeduplicationEntriesInterval
+      due(snapshot.lastMs, everyMs: isMuch ? 0 : policies.deduplicationSnapshotMs)
+    }
+    if log.holdsLedgers {
+      due(maintenance.lastTrimMs, everyMs: configuration.retentionCheckInterval.milliseconds)
+      if policies.messageTTLSeconds > 0 {
+        due(maintenance.lastExpiryMs, everyMs: configuration.messageExpiryCheckInterval.milliseconds)
+      }
+      if !policies.backlogQuotas.isEmpty {
+        due(nowMs, everyMs: backlogSize > 0 ? 0 : configuration.backlogQuotaCheckInterval.milliseconds)
+      }
+    }
+    if policies.subscriptionExpirationMinutes > 0 { due(maintenance.lastIdlenessMs, everyMs: Self.idlenessCheckMs) }
+    if !hasProducers, subscriptions.isEmpty || policies.deletesCaughtUp {
+      if policies.deletesCaughtUp || replicators.all.contains(where: { !$0.isResting }) { return Self.tickMs }
+      if policies.givesUp(idleSinceMs: 0, nowMs: .max) {
+        due(lastUseMs, everyMs: Int64(min(policies.inactiveSeconds, Int(Int32.max))) * 1000)
+      }
+    }
+    return pause
   }
 
   private func maintain(nowMs: Int64) {

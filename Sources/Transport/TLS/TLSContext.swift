@@ -205,3 +205,8 @@ enum LibraryErrors {
     return String(cString: reason)
   }
 }
+
+extension TLSContext {
+  /// Lets the library read its configuration and build its tables now, which the first context would wait for. Blocks.
+  public static func loadLibrary() { SSL_CTX_free(SSL_CTX_new(TLS_method())) }
+}

@@ -32,8 +32,8 @@ final class LatencyRecorder: Sendable {
     state.withLockedValue { $0.isMeasuring = false }
   }
 
-  func record(_ latency: Duration, bytes: Int) {
-    let microseconds = max(1, min(600_000_000, Int64(latency.inSeconds * 1e6)))
+  func record(_ latency: TimeAmount, bytes: Int) {
+    let microseconds = max(1, min(600_000_000, latency.nanoseconds / 1000))
     state.withLockedValue { state in
       guard state.isMeasuring else { return }
       state.count += 1

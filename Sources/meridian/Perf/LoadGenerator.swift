@@ -15,30 +15,29 @@ struct LoadGenerator {
 
   /// Publishes until the task is cancelled or the producer is closed.
   func run() async {
-    let template = PayloadSource.payload(bytes: stampsTime ? max(8, size) : size)
+    var message = Message(PayloadSource.payload(bytes: stampsTime ? max(8, size) : size))
     let clock = ContinuousClock()
     var pacer = rate.map { Pacer(rate: $0) }
     var sinceYield = 0
     while !Task.isCancelled {
-      var from: ContinuousClock.Instant?
+      var start = NIODeadline.now()
       if let due = pacer?.next() {
         let rest = due - clock.now
+        start = start + TimeAmount(rest)
         if rest > .microseconds(200) {
           do { try await pause(for: rest) } catch { return }
         }
-        from = due
+
       }
-      var payload = template
-      if stampsTime { payload.setInteger(Clock.nowMicroseconds(), at: payload.readerIndex) }
-      let message = Message(payload)
-      let start = from ?? clock.now
-      let bytes = payload.readableBytes
+      if stampsTime { message.payload.setInteger(Clock.nowMicroseconds(), at: message.payload.readerIndex) }
+
+      let bytes = message.payload.readableBytes
       let recorder = self.recorder
       while !producer.enqueue(
         message,
-        completion: { result in
+        completion: { [start] result in
           switch result {
-          case .success: recorder.record(ContinuousClock.now - start, bytes: bytes)
+          case .success: recorder.record(.now() - start, bytes: bytes)
           case .failure(.closed): break
           case .failure(let error): recorder.fail(error)
           }

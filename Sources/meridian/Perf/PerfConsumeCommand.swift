@@ -56,8 +56,8 @@ struct PerfConsumeCommand: AsyncParsableCommand {
             for message in messages {
               receiver.recorder.record(
                 .milliseconds(max(0, now - message.publishTimeMs)), bytes: message.payload.readableBytes)
-              receiver.consumer.acknowledge(message)
             }
+            receiver.consumer.acknowledge(messages)
           }
         }
       }

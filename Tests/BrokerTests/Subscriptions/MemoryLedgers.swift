@@ -80,7 +80,11 @@ final class MemoryLedgers: LedgerProvider {
       super.init(id: id)
     }
 
-    override func append(
+    override func append(_ run: EntryRun, completion: @escaping (Result<Int64, LedgerError>) -> Void) {
+      for index in 0..<run.count { append(run.head(at: index), run.body(at: index), completion: completion) }
+    }
+
+    private func append(
       _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<Int64, LedgerError>) -> Void
     ) {
       var payload = header

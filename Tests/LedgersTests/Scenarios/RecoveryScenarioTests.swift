@@ -11,7 +11,7 @@ import Testing
 @Suite(.oneCore, .serialized) struct RecoveryScenarioTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
-  private final class Receiver: BookieAddReceiver {
+  private final class Receiver: SingleAddReceiver {
     private let promise: EventLoopPromise<BookieReturnCode?>
     init(_ promise: EventLoopPromise<BookieReturnCode?>) { self.promise = promise }
 

@@ -16,7 +16,7 @@ import Testing
       ensemble: (0..<ensembleSize).map { "b\($0)" })
   }
 
-  private final class Receiver: BookieAddReceiver {
+  private final class Receiver: SingleAddReceiver {
     var failed = 0
     /// The last entry that others have stored.
     var stored = EntryID.max
@@ -56,7 +56,7 @@ import Testing
         continue
       }
       _ = table.register(
-        .add(receiver, entry, slot: 0, generation: 0, size: 136), now: Self.now, timeout: .seconds(60))
+        .add(receiver, [.init(id: entry, size: 136)], slot: 0, generation: 0), now: Self.now, timeout: .seconds(60))
     }
     #expect(refused > 0)
     #expect(table.addBytes <= budget && table.addBytes > budget - 1_000)
@@ -77,7 +77,7 @@ import Testing
     // One entry larger than the budget goes through alone, else it could never be stored.
     #expect(table.hasRoom(forAdd: 5_000_000, budget: 1_000) == true)
     let id = table.register(
-      .add(receiver, 0, slot: 0, generation: 0, size: 5_000_000), now: Self.now, timeout: .seconds(5))
+      .add(receiver, [.init(id: 0, size: 5_000_000)], slot: 0, generation: 0), now: Self.now, timeout: .seconds(5))
     #expect(table.hasRoom(forAdd: 1, budget: 1_000) == false)
     #expect(table.take(id, now: Self.now)?.since == Self.now)
     #expect(table.take(id, now: Self.now) == nil)
@@ -92,7 +92,7 @@ import Testing
     for entry in 0..<EntryID(1_000) {
       #expect(table.hasRoom(forAdd: 872, budget: budget) == true)
       _ = table.register(
-        .add(receiver, entry, slot: 0, generation: 0, size: 872), now: Self.now, timeout: .seconds(5))
+        .add(receiver, [.init(id: entry, size: 872)], slot: 0, generation: 0), now: Self.now, timeout: .seconds(5))
     }
     #expect(table.addBytes == 10 * budget)
     // The others have stored most of it: what is behind is bounded.
@@ -100,7 +100,7 @@ import Testing
     var more = 0
     while more < 1_000, table.hasRoom(forAdd: 872, budget: budget) {
       _ = table.register(
-        .add(receiver, 1_000, slot: 0, generation: 0, size: 872), now: Self.now, timeout: .seconds(5))
+        .add(receiver, [.init(id: 1_000, size: 872)], slot: 0, generation: 0), now: Self.now, timeout: .seconds(5))
       more += 1
     }
     #expect(more <= 100 && table.isBehind)
@@ -113,7 +113,8 @@ import Testing
     let receiver = Receiver()
     var table = BookieRequestTable()
     let ids = (0..<EntryID(4)).map {
-      table.register(.add(receiver, $0, slot: 0, generation: 0, size: 1), now: Self.now, timeout: .seconds(5))
+      table.register(
+        .add(receiver, [.init(id: $0, size: 1)], slot: 0, generation: 0), now: Self.now, timeout: .seconds(5))
     }
     #expect(table.take(ids[0], now: Self.now + .seconds(4)) != nil)
     #expect(table.takeExpired(now: Self.now + .seconds(8), shortest: .seconds(5)).count == 0)
@@ -160,7 +161,7 @@ import Testing
     var actions: [LedgerWriter.Action] = []
     for _ in 0..<6 { _ = writer.append(size: 1, now: Self.now, &actions) }
     var sets: [EntryID: [Int]] = [:]
-    for case .send(let entry, let slot, _) in actions { sets[entry, default: []].append(slot) }
+    for case .send(let entry, let slot, _, _) in actions { sets[entry, default: []].append(slot) }
     #expect(sets == [0: [0, 1, 2], 1: [1, 2, 3], 2: [2, 3, 4], 3: [3, 4, 0], 4: [4, 0, 1], 5: [0, 1, 2]])
     // Places 4 and 0 are neighbours: with both gone the entries 3 and 4 have one place left each, below their ack quorum.
     #expect(!writer.striping.everyWriteSetReachesAckQuorum { $0 != 4 && $0 != 0 })
@@ -198,5 +199,15 @@ import Testing
     #expect(writer.lastAddConfirmed == -1)
     writer.acknowledged(0, slot: 0, generation: 1, &actions)
     #expect(writer.lastAddConfirmed == 1)
+  }
+}
+
+extension BookieRequestTable {
+  private final class Nobody: BookieAddReceiver {
+    func addsAnswered(_ entries: ArraySlice<AddRun.Entry>, slot: Int, generation: UInt32, _ code: BookieReturnCode?) {}
+  }
+
+  fileprivate mutating func hasRoom(forAdd size: Int, budget: Int) -> Bool {
+    hasRoom(for: .add(Nobody(), [.init(id: 0, size: size)], slot: 0, generation: 0), budget: budget)
   }
 }

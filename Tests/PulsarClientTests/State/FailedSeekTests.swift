@@ -83,3 +83,16 @@ private final class Frames: ConnectionOwner {
 
   func closed(_ connection: Connection, reason: (any Error)?) {}
 }
+
+extension PulsarConnection {
+  fileprivate func received(_ frame: PulsarFrame) {
+    var (bytes, decoder) = (ByteBuffer(), PulsarFrameDecoder())
+    #expect(throws: Never.self) {
+      try PulsarFrameEncoder.encode(
+        command: frame.command, payloadLength: frame.payload?.readableBytes ?? 0, into: &bytes)
+      bytes.writeImmutableBuffer(frame.payload ?? ByteBuffer())
+      decoder.feed(bytes)
+      while let frames = try decoder.nextFrames() { try received(frames) }
+    }
+  }
+}

@@ -101,7 +101,7 @@ final class SimulatedWriter {
     defer { isPerforming = false }
     while !actions.isEmpty {
       switch actions.removeFirst() {
-      case .send(let entry, let slot, let generation): send(entry, slot, generation)
+      case .send(let entry, let slot, let generation, _): send(entry, slot, generation)
       case .confirm(let entry):
         region.confirmed(ledgerID, confirmed + 1...entry)
         confirmed = entry

@@ -65,7 +65,7 @@ struct ReplicaAccess: Sendable {
     }
   }
 
-  private final class Receiver: BookieAddReceiver {
+  private final class Receiver: SingleAddReceiver {
     let promise: EventLoopPromise<BookieReturnCode?>
 
     init(_ promise: EventLoopPromise<BookieReturnCode?>) {

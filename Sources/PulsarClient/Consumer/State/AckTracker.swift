@@ -70,18 +70,19 @@ struct AckTracker {
     let entry = Entry(ledgerID: id.ledgerID, entryID: id.entryID)
     guard id.entryID >= 0 else { return false }
     guard id.batchIndex >= 0 else {
-      done.append(contentsOf: chunks.removeValue(forKey: entry) ?? [entry])
+      if !chunks.isEmpty, let all = chunks.removeValue(forKey: entry) { done += all } else { done.append(entry) }
       return done.count + partial.count >= maxGroupSize
     }
     // A batch that is not known any more was acknowledged in whole, or belongs to another consumer.
-    guard var bits = batches[entry], bits.remove(Int(id.batchIndex)) else { return false }
-    if bits.isEmpty {
-      batches[entry] = nil
+    guard let index = batches.index(forKey: entry), batches.values[index].remove(Int(id.batchIndex)) else {
+      return false
+    }
+    if batches.values[index].isEmpty {
+      batches.remove(at: index)
       partial.remove(entry)
       done.append(entry)
-    } else {
-      batches[entry] = bits
-      if acknowledgesIndexes { partial.insert(entry) }
+    } else if acknowledgesIndexes {
+      partial.insert(entry)
     }
     return done.count + partial.count >= maxGroupSize
   }

@@ -1,0 +1,110 @@
+import Bytes
+import PulsarWire
+
+/// The SENDs of one producer that came in a row in one buffer, on their way from a session to a topic.
+package struct PublishRun: Sendable {
+  /// What the session found wrong with an entry before it looked further.
+  enum Fault: Hashable, Sendable {
+    case checksum(String)
+    case malformed(String)
+    case tooLarge(Int)
+    case transaction
+  }
+
+  /// One SEND. Numbers only: what needs a reference is with the run.
+  struct Send: Sendable {
+    let sequenceID: UInt64
+    let highestSequenceID: UInt64
+    let isChunk: Bool
+    let isMarker: Bool
+    /// The producer's bytes: checksum, metadata, payload.
+    fileprivate(set) var body: Range<Int>
+    /// Messages in the entry, by its own count: what the SEND around it says concerns nobody else.
+    fileprivate(set) var messages = 1
+    fileprivate(set) var sequence = ProducerDeduplication.Sequence(0, through: 0, chunk: nil)
+    fileprivate(set) var isEncrypted = false
+    /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
+    fileprivate(set) var isPlain = true
+    fileprivate var metadata = 0..<0
+    fileprivate var origin: Int32?
+    fileprivate var fault: Int32?
+  }
+
+  package let producerID: UInt64
+  let bytes: ByteBuffer
+  private(set) var sends: [Send] = []
+  private var origins: [OriginStamp] = []
+  private var faults: [Fault] = []
+  /// Bytes of all bodies, as the topic counts them when it answers.
+  package private(set) var byteCount = 0
+  /// Messages in all entries.
+  package private(set) var messages = 0
+
+  package init(producerID: UInt64, bytes: ByteBuffer) {
+    self.producerID = producerID
+    self.bytes = bytes
+  }
+
+  /// How many SENDs there are.
+  package var count: Int { sends.count }
+
+  /// Adds a SEND whose payload is at `entry`. The checksum is verified and the metadata read here, on the connection's loop, so
+  /// that a busy topic does not have to.
+  package mutating func append(_ command: SendCommand, entry: Range<Int>, maxMessageSize: Int) {
+    var send = Send(
+      sequenceID: command.sequenceID, highestSequenceID: command.highestSequenceID ?? 0, isChunk: command.isChunk,
+      isMarker: command.marker, body: entry)
+    if let origin = command.origin {
+      send.origin = Int32(origins.count)
+      origins.append(origin)
+    }
+    let hasTransaction = command.txnMostBits != 0 || command.txnLeastBits != 0
+    if let fault = hasTransaction ? .transaction : read(&send, maxMessageSize) {
+      send.fault = Int32(faults.count)
+      faults.append(fault)
+    }
+    byteCount += send.body.count
+    messages += send.messages
+    sends.append(send)
+  }
+
+  @inline(__always)
+  private func read(_ send: inout Send, _ maxMessageSize: Int) -> Fault? {
+    // A ledger's entry has the same limit as a frame, and takes the broker's own header as well. What another region
+    // sends on was accepted there by this rule, and has grown by a few fields since.
+    let reserve = send.origin == nil ? 2048 : 512
+    guard send.body.count <= maxMessageSize + PulsarProtocol.frameOverhead - reserve else {
+      return .tooLarge(send.body.count)
+    }
+    do {
+      try bytes.withUnsafeReadableBytes { all throws(PulsarWireError) in
+        let (entry, start) = (UnsafeRawBufferPointer(rebasing: all[send.body]), send.body.lowerBound)
+        let layout = try EntryLayout(entry)
+        try layout.verifyChecksum(of: entry)
+        send.body = start + layout.producerBytesOffset..<send.body.upperBound
+        send.metadata = start + layout.metadata.lowerBound..<start + layout.metadata.upperBound
+        let facts = try layout.facts(of: entry)
+        send.sequence = .init(facts, highest: send.highestSequenceID)
+        send.isEncrypted = facts.isEncrypted
+        send.isPlain =
+          !facts.isReplicated && facts.markerType == nil && facts.deliverAtTimeMs == nil && !facts.hasSchemaVersion
+        send.messages = facts.messageCount(inBytes: send.body.count)
+      }
+      return nil
+    } catch PulsarWireError.checksumMismatch(let expected, let computed) {
+      return .checksum("Checksum failed on the broker: the message says \(expected), its bytes say \(computed)")
+    } catch {
+      return .malformed("\(error)")
+    }
+  }
+
+  func fault(of send: Send) -> Fault? { send.fault.map { faults[Int($0)] } }
+
+  func origin(of send: Send) -> OriginStamp? { send.origin.map { origins[Int($0)] } }
+
+  /// All metadata of a message without a fault.
+  func metadata(of send: Send) -> MessageMetadataView {
+    (try? MessageMetadataView(bytes.subslice(send.metadata)))
+      ?? MessageMetadataView(ByteBuffer(), facts: MessageFacts())
+  }
+}
