@@ -10,7 +10,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate replay mutants faults figures bench-io-uring format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate replay mutants faults package bench test-release figures bench-io-uring format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -18,12 +18,8 @@ help: ## List the targets
 setup: ## Install the system packages that are missing (Debian, Ubuntu)
 	@scripts/setup.sh
 
-# The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
-# faster to build than all of a debugger's information; lld links in a second.
-RELEASE := -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib -Xswiftc -gline-tables-only -Xswiftc -use-ld=lld
-
 build: setup ## Build the release binary
-	swift build $(RELEASE)
+	@scripts/build.sh
 
 demo: build ## Start two regions with a producer and a consumer in each, and show the live lag
 	$(MERIDIAN) mesh up $(TOPOLOGY) --demo
@@ -36,6 +32,10 @@ test-unit: setup ## Run the Swift tests alone
 
 test-interop: setup ## Run the tests with the real pulsar-client alone
 	@scripts/test.sh --interop-only
+
+test-release: package ## Test the release build: what a message may cost, and the packages
+	@scripts/setup.sh valgrind
+	@scripts/test.sh --release-only
 
 test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client
 	@scripts/test-compose.sh
@@ -56,6 +56,13 @@ mutants: setup ## Show that the simulation of meshes finds deliberate mistakes i
 
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a choice)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests
+
+package: build ## Make a tarball, a .deb, symbols and checksums in .build/package
+	@Tools/package/package.sh
+
+bench: build ## Count allocations, retains, copies, system calls and instructions for a message
+	@scripts/setup.sh valgrind
+	@Benchmarks/counts.py $(MERIDIAN)
 
 figures: build ## Measure on the disk of DIRECTORY what docs/performance.md states (six minutes, on a quiet machine)
 	@Benchmarks/figures.sh $(DIRECTORY)

@@ -14,11 +14,7 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 
 # ---- what every image of Meridian has, the binary apart
 FROM ${RUNTIME_IMAGE} AS runtime
-RUN apt-get update -qq \
-  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    libssl3 libzstd1 liblz4-1 zlib1g libsnappy1v5 libbz2-1.0 libyaml-0-2 libnghttp2-14 libstdc++6 \
-  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb \
-  && groupadd --gid 10650 meridian \
+RUN groupadd --gid 10650 meridian \
   && useradd --uid 10650 --gid 10650 --home-dir /data --no-create-home --shell /usr/sbin/nologin meridian \
   && install -d -o meridian -g meridian -m 0750 /data /certs /authority \
   && ln -s /opt/meridian/meridian /usr/local/bin/meridian
@@ -36,6 +32,10 @@ CMD ["standalone"]
 
 # ---- a binary from the build context; shared libraries that it needs beside it lie in the directory ${BINARY}.libs
 FROM runtime AS prebuilt
+RUN apt-get update -qq \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+    libssl3 libzstd1 liblz4-1 zlib1g libsnappy1v5 libbz2-1.0 libyaml-0-2 libnghttp2-14 libstdc++6 \
+  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
 ARG BINARY=meridian
 COPY docker/entrypoint.sh docker/healthcheck.sh ${BINARY}* /opt/meridian/
 USER 10650:10650
@@ -45,17 +45,20 @@ FROM ${SWIFT_IMAGE} AS build
 RUN apt-get update -qq \
   && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
     libssl-dev libzstd-dev liblz4-dev zlib1g-dev librocksdb-dev libsnappy-dev libbz2-dev \
-    libyaml-dev libnghttp2-dev pkg-config \
+    libyaml-dev libnghttp2-dev \
   && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
-COPY Package.swift ./
+COPY Package.swift LICENSE ./
 COPY Sources Sources
 COPY Tests Tests
-RUN swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib \
-    -Xswiftc -gline-tables-only \
+COPY scripts/build.sh scripts/
+RUN scripts/build.sh
+COPY Tools/package Tools/package
+# The symbols come along for the report of a crash.
+RUN Tools/package/package.sh \
   && install -d /opt/meridian \
-  && cp "$(swift build -c release --show-bin-path)/meridian" /opt/meridian/meridian \
-  && strip --strip-debug /opt/meridian/meridian \
+  && tar -C /opt/meridian -xzf .build/package/*-"$(dpkg --print-architecture)".tar.gz --strip-components 2 --wildcards '*/bin/meridian' '*/share/doc' \
+  && tar -C /opt/meridian -xzf .build/package/*-symbols.tar.gz \
   && cp "$(dirname "$(dirname "$(readlink -f "$(command -v swift)")")")/libexec/swift/linux/swift-backtrace-static" \
     /opt/meridian/
 

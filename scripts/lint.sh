@@ -38,7 +38,6 @@ if [ ! -x "$venv/bin/ruff" ]; then
   if ! python3 -m venv "$venv" 2>/dev/null; then scripts/setup.sh python3-venv && python3 -m venv "$venv"; fi
   "$venv/bin/pip" install --quiet --disable-pip-version-check 'ruff==0.14.*'
 fi
-python=(scripts Tests)
-if [ -d Tools ]; then python+=(Tools); fi
+python=(scripts Tests Tools Benchmarks)
 "$venv/bin/ruff" check --quiet "${python[@]}"
 "$venv/bin/ruff" format --quiet --check "${python[@]}"

@@ -32,11 +32,11 @@ finish() {
   exit "$outcome"
 }
 
-if [ "${1:-}" != "--interop-only" ]; then
+if [ -z "${1:-}" ]; then
   run "swift build" swift build --build-tests || finish
   run "swift test" swift test --skip-build
   run "topic simulation" Tools/simulate/simulate.py
-else
+elif [ "$1" = --interop-only ]; then
   run "swift build" swift build --product meridian || finish
 fi
 
@@ -50,6 +50,11 @@ install_pytest() {
 
 venv=.build/interop-venv
 run "installing pytest" install_pytest || finish
+if [ "${1:-}" = --release-only ]; then
+  export MERIDIAN_BIN=$PWD/.build/release/meridian PYTHONPATH=$PWD/Benchmarks:$PWD/Tests/Interop
+  run "release tests" "$venv/bin/pytest" Tests/Release
+  finish
+fi
 export MERIDIAN_BIN="${MERIDIAN_BIN:-$PWD/.build/debug/meridian}"
 run "interop tests" "$venv/bin/pytest" Tests/Interop
 finish

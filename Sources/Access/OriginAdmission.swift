@@ -1,3 +1,4 @@
+import Bytes
 import Catalog
 import PulsarWire
 
@@ -29,7 +30,7 @@ package struct OriginAdmission: Sendable {
     return isCarrier(region) ? nil : refusal(region)
   }
 
-  private func isCarrier(_ region: String) -> Bool { region.utf8.elementsEqual(carrier.region.utf8) }
+  private func isCarrier(_ region: String) -> Bool { Name(region) == Name(carrier.region) }
 
   private func refusal(_ named: String) -> BrokerError {
     BrokerError(

@@ -10,7 +10,12 @@ public struct Name: Hashable, Comparable, Sendable {
 
   /// Whether the bytes are the same.
   @inlinable
-  public static func == (a: Name, b: Name) -> Bool { a.text.utf8.elementsEqual(b.text.utf8) }
+  public static func == (a: Name, b: Name) -> Bool {
+    var (one, other) = (a.text, b.text)
+    return one.withUTF8 { one in
+      other.withUTF8 { other in one.count == other.count && one.indices.allSatisfy { one[$0] == other[$0] } }
+    }
+  }
 
   /// By bytes.
   @inlinable

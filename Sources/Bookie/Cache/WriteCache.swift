@@ -62,15 +62,17 @@ struct WriteCache {
     return active.entry(ledgerID: ledgerID, entryID: entryID) ?? flushing?.entry(ledgerID: ledgerID, entryID: entryID)
   }
 
-  /// Takes what is here of the entries that a batch read wants next.
+  /// Takes some of the entries that a batch read wants next.
   /// - Returns: the first entry from there on that is here, and so newer than any copy of it in an entry log.
   func fill(_ batch: inout BatchFilling) -> Int64 {
     let newer = active.items(of: batch.ledgerID, from: batch.next)
     let older = flushing?.items(of: batch.ledgerID, from: batch.next) ?? []
     let firstNewer = newer.first?.entryID ?? .max
+    // Large entries are copied, and adds wait meanwhile.
+    let enough = batch.bytes + 128 << 10
     func take(_ items: ArraySlice<WriteCacheHalf.Item>, of half: WriteCacheHalf, before end: Int64) {
       for item in items {
-        guard item.entryID < end, !isRefused(ledgerID: batch.ledgerID, entryID: item.entryID),
+        guard item.entryID < end, batch.bytes < enough, !isRefused(ledgerID: batch.ledgerID, entryID: item.entryID),
           batch.take(item.entryID, half.entry(item))
         else { return }
       }

@@ -79,6 +79,8 @@ extension Replicator {
   func wake() {
     guard isAtRest else { return }
     isAtRest = false
+    // It is the topic that lets it rest again.
+    topic.wakeMaintenance()
     perform(state.start(now: .now()))
   }
 }

@@ -64,7 +64,7 @@ extension Replicator {
   private func send(_ entries: [LogEntry], _ epoch: UInt64) {
     guard let stream, state.phase == .streaming else { return }
     let now = NIODeadline.now()
-    var frames = ByteBuffer()
+    var (frames, front) = (ByteBuffer(), ByteBuffer())
     var obstacle: String?
     // The cursor moves once over all of them, not at every one.
     var skipped: Position?
@@ -75,7 +75,7 @@ extension Replicator {
       case .blocked(let reason): obstacle = reason
       case .send(let facts, let header, let metadata):
         do {
-          guard try send(facts, header, metadata, on: stream, now: now, &frames) else {
+          guard try send(facts, header, metadata, on: stream, now: now, &frames, &front) else {
             obstacle = ""
             break
           }
@@ -99,7 +99,7 @@ extension Replicator {
   /// Writes one entry. Returns false if it has to wait.
   private func send(
     _ facts: ReplicatorState.EntryFacts, _ header: EntryHeader, _ metadata: MessageMetadataView,
-    on stream: ReplicatorStream, now: NIODeadline, _ frames: inout ByteBuffer
+    on stream: ReplicatorStream, now: NIODeadline, _ frames: inout ByteBuffer, _ front: inout ByteBuffer
   ) throws -> Bool {
     var schemaVersion: ByteBuffer?
     if let version = metadata.schemaVersion, version.readableBytes > 0 {
@@ -114,7 +114,7 @@ extension Replicator {
     let property =
       stream.mode == .watermark ? nil : (SourcePositions.property, "\(position.ledgerID):\(position.entryID)")
     let parts = try MetadataRewriter.rewrite(
-      header, replicatedFrom: link.region, schemaVersion: schemaVersion, appendingProperty: property)
+      header, replicatedFrom: link.region, schemaVersion: schemaVersion, appendingProperty: property, reusing: &front)
     let limit = stream.connection.maxMessageSize
     guard parts.readableBytes <= limit + PulsarProtocol.frameOverhead - Self.frameOverhead else {
       throw LinkError("it has \(parts.readableBytes) bytes, and \(link.remote) takes \(limit)")

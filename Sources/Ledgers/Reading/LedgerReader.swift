@@ -192,7 +192,7 @@ struct LedgerReader {
       units[index].asked < units[index].order.count ? now + parameters.speculativeDelay : .distantFuture
     actions.append(
       .read(
-        from: units[index].from, count: units[index].count, maxBytes: max(1, maxBytes - prefixBytes),
+        from: units[index].from, count: units[index].count, maxBytes: max(1, (maxBytes - prefixBytes) / stride),
         bookie: units[index].order[attempt]))
   }
 

@@ -166,6 +166,10 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     let interval = TimeAmount.milliseconds(250)
     try await eventLoop.submit {
       guard let timeout = self.configuration.sendTimeout else { return }
+      switch self.state {
+      case .closed, .failed: return
+      case .connecting, .open: break
+      }
       // Until it ends. One weak reference would slow down every other reference to it.
       self.timeoutTask = self.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
         self.failTimedOut(timeout)

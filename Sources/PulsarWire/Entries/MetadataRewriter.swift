@@ -29,37 +29,32 @@ public enum MetadataRewriter {
     entry: ByteBuffer, replicatedFrom: String? = nil, schemaVersion: ByteBuffer? = nil,
     appendingProperty: (String, String)? = nil
   ) throws(PulsarWireError) -> Parts {
-    try rewrite(
+    var header = ByteBuffer()
+    return try rewrite(
       EntryHeader.parse(entry), replicatedFrom: replicatedFrom, schemaVersion: schemaVersion,
-      appendingProperty: appendingProperty)
+      appendingProperty: appendingProperty, reusing: &header)
   }
 
   /// The same for an entry whose header is parsed.
+  /// - Parameter header: gets ``Parts/header``. Its memory is used again, so that many entries need no more than one.
   public static func rewrite(
     _ entry: EntryHeader, replicatedFrom: String? = nil, schemaVersion: ByteBuffer? = nil,
-    appendingProperty: (String, String)? = nil
+    appendingProperty: (String, String)? = nil, reusing header: inout ByteBuffer
   ) throws(PulsarWireError) -> Parts {
-    let old = entry.metadata
-    let kept = try keptRanges(
-      of: old, dropReplicatedFrom: replicatedFrom != nil, dropSchemaVersion: schemaVersion != nil,
+    let front = entry.checksum == nil ? 0 : 6
+    header.clear()
+    header.writeRepeatingByte(0, count: front + 4)
+    try copyKept(
+      of: entry.metadata, to: &header, dropReplicatedFrom: replicatedFrom != nil,
+      dropSchemaVersion: schemaVersion != nil,
       dropPropertyKey: appendingProperty?.0)
     let property = appendingProperty.map { MessageProperty(key: $0.0, value: $0.1) }
-    var size = kept.reduce(0) { $0 + $1.count }
+    var size = 0
     if let property { size += ProtobufSize.delimited(34, property.encodedSize) }
     if let replicatedFrom { size += ProtobufSize.field(42, replicatedFrom) }
     if let schemaVersion { size += ProtobufSize.field(130, schemaVersion) }
 
-    let front = entry.checksum == nil ? 0 : 6
-    var header = ByteBuffer()
-    header.writeProtobuf(size: front + 4 + size) { writer in
-      if front != 0 {
-        writer.uint16(PulsarProtocol.checksumMagic)
-        writer.uint32(0)
-      }
-      writer.uint32(UInt32(size))
-      old.withUnsafeReadableBytes { bytes in
-        for range in kept { writer.copy(UnsafeRawBufferPointer(rebasing: bytes[range])) }
-      }
+    header.writeProtobuf(size: size) { writer in
       if let property {
         writer.field(34, UInt64(property.encodedSize))
         property.write(to: &writer)
@@ -67,7 +62,9 @@ public enum MetadataRewriter {
       if let replicatedFrom { writer.field(42, replicatedFrom) }
       if let schemaVersion { writer.field(130, schemaVersion) }
     }
+    header.setInteger(UInt32(header.readableBytes - front - 4), at: front)
     if let checksum = entry.checksum {
+      header.setInteger(PulsarProtocol.checksumMagic, at: 0)
       let length = entry.payloadRange.count
       let oldFront = entry.entry.subslice(entry.metadataRange.lowerBound - 4..<entry.metadataRange.upperBound)
       let payloadChecksum = CRC32C.suffix(of: checksum, prefix: CRC32C.checksum(oldFront), lengthOfSuffix: length)
@@ -77,12 +74,13 @@ public enum MetadataRewriter {
     return Parts(header: header, payload: entry.payload)
   }
 
-  /// The stretches of the metadata that stay as they are.
-  private static func keptRanges(
-    of metadata: ByteBuffer, dropReplicatedFrom: Bool, dropSchemaVersion: Bool, dropPropertyKey: String?
-  ) throws(PulsarWireError) -> [Range<Int>] {
+  /// Appends the stretches of the metadata that stay as they are.
+  private static func copyKept(
+    of metadata: ByteBuffer, to header: inout ByteBuffer, dropReplicatedFrom: Bool, dropSchemaVersion: Bool,
+    dropPropertyKey: String?
+  ) throws(PulsarWireError) {
     try metadata.parse { reader throws(ProtobufError) in
-      var kept: [Range<Int>] = []
+
       var start = 0
       var position = 0
       while let tag = try reader.tag() {
@@ -106,13 +104,13 @@ public enum MetadataRewriter {
           drop = false
         }
         if drop {
-          if start < position { kept.append(start..<position) }
+          header.writeImmutableBuffer(metadata.subslice(start..<position))
           start = reader.position
         }
         position = reader.position
       }
-      if start < position { kept.append(start..<position) }
-      return kept
+      header.writeImmutableBuffer(metadata.subslice(start..<position))
+
     }
   }
 }

@@ -1,3 +1,4 @@
+import Catalog
 import Transport
 import Admin
 import Bookie
@@ -44,9 +45,12 @@ public struct Standalone: Sendable {
     try DataDirectory.create(data)
     let lock = try DataDirectoryLock(directory: data)
     parts.add("the lock") { withExtendedLifetime(lock) {} }
-    // Loading the TLS library takes as long as opening the storage.
-    let tls = SystemThread(name: "tls-start") { TLSContext.loadLibrary() }
-    parts.add("the TLS library") { try await NIOThreadPool.singleton.runIfActive { tls.join() } }
+    // What is built at its first use takes as long as opening the storage: both go on side by side.
+    let warming = SystemThread(name: "warm-up") {
+      TLSContext.loadLibrary()
+      _ = PolicyTable.all
+    }
+    parts.add("the warm-up") { try await NIOThreadPool.singleton.runIfActive { warming.join() } }
     let bookieConfigurations = (1...configuration.numberOfBookies).map { configuration.bookie($0) }
     // They are on one disk: whichever needs it first when that is full has what is left.
     let databases = bookieConfigurations.map(\.indexPath)

@@ -48,7 +48,7 @@ extension Topic {
   }
 
   /// Something is about to change: a topic that sleeps looks again after a tick.
-  func wakeMaintenance() {
+  package func wakeMaintenance() {
     guard maintenance.isAsleep else { return }
     // Rates count from here, not from when it fell asleep.
     sampleRates(nowMs: WallClock.nowMs())

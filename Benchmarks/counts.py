@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Counts what one message costs the server, under callgrind. Unlike times, counts hold on a busy machine.
+
+usage: counts.py BINARY
+"""
+
+import collections
+import contextlib
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+MESSAGES = 50_000
+COLUMNS = ["allocations", "retains", "bytes copied", "system calls", "instructions"]
+CALLS = dict.fromkeys(["malloc", "calloc", "realloc", "posix_memalign", "aligned_alloc"], "allocations")
+CALLS |= dict.fromkeys(["swift_retain", "swift_retain_n"], "retains")
+# One copy of each entry, and no flush but those that are asked for.
+SETTINGS = {
+    "bindAddress": "127.0.0.1",
+    "advertisedAddress": "127.0.0.1",
+    "logLevel": "error",
+    "numIOThreads": 1,
+    "numberOfBookies": 1,
+    "managedLedgerDefaultEnsembleSize": 1,
+    "managedLedgerDefaultWriteQuorum": 1,
+    "managedLedgerDefaultAckQuorum": 1,
+    "flushInterval": 3_600_000,
+}
+
+
+def run(*command: object) -> None:
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=300)
+    if done.returncode != 0:
+        raise RuntimeError(f"{done.args} failed: {done.stdout}{done.stderr}")
+
+
+def until(condition: Callable[[], bool], what: str) -> None:
+    deadline = time.monotonic() + 180
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            if condition():
+                return
+        time.sleep(0.5)
+    raise TimeoutError(f"waited three minutes for {what}")
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+class Region:
+    """A standalone region under callgrind."""
+
+    def __init__(self, name: str, work: Path) -> None:
+        self.home = work / name
+        self.home.mkdir()
+        ports = {key: free_port() for key in ("brokerServicePort", "brokerServicePortTls", "webServicePort")}
+        self.url = f"pulsar://127.0.0.1:{ports['brokerServicePort']}"
+        self.admin = f"http://127.0.0.1:{ports['webServicePort']}"
+        run(work / "meridian", "certs", "issue", name, "--dir", work / "certs", "--ip", "127.0.0.1")
+        own = {
+            "clusterName": name,
+            "tlsCertificateFilePath": f"{work}/certs/{name}.crt",
+            "tlsKeyFilePath": f"{work}/certs/{name}.key",
+            "tlsTrustCertsFilePath": f"{work}/certs/ca.crt",
+        }
+        (self.home / "region.json").write_text(json.dumps(SETTINGS | ports | own))
+        (self.home / "copies").write_bytes(bytes(8))
+        tool = "valgrind --tool=callgrind --log-file=log --callgrind-out-file=out --collect-systime=yes"
+        tool += " --compress-strings=no --separate-recs=1"
+        self.process = subprocess.Popen(
+            [*tool.split(), work / "meridian", "standalone", "--config", "region.json"],
+            cwd=self.home,
+            env=os.environ | {"LD_PRELOAD": str(work / "copies.so"), "COPIES_FILE": "copies"},
+            stdout=subprocess.DEVNULL,
+        )
+        self.copied = 0
+
+    def close(self) -> None:
+        self.process.terminate()
+        self.process.wait()
+
+    def call(self, method: str, path: str) -> bytes:
+        with urllib.request.urlopen(urllib.request.Request(self.admin + path, method=method), timeout=120) as answer:
+            return answer.read()
+
+    def stats(self, topic: str) -> dict:
+        return json.loads(self.call("GET", f"/admin/v2/persistent/{topic}/stats"))
+
+    def take_counts(self) -> collections.Counter[str]:
+        """Those since the last call, the writing of entry logs included."""
+        self.call("PUT", "/api/v1/bookie/flush")
+        run("vgdb", f"--pid={self.process.pid}", "dump")
+        before, self.copied = self.copied, int.from_bytes((self.home / "copies").read_bytes(), sys.byteorder)
+        counts = collections.Counter({"bytes copied": self.copied - before})
+        (dump,) = self.home.glob("out.*")
+        callee = None
+        for line in dump.read_text().splitlines():
+            if line.startswith("cfn="):
+                callee = CALLS.get(line[4:])
+            elif line.startswith("calls=") and callee:
+                counts[callee] += int(line[6:].split()[0])
+            elif line.startswith("totals:"):
+                counts["instructions"], counts["system calls"] = map(int, line.split()[1:3])
+        dump.unlink()
+        return counts
+
+
+def measure(binary: str) -> dict[str, dict[str, float]]:
+    """The counts for one message of each path."""
+    results = {}
+
+    @contextlib.contextmanager
+    def counting(path: str, *regions: Region) -> Iterator[None]:
+        for region in regions:
+            region.take_counts()
+        yield
+        total = sum((region.take_counts() for region in regions), collections.Counter())
+        results[path] = {column: total[column] / MESSAGES for column in COLUMNS}
+
+    with contextlib.ExitStack() as stack:
+        work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        # Valgrind 3.19 cannot read the compiler's line tables.
+        run("strip", "--strip-debug", "-o", work / "meridian", binary)
+        run("clang", "-O2", "-shared", "-fPIC", "-o", work / "copies.so", Path(__file__).with_name("copies.c"))
+        run(binary, "certs", "create-ca", "--dir", work / "certs")
+        us, eu = (stack.enter_context(contextlib.closing(Region(name, work))) for name in ("us", "eu"))
+        until(lambda: all(region.call("GET", "/admin/v2/clusters") for region in (us, eu)), "the regions")
+        join = [binary, "join", f"us={us.admin}", f"eu={eu.admin}", "--namespace"]
+        single, batched = "counts/single/t", "public/default/t"
+
+        def publish(topic: str, count: int, *options: object) -> None:
+            run(binary, "produce", topic, "--service-url", us.url, "--count", count, *options)
+
+        run(*join, "counts/warm")
+        us.call("PUT", "/admin/v2/namespaces/counts/single")
+        for topic in (single, batched, "counts/warm/t"):
+            us.call("PUT", f"/admin/v2/persistent/{topic}/subscription/s")
+            publish(topic, 1, "--size", 100)
+        until(lambda: eu.stats("counts/warm/t")["msgInCounter"] == 1, "the link")
+
+        with counting("published alone, 100 B", us):
+            publish(single, MESSAGES, "--size", 100, "--no-batching")
+        with counting("published in batches, 1 KiB", us):
+            publish(batched, MESSAGES, "--size", 1024)
+        with counting("dispatched from disk, 100 B", us):
+            run(binary, "consume", single, "--service-url", us.url, "-s", "s", "-n", MESSAGES)
+        with counting("replicated, 100 B, both ends", us, eu):
+            run(*join, "counts/single")
+            until(lambda: eu.stats(single)["msgInCounter"] > MESSAGES, "replication")
+    return results
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    print(f"{'for one message':30}" + "".join(f"{column:>14}" for column in COLUMNS))
+    for name, row in measure(sys.argv[1]).items():
+        print(f"{name:30}" + "".join(f"{value:14,.{0 if value >= 10 else 3}f}" for value in row.values()))

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Builds .build/release/meridian: one file that needs nothing of the system but its C library.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# The linker takes the first library that it finds. One that the system has no archive of stays a shared one.
+archives=$PWD/.build/archives
+mkdir -p "$archives"
+for name in ssl crypto zstd lz4 z snappy bz2 yaml nghttp2 stdc++; do
+  archive=$(clang -print-file-name="lib$name.a")
+  if [ -f "$archive" ]; then ln -sf "$archive" "$archives/"; fi
+done
+
+linker=(--no-export-dynamic --icf=safe --build-id --as-needed)
+# Two megabytes less to read at each start, where the loader knows the form.
+if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort -C -V; then linker+=(-zpack-relative-relocs); fi
+flags=(-Xswiftc -use-ld=lld -Xlinker "-L$archives")
+for flag in "${linker[@]}"; do flags+=(-Xlinker "$flag"); done
+
+# The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
+# faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.
+exec swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib \
+  -Xswiftc -gline-tables-only -Xswiftc -Xfrontend -Xswiftc -function-sections "${flags[@]}"
