@@ -76,7 +76,7 @@ class Region:
         (self.home / "region.json").write_text(json.dumps(SETTINGS | ports | own))
         (self.home / "copies").write_bytes(bytes(8))
         tool = "valgrind --tool=callgrind --log-file=log --callgrind-out-file=out --collect-systime=yes"
-        tool += " --compress-strings=no --separate-recs=1"
+        tool += " --compress-strings=no --separate-recs=1 --fair-sched=yes"
         self.process = subprocess.Popen(
             [*tool.split(), work / "meridian", "standalone", "--config", "region.json"],
             cwd=self.home,
@@ -103,10 +103,13 @@ class Region:
         before, self.copied = self.copied, int.from_bytes((self.home / "copies").read_bytes(), sys.byteorder)
         counts = collections.Counter({"bytes copied": self.copied - before})
         (dump,) = self.home.glob("out.*")
-        callee = None
+        caller = callee = None
         for line in dump.read_text().splitlines():
-            if line.startswith("cfn="):
-                callee = CALLS.get(line[4:])
+            if line.startswith("fn="):
+                caller = line[3:]
+            elif line.startswith("cfn="):
+                # OpenSSL allocates for handshakes, whose number depends on how slow callgrind is.
+                callee = None if caller == "CRYPTO_malloc" else CALLS.get(line[4:])
             elif line.startswith("calls=") and callee:
                 counts[callee] += int(line[6:].split()[0])
             elif line.startswith("totals:"):
@@ -146,7 +149,7 @@ def measure(binary: str) -> dict[str, dict[str, float]]:
         for topic in (single, batched, "counts/warm/t"):
             us.call("PUT", f"/admin/v2/persistent/{topic}/subscription/s")
             publish(topic, 1, "--size", 100)
-        until(lambda: eu.stats("counts/warm/t")["msgInCounter"] == 1, "the link")
+        until(lambda: eu.stats("counts/warm/t")["replication"].get("us", {}).get("connected"), "the links")
 
         with counting("published alone, 100 B", us):
             publish(single, MESSAGES, "--size", 100, "--no-batching")

@@ -71,7 +71,7 @@ extension Replicator {
     for entry in entries {
       switch decide(filter.judge(entry), entry) {
       case .skip(let facts):
-        if !state.skip(facts).isEmpty { skipped = facts.position }
+        if state.skip(facts) { skipped = facts.position }
       case .blocked(let reason): obstacle = reason
       case .send(let facts, let header, let metadata):
         do {

@@ -248,18 +248,19 @@ public struct ReplicatorState: Sendable {
   }
 
   /// Skips an entry: it came from elsewhere, or its policy leaves this region out.
-  public mutating func skip(_ facts: EntryFacts) -> [Action] {
-    guard facts.position > lastRead else { return [] }
+  /// - Returns: whether the cursor may move over it at once.
+  public mutating func skip(_ facts: EntryFacts) -> Bool {
+    guard facts.position > lastRead else { return false }
     lastRead = facts.position
     let counters = Counters(facts)
     guard !inFlight.isEmpty else {
       acknowledged = facts.position
       lag.acknowledged(counters)
-      return [.markDelete(facts.position)]
+      return true
     }
     inFlight[inFlight.count - 1].skippedThrough = facts.position
     inFlight[inFlight.count - 1].skippedFacts = counters
-    return []
+    return false
   }
 
   /// Takes note that an entry is being sent.

@@ -84,7 +84,7 @@ struct ReplicatorWorld {
         guard let previous = state.send(facts, now: now) else { break }
         wire.append((entry.position, previous))
       } else {
-        perform(state.skip(facts))
+        if state.skip(facts) { perform([.markDelete(facts.position)]) }
       }
     }
     state.readEnded()
