@@ -51,6 +51,8 @@ struct Ballast {
   /// As ``restore(free:)``, while the database begins to work: some file systems take longer for it than for all the rest of a start.
   mutating func restoreMeanwhile(free: Int) {
     first = SystemThread(name: "ballast") { [self] in
+      // Of this thread alone.
+      nice(10)
       var ballast = self
       ballast.restore(free: free)
     }

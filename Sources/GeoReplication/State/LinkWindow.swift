@@ -4,7 +4,8 @@ import EventLoops
 ///
 /// The window is twice the bandwidth-delay product, from the best delivery rate and the shortest round trip seen of
 /// late, within fixed bounds. While the path is not full, the rate that is measured is the window divided by the round
-/// trip. So as long as round trips show no queue, the window is eight times the product: it fills a long path in two round trips.
+/// trip. So as long as round trips show no queue, the window is 32 times the product: it fills a long path after one round trip.
+/// The socket, not the window, keeps a slow path from being flooded.
 public struct LinkWindow: Sendable {
   /// Smallest and largest window, in bytes.
   public struct Bounds: Sendable, Equatable {
@@ -44,7 +45,7 @@ public struct LinkWindow: Sendable {
     guard let rate = rate.value, let roundTrip = roundTrip.value else { return bounds.minimum }
     let product = rate * Double(roundTrip) / 1e9
     guard product.isFinite else { return bounds.minimum }
-    let gain = lastRoundTrip - roundTrip < roundTrip / 2 ? 8.0 : 2
+    let gain = lastRoundTrip - roundTrip < roundTrip / 2 ? 32.0 : 2
     return Int(min(max(gain * product, Double(bounds.minimum)), Double(bounds.maximum)))
   }
 

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 @Suite(.oneCore) struct LinkWindowTests {
-  @Test func itGrowsEightfoldUntilAQueueShows() {
+  @Test func itGrowsFastUntilAQueueShows() {
     var window = LinkWindow(bounds: .init(minimum: 1000, maximum: 1_000_000))
     var now = NIODeadline.distantPast
     func size(afterRoundOf time: TimeAmount) -> Int {
@@ -12,9 +12,9 @@ import Testing
       now = now + time
       return window.size
     }
-    #expect(size(afterRoundOf: .milliseconds(250)) == 8000)
-    #expect(size(afterRoundOf: .milliseconds(250)) == 64_000)
-    // The path takes 16,000 bytes in a round trip.
-    #expect(size(afterRoundOf: .seconds(1)) == 32_000)
+    #expect(size(afterRoundOf: .milliseconds(250)) == 32_000)
+    #expect(size(afterRoundOf: .milliseconds(250)) == 1_000_000)
+    // The path takes 250,000 bytes in a round trip.
+    #expect(size(afterRoundOf: .seconds(1)) == 500_000)
   }
 }
