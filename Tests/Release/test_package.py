@@ -31,7 +31,7 @@ def test_the_tarball_holds_what_the_deb_does(root, tmp_path):
 
 def test_the_manual_has_the_commands_of_every_level(root):
     page = gzip.decompress((root / "usr/share/man/man1/meridian.1.gz").read_bytes()).decode()
-    assert ".SS meridian perf bookie ledgers\n" in page and ".SS meridian namespaces set-retention\n" in page
+    assert ".SS meridian standalone\n" in page and ".SS meridian namespaces set-retention\n" in page
 
 
 def test_the_binary_serves_with_the_packaged_settings(root, tmp_path, monkeypatch):
