@@ -92,7 +92,8 @@ let targets: [Target] = [
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire", "Schemas", "Statistics",
+      "Subscriptions",
       "TopicLog", "Transport",
     ] + ground, early),
 

@@ -68,7 +68,7 @@ public struct LedgerClientConfiguration: Sendable {
   public var lateCopiesDelay: TimeAmount = .milliseconds(200)
   /// For how long copies in doubt are gathered before they are noted for auto-recovery.
   public var repairDelay: Duration = .milliseconds(200)
-  /// Ask one bookie for many entries at once where it has them all (ensemble size == write quorum size).
+  /// Ask one bookie for many entries at once: all that are wanted, or its share of the small entries of a striped ledger.
   public var batchReadEnabled: Bool = true
   /// Bookies of the same process, reached without sockets.
   public var localBookies: LocalBookieRegistry?

@@ -26,8 +26,6 @@ public struct EntryHeader: Hashable, Sendable {
   public var payload: ByteBuffer { entry.subslice(payloadRange) }
   /// The entry as its producer sent it, without the broker's metadata.
   public var producerBytes: ByteBuffer { entry.subslice(producerBytesOffset..<payloadRange.upperBound) }
-  /// The bytes that the checksum covers.
-  public var checksummedBytes: ByteBuffer { entry.subslice(metadataRange.lowerBound - 4..<payloadRange.upperBound) }
 
   /// Largest broker entry metadata accepted, in bytes.
   public static let maxBrokerEntryMetadataSize = 64 * 1024

@@ -28,8 +28,6 @@ struct TailCache {
   var isEmpty: Bool { runs.isEmpty }
   var count: Int { runs.reduce(0) { $0 + $1.entries.count } }
   var firstPosition: Position? { runs.first?.first }
-  /// When the oldest entry came in.
-  var oldest: NIODeadline? { runs.first?.insertedAt }
 
   /// Adds the entries that follow the last one; `cumulativeLength` is their ledger's length with them.
   mutating func append(_ entries: EntryRun, at position: Position, cumulativeLength: Int64, now: NIODeadline) {

@@ -1,3 +1,4 @@
+import Protobuf
 import Subscriptions
 import Schemas
 import Access
@@ -34,12 +35,13 @@ public final class Topic: @unchecked Sendable {
   /// What the namespace and the topic set.
   public internal(set) var policies: EffectivePolicies {
     _read { yield sharedPolicies.value }
-    set { sharedPolicies = Shared(newValue) }
+    set { sharedPolicies = Boxed(newValue) }
   }
-  private var sharedPolicies: Shared<EffectivePolicies>
+  /// Policies and configuration are large, and most topics have the same: they are kept once.
+  private var sharedPolicies: Boxed<EffectivePolicies>
 
   package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
-  private let sharedConfiguration: Shared<BrokerConfiguration>
+  private let sharedConfiguration: Boxed<BrokerConfiguration>
   let schemas: SchemaRegistry
   /// The topic as the registry names it.
   let schemaPrefix: String
@@ -95,7 +97,7 @@ public final class Topic: @unchecked Sendable {
 
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: TopicProgress, progressPosition: Position,
-    policies: Shared<EffectivePolicies>, topicEpoch: Int64?, configuration: Shared<BrokerConfiguration>,
+    policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: Boxed<BrokerConfiguration>,
     schemas: SchemaRegistry,
     createdAtMs: Int64, logger: Logger
   ) {

@@ -1,3 +1,4 @@
+import Protobuf
 import Schemas
 import Catalog
 import EventLoops
@@ -13,9 +14,9 @@ package struct TopicLoader: Sendable {
   private static let replayBatch = 1000
 
   package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
-  private let sharedConfiguration: Shared<BrokerConfiguration>
+  private let sharedConfiguration: Boxed<BrokerConfiguration>
   /// Those of the topic that was loaded last: most have the same.
-  private let lastPolicies = NIOLockedValueBox<Shared<EffectivePolicies>?>(nil)
+  private let lastPolicies = NIOLockedValueBox<Boxed<EffectivePolicies>?>(nil)
   package let metadata: any MetadataStore
   package let ledgers: LedgerClient
   package let cache: EntryCacheBudget
@@ -26,7 +27,7 @@ package struct TopicLoader: Sendable {
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
     schemas: SchemaRegistry, logger: Logger
   ) {
-    self.sharedConfiguration = Shared(configuration)
+    self.sharedConfiguration = Boxed(configuration)
     self.metadata = metadata
     self.ledgers = ledgers
     self.cache = cache
@@ -123,9 +124,9 @@ package struct TopicLoader: Sendable {
     }.get()
   }
 
-  private func shared(_ policies: EffectivePolicies) -> Shared<EffectivePolicies> {
+  private func shared(_ policies: EffectivePolicies) -> Boxed<EffectivePolicies> {
     if let last = lastPolicies.withLockedValue({ $0 }), last.value == policies { return last }
-    let new = Shared(policies)
+    let new = Boxed(policies)
     lastPolicies.withLockedValue { $0 = new }
     return new
   }
