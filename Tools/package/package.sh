@@ -33,6 +33,8 @@ cp "$here/meridian.service" "$tree/lib/systemd/system/"
 echo 'u meridian - "Meridian" /var/lib/meridian' >"$tree/lib/sysusers.d/meridian.conf"
 cp "$here/meridian.conf" "$tree/share/doc/meridian/"
 cp LICENSE "$tree/share/doc/meridian/copyright"
+runtime=$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
+cp "$runtime/../../share/swift/LICENSE.txt" "$tree/share/doc/meridian/licenses/swift"
 for library in libssl libzstd liblz4 zlib1g librocksdb libsnappy libbz2 libyaml libnghttp2; do
   cp "/usr/share/doc/$library-dev/copyright" "$tree/share/doc/meridian/licenses/$library"
 done
