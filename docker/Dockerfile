@@ -42,8 +42,9 @@ USER 10650:10650
 
 # ---- compile
 FROM ${SWIFT_IMAGE} AS build
+# libbz2-1.0 once more: a minimal image has it without its licence, which the package carries.
 RUN apt-get update -qq \
-  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends --reinstall libbz2-1.0 \
     libssl-dev libzstd-dev liblz4-dev zlib1g-dev librocksdb-dev libsnappy-dev libbz2-dev \
     libyaml-dev libnghttp2-dev \
   && rm -rf /var/lib/apt/lists/*
