@@ -78,11 +78,13 @@ let targets: [Target] = [
   // Floor 6
   floor("Access", ["Catalog", "PulsarWire", "Transport"] + ground, early),
   floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "PulsarWire"] + ground, cold),
+  floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, cold),
   floor("AdminClient", ["Catalog", "HTTP", "Inputs", "Transport"] + ground, cold),
   floor("TopicLog", ["Ledgers", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 7
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
+  floor("Proxy", ["Catalog", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
 
   // Floor 8
@@ -101,7 +103,8 @@ let targets: [Target] = [
   floor(
     "Broker",
     [
-      "Access", "Catalog", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "Access", "Catalog", "Inputs", "JSONCoding", "Ledgers", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
+      "Statistics", "Subscriptions",
       "TopicLog", "Topics", "Transport",
     ] + ground, early),
 
@@ -116,7 +119,7 @@ let targets: [Target] = [
   floor(
     "Admin",
     [
-      "Access", "Bookie", "Broker", "Catalog", "Compression", "HTTP", "Inputs", "Ledgers", "MetadataStore",
+      "Access", "Bookie", "Broker", "Catalog", "Compression", "HTTP", "Inputs", "Ledgers", "MetadataStore", "Ownership",
       "PulsarWire", "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground, cold),
 
@@ -124,7 +127,8 @@ let targets: [Target] = [
   floor(
     "Region",
     [
-      "Admin", "Bookie", "Broker", "CYaml", "Catalog", "GeoReplication", "Inputs", "Ledgers", "MetadataStore", "Topics",
+      "Admin", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "GeoReplication", "HTTP", "Inputs",
+      "Ledgers", "MetadataStore", "Ownership", "Proxy", "Topics",
       "Transport",
     ] + ground, cold),
 
@@ -163,6 +167,8 @@ let targets: [Target] = [
   tests("PulsarWire", ["Checksums", "Compression", "Protobuf"] + ground),
   tests("BookieWire", ground),
   tests("Catalog", ["JSONCoding", "MetadataStore", "Topics"] + ground),
+  tests("Ownership", ["Catalog", "MetadataStore"] + ground),
+  tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
   tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore"] + ground),
@@ -200,7 +206,8 @@ let targets: [Target] = [
     name: "Simulation",
     dependencies: named(
       [
-        "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "PulsarClient",
+        "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
+        "PulsarClient",
         "PulsarWire", "Region", "TopicLog", "Topics", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict),
   .executableTarget(name: "Simulator", dependencies: ["Simulation"], path: "Tests/Simulator", swiftSettings: strict),

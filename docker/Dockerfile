@@ -14,9 +14,13 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 
 # ---- what every image of Meridian has, the binary apart
 FROM ${RUNTIME_IMAGE} AS runtime
+# etcd, so that one image runs every role of a region.
+RUN apt-get update -qq \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends etcd-server \
+  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
 RUN groupadd --gid 10650 meridian \
   && useradd --uid 10650 --gid 10650 --home-dir /data --no-create-home --shell /usr/sbin/nologin meridian \
-  && install -d -o meridian -g meridian -m 0750 /data /certs /authority \
+  && install -d -o meridian -g meridian -m 0750 /data /journal /certs /authority \
   && ln -s /opt/meridian/meridian /usr/local/bin/meridian
 # A crash prints the stack of every thread; the program that walks it is beside the binary.
 ENV SWIFT_BACKTRACE=enable=yes,interactive=no,color=no,threads=all,images=mentioned,swift-backtrace=/opt/meridian/swift-backtrace-static \

@@ -17,7 +17,8 @@
 #                       TLS_CERT names none. `certificates` needs no such trust.
 #
 # `certificates`: puts REGION's certificate, its key and the authority's certificate into /certs, and looks every day
-# whether they are to be renewed. The authority is in /authority, and is made if there is none.
+# whether they are to be renewed. The authority is in /authority, and is made if there is none. `certificates once` ends
+# after the first look. CERT_NAMES are further host names for the certificate, with commas.
 set -eu
 
 region=${REGION:-standalone}
@@ -41,7 +42,7 @@ certify() (
     rm -f "$authority/ca.key"
     meridian certs create-ca --dir "$authority" >/dev/null
   fi
-  set -- --dns "meridian-$region" --dns localhost --ip 127.0.0.1
+  set -- --dns "meridian-$region" --dns localhost --ip 127.0.0.1 ${CERT_NAMES:+--dns "$CERT_NAMES"}
   case $advertised in
     localhost) ;;
     *:*) set -- "$@" --ip "$advertised" ;;
@@ -54,6 +55,7 @@ certify() (
 if [ "${1:-standalone}" = certificates ]; then
   trap 'exit 0' TERM INT
   while certify /authority /certs; do
+    if [ "${2:-}" = once ]; then exit 0; fi
     sleep 86400 &
     wait $!
   done

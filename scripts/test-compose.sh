@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Brings two regions up with Docker Compose, joins them, and verifies replication with PyPI's pulsar-client on the host:
 # messages cross while both regions run, after each has been restarted, and after each was killed under load, the source
-# among them, each exactly once and in order. Takes everything down again, also when it fails.
+# among them, each exactly once and in order. Then Tests/Compose does the same with regions that are clusters.
+# Takes everything down again, also when it fails.
 #
 #   MERIDIAN_BIN     packages this binary instead of compiling in the image
 #   MERIDIAN_IMAGE   tests this image as it is
@@ -310,3 +311,8 @@ done
 cat "$work/lag"
 meridian us topics stats persistent://demo/orders/from-us >/dev/null || fail "topics stats failed in us."
 say "passed: 3200 messages crossed, each exactly once and in order"
+
+say "regions as clusters"
+# They publish the same ports.
+docker stop meridian-{us,eu} >/dev/null
+PYTHONPATH=$PWD/Tests/Interop "$venv/bin/pytest" Tests/Compose

@@ -1,7 +1,7 @@
 import EventLoops
 import Telemetry
 
-/// A key that exists as long as its process lives: a bookie's registration, the broker's seat, the auditor's role.
+/// A key that exists as long as its process lives: a bookie's registration, the auditor's role.
 public final class LeasedKey: Sendable {
   /// What happens if the key is there with another value.
   public enum Claim: Sendable {
@@ -55,11 +55,6 @@ public final class LeasedKey: Sendable {
     }
   }
 
-  /// Asks the store whether the key is ours.
-  public func isHeld() async throws -> Bool {
-    try await metadata.get(key)?.value == state.withLockedValue { $0.value }
-  }
-
   /// Changes the value of a key that is held. If that fails, the key gets it when it is taken again.
   public func update(_ value: [UInt8]) async throws {
     state.withLockedValue { $0.value = value }
@@ -67,25 +62,21 @@ public final class LeasedKey: Sendable {
     try await metadata.put(key, value, expected: .any, lease: lease)
   }
 
-  /// Takes the key again whenever its lease ends, until ``release()``, or until somebody else has it: then `onLost` is called.
-  /// `onRegained` follows each time that it is taken again; another may have had it in between.
+  /// Takes the key again whenever its lease ends, until ``release()``, or until somebody else has it.
   public func keep(
-    on loop: any EventLoop, logger: Logger, onRegained: @escaping @Sendable () async -> Void = {},
-    onLost: @escaping @Sendable () -> Void = {}
+    on loop: any EventLoop, logger: Logger
   ) {
     let keeper = Task(on: loop) { [self] in
       while let ended = lease?.expired {
         for await _ in ended { break }
-        guard !Task.isCancelled, let isOurs = await takeAgain(logger) else { return }
-        guard isOurs else { return onLost() }
-        await onRegained()
+        guard !Task.isCancelled, await takeAgain(logger) else { return }
       }
     }
     state.withLockedValue { $0.keeper = keeper }
   }
 
-  /// Nil: nobody wants it any more.
-  private func takeAgain(_ logger: Logger) async -> Bool? {
+  /// False: another has it, or nobody wants it any more.
+  private func takeAgain(_ logger: Logger) async -> Bool {
     logger.warning("The lease of \(key) has ended; taking it again.")
     while !Task.isCancelled {
       do {
@@ -97,7 +88,7 @@ public final class LeasedKey: Sendable {
         await pauseUnlessCancelled(for: .seconds(1))
       }
     }
-    return nil
+    return false
   }
 
   /// Gives the key up.

@@ -9,7 +9,7 @@ import PulsarWire
 /// All partitions of a topic share its schemas.
 package final class SchemaRegistry: Sendable {
   private let metadata: any MetadataStore
-  /// The versions that were seen of each topic, for those who cannot wait. The region's broker alone adds to them.
+  /// The versions that were seen of each topic, for those who cannot wait.
   private let seen = NIOLockedValueBox<[String: Set<Int64>]>([:])
 
   package init(metadata: any MetadataStore) {
@@ -91,6 +91,21 @@ package final class SchemaRegistry: Sendable {
   /// - Parameter topic: the topic as ``prefix(_:)`` names it.
   package func hasVersion(_ version: Int64, of topic: String) -> Bool? {
     seen.withLockedValue { $0[topic]?.contains(version) }
+  }
+
+  /// Learns of the versions that other brokers add, until the watch ends.
+  package func follow() async throws {
+    let events = try await metadata.watch(prefix: "/schemas/")
+    func read(_ topic: String) async throws {
+      let versions = try await metadata.list(prefix: topic).map(decode).filter { !$0.isDeleted }.map(\.version)
+      seen.withLockedValue { $0[topic]?.formUnion(versions) }
+    }
+    for topic in seen.withLockedValue({ Array($0.keys) }) { try await read(topic) }
+    for await event in events where event.kind == .put {
+      guard let slash = event.key.lastIndex(of: "/") else { continue }
+      let topic = String(event.key[...slash])
+      if seen.withLockedValue({ $0[topic] != nil }) { try await read(topic) }
+    }
   }
 
   // MARK: Records

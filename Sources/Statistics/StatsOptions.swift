@@ -1,5 +1,5 @@
 /// What a caller of `topicStats` wants computed beyond the cheap figures; the query parameters of Pulsar's `stats` call.
-public struct StatsOptions: Hashable, Sendable {
+public struct StatsOptions: Codable, Hashable, Sendable {
   /// Count the backlog exactly.
   public var getPreciseBacklog = false
   /// Fill `backlogSize` of subscriptions.
@@ -10,7 +10,16 @@ public struct StatsOptions: Hashable, Sendable {
   public var excludePublishers = false
   /// Leave `consumers` empty.
   public var excludeConsumers = false
+  /// Whether what the log has done in the last minute is told.
+  public var includesActivity = false
 
   /// Nothing beyond the cheap figures.
   public init() {}
+
+  /// All that metrics are made of.
+  public static var metrics: StatsOptions {
+    var options = StatsOptions()
+    options.includesActivity = true
+    return options
+  }
 }

@@ -79,6 +79,8 @@ public struct TopicStats: Codable, Hashable, Sendable {
   @Defaulted public var compaction: CompactionStats = CompactionStats()
   /// Why nothing can be stored at the moment, as no ledger can be had; absent if one can.
   public var storageFailure: String?
+  /// What the log has done in the last minute, by `LogActivity.Figure`; for metrics only.
+  public var activity: [Double]?
   /// The broker that serves the topic.
   public var ownerBroker: String?
   /// When the topic was created.

@@ -9,17 +9,24 @@ public final class StreamLogHandler: LogHandler {
   @Sendable
   public static func standardError(label: String) -> any LogHandler { standardError }
 
+  /// Writes to standard error, a JSON object on each line.
+  public static let json = StreamLogHandler(descriptor: STDERR_FILENO, isJSON: true)
+
+  private let isJSON: Bool
   private let descriptor: CInt
   private let turn = Mutex(())
 
   /// Writes to a descriptor, which stays the caller's.
-  init(descriptor: CInt) {
+  init(descriptor: CInt, isJSON: Bool = false) {
+    self.isJSON = isJSON
+
     self.descriptor = descriptor
   }
 
   /// Writes one line.
   public func log(_ entry: Logger.Entry) {
-    var line = "\(Self.text(of: time(nil))) \(Self.text(of: entry))\n"
+    let now = Self.text(of: time(nil))
+    var line = (isJSON ? Self.json(of: entry, time: now) : "\(now) \(Self.text(of: entry))") + "\n"
     line.withUTF8 { bytes in turn.withLock { _ in write(bytes) } }
   }
 
@@ -28,6 +35,25 @@ public final class StreamLogHandler: LogHandler {
     var text = "\(entry.level.rawValue) \(entry.label):"
     for (key, value) in entry.metadata.sorted(by: { $0.key < $1.key }) { text += " \(key)=\(value)" }
     return text + " [\(entry.source)] \(entry.message)"
+  }
+
+  /// The metadata are fields beside `time`, `level`, `process`, `source` and `message`.
+  static func json(of entry: Logger.Entry, time: String) -> String {
+    func quoted(_ text: String) -> String {
+      text.unicodeScalars.reduce(into: "\"") { quoted, scalar in
+        guard scalar.value < 0x20 || scalar == "\"" || scalar == "\\" else {
+          return quoted.unicodeScalars.append(scalar)
+        }
+        quoted += (scalar.value < 0x10 ? "\\u000" : "\\u00") + String(scalar.value, radix: 16)
+      } + "\""
+    }
+    var fields = [
+      "time": time, "level": entry.level.rawValue, "process": entry.label, "source": entry.source,
+      "message": entry.message,
+    ]
+    for (key, value) in entry.metadata { fields[fields[key] == nil ? key : "_" + key] = value }
+    let pairs = fields.map { "\(quoted($0.key)):\(quoted($0.value))" }
+    return "{\(pairs.sorted().joined(separator: ","))}"
   }
 
   /// A time of this machine's zone with its distance from UTC: `2026-03-01T17:45:00+0100`.

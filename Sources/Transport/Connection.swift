@@ -376,8 +376,10 @@ public final class Connection: @unchecked Sendable {
   ///   - context: the certificates and rules; what it holds now is used for the whole connection.
   ///   - serverHostname: for a client, the name or address that it connected to, for SNI and verification.
   ///   - handshakeTimeout: the time that the handshake may take.
+  ///   - received: what the owner has already been given of the handshake.
   public func startTLS(
-    _ context: TLSContext, serverHostname: String? = nil, handshakeTimeout: TimeAmount = .seconds(10)
+    _ context: TLSContext, serverHostname: String? = nil, handshakeTimeout: TimeAmount = .seconds(10),
+    received: ByteBuffer = ByteBuffer()
   ) {
     eventLoop.assertInEventLoop()
     guard tls == nil, state == .open || state == .opening else { return }
@@ -386,6 +388,7 @@ public final class Connection: @unchecked Sendable {
       let session = try TLSSession(context, serverHostname)
       tls = session
       shakeHands(session, handshakeTimeout)
+      if received.readableBytes > 0 { _ = decrypt(received, session) }
     } catch {
       close(error)
     }

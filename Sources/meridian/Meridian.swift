@@ -16,11 +16,12 @@ struct Meridian: AsyncParsableCommand {
       """,
     version: "meridian \(AdminServerConfiguration().version)",
     subcommands: [
-      MeshCommand.self, JoinCommand.self, StandaloneCommand.self, BrokerCommand.self, LagCommand.self,
+      MeshCommand.self, JoinCommand.self, StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self,
+      BrokersCommand.self, BundlesCommand.self, LagCommand.self,
       ClustersCommand.self, TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self,
       SubscriptionsCommand.self, SchemasCommand.self, BookieCommand.self, LedgersCommand.self, AutoRecoveryCommand.self,
       ProduceCommand.self, ConsumeCommand.self, PerfCommand.self, CertsCommand.self,
-      ConfigCommand.self, HealthCommand.self,
+      ConfigCommand.self, HealthCommand.self, DoctorCommand.self, MetadataCommand.self,
     ])
 
   static func main() async {

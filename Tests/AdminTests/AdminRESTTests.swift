@@ -1,3 +1,4 @@
+import Ownership
 import TestSupport
 @testable import Statistics
 @testable import Schemas
@@ -384,7 +385,7 @@ struct AdminRESTTests {
       }
       #expect(!api.broker.calls.contains { $0.hasPrefix("skipAll") })
       let topics = ["a", "b", "c", "d"].map { "persistent://public/default/\($0)" }
-      let lower = topics.filter { LookupRoutes.hash($0) < 0x8000_0000 }
+      let lower = try topics.filter { try TopicName($0).bundleHash < 0x8000_0000 }
       #expect(!lower.isEmpty && lower.count < 4)
       #expect(await api.status("PUT", "\(base)/0x00000000_0x80000000/unload") == 204)
       #expect(api.broker.calls.filter { $0.hasPrefix("unload persistent") } == lower.map { "unload \($0)" })

@@ -232,7 +232,7 @@ final class FakeBroker: BrokerAdministration {
 
   func backlogSize(of name: TopicName, from position: Position) async throws -> Int64 { 100 }
 
-  func lookup(_ name: TopicName) async throws -> BrokerAddress {
+  func lookup(_ name: TopicName, listener: String?, isAuthoritative: Bool) async throws -> BrokerAddress {
     guard policies.cachedPolicies(for: name.namespace) != nil else {
       throw BrokerError(.namespaceNotFound, "Namespace \(name.namespace) does not exist: create it first")
     }

@@ -61,9 +61,4 @@ struct RouteTableTests {
     #expect(AdminRequest.Target("/a?x=%zz") == nil)
     #expect(PercentCoding.decode(PercentCoding.encode("a b/ü+%")) == "a b/ü+%")
   }
-
-  @Test("CRC-32 of bundles")
-  func bundleHash() {
-    #expect(LookupRoutes.hash("123456789") == 0xcbf4_3926)
-  }
 }

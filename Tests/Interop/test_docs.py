@@ -1,15 +1,14 @@
 """The manual: its blocks marked `sh tested` run as they stand against a local mesh, and its links lead somewhere."""
 
 import os
-import pathlib
 import re
 import subprocess
 
 import pytest
 from meridian import BINARY, Mesh
+from topology import ROOT, Topology
 
-ROOT = pathlib.Path(__file__).parents[2]
-PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("doc*/*.md"), *ROOT.glob("topologies/*/*.md")])
 
 
 def commands(page):
@@ -36,3 +35,21 @@ def test_commands_run(page, tmp_path):
 def test_links_lead_somewhere():
     links = [(page, link) for page in PAGES for link in re.findall(r"\]\(([^):#]+)[#)]", page.read_text())]
     assert links and [(page.name, link) for page, link in links if not (page.parent / link).exists()] == []
+
+
+@pytest.mark.parametrize("name", sorted(page.parent.name for page in ROOT.glob("topologies/*/README.md")))
+def test_drill(name, tmp_path):
+    page = ROOT / ("docs/failover.md" if name == "active-standby" else f"topologies/{name}/README.md")
+    blocks = re.findall(r"```sh drill\n(.*?)```", page.read_text(), re.S)
+    assert blocks
+    with Topology(name, tmp_path) as mesh:
+        mesh.shell("".join(blocks))
+
+
+def test_every_variable_of_the_compose_files_is_explained():
+    used = {
+        v
+        for name in ("region", "machine")
+        for v in re.findall(r"\$\{([A-Z]\w+)", (ROOT / f"docker/{name}.yaml").read_text())
+    }
+    assert used <= set(re.findall(r"^#?(\w+)=", (ROOT / "docker/.env.example").read_text(), re.M))

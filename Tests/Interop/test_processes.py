@@ -11,117 +11,9 @@ import pytest
 import requests
 
 from meridian import BINARY, eventually, free_ports, quiet
+from processes import Processes
 
 pytestmark = pytest.mark.skipif(shutil.which("etcd") is None, reason="etcd is not installed")
-
-
-class Processes:
-    """What a region consists of, each part a process; its output is kept in the directory."""
-
-    def __init__(self, directory, bookies=4):
-        self.directory = directory
-        self.etcd_port, peer, self.pulsar_port, self.tls_port, self.admin_port = free_ports(5)
-        self.bookie_ports = free_ports(bookies)
-        self.http_ports = free_ports(bookies)
-        self.running = {}
-        client, peer = f"http://127.0.0.1:{self.etcd_port}", f"http://127.0.0.1:{peer}"
-        self.commands = {
-            "etcd": [
-                "etcd",
-                "--name",
-                "test",
-                "--data-dir",
-                str(directory / "etcd"),
-                "--listen-client-urls",
-                client,
-                "--advertise-client-urls",
-                client,
-                "--listen-peer-urls",
-                peer,
-                "--initial-advertise-peer-urls",
-                peer,
-                "--initial-cluster",
-                f"test={peer}",
-                "--log-level",
-                "error",
-                "--unsafe-no-fsync",
-            ],
-            "broker": self.broker(self.pulsar_port, self.tls_port, self.admin_port),
-        }
-        for number, port in enumerate(self.bookie_ports, 1):
-            self.commands[f"bookie-{number}"] = [
-                BINARY,
-                "bookie",
-                "run",
-                "--metadata-store-url",
-                self.metadata,
-                "--bookie-id",
-                f"bookie-{number}",
-                "--port",
-                str(port),
-                "--data",
-                str(directory / f"bookie-{number}"),
-                "--http-port",
-                str(self.http_ports[number - 1]),
-                "--network-location",
-                f"/rack-{number}",
-            ]
-
-    metadata = property(lambda self: f"etcd://127.0.0.1:{self.etcd_port}/region-us")
-    url = property(lambda self: f"pulsar://127.0.0.1:{self.pulsar_port}")
-
-    def broker(self, pulsar_port, tls_port, admin_port):
-        return [
-            BINARY,
-            "broker",
-            "--metadata-store-url",
-            self.metadata,
-            "--cluster",
-            "us",
-            "--data",
-            str(self.directory / "broker"),
-            "--pulsar-port",
-            str(pulsar_port),
-            "--pulsar-tls-port",
-            str(tls_port),
-            "--admin-port",
-            str(admin_port),
-            "--bind-address",
-            "127.0.0.1",
-            "--advertised-address",
-            "127.0.0.1",
-        ]
-
-    def log(self, name):
-        path = self.directory / f"{name}.log"
-        return path.read_text() if path.exists() else ""
-
-    def start(self, name):
-        with open(self.directory / f"{name}.log", "ab") as log:
-            self.running[name] = subprocess.Popen(self.commands[name], stdout=log, stderr=log)
-
-    def end(self, name, with_signal, within=30):
-        process = self.running.pop(name)
-        process.send_signal(with_signal)
-        return process.wait(within)
-
-    def up(self):
-        for name in self.commands:
-            self.start(name)
-        eventually(self.serves, within=60, what="the broker serves")
-        for number in range(1, len(self.bookie_ports) + 1):
-            eventually(lambda: "serves" in self.log(f"bookie-{number}"), within=60, what=f"bookie {number} serves")
-        return self
-
-    def serves(self):
-        for name, process in self.running.items():
-            assert process.poll() is None, f"{name} ended: {self.log(name)[-2000:]}"
-        return requests.get(f"http://127.0.0.1:{self.admin_port}/admin/v2/brokers/health", timeout=2).ok
-
-    def down(self):
-        for name in list(self.running):
-            self.running[name].kill()
-            self.running.pop(name).wait(10)
 
 
 @pytest.fixture
@@ -250,13 +142,6 @@ def test_brokers_and_bookies_speak_tls(tmp_path):
             assert plain.recv(100).hex().startswith("000000180202000000000066")
     finally:
         processes.down()
-
-
-def test_a_second_broker_is_refused(processes):
-    second = subprocess.run(processes.broker(*free_ports(3)), capture_output=True, text=True, timeout=60)
-    assert second.returncode != 0
-    assert "has a broker already" in second.stderr and f"127.0.0.1:{processes.pulsar_port}" in second.stderr
-    assert processes.serves()
 
 
 def test_what_cannot_start_says_why(tmp_path):

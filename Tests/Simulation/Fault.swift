@@ -1,9 +1,13 @@
+import Broker
+import Catalog
+import Ownership
 import EventLoops
 
 /// Everything that goes wrong in a ``TopicSimulation``. Each fault ends by itself.
 enum Fault: String, CaseIterable {
   case partition, oneWayCut, lossAndDelay, isolation, resets
   case brokerCrash, brokerRestart, bookieCrash, applicationCrash, powerLoss, standstill, unloading
+  case bundleMove, bundleSplit, drain
   case failedSync, fullDisk, slowDisk
   case leaseLoss, twoOwners, metadataOutage, lostMetadataAnswers
   case clockJump, clockDrift
@@ -14,7 +18,7 @@ enum Fault: String, CaseIterable {
     let (stage, dice) = (mesh.stage, mesh.stage.dice)
     guard !region.machines.isEmpty else { return }
     let other = dice.pick(mesh.regions.filter { $0 !== region })
-    let broker = region.seated ?? dice.pick(region.brokers)
+    let broker = (dice.percent(80) ? region.owner() : nil) ?? dice.pick(region.brokers)
     let bookie = dice.pick(region.bookies)
     let machine = (dice.percent(50) ? broker.machine : nil) ?? dice.pick(region.machines)
     stage.tally.note(rawValue)
@@ -54,6 +58,14 @@ enum Fault: String, CaseIterable {
       guard let core = broker.core else { return }
       for topic in broker.topics { broker.machine?.run { await core.broker.unloadNamespace(topic.name.namespace) } }
 
+    case .bundleMove, .bundleSplit, .drain:
+      let (asked, kind) = (dice.pick(region.brokers), dice.pick(region.shape.topics))
+      guard let core = asked.core else { return }
+      asked.machine?.run {
+        await stage.logger("operator").attempt(rawValue) {
+          try await operate(core.broker, TopicName(kind.topic), draining: broker.name)
+        }
+      }
     case .failedSync:
       // A write is torn or a sync fails, and so does everything behind it.
       bookie.disk.diesAt = bookie.disk.changes + dice.number(1...4)
@@ -63,7 +75,7 @@ enum Fault: String, CaseIterable {
 
     case .leaseLoss: region.metadata.expireLeases(of: machine)
     case .twoOwners:
-      // The other broker takes the seat, and this one cannot find out.
+      // Another broker takes the topics, and this one cannot find out.
       guard let client = broker.metadata else { return }
       set(client, \.isCut, to: true, then: false)
       region.metadata.expireLeases(of: client.machine)
@@ -83,5 +95,16 @@ enum Fault: String, CaseIterable {
     case .rebuiltRegion: if region.shape.keepsEverything { mesh.rebuild(region) }
     case .intruder: Intruder.visit(region, as: other)
     }
+  }
+
+  private func operate(_ broker: Broker, _ topic: TopicName, draining name: String) async throws {
+    let bundle = BundleName(topic.namespace, broker.policies.bundles(of: topic.namespace).range(of: topic.bundleHash))
+    guard self != .drain else {
+      try await broker.ownership?.drain(name)
+      try await broker.ownership?.undrain(name)
+      return
+    }
+    if self == .bundleSplit { try await broker.policies.split(bundle, at: [topic.bundleHash]) }
+    try await broker.ownership?.unload(bundle, to: nil)
   }
 }

@@ -1,3 +1,4 @@
+import Topics
 import Access
 import Bytes
 import EventLoops
@@ -131,7 +132,7 @@ final class History {
     }
   }
 
-  /// After every turn of a broker: no cursor and no watermark is ahead of what is stored.
+  /// After every turn of a broker: no cursor and no watermark is ahead of what is stored, and no lag is too low.
   func checkPositions(of broker: BrokerHost, in region: RegionLife) {
     guard !debts.isEmpty, broker.core != nil else { return }
     let first = firstDebts ?? findFirstDebts()
@@ -142,6 +143,7 @@ final class History {
           if let cursor = topic.log.cursors["pulsar.repl." + to], cursor.markDelete >= position {
             stage.fail("R1: the cursor towards \(to) has passed \(record), which is not stored there")
           }
+          checkLag(of: topic, to: to, behind: record, at: broker)
           if topic.log.trimmedThrough >= position { stage.fail("R8: \(record) is trimmed before \(to) has it") }
         } else if to == region.name,
           let mark = topic.watermarks[OriginKey(region: record.origin.name, incarnation: record.origin.incarnation)],
@@ -151,6 +153,16 @@ final class History {
         }
       }
     }
+  }
+
+  private func checkLag(of topic: Topic, to: String, behind first: Record, at broker: BrokerHost) {
+    guard let lag = broker.core?.replication.lag(of: topic, to: to), let since = first.acknowledgedAt else { return }
+    let owed = debts.count { $0.record.origin === first.origin && $0.record.kind == first.kind && $0.to == to }
+    let age = first.origin.hadWrongClock ? 0 : Double((stage.now - since).nanoseconds) / 1e9
+    guard lag.messages < owed || lag.seconds < age - 0.005, first.origin.owner(of: first.kind) === broker else {
+      return
+    }
+    stage.fail("R7: \(broker.name) counts \(lag) towards \(to), which lacks \(owed) messages since \(age) s")
   }
 
   private func findFirstDebts() -> [(record: Record, to: String, position: Position)] {
@@ -165,20 +177,22 @@ final class History {
   }
 
   /// The lag may be unknown, but never too low; and what is under way stays within the window.
-  func check(_ report: LagReport, of region: RegionLife) {
+  func check(_ report: LagReport, askedAt: NIODeadline, of region: RegionLife) {
     for link in report.links {
       // A window that is not full takes one more read.
       if link.inFlightBytes > link.windowBytes + 250 * link.topics {
         stage.fail("R9: \(region.name) has \(link.inFlightBytes) bytes under way in a window of \(link.windowBytes)")
       }
       if link.gaps > 0 { stage.fail("R8: \(region.name) reports a gap towards \(link.to)") }
-      let owed = debts.filter { $0.record.origin === region && $0.to == link.to }
+      let owed = debts.filter {
+        $0.record.origin === region && $0.to == link.to && $0.record.acknowledgedAt ?? askedAt < askedAt
+      }
       guard let since = owed.first?.record.acknowledgedAt else { continue }
       stage.tally.note("lags compared with a backlog")
       if let messages = link.behindMessages, messages < owed.count {
         stage.fail("R7: \(region.name) says that \(link.to) lacks \(messages) messages, but it lacks \(owed.count)")
       }
-      let age = Double((stage.now - since).nanoseconds) / 1e9
+      let age = Double((askedAt - since).nanoseconds) / 1e9
       if let seconds = link.behindSeconds, seconds < age - 0.005, !region.hadWrongClock {
         stage.fail("R7: \(region.name) says that \(link.to) is \(seconds) s behind, but it is \(age) s")
       }

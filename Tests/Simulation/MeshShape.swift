@@ -22,6 +22,7 @@ struct MeshShape {
   var regions = ["us", "eu"]
   var topics = [Kind.plain]
   var bookies = 3
+  var brokers = 2
   var roundTrip = TimeAmount.milliseconds(75)
   /// Whether acknowledged messages stay, so that a region can be rebuilt.
   var keepsEverything = true
@@ -36,6 +37,7 @@ struct MeshShape {
   init(_ dice: Dice) {
     regions = Array(Self.names.prefix(dice.percent(85) ? 2 : dice.pick([3, 3, 3, 4])))
     if dice.percent(30) { topics.append(dice.pick([.stuck, .expiring, .resident])) }
+    brokers = dice.pick([1, 2, 2, 2, 3])
     bookies = dice.pick([2, 3, 3, 4])
     roundTrip = .milliseconds(dice.pick([2, 40, 150, 300]))
     keepsEverything = dice.percent(40)
@@ -50,6 +52,11 @@ struct MeshShape {
     links.replicator.stallTimeout = .seconds(3)
     links.replicator.backoffMaximum = .seconds(1)
     if dice.percent(30) { links.replicator.window = .init(minimum: 100, maximum: 100) }
+  }
+
+  /// All brokers of a region, as clients and links are given them.
+  func hosts(of region: String, port: Int) -> String {
+    (1...brokers).map { "\(region)-broker-\($0):\(port)" }.joined(separator: ",")
   }
 
   /// What an operator sets in `region`.

@@ -111,7 +111,7 @@ public final class TopicSimulation {
 
   private func endRefusal() {
     history.isRefusing = false
-    guard let broker = regions.first(where: { $0.name == shape.regions.last })?.seated, let core = broker.core else {
+    guard let broker = regions.first(where: { $0.name == shape.regions.last })?.owner(), let core = broker.core else {
       return stage.after(.milliseconds(100)) { self.endRefusal() }
     }
     broker.machine?.run { [stage] in
@@ -131,18 +131,18 @@ public final class TopicSimulation {
 
   private var unexplained: String? {
     regions.first {
-      history.isStuck($0) && $0.seated?.lag?.namespaces.contains { $0.reason.contains("residencyDeny") } != true
+      history.isStuck($0) && $0.owner()?.lag?.namespaces.contains { $0.reason.contains("residencyDeny") } != true
     }
     .map { "R6: \($0.name) does not say why its topic is stuck" }
   }
 
   private var unsettled: String? {
     for region in regions {
-      guard let broker = region.seated, let links = broker.lag?.links else { return "\(region.name) has no broker" }
+      guard let broker = region.owner(), let links = broker.lag?.links else { return "\(region.name) has no broker" }
       if let link = links.first(where: { $0.behindMessages != 0 }) {
         return "\(region.name) still reports a lag towards \(link.to): \(link.reason)"
       }
-      for topic in broker.topics {
+      for topic in region.brokers.flatMap(\.topics) {
         guard let backlog = topic.log.cursors[Application.subscription]?.backlogEntries, backlog != 0 else { continue }
         return "\(topic.name) has a backlog of \(backlog) in \(region.name), though everything is acknowledged"
       }

@@ -21,10 +21,9 @@ import Testing
     try run { a, b, stage in
       let own = LeasedKey("/seat", value: [1], .exclusive, ttl: .seconds(10), in: a)
       let rival = LeasedKey("/seat", value: [2], .exclusive, ttl: .seconds(10), in: b)
-      let isLost = NIOLockedValueBox(false)
       #expect(try await own.take() == nil)
       own.keep(
-        on: a.machine.process.next(), logger: stage.logger("a"), onLost: { isLost.withLockedValue { $0 = true } })
+        on: a.machine.process.next(), logger: stage.logger("a"))
       #expect(try await rival.take() == [1])
       a.isCut = true
       try await pause(for: .seconds(15))
@@ -33,7 +32,6 @@ import Testing
       a.isCut = false
       try await pause(for: .seconds(3))
       #expect(try await b.get("/seat")?.value == [hasRival ? 2 : 1])
-      #expect(isLost.withLockedValue { $0 } == hasRival)
       await own.release()
       #expect(try await b.get("/seat")?.value == (hasRival ? [2] : nil))
       await rival.release()

@@ -33,6 +33,20 @@ struct AdminRequest: Sendable {
   var parameters: [String: String]
   var query: [String: String]
   var body: [UInt8]
+  /// Path and query as they came.
+  var target = ""
+  var headers = HTTPHeaders()
+  var isTLS = false
+
+  /// Whether a report is wanted of all brokers, and not of this one.
+  var isForRegion: Bool { get throws { try word("scope", of: ["broker", "region"]) == "region" } }
+
+  /// All values of a query parameter that may be repeated, or list them with commas.
+  func queryList(_ name: String) -> [String] {
+    target.drop { $0 != "?" }.dropFirst().split(separator: "&").flatMap {
+      ListText.read(Target("?\($0)")?.query[name] ?? "")
+    }
+  }
 
   /// A parameter of the route; routes name every parameter that their handlers ask for.
   func parameter(_ name: String) throws -> String {

@@ -18,6 +18,7 @@ struct AdminResponder: Sendable {
   var logger: Logger
   /// When it begins to answer; requests that come earlier wait. nil: at once.
   var opening: EventLoopFuture<Void>?
+  var isTLS = false
 
   /// Answers one request.
   func respond(to request: HTTPRequest) async -> HTTPResponse {
@@ -62,10 +63,11 @@ struct AdminResponder: Sendable {
         return .failure(400, "The request's body could not be read: \(error)")
       }
       let call = AdminRequest(
-        method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView))
+        method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView),
+        target: request.head.target, headers: request.head.headers, isTLS: isTLS)
       do {
         let answer = try await route.handler(call)
-        if method != "GET" && method != "HEAD" {
+        if method != "GET", method != "HEAD", answer.status != 307, request.head.target != PeerPaths.request {
           noteChange("\(method) /\(target.components.joined(separator: "/"))", request)
         }
         return answer

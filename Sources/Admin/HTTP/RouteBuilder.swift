@@ -3,19 +3,38 @@ import Access
 struct RouteBuilder {
   typealias Handler = AdminResponder.Handler
 
+  typealias Redirect = @Sendable (AdminRequest) async throws -> AdminResponse?
+
   var table = RouteTable<Route>()
+  private var redirect: Redirect?
+
+  /// The routes that `register` adds are answered by their handlers only if `redirect` does not send the caller elsewhere.
+  mutating func atOwner(_ redirect: @escaping Redirect, _ register: (inout RouteBuilder) -> Void) {
+    self.redirect = redirect
+    register(&self)
+    self.redirect = nil
+  }
+
+  private mutating func add(_ method: String, _ path: String, _ action: Permission.Action, _ handler: @escaping Handler)
+  {
+    let route = Route(action: action) { [redirect] request in
+      if let elsewhere = try await redirect?(request) { return elsewhere }
+      return try await handler(request)
+    }
+    table.add(method, path, route)
+  }
 
   mutating func get(_ path: String, needs action: Permission.Action, _ handler: @escaping Handler) {
-    table.add("GET", path, Route(action: action, handler: handler))
+    add("GET", path, action, handler)
   }
   mutating func put(_ path: String, needs action: Permission.Action, _ handler: @escaping Handler) {
-    table.add("PUT", path, Route(action: action, handler: handler))
+    add("PUT", path, action, handler)
   }
   mutating func post(_ path: String, needs action: Permission.Action, _ handler: @escaping Handler) {
-    table.add("POST", path, Route(action: action, handler: handler))
+    add("POST", path, action, handler)
   }
   mutating func delete(_ path: String, needs action: Permission.Action, _ handler: @escaping Handler) {
-    table.add("DELETE", path, Route(action: action, handler: handler))
+    add("DELETE", path, action, handler)
   }
 
   /// Pulsar sets some policies with POST and some with PUT; both are taken everywhere.

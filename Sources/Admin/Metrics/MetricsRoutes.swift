@@ -1,3 +1,4 @@
+import Catalog
 import Telemetry
 import Statistics
 
@@ -8,11 +9,16 @@ struct MetricsRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let storage = services.sources.storage.map { StorageMetrics($0) }
-    let scrape: RouteBuilder.Handler = { _ in
+    let broker = services.sources.member.map { BrokerMetrics($0, services.configuration.balance) }
+    let scrape: RouteBuilder.Handler = { request in
+      if try request.isForRegion {
+        return .text(PrometheusText.render(await ofRegion()), contentType: PrometheusText.contentType)
+      }
       let idle = await services.broker.idleTopicStats()
-      let topics = await services.broker.loadedTopicStats(StatsOptions()).sorted { $0.key < $1.key }
+      let topics = await services.broker.loadedTopicStats(.metrics).sorted { $0.key < $1.key }
         .map { (topic: $0.key, stats: $0.value) }
       var metrics = TopicMetrics(cluster: services.localCluster, idle: idle)
+      metrics.showsConsumers = services.configuration.showsConsumerMetrics
       metrics.addSums(topics)
       for (topic, stats) in topics { metrics.add(topic, stats, more: TopicPropertyLabels.of(topic, services.policies)) }
       var samples = [
@@ -21,12 +27,36 @@ struct MetricsRoutes {
           labels: [.init("cluster", services.localCluster), .init("version", services.configuration.version)])
       ]
       samples.append(MetricSample("meridian_illegal_events_total", Double(IllegalEvent.count), kind: .counter))
-      samples += metrics.samples
+      samples += services.configuration.showsTopicMetrics ? metrics.samples : metrics.byNamespace
+      samples +=
+        broker?.samples(
+          bytes: (
+            topics.reduce(0) { $0 + $1.stats.msgThroughputIn }, topics.reduce(0) { $0 + $1.stats.msgThroughputOut }
+          )) ?? []
       if let storage { samples += await storage.samples() }
       for source in services.sources.metrics { samples += await source() }
       return .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
     }
     routes.get("/metrics", needs: .observe, scrape)
     routes.get("/metrics/", needs: .observe, scrape)
+  }
+
+  /// The topics of all brokers, for whoever reaches one address only. Those of a silent broker are absent, not 0.
+  private func ofRegion() async -> [MetricSample] {
+    var samples: [MetricSample] = []
+    for (broker, topics) in await services.statsByBroker() {
+      var metrics = TopicMetrics(cluster: services.localCluster)
+      metrics.showsConsumers = services.configuration.showsConsumerMetrics
+      for (topic, stats) in topics ?? [:] {
+        metrics.add(topic, stats, more: TopicPropertyLabels.of(topic, services.policies))
+      }
+      let up = MetricSample(
+        "meridian_broker_up", topics == nil ? 0 : 1, labels: [.init("cluster", services.localCluster)])
+      for var sample in [up] + (services.configuration.showsTopicMetrics ? metrics.samples : metrics.byNamespace) {
+        sample.labels.append(.init("broker", broker))
+        samples.append(sample)
+      }
+    }
+    return samples
   }
 }

@@ -8,6 +8,8 @@ struct TopicMetrics {
   var cluster: String
   /// Stored topics that are not loaded.
   var idle: [TopicName: TopicStats]
+  /// Whether each consumer has series of its own.
+  var showsConsumers = false
   private(set) var samples: [MetricSample] = []
 
   init(cluster: String, idle: [TopicName: TopicStats] = [:]) {
@@ -37,6 +39,7 @@ struct TopicMetrics {
     let consumers = stats.subscriptions.values.reduce(0) { $0 + $1.consumers.count }
     add("subscriptions_count", stats.subscriptions.count, labels)
     add("producers_count", stats.publishers.count, labels)
+    samples += ActivityMetrics.topic(stats.activity, labels)
     add("consumers_count", consumers, labels)
     add("rate_in", stats.msgRateIn, labels)
     add("rate_out", stats.msgRateOut, labels)
@@ -84,6 +87,14 @@ struct TopicMetrics {
     add("subscription_msg_rate_expired", stats.msgRateExpired, labels)
     add("subscription_total_msg_expired", stats.totalMsgExpired, labels, .counter)
     add("subscription_consumers_count", stats.consumers.count, labels)
+    for (index, consumer) in stats.consumers.enumerated() where showsConsumers {
+      let labels = labels + [Label("consumer_name", consumer.consumerName ?? ""), Label("consumer_id", "\(index)")]
+      add("consumer_msg_rate_out", consumer.msgRateOut, labels)
+      add("consumer_msg_throughput_out", consumer.msgThroughputOut, labels)
+      add("consumer_msg_rate_redeliver", consumer.msgRateRedeliver, labels)
+      add("consumer_unacked_messages", consumer.unackedMessages, labels)
+      add("consumer_available_permits", consumer.availablePermits, labels)
+    }
     add("subscription_delayed_message_index_size_bytes", stats.delayedMessageIndexSizeInBytes, labels)
   }
 
@@ -160,8 +171,30 @@ struct TopicMetrics {
     add("broker_storage_size", total.storageSize, labels)
     add("broker_storage_logical_size", total.storageSize, labels)
     add("broker_msg_backlog", backlog, labels)
+    samples += ActivityMetrics.broker(topics.compactMap(\.stats.activity), labels)
     for (namespace, count) in topicsByNamespace.sorted(by: { $0.key < $1.key }) {
       add("topics_count", count, labels + [Label("namespace", namespace)])
     }
+  }
+
+  /// The samples with one series for each namespace instead of those of its topics. What has no sum is left out.
+  var byNamespace: [MetricSample] {
+    var sums: [MetricSample] = []
+    var places: [MetricSample: Int] = [:]
+    for sample in samples {
+      var series = sample
+      series.value = 0
+      series.labels.removeAll { !["cluster", "namespace", "remote_cluster"].contains($0.name) }
+      guard !["_timestamp", "_average_", "_quota_"].contains(where: { sample.name.contains($0) }) else { continue }
+      guard let place = places[series] else {
+        places[series] = sums.count
+        series.value = sample.value
+        sums.append(series)
+        continue
+      }
+      sums[place].value =
+        sample.name.hasSuffix("_seconds") ? max(sums[place].value, sample.value) : sums[place].value + sample.value
+    }
+    return sums
   }
 }

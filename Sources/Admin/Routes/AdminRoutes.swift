@@ -14,14 +14,22 @@ enum AdminRoutes {
     NamespacePolicyRoutes(services: services).register(&routes)
     for domain in TopicDomain.allCases {
       TopicRoutes(services: services, domain: domain).register(&routes)
-      TopicStatsRoutes(services: services, domain: domain).register(&routes)
-      SubscriptionRoutes(services: services, domain: domain).register(&routes)
-      MessageRoutes(services: services, domain: domain).register(&routes)
+      routes.atOwner(
+        { try await services.redirectToOwner($0, domain) },
+        { routes in
+          TopicStatsRoutes(services: services, domain: domain).register(&routes)
+          SubscriptionRoutes(services: services, domain: domain).register(&routes)
+          MessageRoutes(services: services, domain: domain).register(&routes)
+        })
       TopicPolicyRoutes(services: services, domain: domain).register(&routes)
       LookupRoutes(services: services, domain: domain).register(&routes)
     }
     SchemaRoutes(services: services).register(&routes)
     BrokerRoutes(services: services).register(&routes)
+    MembershipRoutes(services: services).register(&routes)
+    BundleRoutes(services: services).register(&routes)
+    PlacementRoutes(services: services).register(&routes)
+    RackRoutes(services: services).register(&routes)
     MetricsRoutes(services: services).register(&routes)
     MeridianRoutes(services: services).register(&routes)
     if let storage = services.sources.storage {

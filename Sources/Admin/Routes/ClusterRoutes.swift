@@ -51,14 +51,6 @@ struct ClusterRoutes {
       }
       return .noContent
     }
-    routes.get("\(base)/:cluster/failureDomains", needs: .operate) { request in
-      _ = try await policies.cluster(try request.parameter("cluster"))
-      return try .json([String: String]())
-    }
-    routes.get("\(base)/:cluster/namespaceIsolationPolicies", needs: .operate) { request in
-      _ = try await policies.cluster(try request.parameter("cluster"))
-      return try .json([String: String]())
-    }
   }
 
   private struct ClusterMigration: Encodable {

@@ -1,3 +1,4 @@
+import Ownership
 import Catalog
 import Broker
 import Bytes
@@ -51,21 +52,7 @@ struct NamespaceRoutes {
         await policies.policies(for: try request.namespace).bundles
           ?? BundlesData(count: PolicyStore.defaultNumberOfNamespaceBundles))
     }
-    routes.put("\(one)/unload", needs: .administer) { request in
-      try await Self.forEachTopic(in: try request.namespace, services) { try await services.broker.unloadTopic($0) }
-      return .noContent
-    }
-    routes.put("\(one)/:bundle/unload", needs: .administer) { request in
-      let bundle = try BundleRange(request)
-      try await Self.forEachTopic(in: try request.namespace, services) { topic in
-        if bundle.contains(topic) { try await services.broker.unloadTopic(topic) }
-      }
-      return .noContent
-    }
-    routes.put("\(one)/:bundle/split", needs: .administer) { request in
-      _ = try await policies.policies(for: try request.namespace)
-      throw AdminFailure(405, "Bundles are not split: one broker serves the whole namespace")
-    }
+
     registerSubscriptions(&routes, one)
     registerQuotas(&routes, one)
     registerPermissions(&routes, one)
@@ -75,9 +62,9 @@ struct NamespaceRoutes {
     let services = services
     let clear: RouteBuilder.Handler = { request in
       let only = request.parameters["subscription"]
-      if request.parameters["bundle"] != nil { try BundleRange(request).requireWhole() }
+      let range = try await Self.range(request, services)
       // Topics that store nothing have no backlog.
-      try await Self.forEachTopic(in: try request.namespace, mode: .persistent, services) { topic in
+      try await Self.forEachTopic(in: try request.namespace, range: range, mode: .persistent, services) { topic in
         for name in try await services.broker.durableSubscriptions(of: topic)
         where only == nil || only.map(Name.init) == Name(name) {
           try await services.broker.skipAll(of: name, on: topic)
@@ -87,8 +74,8 @@ struct NamespaceRoutes {
     }
     let unsubscribe: RouteBuilder.Handler = { request in
       let name = try request.parameter("subscription")
-      if request.parameters["bundle"] != nil { try BundleRange(request).requireWhole() }
-      try await Self.forEachTopic(in: try request.namespace, services) { topic in
+      let range = try await Self.range(request, services)
+      try await Self.forEachTopic(in: try request.namespace, range: range, services) { topic in
         if try await services.broker.subscriptions(of: topic).lazy.map(Name.init).contains(Name(name)) {
           try await services.broker.deleteSubscription(name, on: topic, force: false)
         }
@@ -169,11 +156,20 @@ struct NamespaceRoutes {
     return try await services.broker.listTopics(in: namespace, mode: mode)
   }
 
-  private static func forEachTopic(
-    in namespace: NamespaceName, mode: TopicListMode = .all, _ services: AdminServices,
+  /// One bundle or all of them: a mistyped range must not take messages away.
+  private static func range(_ request: AdminRequest, _ services: AdminServices) async throws -> HashRange {
+    guard let range = try request.parameters["bundle"].map({ try HashRange($0) }), range != .whole else {
+      return .whole
+    }
+    try await BundleMap(services.policies.policies(for: request.namespace).bundles).require(range)
+    return range
+  }
+
+  static func forEachTopic(
+    in namespace: NamespaceName, range: HashRange, mode: TopicListMode = .all, _ services: AdminServices,
     _ body: (TopicName) async throws -> Void
   ) async throws {
-    for topic in try await topics(in: namespace, mode, services) {
+    for topic in try await topics(in: namespace, mode, services) where range.contains(topic.bundleHash) {
       do {
         try await body(topic)
       } catch let error as BrokerError where error.kind == .topicNotFound {

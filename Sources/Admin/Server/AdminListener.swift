@@ -13,11 +13,13 @@ struct AdminListener: Sendable {
   static func start(
     _ responder: AdminResponder, host: String, port: Int, tls: TLSContext?, group: any EventLoopGroup
   ) async throws -> AdminListener {
+    var responder = responder
+    responder.isTLS = tls != nil
     do {
       // Lists and metrics of many topics take their time, which the loops of `group` owe to messages.
       let server = try await HTTPServer.start(
         host: host, port: port, tls: tls, group: group, handlers: MultiThreadedEventLoopGroup.singleton
-      ) { await responder.respond(to: $0) }
+      ) { [responder] in await responder.respond(to: $0) }
       return AdminListener(server: server)
     } catch {
       throw AdminFailure(500, "The admin port \(host):\(port) cannot be listened on: \(ErrorText.describe(error))")

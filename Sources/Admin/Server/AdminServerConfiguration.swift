@@ -1,3 +1,4 @@
+import Ownership
 import Access
 import EventLoops
 import Transport
@@ -18,6 +19,12 @@ public struct AdminServerConfiguration: Sendable {
   public var authorizer: any Authorizer = Everybody()
   /// Host and port of this broker as other processes reach its admin API, for `/brokers`; nil: host and port of the server.
   public var brokerID: String?
+  /// How bundles are split.
+  package var balance = BalanceConfiguration()
+  /// Whether metrics are of topics, and not of namespaces (`exposeTopicLevelMetricsInPrometheus`).
+  public var showsTopicMetrics = true
+  /// Whether they are of consumers too (`exposeConsumerLevelMetricsInPrometheus`).
+  public var showsConsumerMetrics = false
   /// Which life of the region this is.
   public var incarnation: UInt64 = 1
   /// The version told at `/brokers/version`.

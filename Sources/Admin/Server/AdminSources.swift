@@ -1,3 +1,5 @@
+import Ownership
+import Broker
 import Catalog
 import EventLoops
 import MetadataStore
@@ -8,6 +10,10 @@ public struct AdminSources: Sendable {
   public var lag: (@Sendable () async throws -> any Encodable & Sendable)?
   /// The links of this region (answered at `/meridian/v1/links`); nil: no replication service runs.
   public var links: (@Sendable () async throws -> any Encodable & Sendable)?
+  /// This broker's part of the lag, for the others.
+  package var lagPart: (@Sendable () async throws -> any Encodable & Sendable)?
+  /// The broker as one of its region's.
+  package var member: Broker?
   /// The bookies of this process and the region's ledgers (served at `/api/v1`, with their figures in `/metrics`); nil: the
   /// process has neither.
   public var storage: BookieAdminSources?

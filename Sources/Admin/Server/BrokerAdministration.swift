@@ -86,7 +86,7 @@ public protocol BrokerAdministration: Sendable {
   /// Bytes from a position (inclusive) to the end.
   func backlogSize(of name: TopicName, from position: Position) async throws -> Int64
   /// Where a topic is served; `namespaceNotFound`.
-  func lookup(_ name: TopicName) async throws -> BrokerAddress
+  func lookup(_ name: TopicName, listener: String?, isAuthoritative: Bool) async throws -> BrokerAddress
   /// A version of a topic's schema, nil: the latest; `schemaNotFound`.
   func schema(of name: TopicName, version: Int64?) async throws -> SchemaRecord
   /// All versions, oldest first.

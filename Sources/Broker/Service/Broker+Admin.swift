@@ -34,6 +34,7 @@ public struct PeekedMessage: Sendable {
 extension Broker {
   /// The statistics of a topic. Throws `topicNotFound`.
   public func topicStats(_ name: TopicName, _ options: StatsOptions = StatsOptions()) async throws -> TopicStats {
+    if let stats: TopicStats = try await askOwner(of: name, .stats(options: options)) { return stats }
     var stats = try await topic(name, createIfMissing: false).stats(options)
     stats.ownerBroker = address.webServiceURL.isEmpty ? address.serviceURL : address.webServiceURL
     return stats
@@ -50,7 +51,8 @@ extension Broker {
 
   /// The storage of a topic. Throws `topicNotFound`.
   public func topicInternalStats(_ name: TopicName) async throws -> TopicInternalStats {
-    try await existingTopic(name).internalStats()
+    if let stats: TopicInternalStats = try await askOwner(of: name, .internalStats) { return stats }
+    return try await existingTopic(name).internalStats()
   }
 
   /// Has the backlogs of all loaded topics compared with their quotas now, not when it would be their turn.
@@ -73,27 +75,29 @@ extension Broker {
 
   /// Names of the subscriptions of a topic, or of all partitions of one; readers included.
   public func subscriptions(of name: TopicName) async throws -> [String] {
-    try await subscriptions(of: name) { _ in true }
+    try await subscriptions(of: name, onlyDurable: false)
   }
 
   /// The same without readers, which nobody but they themselves moves or makes.
   public func durableSubscriptions(of name: TopicName) async throws -> [String] {
-    try await subscriptions(of: name) { $0.isDurable }
+    try await subscriptions(of: name, onlyDurable: true)
   }
 
-  private func subscriptions(
-    of name: TopicName, where isWanted: @escaping @Sendable (Subscription) -> Bool
-  ) async throws -> [String] {
+  func subscriptions(of name: TopicName, onlyDurable: Bool) async throws -> [String] {
+    if let names: [String] = try await askOwner(of: name, .subscriptions(onlyDurable: onlyDurable)) { return names }
     if let whole = try await partitionedMetadata(of: name) {
       var names: Set<Name> = []
       for index in 0..<whole.partitions where try await exists(name.partition(index)) {
-        names.formUnion(try await subscriptions(of: name.partition(index), where: isWanted).lazy.map(Name.init))
+        names.formUnion(
+          try await subscriptions(of: name.partition(index), onlyDurable: onlyDurable).lazy.map(Name.init))
       }
       return names.sorted().map(\.text)
     }
     switch try await topic(name, createIfMissing: false) {
     case .persistent(let topic):
-      return try await topic.onLoop { $0.subscriptions.values.filter(isWanted).map(\.name).sorted() }
+      return try await topic.onLoop {
+        $0.subscriptions.values.filter { $0.isDurable || !onlyDurable }.map(\.name).sorted()
+      }
     case .nonPersistent(let topic): return try await topic.subscriptionNames()
     }
   }
@@ -103,6 +107,11 @@ extension Broker {
     _ subscription: String, on name: TopicName, at initial: InitialPosition = .latest, isReplicated: Bool = false,
     properties: NameMap<String> = [:]
   ) async throws {
+    if try await passOn(
+      .subscribe(name: subscription, at: initial, isReplicated: isReplicated, properties: properties), for: name)
+    {
+      return
+    }
     try TextLimits.check(subscription, "subscription's name")
     try TextLimits.check(properties, "properties of a subscription")
     if let whole = try await partitionedMetadata(of: name) {
@@ -125,6 +134,7 @@ extension Broker {
 
   /// Deletes a subscription. Connected consumers are a reason to refuse unless `force` is set.
   public func deleteSubscription(_ subscription: String, on name: TopicName, force: Bool) async throws {
+    if try await passOn(.unsubscribe(name: subscription, force: force), for: name) { return }
     try await onEachPartition(name) { topic in
       switch topic {
       case .persistent(let topic): try await topic.deleteSubscription(subscription, force: force)
@@ -135,6 +145,7 @@ extension Broker {
 
   /// Makes the first message stored at or after a time the next one for the subscription.
   public func resetCursor(_ subscription: String, on name: TopicName, toTimestampMs ms: Int64) async throws {
+    if try await passOn(.resetToTime(name: subscription, ms: ms), for: name) { return }
     try await onSubscription(subscription, name) { try await $0.seek(toTimeMs: ms) }
   }
 
@@ -142,6 +153,7 @@ extension Broker {
   public func resetCursor(
     _ subscription: String, on name: TopicName, to position: Position, isExcluded: Bool = false
   ) async throws {
+    if try await passOn(.reset(name: subscription, to: position, isExcluded: isExcluded), for: name) { return }
     try await onSubscription(subscription, name) { subscription in
       let target =
         isExcluded
@@ -160,6 +172,7 @@ extension Broker {
 
   /// Acknowledges the whole backlog of the subscription.
   public func skipAll(of subscription: String, on name: TopicName) async throws {
+    if try await passOn(.skipAll(name: subscription), for: name) { return }
     guard !Topic.isReplicatorCursor(subscription) else { throw BrokerError.replicatorCursor(subscription) }
     try await onSubscription(subscription, name) { try await $0.skipAll() }
   }
@@ -168,7 +181,8 @@ extension Broker {
   public func expireMessages(
     olderThanSeconds seconds: Int, of subscription: String?, on name: TopicName
   ) async throws {
-    let cutoff = WallClock.nowMs() - Int64(seconds) * 1000
+    if try await passOn(.expireByAge(name: subscription, seconds: seconds), for: name) { return }
+    let cutoff = WallClock.nowMs() - Int64(Int32(clamping: seconds)) * 1000
     if let subscription {
       guard !Topic.isReplicatorCursor(subscription) else { throw BrokerError.replicatorCursor(subscription) }
       try await onSubscription(subscription, name) { try await $0.expireMessages(storedBeforeMs: cutoff) }
@@ -187,6 +201,7 @@ extension Broker {
   public func expireMessages(
     through position: Position, isExcluded: Bool, of subscription: String, on name: TopicName
   ) async throws {
+    if try await passOn(.expire(name: subscription, through: position, isExcluded: isExcluded), for: name) { return }
     guard !Topic.isReplicatorCursor(subscription) else { throw BrokerError.replicatorCursor(subscription) }
     try await onSubscription(subscription, name) {
       try await $0.expireMessages(through: position, isExcluded: isExcluded)

@@ -17,8 +17,12 @@ extension Broker {
     guard !force, let whole = try await partitionedMetadata(of: name) else {
       return try await delete(.partitionedTopic(name))
     }
-    let reserved = try await reserve((0..<whole.partitions).map { name.partition($0) })
+    var reserved: [TopicName] = []
     do {
+      for index in 0..<whole.partitions {
+        try await reserve(name.partition(index))
+        reserved.append(name.partition(index))
+      }
       try await policies.mark(.partitionedTopic(name))
     } catch {
       await release(reserved)
@@ -55,9 +59,9 @@ extension Broker {
   /// Goes on with deletions that a crash or a failure cut short, until cancelled.
   func keepDeleting() async {
     while !Task.isCancelled {
-      for deletion in policies.deletions() {
+      for deletion in policies.deletions() where ownership?.isLeader != false {
         do {
-          try await delete(deletion)
+          try await finish(deletion)
         } catch {
           logger.warning("a deletion cannot be finished yet", metadata: ["of": "\(deletion)", "reason": "\(error)"])
         }
@@ -73,39 +77,75 @@ extension Broker {
 
   // MARK: Carrying out
 
+  /// The leader alone removes: a second, slower broker might take what has been created again under the name.
   private func delete(_ deletion: Deletion) async throws {
+    try await policies.mark(deletion)
+    guard let ownership, !ownership.isLeader else { return try await finish(deletion) }
+    guard let leader = ownership.watch.map.leader else {
+      throw BrokerError.notReady("The region's brokers are choosing a leader, which will finish the deletion")
+    }
+    _ = try await ask(leader, .finish(deletion: deletion)) as Bool
+  }
+
+  func finish(_ deletion: Deletion) async throws {
     try await deletions.run(deletion, on: group.next()) { [self] in
-      try await policies.mark(deletion)
+      let session = ownership?.session
+      // Before every step: a leader that has stood still must not go on.
+      let check = { [ownership] in
+        guard ownership?.isLeader == false || ownership?.session != session else { return }
+        throw BrokerError.notReady("The region has another leader, which finishes the deletion")
+      }
+      guard try await policies.isMarked(deletion) else { return }
       switch deletion {
-      case .partitionedTopic(let topic): try await removePartitionedTopic(topic)
-      case .namespace(let namespace): try await removeNamespace(namespace)
+      case .partitionedTopic(let topic): try await removePartitionedTopic(topic, check)
+      case .namespace(let namespace): try await removeNamespace(namespace, check)
       case .tenant(let tenant):
-        for namespace in policies.storedNamespaces(of: tenant) { try await delete(.namespace(namespace)) }
+        for namespace in policies.storedNamespaces(of: tenant) {
+          try check()
+          try await delete(.namespace(namespace))
+        }
+        try check()
         try await policies.deleteTenant(tenant)
       }
     }
   }
 
-  private func removePartitionedTopic(_ name: TopicName) async throws {
+  private func removePartitionedTopic(_ name: TopicName, _ check: () throws -> Void) async throws {
     let count = try await policies.storedPartitions(of: name) ?? 0
     let partitions = (0..<count).map { name.partition($0) }
     await sendClientsAway(from: partitions)
-    for partition in partitions { try await removeTopic(partition) }
+    for partition in partitions {
+      try check()
+      try await removeTopic(partition)
+    }
+    try check()
     try await schemas.delete(name, force: true)
+    try check()
     try await policies.deleteTopicPolicies(name)
+    try check()
     try await policies.removePartitionedTopic(name)
   }
 
-  private func removeNamespace(_ namespace: NamespaceName) async throws {
+  private func removeNamespace(_ namespace: NamespaceName, _ check: () throws -> Void) async throws {
     for case .partitionedTopic(let topic) in policies.deletions() where topic.namespace == namespace {
       // Somebody may be at it already.
-      try? await delete(.partitionedTopic(topic))
+      try? await finish(.partitionedTopic(topic))
     }
-    let loaded = directory.names(in: namespace)
+    let loaded = try await directory.names(in: namespace) + loadedElsewhere(in: namespace)
     await sendClientsAway(from: loaded)
-    for name in loaded { try await removeTopic(name) }
-    for name in try await storedTopics(in: namespace) { try await removeTopic(name) }
-    for key in try await metadata.keys(prefix: "/schemas/\(namespace)/") { try await metadata.delete(key) }
+    for name in loaded {
+      try check()
+      try await removeTopic(name)
+    }
+    for name in try await storedTopics(in: namespace) {
+      try check()
+      try await removeTopic(name)
+    }
+    for key in try await metadata.keys(prefix: "/schemas/\(namespace)/") {
+      try check()
+      try await metadata.delete(key)
+    }
+    try check()
     try await policies.deleteNamespace(namespace)
   }
 
@@ -121,6 +161,7 @@ extension Broker {
 
   /// Removes a topic whose end is decided, in whatever state it is: what it stored is not looked at.
   func removeTopic(_ name: TopicName) async throws {
+    if try await passOn(.remove, for: name) { return }
     let failure = NIOLockedValueBox<(any Error)?>(nil)
     await directory.withdraw(name) { [self] loaded in
       do {
@@ -134,6 +175,7 @@ extension Broker {
       }
       guard name.isPersistent else { return }
       do {
+        try await ownership?.confirm(name)
         try await loader.remove(name, on: group.next())
       } catch {
         failure.withLockedValue { $0 = error }
@@ -145,32 +187,29 @@ extension Broker {
 
   // MARK: Nobody comes in between
 
-  /// Keeps clients out of topics that nobody uses. Throws, with all of them open again, if somebody does.
-  private func reserve(_ names: [TopicName]) async throws -> [Topic] {
-    var reserved: [Topic] = []
-    do {
-      for name in names where try await exists(name) {
-        switch try await topic(name, createIfMissing: false) {
-        case .nonPersistent(let topic):
-          guard await topic.isUnused() else {
-            throw BrokerError(.preconditionFailed, "Topic has active producers/subscriptions")
-          }
-        case .persistent(let topic):
-          try await topic.onLoop { topic in
-            try topic.requireUnused()
-            topic.lifecycle.isReserved = true
-          }
-          reserved.append(topic)
-        }
+  /// Keeps clients out of a topic that nobody uses. Throws if somebody does.
+  func reserve(_ name: TopicName) async throws {
+    guard try await !passOn(.reserve, for: name), try await exists(name) else { return }
+    switch try await topic(name, createIfMissing: false) {
+    case .nonPersistent(let topic):
+      guard await topic.isUnused() else {
+        throw BrokerError(.preconditionFailed, "Topic has active producers/subscriptions")
       }
-    } catch {
-      await release(reserved)
-      throw error
+    case .persistent(let topic):
+      try await topic.onLoop { topic in
+        try topic.requireUnused()
+        topic.lifecycle.isReserved = true
+      }
     }
-    return reserved
   }
 
-  private func release(_ topics: [Topic]) async {
-    for topic in topics { await topic.perform { $0.lifecycle.isReserved = false } }
+  func release(_ names: [TopicName]) async {
+    for name in names {
+      await logger.attempt("open \(name) again") {
+        if try await !passOn(.release, for: name) {
+          await loadedTopic(name)?.perform { $0.lifecycle.isReserved = false }
+        }
+      }
+    }
   }
 }

@@ -8,18 +8,20 @@ extension Broker {
     _ name: TopicName, _ namespace: NamespacePolicies, createIfMissing: Bool, isReplicator: Bool
   ) async throws {
     try requireNotBeingDeleted(name)
-    if name.partition != nil, let whole = try await partitionedMetadata(of: name.partitionedTopic) {
+    if let whole = try await partitionedMetadata(around: name) {
       guard (name.partition ?? 0) < whole.partitions else {
         throw BrokerError(
           .topicNotFound, "Topic \(name) does not exist: \(name.partitionedTopic) has \(whole.partitions) partitions")
       }
       return
     }
+    // While it is loaded, a topic without storage does not exist yet.
+    if name.isPersistent, policies.cachedPartitions(of: name) == nil, try await exists(name) { return }
     if name.partition == nil, let whole = try await partitionedMetadata(of: name), whole.partitions > 0 {
       throw BrokerError(
         .notAllowed, "Topic \(name) is partitioned: use one of its \(whole.partitions) partitions")
     }
-    if try await exists(name) { return }
+
     // A partition without its topic, as when it comes back by itself after a deletion, would be found by nobody.
     guard name.partition == nil else {
       throw BrokerError(
@@ -34,7 +36,8 @@ extension Broker {
   func requireRoom(in namespace: NamespaceName, _ policies: NamespacePolicies, adding: Int = 1) async throws {
     let limit = policies.maxTopicsPerNamespace ?? configuration.defaults.maxTopicsPerNamespace
     guard limit > 0 else { return }
-    let count = try await listTopics(in: namespace, mode: .all).count
+    // Without the non-persistent ones of other brokers: a silent broker must not stop this one.
+    let count = try await knownTopics(in: namespace, mode: .all).count
     guard count + adding <= limit else {
       throw BrokerError(.preconditionFailed, "Exceed maximum number of topics in namespace \(namespace): \(limit)")
     }
@@ -42,7 +45,7 @@ extension Broker {
 
   /// Whether the topic's record exists, or, without storage, whether it is loaded.
   func exists(_ name: TopicName) async throws -> Bool {
-    guard name.isPersistent else { return directory.loaded(name) != nil }
+    guard name.isPersistent else { return try await askOwner(of: name, .exists) ?? (directory.loaded(name) != nil) }
     return try await metadata.get("/topics/\(name.storagePath)") != nil
   }
 

@@ -55,7 +55,7 @@ extension Broker {
   private func storedTopicsNotPresent() async throws -> [TopicName] {
     var names: [TopicName] = []
     for namespace in policies.namespaces() {
-      names += try await storedTopics(in: namespace).filter { !directory.isPresent($0) }
+      names += try await storedTopics(in: namespace).filter { !directory.isPresent($0) && owns($0) }
     }
     return names
   }
@@ -71,7 +71,7 @@ extension Broker {
   }
 
   private func look(at name: TopicName) async {
-    guard idleTopics[name] == nil, !directory.isPresent(name) else { return }
+    guard idleTopics[name] == nil, owns(name), !directory.isPresent(name) else { return }
     let look = idleTopics.beginLook(at: name)
     do {
       let log = try await StoredLog.read(name: name.storagePath, metadata: metadata)

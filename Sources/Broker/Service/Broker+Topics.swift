@@ -26,8 +26,7 @@ extension Broker {
       )
     }
     try await requireRoom(in: name.namespace, namespace)
-    // As an operator asks for it, it does not matter whether clients may create topics.
-    _ = try await topic(name, createIfMissing: true, isReplicator: true)
+    try await open(name)
     guard !properties.isEmpty else { return }
     do {
       try await policies.updateTopicPolicies(name) { $0.properties = properties }
@@ -83,10 +82,13 @@ extension Broker {
     }
     try await createPartitions(of: name, 0..<partitions)
     // What is published to a new partition before a consumer finds it belongs to every subscription too.
-    for index in 0..<partitions {
-      let partition = try await existingPersistent(name.partition(index))
+    for index in 0..<partitions where name.isPersistent {
       for subscription in subscriptions {
-        _ = try await partition?.openSubscription(subscription, initial: .earliest, properties: [:])
+        do {
+          try await createSubscription(subscription, on: name.partition(index), at: .earliest)
+        } catch let error as BrokerError where error.kind == .conflict {
+          // The partition has it already.
+        }
       }
     }
   }
@@ -102,13 +104,14 @@ extension Broker {
     for index in range {
       let partition = name.partition(index)
       if try await exists(partition) { continue }
-      _ = try await topic(partition, createIfMissing: true, isReplicator: true)
+      try await open(partition)
     }
   }
 
-  private func existingPersistent(_ name: TopicName) async throws -> Topic? {
-    guard name.isPersistent else { return nil }
-    return try await existingTopic(name)
+  /// Makes a topic exist. As an operator asks for it, it does not matter whether clients may create topics.
+  func open(_ name: TopicName) async throws {
+    if try await passOn(.open, for: name) { return }
+    _ = try await topic(name, createIfMissing: true, isReplicator: true)
   }
 
   /// The number of partitions, 0 for a topic that is not partitioned. One that does not exist is made, in the form that
@@ -117,7 +120,7 @@ extension Broker {
     let namespace = try await namespacePolicies(name.namespace)
     try requireNotBeingDeleted(name)
     if let known = try await partitionedMetadata(of: name) { return known.partitions }
-    if name.partition != nil, let whole = try await partitionedMetadata(of: name.partitionedTopic) {
+    if let whole = try await partitionedMetadata(around: name) {
       guard (name.partition ?? 0) < whole.partitions else { throw BrokerError.topicNotFound(name) }
       return 0
     }
@@ -141,6 +144,12 @@ extension Broker {
 
   /// The topics of a namespace, partitions by themselves.
   public func listTopics(in namespace: NamespaceName, mode: TopicListMode = .all) async throws -> [TopicName] {
+    let known = try await knownTopics(in: namespace, mode: mode)
+    return try await known.union(mode == .persistent ? [] : loadedElsewhere(in: namespace).filter { !$0.isPersistent })
+      .sorted()
+  }
+
+  func knownTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> Set<TopicName> {
     _ = try await namespacePolicies(namespace)
     var names: Set<TopicName> = []
     if mode != .nonPersistent {
@@ -150,13 +159,14 @@ extension Broker {
         })
     }
     if mode != .persistent {
-      for topic in directory.all(in: namespace) where !topic.name.isPersistent { names.insert(topic.name) }
+      names.formUnion(directory.all(in: namespace).map(\.name).filter { !$0.isPersistent })
+
       for whole in policies.partitionedTopics(in: namespace, domain: .nonPersistent) {
         let count = policies.cachedPartitions(of: whole)?.partitions ?? 0
         names.formUnion((0..<count).map { whole.partition($0) })
       }
     }
-    return names.sorted()
+    return names
   }
 
   /// The topics of a namespace that store messages, also while they are being deleted.
@@ -182,6 +192,7 @@ extension Broker {
   /// Deletes a topic with everything in it. Without `force`, connected clients, subscriptions and replication are
   /// reasons to refuse.
   public func deleteTopic(_ name: TopicName, force: Bool) async throws {
+    if try await passOn(.delete(force: force), for: name) { return }
     try await deleteTopic(name, force ? .forced : .unused)
   }
 
@@ -227,6 +238,7 @@ extension Broker {
 
   /// Closes a topic, which is loaded again when it is asked for. Nothing happens to one that is not loaded.
   public func unloadTopic(_ name: TopicName) async throws {
+    if try await passOn(.unload, for: name) { return }
     if let whole = try await partitionedMetadata(of: name) {
       for index in 0..<whole.partitions { await directory.remove(name.partition(index)) { await self.close($0) } }
       return
@@ -249,19 +261,16 @@ extension Broker {
     if try await partitionedMetadata(of: name) != nil {
       throw BrokerError(.notAllowed, "Termination of a partitioned topic is done partition by partition")
     }
+    if let last: Position = try await askOwner(of: name, .terminate) { return last }
     return try await existingTopic(name).terminate()
   }
 
   /// Deletes acknowledged data now that retention gives up.
   public func trimTopic(_ name: TopicName) async throws {
+    if try await passOn(.trim, for: name) { return }
     try await existingTopic(name).log.trim()
   }
 
-  /// Where the topic is served. Throws `namespaceNotFound`.
-  public func lookup(_ name: TopicName) async throws -> BrokerAddress {
-    _ = try await namespacePolicies(name.namespace)
-    return try await ownership.remoteOwner(of: name) ?? address
-  }
 }
 
 extension BrokerError {

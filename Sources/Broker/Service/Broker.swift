@@ -1,3 +1,4 @@
+import Ownership
 import Topics
 import Schemas
 import Catalog
@@ -30,14 +31,18 @@ public final class Broker: Sendable {
   let schemas: SchemaRegistry
   let loader: TopicLoader
   let healthTopic: HealthTopic
-  let ownership: any Ownership
+  /// Nil where no second broker can reach the metadata: then all topics are this one's.
+  package let ownership: BundleOwnership?
+  let peers: (any BrokerPeers)?
+  let ports = NIOLockedValueBox(Ports())
+  /// What it owned when it last looked for replicated topics.
+  let searched = NIOLockedValueBox<[NamespaceName: BundleOwnership.Holding]>([:])
+  package let counts = NIOLockedValueBox(BrokerCounts())
   let logger: Logger
 
   private struct State {
     var replicatorFactory: (any TopicReplicatorFactory)?
-    var plain: Listener?
-    var tls: Listener?
-    var tlsContext: TLSContext?
+
     var sessions: [UInt64: ClientSession] = [:]
     var changes: Task<Void, Never>?
     var keepers: [Task<Void, Never>] = []
@@ -50,9 +55,9 @@ public final class Broker: Sendable {
   private let producerNumber = ManagedAtomic<UInt64>(0)
 
   /// A broker that keeps its topics in `ledgers` and what it knows about them in `metadata`. It serves after `start`.
-  public init(
+  package init(
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, policies: PolicyStore,
-    group: any EventLoopGroup, ownership: any Ownership = SoleOwnership(), logger: Logger
+    group: any EventLoopGroup, ownership: BundleOwnership? = nil, peers: (any BrokerPeers)? = nil, logger: Logger
   ) {
     self.configuration = configuration
     self.policies = policies
@@ -60,6 +65,7 @@ public final class Broker: Sendable {
     self.group = group
     directory = TopicDirectory(group: group)
     self.ownership = ownership
+    self.peers = peers
     self.logger = logger
     publishBuffer = PublishBuffer(limit: configuration.maxMessagePublishBufferSize)
     lookups = RequestLimit(configuration.maxConcurrentLookupRequest)
@@ -70,7 +76,7 @@ public final class Broker: Sendable {
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
       cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, logger: logger)
-    healthTopic = HealthTopic(loader: loader, on: group.next())
+    healthTopic = HealthTopic(of: ownership?.name, loader: loader, on: group.next())
   }
 
   /// Who makes replicators; before `start`. Without one nothing is replicated.
@@ -90,7 +96,7 @@ public final class Broker: Sendable {
     do {
       try await startListening()
     } catch {
-      for listener in state.withLockedValue({ [$0.plain, $0.tls] }) { await listener?.close().settled() }
+      await stopListening()
       throw error
     }
     let changes = policies.changes()
@@ -109,9 +115,15 @@ public final class Broker: Sendable {
       guard let self else { return }
       await keepIdleTopics()
     }
+    let follower = Task(on: group.next()) { [schemas, logger, ownership] in
+      while ownership != nil, !Task.isCancelled {
+        await logger.attempt("follow the schemas", level: .debug) { try await schemas.follow() }
+        await pauseUnlessCancelled(for: .seconds(1))
+      }
+    }
     state.withLockedValue {
       $0.changes = task
-      $0.keepers = [keeper, deleter, caretaker]
+      $0.keepers = [keeper, deleter, caretaker, follower]
     }
     logger.info(
       "the broker serves",
@@ -126,66 +138,37 @@ public final class Broker: Sendable {
     return "\(prefix)-\(producerNumber.loadThenWrappingIncrement(ordering: .relaxed))"
   }
 
-  private func startListening() async throws {
-    if let port = configuration.brokerServicePort {
-      let listener = try await listen(port: port, tls: nil)
-      state.withLockedValue { $0.plain = listener }
-    }
-    if let port = configuration.brokerServicePortTLS {
-      guard let tls = configuration.tls else {
-        throw BrokerError.badRequest("A TLS port needs a certificate: configure tls")
-      }
-      let context: TLSContext
-      do {
-        context = try TLSContext(tls, role: .server)
-      } catch {
-        throw BrokerError.badRequest("The TLS port's certificates cannot be used: \(error)")
-      }
-      let listener = try await listen(port: port, tls: context)
-      state.withLockedValue {
-        $0.tls = listener
-        $0.tlsContext = context
-      }
-    }
-  }
-
-  private func listen(port: Int, tls: TLSContext?) async throws -> Listener {
-    do {
-      return try await Listener.bind(host: configuration.bindAddress, port: port, group: group, tls: tls) {
-        [weak self, logger] connection in
-        self.map { ClientSession(broker: $0, connection: connection, isTLS: tls != nil, logger: logger) }
-      }
-    } catch {
-      throw BrokerError(
-        .conflict, "\(configuration.bindAddress):\(port) cannot be listened on: \(ErrorText.describe(error))")
-    }
-  }
-
   /// Stops: clients are told, topics closed, cursors saved, the ports given back.
   public func shutdown() async throws {
-    let (listeners, sessions, changes) = state.withLockedValue { state in
+    let (sessions, changes) = state.withLockedValue { state in
       state.isStopping = true
       for keeper in state.keepers { keeper.cancel() }
-      return ([state.plain, state.tls].compactMap { $0 }, Array(state.sessions.values), state.changes)
+      return (Array(state.sessions.values), state.changes)
     }
     changes?.cancel()
-    for listener in listeners { await listener.close().settled() }
+    await stopListening()
     directory.close()
-    await closeTopics()
+    await closingInTime { [self] in
+      await withTaskGroup(of: Void.self) { group in
+        group.addTask { await self.healthTopic.close() }
+        await closeAtOnce(directory.present)
+      }
+    }
     for session in sessions { session.connection.close() }
     for session in sessions { await session.connection.closeFuture.settled() }
   }
 
-  /// Closes every topic. What has not closed in time is recovered by who opens it next.
-  private func closeTopics() async {
+  func closeAtOnce(_ names: [TopicName]) async {
+    await withTaskGroup(of: Void.self) { group in
+      for name in names { group.addTask { await self.directory.remove(name) { await $0.close() } } }
+    }
+  }
+
+  /// Waits for `close`, but not for ever. What has not closed in time is recovered by who opens it next.
+  func closingInTime(_ close: @escaping @Sendable () async -> Void) async {
     let (ended, end) = AsyncStream.makeStream(of: Void.self)
     let closing = Task(on: group.next()) {
-      await withTaskGroup(of: Void.self) { group in
-        group.addTask { await self.healthTopic.close() }
-        for topic in directory.all {
-          group.addTask { await self.directory.remove(topic.name) { await $0.close() } }
-        }
-      }
+      await close()
       end.finish()
     }
     let limit = Task(on: group.next()) {
@@ -198,35 +181,15 @@ public final class Broker: Sendable {
     limit.cancel()
   }
 
-  /// The plain port, once the broker has started.
-  public var pulsarPort: Int? { state.withLockedValue { $0.plain?.port } }
-  /// The TLS port, once the broker has started.
-  public var pulsarTLSPort: Int? { state.withLockedValue { $0.tls?.port } }
-
-  /// Where clients reach this broker.
-  public var address: BrokerAddress {
-    let host =
-      configuration.advertisedAddress.contains(":")
-      ? "[\(configuration.advertisedAddress)]" : configuration.advertisedAddress
-    return BrokerAddress(
-      serviceURL: pulsarPort.map { "pulsar://\(host):\($0)" } ?? "",
-      serviceURLTLS: pulsarTLSPort.map { "pulsar+ssl://\(host):\($0)" } ?? "",
-      webServiceURL: configuration.webServiceURL, webServiceURLTLS: configuration.webServiceURLTLS)
-  }
-
-  /// Reads the TLS files again if they changed; new connections use the new ones. Returns whether they changed.
-  public func reloadCertificates() throws -> Bool {
-    guard let context = state.withLockedValue({ $0.tlsContext }) else { return false }
-    return try context.reloadIfChanged()
-  }
-
-  /// When the TLS port's certificate stops being valid; nil without such a port.
-  public var certificateEnd: CertificateEnd? { state.withLockedValue { $0.tlsContext }?.certificateEnd }
-
   /// Connections of clients that are open.
   public var connectionCount: Int { state.withLockedValue { $0.sessions.count } }
 
+  package func dismissClients() {
+    for session in state.withLockedValue({ Array($0.sessions.values) }) { session.connection.close() }
+  }
+
   func sessionOpened(_ session: ClientSession) {
+    counts.withLockedValue { $0.connectionsOpened += 1 }
     let isStopping = state.withLockedValue { state in
       state.sessions[session.id] = session
       return state.isStopping
@@ -255,8 +218,12 @@ public final class Broker: Sendable {
   ) async throws -> LoadedTopic {
     try requireNotBeingDeleted(name)
     if let loaded = directory.loaded(name) { return loaded }
+    // Outside of the directory: a handover waits for all that is in there.
+    try await ownership?.acquire(name)
     let loaded = try await directory.get(name) { [self] in
-      try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      try await counting(\.topicLoads) {
+        try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      }
     }
     idleTopics.forget(name)
     return loaded
@@ -273,9 +240,7 @@ public final class Broker: Sendable {
   func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
     let revision = policies.revision
     let namespace = try await namespacePolicies(name.namespace)
-    if try await ownership.remoteOwner(of: name) != nil {
-      throw BrokerError.notReady("Topic \(name) is served by another broker: look it up again")
-    }
+    try ownership?.require(name)
     try await requireExistence(name, namespace, createIfMissing: createIfMissing, isReplicator: isReplicator)
     let effective = try await effectivePolicies(name, namespace)
     let loop = group.next()
@@ -297,7 +262,7 @@ public final class Broker: Sendable {
       return .nonPersistent(topic)
     }
     let topic = try await loader.load(name, policies: effective, on: loop) { [ownership] in
-      try await ownership.confirm(name)
+      try await ownership?.confirm(name)
     }
     let factory = state.withLockedValue { $0.replicatorFactory }
     try await topic.onLoop { topic in
@@ -362,6 +327,8 @@ public final class Broker: Sendable {
   }
 
   private func policyChanged(_ change: PolicyChange) async {
+    // A new namespace needs owners, and a replicated one is searched for topics.
+    if case .namespace = change { ownership?.watch.changes.signal() }
     switch change {
     case .namespace(let namespace): await policiesChanged(namespace)
     case .topicPolicies(let topic):
@@ -397,5 +364,12 @@ public final class Broker: Sendable {
     } catch {
       logger.debug("policies could not be read", metadata: ["topic": "\(topic.name)", "reason": "\(error)"])
     }
+  }
+
+  /// What a partition belongs to. The store is asked if it seems to be one too many: another broker may just have added it.
+  func partitionedMetadata(around name: TopicName) async throws -> PartitionedTopicMetadata? {
+    guard let index = name.partition else { return nil }
+    if let cached = policies.cachedPartitions(of: name.partitionedTopic), index < cached.partitions { return cached }
+    return try await policies.partitions(of: name.partitionedTopic)
   }
 }

@@ -10,13 +10,15 @@ import TopicLog
 /// The log has no cursor, so that a message is read from the bookies, and goes with its ledger. One question at a time.
 final class HealthTopic: Sendable {
   /// No topic of a namespace is stored under such a name.
-  private static let name = "healthcheck"
+  private let name: String
 
   private let loader: TopicLoader
   private let loop: any EventLoop
   private let state = NIOLockedValueBox<(log: TopicLog?, isClosed: Bool)>((nil, false))
 
-  init(loader: TopicLoader, on loop: any EventLoop) {
+  /// - Parameter broker: one of several, which must not take the log from each other.
+  init(of broker: String?, loader: TopicLoader, on loop: any EventLoop) {
+    name = broker.map { "healthcheck-\($0)" } ?? "healthcheck"
     self.loader = loader
     self.loop = loop
   }
@@ -30,7 +32,7 @@ final class HealthTopic: Sendable {
     let payload = ByteBuffer(string: "\(nowMs)")
     var body = ByteBuffer()
     EntryEncoder.encode(
-      MessageMetadata(producerName: Self.name, sequenceID: UInt64(nowMs), publishTimeMs: nowMs), payload: payload,
+      MessageMetadata(producerName: name, sequenceID: UInt64(nowMs), publishTimeMs: nowMs), payload: payload,
       into: &body)
     body.writeImmutableBuffer(payload)
     do {
@@ -67,7 +69,7 @@ final class HealthTopic: Sendable {
     configuration.retentionTime = .zero
     configuration.retentionSize = 0
     let log = try await TopicLog.open(
-      name: Self.name, ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
+      name: name, ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
       cache: loader.cache, on: loop, logger: loader.logger)
     let isClosed = state.withLockedValue { state in
       if !state.isClosed { state.log = log }

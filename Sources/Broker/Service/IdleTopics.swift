@@ -70,4 +70,9 @@ final class IdleTopics: Sendable {
       state.topics = state.topics.filter { names.contains($0.key) }
     }
   }
+
+  /// Forgets the topics that another broker may change from now on.
+  func forget(where hasLeft: (TopicName) -> Bool) {
+    for name in state.withLockedValue({ Array($0.topics.keys) + $0.looks.keys }) where hasLeft(name) { forget(name) }
+  }
 }

@@ -69,6 +69,9 @@ package final class TopicDirectory: Sendable {
     all.filter { $0.name.namespace == namespace }
   }
 
+  /// The topics that are loaded, being loaded or being closed.
+  var present: [TopicName] { state.withLockedValue { Array($0.slots.keys) + $0.leaving.keys } }
+
   /// The topics of a namespace that are loaded or being loaded.
   func names(in namespace: NamespaceName) -> [TopicName] {
     state.withLockedValue { $0.slots.keys.filter { $0.namespace == namespace } }

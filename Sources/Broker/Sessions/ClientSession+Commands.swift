@@ -39,17 +39,21 @@ extension ProtoBaseCommand {
   }
 
   /// From the broker; the request id is -1, as nobody asked.
-  static func closeProducer(_ producerID: UInt64) -> ProtoBaseCommand {
+  static func closeProducer(_ producerID: UInt64, goingTo next: BrokerAddress? = nil) -> ProtoBaseCommand {
     var close = ProtoCommandCloseProducer()
     close.producerID = producerID
     close.requestID = .max
+    if let url = next?.serviceURL, !url.isEmpty { close.assignedBrokerServiceURL = url }
+    if let url = next?.serviceURLTLS, !url.isEmpty { close.assignedBrokerServiceURLTls = url }
     return ProtoBaseCommand(close)
   }
 
-  static func closeConsumer(_ consumerID: UInt64) -> ProtoBaseCommand {
+  static func closeConsumer(_ consumerID: UInt64, goingTo next: BrokerAddress? = nil) -> ProtoBaseCommand {
     var close = ProtoCommandCloseConsumer()
     close.consumerID = consumerID
     close.requestID = .max
+    if let url = next?.serviceURL, !url.isEmpty { close.assignedBrokerServiceURL = url }
+    if let url = next?.serviceURLTLS, !url.isEmpty { close.assignedBrokerServiceURLTls = url }
     return ProtoBaseCommand(close)
   }
 }
@@ -163,12 +167,18 @@ extension ClientSession {
   private func connect(_ command: ProtoCommandConnect) {
     let version = String(decoding: command.clientVersion.utf8.prefix(TextLimits.name), as: UTF8.self)
     client = ConnectedClient(
-      version: version, protocolVersion: command.protocolVersion, features: command.featureFlags)
+      version: version, protocolVersion: command.protocolVersion, features: command.featureFlags,
+      isProxied: command.hasProxyVersion)
     logger[metadataKey: "version"] = "\(version)"
-    if let refusal = broker.refusal(of: self) {
+    do {
+      if let refusal = broker.refusal(of: self) { throw BrokerError(.notAllowed, refusal) }
+      try broker.ownership?.requireSession()
+      broker.counts.withLockedValue { $0.connectionsAccepted += 1 }
+    } catch {
+      broker.counts.withLockedValue { $0.connectionsRefused += 1 }
       // Clients know by this number that it is about the connection.
-      send(.error(.max, .notAllowedError, refusal))
-      return abort(refusal)
+      send(.error(.max, error))
+      return abort("\(error)")
     }
     var connected = ProtoCommandConnected()
     connected.serverVersion = "Meridian"

@@ -124,9 +124,9 @@ extension ClientSession {
     eventLoop.assertInEventLoop()
     guard sink.isAttached else { return }
     sink.detach()
-    guard case .open(_, _, _, let open, _) = consumers[sink.consumerID], open === sink else { return }
+    guard case .open(let topic, _, _, let open, _) = consumers[sink.consumerID], open === sink else { return }
     consumers[sink.consumerID] = nil
-    send(.closeConsumer(sink.consumerID))
+    send(.closeConsumer(sink.consumerID, goingTo: nextAddress(of: topic.name)))
   }
 
   // MARK: Acknowledging

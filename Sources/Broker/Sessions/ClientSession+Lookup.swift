@@ -32,7 +32,10 @@ extension ClientSession {
   func handle(_ command: ProtoCommandLookupTopic) {
     let requestID = command.requestID
     runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
-      try await self.broker.lookup(try TopicName(command.topic))
+      try await self.broker.lookup(
+        try TopicName(command.topic),
+        listener: command.advertisedListenerName.isEmpty ? self.listener : command.advertisedListenerName,
+        isAuthoritative: command.authoritative)
     } then: { session, result in
       var response = ProtoCommandLookupTopicResponse()
       response.requestID = requestID
@@ -40,8 +43,14 @@ extension ClientSession {
       case .success(let address):
         response.response = .connect
         response.authoritative = true
+
         response.brokerServiceURL = address.serviceURL
         response.brokerServiceURLTls = address.serviceURLTLS
+        guard session.client?.isProxied == true else { break }
+        response.proxyThroughServiceURL = true
+        // Behind a proxy a URL only names the broker, whether or not the client speaks TLS.
+        if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
+        if address.serviceURLTLS.isEmpty { response.brokerServiceURLTls = address.serviceURL }
       case .failure(let error):
         let error = BrokerError.wrap(error)
         response.response = .failed
@@ -122,5 +131,12 @@ extension ClientSession {
       }
       session.send(ProtoBaseCommand(response))
     }
+  }
+
+  /// Where a client that is sent away finds its topic without a lookup (PIP-307). Nil unless it is certain that the client can reach
+  /// that address: which listener it named at another broker is not known here.
+  func nextAddress(of topic: TopicName) -> BrokerAddress? {
+    guard client?.isProxied == false, let next = broker.ownership?.successor(of: topic)?.listeners else { return nil }
+    return next.named.isEmpty ? next.standard : listener.flatMap { next.named[$0] }
   }
 }

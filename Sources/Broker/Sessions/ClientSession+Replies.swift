@@ -8,7 +8,7 @@ extension ClientSession {
   /// What topics answer, in order: one buffer, one write.
   func receive(_ replies: [PublishReply]) {
     eventLoop.assertInEventLoop()
-    guard !isClosed else { return }
+    guard !isClosed, mayServe() else { return }
     var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * $1.settled })
     for reply in replies { encode(reply, into: &buffer) }
     if buffer.readableBytes > 0 { write(buffer) }
@@ -61,8 +61,8 @@ extension ClientSession {
         guard !isCancelled else { break }
         let message = "The producer was closed while it was created: look the topic up again"
         encode(.error(requestID, .serviceNotReady, message), into: &buffer)
-      } else {
-        encode(.closeProducer(reply.producerID), into: &buffer)
+      } else if case .open(_, let topic, _, _) = state {
+        encode(.closeProducer(reply.producerID, goingTo: nextAddress(of: topic.name)), into: &buffer)
       }
     case .closedByClient(let requestID):
       producers[reply.producerID] = nil

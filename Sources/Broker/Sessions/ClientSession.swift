@@ -39,6 +39,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   let eventLoop: any EventLoop
   var logger: Logger
   let isTLS: Bool
+  /// The listener of the port by which the client has come.
+  let listener: String?
 
   /// nil until the client has said CONNECT.
   var client: ConnectedClient?
@@ -74,12 +76,13 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   private var isOpen = false
   private(set) var isClosed = false
 
-  init(broker: Broker, connection: Connection, isTLS: Bool, logger: Logger) {
+  init(broker: Broker, connection: Connection, isTLS: Bool, listener: String? = nil, logger: Logger) {
     self.id = broker.sessionNumber.loadThenWrappingIncrement(ordering: .relaxed)
     self.broker = broker
     self.connection = connection
     eventLoop = connection.eventLoop
     self.isTLS = isTLS
+    self.listener = listener
     host = connection.remoteAddress?.ipAddress ?? ""
     address =
       connection.remoteAddress.map { address in
@@ -96,6 +99,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var version: String
     var protocolVersion: Int32
     var features: ProtoFeatureFlags
+    /// Whether it reaches brokers through a proxy only.
+    var isProxied = false
 
     /// The C++ client, and those built on it, drop the connection at a command they do not know.
     var isCPlusPlus: Bool {
@@ -209,6 +214,13 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     connection.close()
     // At once: what else it has sent is not looked at.
     connectionEnded()
+  }
+
+  /// Asked before receipts and messages go out. A process that has stood still runs these before any timer tells it so.
+  func mayServe() -> Bool {
+    if broker.isSureOfItsTopics { return true }
+    connection.close()
+    return false
   }
 
   private func checkLiveness() {
@@ -334,7 +346,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   /// Sends entries to one consumer, as they are stored.
   func deliver(_ batch: [Delivery], to sink: SessionConsumerSink) {
     eventLoop.assertInEventLoop()
-    guard !isClosed, sink.isAttached, let client else { return }
+    guard !isClosed, sink.isAttached, mayServe(), let client else { return }
     let keepsBrokerMetadata = client.features.supportsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))

@@ -1,7 +1,7 @@
 /// Why the broker refused or failed: a kind that callers act on, and a sentence for people.
-public struct BrokerError: Error, Hashable, Sendable, CustomStringConvertible {
+public struct BrokerError: Error, Codable, Hashable, Sendable, CustomStringConvertible {
   /// What went wrong, in the terms of the admin API and of the wire protocol.
-  public enum Kind: String, Hashable, Sendable {
+  public enum Kind: String, Codable, Hashable, Sendable {
     /// The request itself makes no sense.
     case badRequest
     /// The topic's name is not a topic's name.

@@ -55,3 +55,11 @@ public struct NamespaceName: Hashable, Sendable, Comparable, CustomStringConvert
     }
   }
 }
+
+extension NamespaceName: Codable {
+  /// Reads the full name.
+  public init(from decoder: any Decoder) throws { try self.init(String(from: decoder)) }
+
+  /// Writes the full name.
+  public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
+}

@@ -174,3 +174,11 @@ extension String {
     return nil
   }
 }
+
+extension TopicName: Codable {
+  /// Reads the full name.
+  public init(from decoder: any Decoder) throws { try self.init(String(from: decoder)) }
+
+  /// Writes the full name.
+  public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
+}

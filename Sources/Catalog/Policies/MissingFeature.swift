@@ -7,7 +7,6 @@ public enum MissingFeature: String, Sendable {
   case shadowTopics = "there are no shadow topics"
   case resourceGroups = "there are no resource groups"
   case authorization = "clients are not authenticated"
-  case balancing = "one broker serves all of a region's topics"
   case pausing = "deliveries do not pause until acknowledgements are saved"
 
 }

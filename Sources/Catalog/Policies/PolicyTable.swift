@@ -302,7 +302,6 @@ public final class PolicyTable: Sendable {
 
   package let antiAffinityGroup = Policy<String>("which namespaces avoid each other")
     .namespace("antiAffinityGroup", path: "antiAffinity")
-    .withoutEffect(.balancing)
 
   package let dispatcherPauseOnAckStatePersistentEnabled = Policy<Bool>("whether deliveries wait for saved cursors")
     .namespace("dispatcherPauseOnAckStatePersistentEnabled", path: "dispatcherPauseOnAckStatePersistent").topic(

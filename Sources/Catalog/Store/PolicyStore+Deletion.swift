@@ -1,5 +1,5 @@
 /// What consists of many records and goes as one.
-package enum Deletion: Hashable, Sendable {
+package enum Deletion: Codable, Hashable, Sendable {
   case partitionedTopic(TopicName)
   case namespace(NamespaceName)
   case tenant(String)
@@ -37,5 +37,15 @@ extension PolicyStore {
   /// The partitions of a topic, also of one that is being deleted; nil if there is no record.
   package func storedPartitions(of topic: TopicName) async throws -> Int? {
     try await read(.partitionedTopic(topic), PartitionedTopicMetadata.self)?.partitions
+  }
+
+  /// By the word of the store: what has been removed may have been created again.
+  package func isMarked(_ deletion: Deletion) async throws -> Bool {
+    switch deletion {
+    case .partitionedTopic(let name):
+      try await read(.partitionedTopic(name), PartitionedTopicMetadata.self)?.deleted == true
+    case .namespace(let name): try await read(.namespace(name), NamespacePolicies.self)?.isBeingDeleted == true
+    case .tenant(let name): try await read(.tenant(name), TenantInfo.self)?.isBeingDeleted == true
+    }
   }
 }

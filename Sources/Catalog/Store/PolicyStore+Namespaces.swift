@@ -134,4 +134,14 @@ extension PolicyStore {
   static func missing(_ namespace: NamespaceName) -> PolicyError {
     PolicyError(.notFound, "Namespace does not exist: \(namespace)")
   }
+
+  /// The namespaces of which a topic may go to another region, in order.
+  package func replicatedNamespaces() -> [NamespaceName] {
+    let byTopics = Set(
+      allTopicPolicies().lazy.filter { self.replicationPlan(of: $0.key)?.remoteClusters.isEmpty == false }.map(
+        \.key.namespace))
+    return namespaces().filter { name in
+      byTopics.contains(name) || cachedPolicies(for: name)?.replicationClusters.contains { $0 != localCluster } == true
+    }
+  }
 }

@@ -9,6 +9,21 @@ public enum System {
     return max(1, min(cores, containerShare() ?? cores))
   }()
 
+  /// The bytes of memory that the machine has, or its container allows.
+  public static let memoryLimit: Int = {
+    let limits = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"].compactMap {
+      Int(text($0).prefix { $0 != "\n" })
+    }
+    return limits.reduce(sysconf(CInt(_SC_PHYS_PAGES)) * sysconf(CInt(_SC_PAGESIZE)), min)
+  }()
+
+  /// The processor time that all threads of the process have used.
+  public static var processorTime: TimeAmount {
+    var time = timespec()
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+    return .nanoseconds(Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
+  }
+
   /// The smallest quota of processor time of the control groups that the process is in, in whole processors.
   private static func containerShare() -> Int? {
     var shares: [Int] = []

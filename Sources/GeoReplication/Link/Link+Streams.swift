@@ -37,6 +37,7 @@ extension Link {
     lookup.topic = topic.description
     lookup.requestID = connection.makeID()
     lookup.authoritative = isAuthoritative
+    if let listener = endpoint.target.listener { lookup.advertisedListenerName = listener }
     let loop = connection.eventLoop
     return connection.request(
       ProtoBaseCommand(lookup), id: lookup.requestID, timeout: configuration.requestTimeout
@@ -45,11 +46,12 @@ extension Link {
       let url = endpoint.target.address.isTLS ? response.brokerServiceURLTls : response.brokerServiceURL
       switch response.response {
       case .failed: return loop.makeFailedFuture(PulsarClientError.broker(response.error, response.message))
-      case .connect where response.proxyThroughServiceURL: return loop.makeSucceededFuture(connection)
+
       case .connect, .redirect:
         let address: ServiceAddress
         do throws(PulsarClientError) {
-          address = try ServiceAddress(url)
+          let named = try ServiceAddress(url)
+          address = response.proxyThroughServiceURL ? endpoint.target.address.leading(to: named) : named
         } catch {
           let security = endpoint.target.address.isTLS ? "TLS " : ""
           return loop.makeFailedFuture(LinkError("it names no \(security)address for the owner of the topic"))

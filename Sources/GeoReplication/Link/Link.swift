@@ -149,6 +149,10 @@ final class Link: @unchecked Sendable {
     }
   }
 
+  func forgetAbsent(where hasLeft: (TopicName) -> Bool) {
+    shared.withLockedValue { $0.absent = $0.absent.filter { !hasLeft($0.key) } }
+  }
+
   private func isReplicated(_ topic: TopicName) -> Bool {
     policies.replicationPlan(of: topic)?.remoteClusters.contains(remote) == true
   }

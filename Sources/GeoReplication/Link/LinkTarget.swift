@@ -8,6 +8,8 @@ struct LinkTarget: Sendable, Equatable {
   var address: ServiceAddress
   /// What connections are physically made to, if not to the brokers themselves.
   var proxy: ServiceAddress?
+  /// Which of its brokers' addresses are asked for.
+  var listener: String?
   /// Certificates, if connections are TLS.
   var tls: TLSConfiguration?
 
@@ -26,6 +28,7 @@ struct LinkTarget: Sendable, Equatable {
     }
     let plain = record.brokerServiceUrl.flatMap { $0.isEmpty ? nil : $0 }
     let secure = record.brokerServiceUrlTls.flatMap { $0.isEmpty ? nil : $0 }
+    listener = record.listenerName
     let needsTLS = isEncrypted || record.brokerClientTlsEnabled
     let field = needsTLS ? "brokerServiceUrlTls" : "brokerServiceUrl"
     guard let url = needsTLS ? secure : plain ?? secure else {

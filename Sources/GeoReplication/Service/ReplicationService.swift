@@ -117,6 +117,17 @@ public final class ReplicationService: TopicReplicatorFactory {
     state.withLockedValue { $0.loadingTopics = count }
   }
 
+  /// What waited in these topics counts at their new owners.
+  public func topicsLeft(where hasLeft: (TopicName) -> Bool) {
+    for link in state.withLockedValue({ Array($0.links.values) }) { link.forgetAbsent(where: hasLeft) }
+  }
+
+  /// What a report made now would count for one topic; nil: unknown. On the topic's loop.
+  package func lag(of topic: Topic, to remote: String) -> (messages: UInt64, seconds: Double)? {
+    guard let replicator = topic.runningReplicators[remote] as? Replicator else { return nil }
+    return replicator.state.figures(head: replicator.head, now: .now()).map { ($0.messages, $0.seconds) }
+  }
+
   // MARK: Links
 
   func link(to remote: String) -> Link {

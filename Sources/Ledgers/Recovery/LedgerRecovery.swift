@@ -1,3 +1,4 @@
+import Telemetry
 import EventLoops
 import Queues
 
@@ -109,7 +110,7 @@ struct LedgerRecovery {
   // MARK: Events
 
   mutating func start(now: NIODeadline, _ actions: inout [Action]) {
-    guard phase == .idle else { return }
+    guard phase == .idle else { return IllegalEvent.note(in: phase) }
     switch snapshot.state {
     case .closed:
       phase = .ended
@@ -130,20 +131,23 @@ struct LedgerRecovery {
     case .closing:
       phase = .ended
       actions.append(.finished(result))
-    default: break
+    case .ended: break
+    default: IllegalEvent.note(in: phase)
     }
   }
 
   /// Somebody else wrote the metadata first.
   mutating func metadataConflicted(_ actions: inout [Action]) {
-    guard phase == .claiming || phase == .closing else { return }
+    guard phase != .ended else { return }
+    guard phase == .claiming || phase == .closing else { return IllegalEvent.note(in: phase) }
     phase = .ended
     actions.append(.restart)
   }
 
   /// Whether the metadata were written is unknown.
   mutating func metadataFailed(_ error: LedgerError, _ actions: inout [Action]) {
-    guard phase == .claiming || phase == .closing else { return }
+    guard phase != .ended else { return }
+    guard phase == .claiming || phase == .closing else { return IllegalEvent.note(in: phase) }
     fail(error, &actions)
   }
 

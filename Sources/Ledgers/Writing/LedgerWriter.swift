@@ -1,3 +1,4 @@
+import Telemetry
 import EventLoops
 import Queues
 
@@ -199,7 +200,7 @@ struct LedgerWriter {
     _ newEnsemble: [String], replaced: [Int], now: NIODeadline, _ actions: inout [Action]
   ) {
     guard failure == nil, let change else { return }
-    precondition(newEnsemble.count == ensemble.count)
+    guard newEnsemble.count == ensemble.count else { return IllegalEvent.note(in: ensemble) }
     self.change = nil
     var replacedBits: UInt64 = 0
     for slot in change.slots {

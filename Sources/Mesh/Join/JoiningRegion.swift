@@ -12,6 +12,9 @@ struct JoiningRegion: Sendable {
   var own: ClusterData
   /// The certificate that it serves with, its key, and the authorities that it trusts: files of its own machine.
   var certificates: Certificates?
+  /// Each of its brokers, by the listener that links use.
+  var brokers: [BrokerAddress] = []
+  var listener: String?
   /// Its records of the others.
   var clusters: NameMap<ClusterData> = [:]
   /// The tenants that are asked for, as far as it has them.
@@ -34,6 +37,17 @@ struct JoiningRegion: Sendable {
     record.serviceUrlTls = own.serviceUrlTls ?? record.serviceUrlTls
     record.brokerServiceUrlTls = address
     record.brokerClientTlsEnabled = true
+    // A link that knows every broker outlives any of them.
+    let hosts = brokers.map { $0.serviceURLTLS.trimmingPrefix("pulsar+ssl://") }
+    if hosts.count > 1 || hosts.count == 1 && (listener != nil || brokers[0].serviceURLTLS != address) {
+      guard !hosts.contains("") else {
+        throw MeshError("region \(name) has a broker without a TLS address for links; name another --listener")
+      }
+      record.serviceUrl = brokers[0].webServiceURL
+      record.brokerServiceUrlTls = "pulsar+ssl://" + hosts.joined(separator: ",")
+      (record.listenerName, record.proxyServiceUrl, record.proxyProtocol) = (listener, nil, nil)
+      return
+    }
     guard let seen = adminURL.endpoints.first?.host, !isThisMachine(seen),
       let told = try? ServiceURLText.read(address, schemes: [.init("pulsar+ssl", port: 6651)]).endpoints.first,
       isThisMachine(told.host)

@@ -36,10 +36,12 @@ public struct RegionJoiner: Sendable {
 
   private let regions: [Region]
   private let namespaces: [String]
+  private let listener: String?
   private let group: any EventLoopGroup
 
   /// - Parameter namespaces: as `tenant/namespace`.
-  public init(regions: [Region], namespaces: [String], group: any EventLoopGroup) {
+  public init(regions: [Region], namespaces: [String], listener: String? = nil, group: any EventLoopGroup) {
+    self.listener = listener
     self.regions = regions
     self.namespaces = namespaces
     self.group = group
@@ -101,6 +103,13 @@ public struct RegionJoiner: Sendable {
     {
       found.certificates = .init(chain: chain, key: key, trusted: trusted)
     }
+    struct Member: Decodable { var address: BrokerAddress? }
+    // A region that has a listener for links says so by its name.
+    let listeners = ListText.read(settings["advertisedListeners"] ?? "")
+    found.listener = listener ?? (listeners.contains { $0.hasPrefix("mesh:") } ? "mesh" : nil)
+    let members: [Member]? = try await find(
+      client, "/meridian/v1/brokers", query: ["listenerName": found.listener ?? ""])
+    found.brokers = members?.compactMap(\.address) ?? []
     for other in regions where other.name != name {
       found.clusters[other.name] = try await find(client, Self.path(["clusters", other.name]))
     }
@@ -114,9 +123,11 @@ public struct RegionJoiner: Sendable {
   }
 
   /// What is at a path; nil if the region has no such thing.
-  private func find<Value: Decodable>(_ client: AdminClient, _ path: String) async throws -> Value? {
+  private func find<Value: Decodable>(_ client: AdminClient, _ path: String, query: [String: String] = [:]) async throws
+    -> Value?
+  {
     do throws(AdminClientError) {
-      return try await client.get(path, as: Value.self)
+      return try await client.get(path, query: query, as: Value.self)
     } catch {
       guard error.status == 404 else { throw error }
       return nil

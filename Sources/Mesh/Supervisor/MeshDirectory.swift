@@ -24,12 +24,20 @@ public struct MeshDirectory: Sendable {
   /// Log of a region.
   public func regionLog(_ name: String) -> String { region(name) + "/meridian.log" }
   /// Configuration file of a region's process.
-  public func regionConfiguration(_ name: String) -> String { region(name) + "/standalone.json" }
+  public func regionConfiguration(_ name: String) -> String { region(name) + "/\(RegionPart.Role(of: name)).json" }
 
   /// What the supervisor is started with; its process is known by that too.
   var supervisorArguments: [String] { ["mesh", "supervise", "--data", path] }
   /// What a region is started with.
-  func regionArguments(_ name: String) -> [String] { ["standalone", "--config", regionConfiguration(name)] }
+  func regionArguments(_ name: String) -> [String] {
+    let file = regionConfiguration(name)
+    return switch RegionPart.Role(of: name) {
+    case .standalone: ["standalone", "--config", file]
+    case .broker: ["broker", "--config", file]
+    case .bookie: ["bookie", "run", "--config", file]
+    case .etcd: ["--config-file", file]
+    }
+  }
 
   /// Certificate chain of a region.
   public func certificate(_ name: String) -> String { certificates + "/\(name).crt" }

@@ -23,7 +23,10 @@ struct MeshInspection {
     _ processes: [String: ProcessIdentity], served: Set<String>,
     shape: @Sendable (String, String) async -> WANShape?
   ) async -> MeshStatus {
-    let running = topology.regions.filter { processes[$0.name]?.isRunning == true }
+    func server(_ region: Topology.Region) -> ProcessIdentity? {
+      region.servers.compactMap { processes[$0.name] }.first(where: \.isRunning)
+    }
+    let running = topology.regions.filter { server($0) != nil }
     let answers = await ask(running)
     var status = MeshStatus(regions: [], links: [])
     for region in topology.regions {
@@ -36,10 +39,10 @@ struct MeshInspection {
         }
       status.regions.append(
         .init(
-          name: region.name, pid: answer == nil ? nil : processes[region.name]?.number, state: state,
-          pulsarUrl: "pulsar://127.0.0.1:\(region.pulsarPort)",
-          pulsarTlsUrl: "pulsar+ssl://127.0.0.1:\(region.pulsarTLSPort)",
-          adminUrl: "http://127.0.0.1:\(region.adminPort)"))
+          name: region.name, pid: answer == nil ? nil : server(region)?.number, state: state,
+          pulsarUrl: region.url("pulsar", \.port),
+          pulsarTlsUrl: region.url("pulsar+ssl", \.tlsPort),
+          adminUrl: region.url("http", \.httpPort)))
       for peer in topology.peers(of: region.name) {
         let link = answer?.lag?.links.first { $0.to == peer }
         let forward = await shape(region.name, peer) ?? WANShape()

@@ -24,10 +24,16 @@ enum MeshProcess {
   /// - Returns: the names of those that were killed.
   @discardableResult
   static func stop(_ processes: [String: ProcessIdentity], within limit: Duration = .seconds(10)) async -> [String] {
-    for process in processes.values { process.send(SIGTERM) }
-    let late = await remaining(of: processes, after: limit)
-    await kill(late)
-    return late.keys.sorted()
+    var killed: [String] = []
+    // Brokers need bookies until they have ended, and both need etcd.
+    for role in RegionPart.Role.allCases {
+      let some = processes.filter { RegionPart.Role(of: $0.key) == role }
+      for process in some.values { process.send(SIGTERM) }
+      let late = await remaining(of: some, after: limit)
+      await kill(late)
+      killed += late.keys.sorted()
+    }
+    return killed
   }
 
   /// Kills processes, and waits until they have gone: only then are their ports and locks free.

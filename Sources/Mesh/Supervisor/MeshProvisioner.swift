@@ -32,14 +32,18 @@ struct MeshProvisioner {
 
   private func provision(_ region: Topology.Region, _ client: AdminClient) async throws {
     for peer in topology.peers(of: region.name) {
-      guard let remote = topology.region(peer), let port = proxyPort(region.name, peer) else { continue }
+      guard let remote = topology.region(peer) else { continue }
       var cluster = ClusterData()
       cluster.serviceUrl = "http://127.0.0.1:\(remote.adminPort)"
       cluster.brokerServiceUrl = "pulsar://127.0.0.1:\(remote.pulsarPort)"
       cluster.brokerServiceUrlTls = "pulsar+ssl://127.0.0.1:\(remote.pulsarTLSPort)"
       // Every connection of the link goes through the emulated WAN, also one to a broker that a lookup names.
-      cluster.proxyServiceUrl = "pulsar+ssl://127.0.0.1:\(port)"
-      cluster.proxyProtocol = "SNI"
+      let ways = remote.url("pulsar+ssl") { proxyPort(region.name, $0.name) }
+      if remote.brokers == 0 {
+        (cluster.proxyServiceUrl, cluster.proxyProtocol) = (ways, "SNI")
+      } else {
+        (cluster.brokerServiceUrlTls, cluster.listenerName) = (ways, "from-\(region.name)")
+      }
       cluster.brokerClientTlsEnabled = true
       cluster.brokerClientTrustCertsFilePath = directory.certificates + "/ca.crt"
       cluster.brokerClientCertificateFilePath = directory.certificate(region.name)
@@ -51,7 +55,9 @@ struct MeshProvisioner {
       try await put(client, "tenants/\(tenant.name)", body, updatable: true)
     }
     for namespace in topology.namespaces where namespace.regions.contains(region.name) {
-      let clusters = reachable(namespace.regions, from: region)
+      let clusters = reachable(namespace.regions, from: region).filter {
+        $0 == region.name || namespace.flows(from: region.name, to: $0)
+      }
       let body = NewNamespace(
         replication_clusters: clusters, deduplicationEnabled: namespace.deduplication,
         replicationStartAt: namespace.replicationStartAt)

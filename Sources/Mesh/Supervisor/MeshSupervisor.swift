@@ -13,7 +13,7 @@ import Transport
 public actor MeshSupervisor {
   private let directory: MeshDirectory
   private let topology: Topology
-  private let executable: String
+
   private let group: any EventLoopGroup
   private let logger: Logger
   private let wan: WANEmulator
@@ -33,7 +33,7 @@ public actor MeshSupervisor {
     }
     self.state = state
     topology = try TopologyFile.parse(state.topologyText, file: state.topologyFile)
-    executable = try ChildProcess.ownExecutable()
+
     wan = WANEmulator(topology: topology, eventLoop: group.next(), logger: logger)
   }
 
@@ -112,15 +112,22 @@ public actor MeshSupervisor {
     while isStarting { try await pause(for: .milliseconds(50)) }
     isStarting = true
     defer { isStarting = false }
-    let missing = topology.regions.filter { state.processes[$0.name]?.isRunning != true }
-    for region in missing { try await checkPorts(of: region) }
+    for region in topology.regions {
+      let other = RegionPart(region: region, role: region.brokers == 0 ? .bookie : .standalone)
+      guard FileManager.default.fileExists(atPath: directory.region(other.name)) else { continue }
+      throw MeshError(
+        "region \(region.name) has data from a run \(region.brokers == 0 ? "with" : "without") `brokers`; give another directory with --data"
+      )
+    }
+    let missing = topology.regions.flatMap(\.parts).filter { state.processes[$0.name]?.isRunning != true }
+    for part in missing { try await checkPorts(of: part) }
     try makeCertificates()
     var started: [String] = []
     do {
-      for region in missing {
-        await progress("starting region \(region.name)")
-        try start(region)
-        started.append(region.name)
+      for part in missing {
+        await progress("starting region \(part.name)")
+        try start(part)
+        started.append(part.name)
       }
       try await waitUntilServing(progress)
       let ports = Dictionary(
@@ -140,11 +147,10 @@ public actor MeshSupervisor {
     }
   }
 
-  private func checkPorts(of region: Topology.Region) async throws {
-    let ports = [("pulsar", region.pulsarPort), ("pulsarTls", region.pulsarTLSPort), ("admin", region.adminPort)]
-    for (key, port) in ports where try await !PortCheck.isFree(port, group: group) {
+  private func checkPorts(of part: RegionPart) async throws {
+    for (key, port) in part.ports where try await !PortCheck.isFree(port, group: group) {
       throw MeshError(
-        "port \(port) is in use; stop the program that listens on it, or set another `\(key)` for region \(region.name) in \(state.topologyFile)"
+        "port \(port) is in use; stop the program that listens on it, or set another `\(key)` for region \(part.region.name) in \(state.topologyFile)"
       )
     }
   }
@@ -160,51 +166,42 @@ public actor MeshSupervisor {
     }
   }
 
-  private func start(_ region: Topology.Region) throws {
+  private func start(_ part: RegionPart) throws {
     guard !isStopping else { throw MeshError("the mesh is being stopped; run `meridian mesh up` again") }
     try FileManager.default.createDirectory(
-      atPath: directory.region(region.name), withIntermediateDirectories: true)
-    var configuration = StandaloneConfiguration()
-    configuration.clusterName = region.name
-    configuration.dataDirectory = directory.region(region.name) + "/data"
-    configuration.bindAddress = "127.0.0.1"
-    configuration.advertisedAddress = "127.0.0.1"
-    configuration.brokerServicePort = region.pulsarPort
-    configuration.brokerServicePortTls = region.pulsarTLSPort
-    configuration.webServicePort = region.adminPort
-    configuration.tlsCertificateFilePath = directory.certificate(region.name)
-    configuration.tlsKeyFilePath = directory.privateKey(region.name)
-    configuration.tlsTrustCertsFilePath = directory.certificates + "/ca.crt"
+      atPath: directory.region(part.name), withIntermediateDirectories: true)
+    let configuration = part.settings(
+      in: directory, ways: state.proxies.filter { $0.to == part.name }.map { ($0.from, $0.port) })
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     try encoder.encode(configuration).write(
-      to: URL(fileURLWithPath: directory.regionConfiguration(region.name)), options: .atomic)
+      to: URL(fileURLWithPath: directory.regionConfiguration(part.name)), options: .atomic)
     let process = try MeshProcess.start(
-      executable, directory.regionArguments(region.name), log: directory.regionLog(region.name))
-    logger.info("region \(region.name) starts", metadata: ["pid": "\(process?.number.description ?? "ended")"])
-    state.processes[region.name] = process
-    served.remove(region.name)
+      part.program(), directory.regionArguments(part.name), log: directory.regionLog(part.name))
+    logger.info("region \(part.name) starts", metadata: ["pid": "\(process?.number.description ?? "ended")"])
+    state.processes[part.name] = process
+    served.remove(part.name)
     try save()
   }
 
   private func waitUntilServing(_ progress: @escaping @Sendable (String) async -> Void) async throws {
     let probe = RegionProbe(group: group)
-    for region in topology.regions {
+    for part in topology.regions.flatMap(\.parts) {
       let deadline = ContinuousClock.now + .seconds(60)
-      while await !probe.isServing(region) {
-        guard state.processes[region.name]?.isRunning == true else {
+      while await !probe.isServing(part) {
+        guard state.processes[part.name]?.isRunning == true else {
           throw MeshError(
-            "region \(region.name) ended while it started; its log is \(directory.regionLog(region.name)): \(lastLogLine(region))"
+            "region \(part.name) ended while it started; its log is \(directory.regionLog(part.name)): \(lastLogLine(part))"
           )
         }
         guard ContinuousClock.now < deadline else {
           throw MeshError(
-            "region \(region.name) does not serve after 60 s; its log is \(directory.regionLog(region.name))")
+            "region \(part.name) does not serve after 60 s; its log is \(directory.regionLog(part.name))")
         }
         try await pause(for: .milliseconds(50))
       }
-      served.insert(region.name)
-      await progress("region \(region.name) serves")
+      served.insert(part.region.name)
+      await progress("region \(part.name) serves")
     }
   }
 
@@ -233,12 +230,12 @@ public actor MeshSupervisor {
   /// The linked regions with which a region shares a namespace.
   private func replicationPeers(of name: String) -> [String] {
     topology.peers(of: name).filter { peer in
-      topology.namespaces.contains { $0.regions.contains(name) && $0.regions.contains(peer) }
+      topology.namespaces.contains { $0.flows(from: name, to: peer) }
     }
   }
 
-  private func lastLogLine(_ region: Topology.Region) -> String {
-    guard let bytes = FileManager.default.contents(atPath: directory.regionLog(region.name)) else { return "empty" }
+  private func lastLogLine(_ part: RegionPart) -> String {
+    guard let bytes = FileManager.default.contents(atPath: directory.regionLog(part.name)) else { return "empty" }
     let text = String(decoding: bytes.suffix(4096), as: UTF8.self)
     return text.split(separator: "\n").last.map(String.init) ?? "empty"
   }
@@ -258,7 +255,7 @@ public actor MeshSupervisor {
     let context = MeshContext(
       regions: topology.regions.map {
         .init(
-          name: $0.name, adminUrl: "http://127.0.0.1:\($0.adminPort)", pulsarUrl: "pulsar://127.0.0.1:\($0.pulsarPort)")
+          name: $0.name, adminUrl: $0.url("http", \.httpPort), pulsarUrl: $0.url("pulsar", \.port))
       })
     try JSONEncoder().encode(context).write(to: URL(fileURLWithPath: directory.contextFile), options: .atomic)
   }

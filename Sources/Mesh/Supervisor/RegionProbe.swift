@@ -8,16 +8,20 @@ struct RegionProbe {
   let group: any EventLoopGroup
 
   func isServing(_ region: Topology.Region) async -> Bool {
-    await get(region, "/admin/v2/brokers/ready") != nil
+    await get(region.url("http", \.httpPort), "/admin/v2/brokers/ready") != nil
+  }
+
+  func isServing(_ part: RegionPart) async -> Bool {
+    let path = part.servesClients ? "/admin/v2/brokers/ready" : part.role == .etcd ? "/health" : "/heartbeat"
+    return await get("http://127.0.0.1:\(part.role == .etcd ? part.port : part.httpPort)", path) != nil
   }
 
   func lag(_ region: Topology.Region) async -> LagReport? {
-    guard let body = await get(region, "/meridian/v1/lag") else { return nil }
+    guard let body = await get(region.url("http", \.httpPort), "/meridian/v1/lag") else { return nil }
     return try? JSONDecoder().decode(LagReport.self, from: Data(body))
   }
 
-  private func get(_ region: Topology.Region, _ path: String) async -> [UInt8]? {
-    let url = "http://127.0.0.1:\(region.adminPort)"
+  private func get(_ url: String, _ path: String) async -> [UInt8]? {
     guard let client = try? AdminClient(url: url, timeout: .seconds(2), group: group) else { return nil }
     defer { client.close() }
     return try? await client.send("GET", path).body

@@ -8,7 +8,8 @@ final class WANEmulator: @unchecked Sendable {
   private let eventLoop: any EventLoop
   private let logger: Logger
   private var paths: [String: WANPath] = [:]
-  private var proxies: [String: WANProxy] = [:]
+  /// By their path: one for each broker at its end.
+  private var proxies: [String: [WANProxy]] = [:]
   private var ports: [String: Int] = [:]
 
   init(topology: Topology, eventLoop: any EventLoop, logger: Logger) {
@@ -27,13 +28,13 @@ final class WANEmulator: @unchecked Sendable {
   ///   - knownPorts: ports of an earlier run; regions that still run know them.
   /// - Returns: the port of each, by ``key(_:_:)``.
   func start(topology: Topology, knownPorts: [String: Int]) async throws -> [String: Int] {
-    for path in paths.values {
-      guard let forward = paths[Self.key(path.from, path.to)], let backward = paths[Self.key(path.to, path.from)],
-        let target = topology.region(path.to)
-      else { continue }
-      let address = try SocketAddress(ipAddress: "127.0.0.1", port: target.pulsarTLSPort)
+    let ways = paths.values.flatMap { path in (topology.region(path.to)?.servers ?? []).map { (path, $0) } }
+    for (forward, target) in ways {
+      guard let backward = paths[Self.key(forward.to, forward.from)] else { continue }
+      let address = try SocketAddress(ipAddress: "127.0.0.1", port: target.tlsPort)
       let proxy = WANProxy(forward: forward, backward: backward, target: address, logger: logger)
-      let key = Self.key(path.from, path.to)
+      let key = Self.key(forward.from, target.name)
+      let path = Self.key(forward.from, forward.to)
       let port: Int
       do {
         port = try await proxy.start(host: "127.0.0.1", port: knownPorts[key] ?? 0)
@@ -41,7 +42,7 @@ final class WANEmulator: @unchecked Sendable {
         port = try await proxy.start(host: "127.0.0.1", port: 0)
       }
       try await eventLoop.submit {
-        self.proxies[key] = proxy
+        self.proxies[path, default: []].append(proxy)
         self.ports[key] = port
       }.get()
     }
@@ -58,7 +59,7 @@ final class WANEmulator: @unchecked Sendable {
   }
 
   func stop() async {
-    let proxies = await eventLoop.perform { Array(self.proxies.values) }
+    let proxies = await eventLoop.perform { Array(self.proxies.values.joined()) }
     // Its port is closed either way.
     for proxy in proxies { try? await proxy.stop() }
   }
@@ -80,8 +81,7 @@ final class WANEmulator: @unchecked Sendable {
         if let cut = change.cut { shape.isCut = cut }
       }
     }
-    for (from, to) in both {
-      guard let proxy = proxies[Self.key(from, to)] else { continue }
+    for proxy in both.flatMap({ proxies[Self.key($0, $1)] ?? [] }) {
       if change.reset { proxy.resetConnections() }
       if change.cut == false { proxy.pathHealed() }
     }

@@ -3,7 +3,7 @@ import EventLoops
 
 /// A mesh as its topology file declares it.
 public struct Topology: Sendable, Equatable {
-  /// One region: a child process in the standalone role.
+  /// One region: a child process in the standalone role, or several with an etcd.
   public struct Region: Sendable, Equatable {
     /// The cluster's name, as Pulsar's admin tools see it.
     public var name: String
@@ -13,6 +13,10 @@ public struct Topology: Sendable, Equatable {
     public var pulsarTLSPort: Int
     /// Port of the admin REST API.
     public var adminPort: Int
+    /// Brokers as processes; 0: the region is one standalone process.
+    public var brokers = 0
+    /// Bookies as processes, if it has such brokers.
+    public var bookies = 3
 
     /// A region with its ports.
     public init(name: String, pulsarPort: Int, pulsarTLSPort: Int, adminPort: Int) {
@@ -62,12 +66,19 @@ public struct Topology: Sendable, Equatable {
     public var name: String
     /// Regions that hold the namespace.
     public var regions: [String]
+    /// Of these, the ones that the others send to; nil: all.
+    public var sendTo: [String]?
     /// Whether producers' sequence ids are checked for duplicates.
     public var deduplication: Bool
     /// Where a new link begins in topics that have data already: `earliest` or `latest`.
     public var replicationStartAt: String?
     /// How long and how much acknowledged data is kept; nil leaves that to whoever sets it.
     public var retention: RetentionPolicies?
+
+    /// Whether what is published in one region is sent to another.
+    func flows(from source: String, to target: String) -> Bool {
+      regions.contains(source) && (sendTo ?? regions).contains(target)
+    }
   }
 
   /// Regions in the order of the file.
@@ -95,6 +106,7 @@ public struct Topology: Sendable, Equatable {
     for namespace in namespaces {
       for (index, one) in namespace.regions.enumerated() {
         for other in namespace.regions.dropFirst(index + 1) where other != one && link(one, other) == nil {
+          guard namespace.flows(from: one, to: other) || namespace.flows(from: other, to: one) else { continue }
           warnings.append(
             "namespace \(namespace.name) is in \(one) and \(other), but no link joins them: nothing is replicated between them"
           )

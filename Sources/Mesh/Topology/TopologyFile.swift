@@ -33,18 +33,24 @@ public struct TopologyFile {
 
     for (index, (name, node)) in try entries(regionsNode, "regions").enumerated() {
       try checkName(name, regionsNode)
-      let region = try mapping(node, "region \(name)", allowed: ["pulsar", "pulsarTls", "admin"])
+      let region = try mapping(node, "region \(name)", allowed: ["pulsar", "pulsarTls", "admin", "brokers", "bookies"])
       let base = 10_000 * (index + 1)
       topology.regions.append(
         .init(
           name: name, pulsarPort: try port(region["pulsar"], default: base + 6650),
           pulsarTLSPort: try port(region["pulsarTls"], default: base + 6651),
           adminPort: try port(region["admin"], default: base + 8080)))
+      guard region["brokers"] != nil || region["bookies"] != nil else { continue }
+      topology.regions[index].brokers = try count(region["brokers"], "brokers", 1...9)
+      topology.regions[index].bookies = try count(region["bookies"], "bookies", 3...9)
     }
     guard !topology.regions.isEmpty else { throw fail(regionsNode, "`regions` names no region") }
     var ports: [Int: String] = [:]
     for region in topology.regions {
-      for port in [region.pulsarPort, region.pulsarTLSPort, region.adminPort] {
+      for (_, port) in region.parts.flatMap(\.ports) {
+        guard port <= 65_535 else {
+          throw fail(regionsNode, "region \(region.name) would need port \(port); give it lower ones")
+        }
         if let other = ports.updateValue(region.name, forKey: port) {
           throw fail(regionsNode, "port \(port) is used twice, by \(other) and \(region.name)")
         }
@@ -104,7 +110,7 @@ public struct TopologyFile {
     }
     let values = try mapping(
       node, "namespace \(name)",
-      allowed: ["regions", "deduplication", "replicationStartAt", "retentionTime", "retentionSize"])
+      allowed: ["regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize"])
     var deduplication = false
     if let flag = values["deduplication"] {
       deduplication = try value(flag, "deduplication", BooleanText.read)
@@ -123,7 +129,8 @@ public struct TopologyFile {
       throw fail(node, "namespace `\(name)` is in region \(region), and its tenant \(tenant.name) is not; add it there")
     }
     return .init(
-      name: name, regions: regions, deduplication: deduplication, replicationStartAt: start,
+      name: name, regions: regions, sendTo: try values["sendTo"].map { try regionList($0, regions) },
+      deduplication: deduplication, replicationStartAt: start,
       retention: try retention(values["retentionTime"], values["retentionSize"]))
   }
 
@@ -184,6 +191,14 @@ public struct TopologyFile {
       throw fail(node, "a port must be a number from 1 to 65535")
     }
     return port
+  }
+
+  private func count(_ node: YAMLNode?, _ key: String, _ range: ClosedRange<Int>) throws -> Int {
+    guard let node else { return range.lowerBound }
+    guard let count = node.int, range.contains(count) else {
+      throw fail(node, "`\(key)` must be a number from \(range.lowerBound) to \(range.upperBound)")
+    }
+    return count
   }
 
   private func duration(_ node: YAMLNode?, _ key: String) throws -> TimeAmount {

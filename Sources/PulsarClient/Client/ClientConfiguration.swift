@@ -15,6 +15,8 @@ public struct ClientConfiguration: Sendable {
   public var keepAliveInterval: TimeAmount = .seconds(30)
   /// Connections to each broker on each event loop.
   public var connectionsPerBroker = 1
+  /// Which of the brokers' advertised listeners this client reaches; nil: that of the port in the service URL.
+  public var listenerName: String?
   /// Pauses between tries.
   public var backoff = BackoffPolicy(initial: .milliseconds(100), maximum: .seconds(10))
 

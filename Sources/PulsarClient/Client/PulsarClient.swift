@@ -113,6 +113,7 @@ public final class PulsarClient: Sendable {
       request.topic = topic
       request.requestID = connection.makeID()
       request.authoritative = authoritative
+      if let listener = self.configuration.listenerName { request.advertisedListenerName = listener }
       return connection.request(ProtoBaseCommand(request), id: request.requestID)
     }.flatMap { answer in
       let response = answer.lookupTopicResponse
@@ -120,9 +121,10 @@ public final class PulsarClient: Sendable {
         guard response.response != .failed else {
           throw PulsarClientError.broker(response.error, response.message)
         }
-        if response.proxyThroughServiceURL { return loop.makeSucceededFuture(address) }
+
         let url = self.serviceAddress.isTLS ? response.brokerServiceURLTls : response.brokerServiceURL
-        let owner = try ServiceAddress(url)
+        let owner =
+          response.proxyThroughServiceURL ? address.leading(to: try ServiceAddress(url)) : try ServiceAddress(url)
         guard response.response == .redirect else { return loop.makeSucceededFuture(owner) }
         guard redirects > 0 else {
           throw PulsarClientError.connection("the lookup of \(topic) is passed on without end")

@@ -25,7 +25,8 @@ extension PulsarConnection {
     own.connectionTimeout = .nanoseconds(
       options.connectionTimeout.nanoseconds / Int64(address.others.count + 1))
     left.connectionTimeout = options.connectionTimeout - own.connectionTimeout
-    var rest = ServiceAddress(host: second.host, port: second.port, isTLS: address.isTLS)
+    var rest = address
+    (rest.host, rest.port) = (second.host, second.port)
     rest.others = Array(address.others.dropFirst())
     return connect(toOne: first, options: own, on: eventLoop, logger: logger).flatMapError { [rest, left] error in
       guard let error = error as? PulsarClientError, error.isRetryable else { return eventLoop.makeFailedFuture(error) }
@@ -110,6 +111,7 @@ private final class ConnectionFeeder: ConnectionOwner {
     if let data = options.authentication?.data { connect.authData = .init(data) }
     connect.featureFlags = options.featureFlags
     if options.proxy != nil { connect.proxyToBrokerURL = "\(address.host):\(address.port)" }
+    if let broker = address.proxied { connect.proxyToBrokerURL = broker }
     var buffer = ByteBuffer(capacity: 256)
     do {
       try PulsarFrameEncoder.encode(ProtoBaseCommand(connect), into: &buffer)

@@ -19,6 +19,16 @@ public struct ServiceAddress: Hashable, Sendable, CustomStringConvertible {
   /// Other hosts of the service, which are connected to in turn when the first one cannot be reached.
   public var others: [Host] = []
 
+  /// If this is a proxy: host and port of the broker that it is to pass the connection on to.
+  private(set) var proxied: String?
+
+  /// This proxy as the way to a broker.
+  package func leading(to broker: ServiceAddress) -> ServiceAddress {
+    var way = self
+    way.proxied = "\(HostText(host: broker.host, port: broker.port))"
+    return way
+  }
+
   /// An address from its parts.
   public init(host: String, port: Int, isTLS: Bool) {
     self.host = host

@@ -17,10 +17,7 @@ extension KeyClassification {
       "zkEnableSecurity", only: .no, "metadata are in etcd, which is protected by its own certificates and users"),
     KeyPromise(
       "haProxyProtocolEnabled", "webServiceHaProxyProtocolEnabled", only: .no,
-      "the PROXY protocol is not spoken, and connections that begin with it would fail"),
-    KeyPromise("bindAddresses", only: .empty, "every port listens on one address; give it as bindAddress"),
-    KeyPromise(
-      "advertisedListeners", only: .empty, "all clients are told the same address; give it as advertisedAddress"),
+      "brokers do not speak the PROXY protocol; `meridian proxy --proxy-protocol` does"),
     KeyPromise(
       "listeningInterface", only: .empty, "interfaces are not known by name; give the address as advertisedAddress"),
     KeyPromise(

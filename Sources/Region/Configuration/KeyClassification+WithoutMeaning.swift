@@ -2,17 +2,16 @@ extension KeyClassification {
   /// Keys of Pulsar and BookKeeper that are taken and do nothing, by the reason.
   static let keysWithoutMeaning: [(reason: String, keys: String)] = [
     (
-      "A region has one broker, so nothing is balanced, and namespaces are not split.",
+      "Load is balanced in one way, which docs/brokers.md tells with its settings.",
       """
       failureDomainsEnabled defaultNumberOfNamespaceBundles resourceUsageTransportClassName
-      resourceUsageTransportPublishIntervalInSecs enableNamespaceIsolationUpdateOnTime loadBalancerEnabled
+      resourceUsageTransportPublishIntervalInSecs enableNamespaceIsolationUpdateOnTime
       loadBalancerPlacementStrategy loadBalancerLoadSheddingStrategy lowerBoundarySheddingEnabled
       loadBalancerLoadPlacementStrategy loadBalancerReportUpdateThresholdPercentage
-      loadBalancerReportUpdateMinIntervalMillis loadBalancerReportUpdateMaxIntervalMinutes
-      loadBalancerHostUsageCheckIntervalMinutes loadBalancerSheddingEnabled loadBalancerSheddingIntervalMinutes
-      loadBalancerDistributeBundlesEvenlyEnabled loadBalancerSheddingGracePeriodMinutes
+      loadBalancerReportUpdateMaxIntervalMinutes
+      loadBalancerHostUsageCheckIntervalMinutes
       loadBalancerBrokerUnderloadedThresholdPercentage loadBalancerBrokerMaxTopics
-      loadBalancerBrokerOverloadedThresholdPercentage loadBalancerBrokerThresholdShedderPercentage
+      loadBalancerBrokerOverloadedThresholdPercentage
       loadBalancerAverageResourceUsageDifferenceThresholdPercentage flowOrQpsDifferenceThresholdPercentage
       loadBalancerAvgShedderLowThreshold loadBalancerAvgShedderHighThreshold
       loadBalancerAvgShedderHitCountLowThreshold loadBalancerAvgShedderHitCountHighThreshold minUnloadMessage
@@ -20,20 +19,17 @@ extension KeyClassification {
       loadBalancerMsgThroughputMultiplierDifferenceShedderThreshold maxUnloadBundleNumPerShedding
       loadBalancerHistoryResourcePercentage loadBalancerBandwidthInResourceWeight
       loadBalancerBandwidthOutResourceWeight loadBalancerBandwithInResourceWeight
-      loadBalancerBandwithOutResourceWeight loadBalancerCPUResourceWeight loadBalancerMemoryResourceWeight
+      loadBalancerBandwithOutResourceWeight
       loadBalancerDirectMemoryResourceWeight loadBalancerBundleUnloadMinThroughputThreshold
       loadBalancerResourceQuotaUpdateIntervalMinutes loadBalancerBrokerComfortLoadLevelPercentage
-      loadBalancerAutoBundleSplitEnabled loadBalancerAutoUnloadSplitBundlesEnabled
-      loadBalancerNamespaceBundleMaxTopics loadBalancerNamespaceBundleMaxSessions
-      loadBalancerNamespaceBundleMaxMsgRate loadBalancerNamespaceBundleMaxBandwidthMbytes
-      loadBalancerNamespaceMaximumBundles loadManagerClassName topicBundleAssignmentStrategy
-      supportedNamespaceBundleSplitAlgorithms defaultNamespaceBundleSplitAlgorithm
-      loadBalancerOverrideBrokerNicSpeedGbps namespaceBundleUnloadingTimeoutMs loadBalancerDebugModeEnabled
-      loadBalancerBrokerLoadTargetStd loadBalancerSheddingConditionHitCountThreshold loadBalancerTransferEnabled
+      loadBalancerAutoUnloadSplitBundlesEnabled
+      loadManagerClassName topicBundleAssignmentStrategy
+      supportedNamespaceBundleSplitAlgorithms
+      loadBalancerDebugModeEnabled
+      loadBalancerBrokerLoadTargetStd loadBalancerTransferEnabled
       loadBalancerMaxNumberOfBrokerSheddingPerCycle loadBalanceSheddingDelayInSeconds
       loadBalancerBrokerLoadDataTTLInSeconds loadBalancerMaxNumberOfBundlesInBundleLoadReport
       loadBalancerSplitIntervalMinutes loadBalancerMaxNumberOfBundlesToSplitPerCycle
-      loadBalancerNamespaceBundleSplitConditionHitCountThreshold
       loadBalancerServiceUnitStateTombstoneDelayTimeInSeconds loadBalancerSheddingBundlesWithPoliciesEnabled
       loadBalancerInFlightServiceUnitStateWaitingTimeInMillis loadBalancerServiceUnitStateMonitorIntervalInSeconds
       loadBalancerMultiPhaseBundleUnload loadManagerServiceUnitStateTableViewClassName
@@ -112,7 +108,7 @@ extension KeyClassification {
       """
     ),
     (
-      "There is no proxy; clients connect to brokers.",
+      "It is for Pulsar's proxy or its tools; `meridian proxy` is set up by flags.",
       """
       proxyRoles brokerServiceURL brokerServiceURLTLS brokerWebServiceURL brokerWebServiceURLTLS checkActiveBrokers
       brokerProxyConnectTimeoutMs brokerProxyReadTimeoutMs brokerProxyAllowedHostNames brokerProxyAllowedIPAddresses
@@ -197,8 +193,8 @@ extension KeyClassification {
       "Metrics are always served, in one form.",
       """
       bookkeeperClientExposeStatsToPrometheus bookkeeperClientLimitStatsLogging managedLedgerStatsPeriodSeconds
-      managedLedgerPrometheusStatsLatencyRolloverSeconds replicationMetricsEnabled exposeTopicLevelMetricsInPrometheus
-      metricsBufferResponse exposeConsumerLevelMetricsInPrometheus exposeProducerLevelMetricsInPrometheus
+      managedLedgerPrometheusStatsLatencyRolloverSeconds replicationMetricsEnabled
+      metricsBufferResponse exposeProducerLevelMetricsInPrometheus
       exposeManagedLedgerMetricsInPrometheus exposeManagedCursorMetricsInPrometheus jvmGCMetricsLoggerClassName
       exposePreciseBacklogInPrometheus metricsServletTimeoutMs exposeSubscriptionBacklogSizeInPrometheus
       splitTopicAndPartitionLabelInPrometheus exposePublisherStats statsUpdateFrequencyInSecs
@@ -320,7 +316,7 @@ extension KeyClassification {
     (
       "There is one way here, which needs no setting.",
       """
-      internalListenerName skipBrokerShutdownOnOOM topicLoadTimeoutSeconds preciseTimeBasedBacklogQuotaCheck
+      skipBrokerShutdownOnOOM topicLoadTimeoutSeconds preciseTimeBasedBacklogQuotaCheck
       additionalSystemCursorNames brokerDeleteInactivePartitionedTopicMetadataEnabled
       brokerDeduplicationSnapshotFrequencyInSeconds brokerDeduplicationProducerInactivityTimeoutMinutes
       clientLibraryVersionCheckEnabled statusFilePath topicFencingTimeoutSeconds strictTopicNameEnabled

@@ -1,3 +1,4 @@
+import Ownership
 import Broker
 import Topics
 import Catalog
@@ -9,18 +10,30 @@ import Telemetry
 
 /// All of a broker that messages pass through: policies, sessions, topics and replicators.
 package struct BrokerCore: Sendable {
+  /// What it takes to be one broker of several.
+  package struct Member: Sendable {
+    let name: String
+    let sessionTimeout: Duration
+    let balance: BalanceConfiguration
+    let peers: any BrokerPeers
+
+    package init(name: String, sessionTimeout: Duration, balance: BalanceConfiguration, peers: any BrokerPeers) {
+      (self.name, self.sessionTimeout, self.balance, self.peers) = (name, sessionTimeout, balance, peers)
+    }
+  }
+
   package let broker: Broker
   package let replication: ReplicationService
 
-  /// Reads the region's metadata and makes the parts. They serve after ``start()``.
+  /// Reads the region's metadata and makes the parts. They serve after ``start(in:measure:)``.
   /// - Parameters:
   ///   - cluster: how this region is reached.
   ///   - namespaces: are made unless they exist.
-  ///   - seat: nil where no second broker can reach the metadata.
+  ///   - member: nil where no second broker can reach the metadata.
   package init(
     _ configuration: BrokerConfiguration, links: ReplicationConfiguration, cluster: ClusterData,
     namespaces: [NamespaceName],
-    metadata: any MetadataStore, ledgers: LedgerClient, seat: BrokerSeat?, in parts: Assembly,
+    metadata: any MetadataStore, ledgers: LedgerClient, member: Member?, in parts: Assembly,
     group: any EventLoopGroup, logger: Logger
   ) async throws {
     var configuration = configuration
@@ -34,18 +47,27 @@ package struct BrokerCore: Sendable {
     replication = ReplicationService(
       region: configuration.clusterName, incarnation: configuration.incarnation, policies: policies,
       configuration: links, group: group, logger: logger)
+    let ownership = member.map {
+      BundleOwnership(
+        name: $0.name, sessionTimeout: $0.sessionTimeout, settings: $0.balance, policies: policies, on: group.next(),
+        logger: logger)
+    }
+    parts.add("the session") { await ownership?.leave() }
     broker = Broker(
       configuration: configuration, metadata: metadata, ledgers: ledgers, policies: policies, group: group,
-      ownership: seat ?? SoleOwnership(),
+      ownership: ownership, peers: member?.peers,
       logger: logger)
-    seat?.keep(for: broker, on: group.next(), logger: logger)
+
     broker.setReplicatorFactory(replication)
     parts.add("the links") { [replication] in await replication.shutdown() }
     parts.add("the broker") { [broker] in try await broker.shutdown() }
   }
 
-  package func start() async throws {
+  /// - Parameter measure: what the process uses of its machine.
+  package func start(in parts: Assembly, measure: @escaping @Sendable () async -> LoadReport) async throws {
     try await broker.start()
     try await replication.start()
+    try await broker.ownership?.join(broker, at: broker.listeners, measure: measure)
+    parts.add("the bundles") { await broker.ownership?.handOverAll(within: broker.configuration.shutdownTimeout) }
   }
 }

@@ -7,8 +7,8 @@ import Ledgers
 import MetadataStore
 import Telemetry
 
-/// The broker of a region as a process of its own: it keeps nothing but certificates, and reaches bookies and metadata over
-/// the network. One for each region.
+/// A broker of a region as a process of its own: it keeps nothing but certificates, and reaches bookies and metadata over
+/// the network. A region has any number of them.
 public struct BrokerProcess: Sendable {
   /// The broker.
   public var broker: Broker { role.broker }
@@ -18,10 +18,8 @@ public struct BrokerProcess: Sendable {
   private let parts: Assembly
 
   /// Starts everything; returns when clients are served.
-  /// - Parameter onLost: called once, with a sentence, when another broker has taken the region over.
   public static func start(
-    _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger,
-    onLost: @escaping @Sendable (String) -> Void
+    _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerProcess {
     try configuration.validateBroker()
     let url = configuration.metadataStoreUrl ?? ""
@@ -36,10 +34,7 @@ public struct BrokerProcess: Sendable {
     let metadata = try await MetadataStoreURL.open(url, tls: configuration.metadataTLS, logger: logger)
     return try await Assembly.start(logger) { parts in
       parts.add("the metadata store") { try await metadata.close() }
-      let seat = try await BrokerSeat.take(
-        broker: configuration.advertised(configuration.brokerServicePort), metadata: metadata,
-        ttl: configuration.metadataStoreSessionTimeout, logger: logger, onLost: onLost)
-      parts.add("the seat") { await seat.release() }
+
       var client = LedgerClientConfiguration()
       try configuration.bookkeeperClient.apply(to: &client)
       client.maximumFrameSize = configuration.maximumFrameSize
@@ -48,13 +43,13 @@ public struct BrokerProcess: Sendable {
       var sources = AdminSources()
       sources.storage = BookieAdminSources(bookies: [], ledgers: ledgers)
       let role = try await BrokerRole.start(
-        configuration, metadata: metadata, ledgers: ledgers, seat: seat, sources: sources, in: parts, group: group,
+        configuration, metadata: metadata, ledgers: ledgers, sources: sources, in: parts, group: group,
         logger: logger)
       return BrokerProcess(metadata: metadata, role: role, parts: parts)
     }
   }
 
-  /// Stops everything: clients are told, cursors saved, the seat left.
+  /// Stops everything: clients are told, cursors saved, bundles handed to other brokers.
   public func shutdown() async {
     metadata.prepareForShutdown()
     await parts.stop()

@@ -1,3 +1,4 @@
+import Ownership
 import Topics
 import Catalog
 import Admin
@@ -22,12 +23,19 @@ struct BrokerRole: Sendable {
   ///   - sources: what the admin API shows besides the broker.
   static func start(
     _ configuration: StandaloneConfiguration, metadata: any MetadataStore, ledgers: LedgerClient,
-    seat: BrokerSeat? = nil,
+
     sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerRole {
+    let (name, peers) = (configuration.advertised(configuration.webServicePort), AdminPeers())
+    let member = configuration.metadataStoreUrl.map { _ in
+      BrokerCore.Member(
+        name: name, sessionTimeout: configuration.metadataStoreSessionTimeout, balance: configuration.balance,
+        peers: peers)
+    }
     let core = try await BrokerCore(
       brokerConfiguration(configuration), links: configuration.replication, cluster: clusterData(configuration),
-      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, seat: seat, in: parts, group: group,
+      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member, in: parts,
+      group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
     var adminConfiguration = AdminServerConfiguration()
@@ -39,7 +47,10 @@ struct BrokerRole: Sendable {
     adminConfiguration.incarnation = replication.incarnation
     adminConfiguration.authorizer = configuration.broker.authorizer
     adminConfiguration.writeQuorum = configuration.broker.managedLedgerDefaultWriteQuorum
-    adminConfiguration.brokerID = "\(configuration.advertisedAddress):\(configuration.webServicePort)"
+    adminConfiguration.brokerID = name
+    adminConfiguration.showsConsumerMetrics = configuration.exposeConsumerLevelMetricsInPrometheus
+    adminConfiguration.balance = configuration.balance
+    adminConfiguration.showsTopicMetrics = configuration.exposeTopicLevelMetricsInPrometheus
     adminConfiguration.runtimeConfiguration = configuration.settings
     adminConfiguration.metadataStoreURL =
       configuration.metadataStoreUrl ?? "rocksdb:\(configuration.dataDirectory)/metadata"
@@ -47,13 +58,20 @@ struct BrokerRole: Sendable {
     let certificates: @Sendable () -> [CertificateEnd] = {
       [broker.certificateEnd, ledgers.certificateEnd].compactMap { $0 } + replication.certificateEnds
     }
-    sources.lag = {
+    let lag = RegionLag(of: broker) {
       var report = await replication.lag()
       report.certificates = Set(certificates()).sorted { $0.file < $1.file }
       return report
+    } ask: {
+      try await peers.lag(of: $0)
     }
+    sources.lag = { await lag.report() }
+    sources.lagPart = { await lag.part() }
+    sources.member = broker
+    sources.health = { try broker.ownership?.requireSession() }
+    sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
-    sources.links = { await replication.lag().links }
+    sources.links = { await lag.report().links }
     sources.storageCheck = { try await broker.checkStorage() }
     sources.bookieCount = { try await ledgers.knownBookies().count }
     sources.bookieGroups = {
@@ -67,7 +85,7 @@ struct BrokerRole: Sendable {
       opening: opening.futureResult, group: group, logger: logger)
     parts.add("the admin API") { await admin.shutdown() }
     do {
-      try await core.start()
+      try await core.start(in: parts, measure: LoadMeter().measure)
       opening.succeed(())
     } catch {
       opening.fail(error)

@@ -1,4 +1,4 @@
-extension StandaloneConfiguration: Encodable {
+extension StandaloneConfiguration {
   /// Reads a configuration file: JSON, YAML or `key=value` lines, Pulsar's own among them. What is absent or empty has its
   /// default, what is unknown is refused.
   public static func load(_ path: String, role: ProcessRole = .standalone) throws -> StandaloneConfiguration {
@@ -10,12 +10,6 @@ extension StandaloneConfiguration: Encodable {
     try file.apply(Self.settings, to: &self)
     if role == .standalone { try file.apply(Self.bookieSettings, to: &self) }
     keysWithoutMeaning = file.keysWithoutMeaning
-  }
-
-  /// Writes what differs from the defaults, as a file that can be read again.
-  public func encode(to encoder: any Encoder) throws {
-    let standard = StandaloneConfiguration().settings
-    try settings.filter { $0.value != standard[$0.key] }.encode(to: encoder)
   }
 
   /// All that is set, by the names of the configuration file, as texts: what the admin API tells.

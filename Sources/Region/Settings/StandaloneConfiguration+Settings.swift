@@ -6,7 +6,8 @@ extension StandaloneConfiguration {
 
   /// Every setting of a region and of its broker.
   static let settings: [RegionSetting] = [
-    addressSettings, tlsSettings, metadataSettings, topicSettings, policySettings, backlogSettings,
+    addressSettings, listenerSettings, loadSettings, splitSettings, tlsSettings, metadataSettings, topicSettings,
+    policySettings, backlogSettings,
     rateSettings, deliverySettings, ledgerSettings, clientSettings,
   ].flatMap { $0 }
 
@@ -48,6 +49,12 @@ extension StandaloneConfiguration {
         let size = try SettingNumber.read($1, -1...1_073_741_824)
         $0.httpMaxRequestSize = size > 0 ? size : 2_097_152
       }),
+    .flag(
+      "exposeTopicLevelMetricsInPrometheus", \.exposeTopicLevelMetricsInPrometheus,
+      "Whether /metrics has series for each topic; otherwise it has sums for each namespace."),
+    .flag(
+      "exposeConsumerLevelMetricsInPrometheus", \.exposeConsumerLevelMetricsInPrometheus,
+      "Whether /metrics has series for each consumer."),
     .integer("numIOThreads", \.numIOThreads, 0...1024, "Event loops; 0 is one for each core."),
     RegionSetting(
       "logLevel", "Least severe messages in the log: trace, debug, info, notice, warning or error.",

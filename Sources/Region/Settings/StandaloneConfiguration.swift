@@ -1,3 +1,4 @@
+import Ownership
 import Topics
 import Catalog
 import Bookie
@@ -67,7 +68,12 @@ public struct StandaloneConfiguration: Sendable {
   public var metadataStoreTlsCertificateFilePath: String?
   /// Its private key (PEM).
   public var metadataStoreTlsKeyFilePath: String?
-  /// How long the region keeps a broker's seat after the broker died.
+  /// When bundles are split and moved.
+  var balance = BalanceConfiguration()
+  /// Whether metrics are of topics, and not of namespaces.
+  var exposeTopicLevelMetricsInPrometheus = true
+  var exposeConsumerLevelMetricsInPrometheus = false
+  /// How long the region keeps a broker's session after the broker died.
   public var metadataStoreSessionTimeout = Duration.seconds(10)
 
   /// What the configuration file has and this process does not need.
@@ -134,6 +140,12 @@ public struct StandaloneConfiguration: Sendable {
       throw RegionError("\(clusterName.shown) is no name for a region; use letters, digits and -=:._")
     }
     try bookkeeperClient.validate()
+    let listeners = broker.advertisedListeners.map(\.name)
+    for name in broker.bindAddresses.map(\.name) + (listeners.isEmpty ? [] : [broker.internalListenerName])
+    where !name.isEmpty && !listeners.contains(name) {
+      throw RegionError(
+        "advertisedListeners has no listener \(name.shown), which bindAddresses or internalListenerName names")
+    }
     let ports = [brokerServicePort, brokerServicePortTls, webServicePort, webServicePortTls ?? 0]
     for port in ports where !(0...65_535).contains(port) {
       throw RegionError("port \(port) is not a port; use 0 to 65535")

@@ -11,10 +11,10 @@ struct MemoryWatch: Sendable {
   init(logger: Logger) {
     task = Task(on: MultiThreadedEventLoopGroup.singleton.next()) {
       var upkeep = MemoryUpkeep()
-      var processorTime = Self.processorTime()
+      var processorTime = System.processorTime
       while true {
         do { try await pause(for: Self.interval) } catch { return }
-        let spent = Self.processorTime() - processorTime
+        let spent = System.processorTime - processorTime
         processorTime = processorTime + spent
         let isBusy = 10 * spent > Self.interval
         guard let memory = try? await NIOThreadPool.singleton.runIfActive({ ProcessMemory.now() }),
@@ -35,9 +35,4 @@ struct MemoryWatch: Sendable {
 
   func cancel() { task.cancel() }
 
-  private static func processorTime() -> TimeAmount {
-    var time = timespec()
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
-    return .nanoseconds(Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
-  }
 }

@@ -1,5 +1,5 @@
 /// Where a new cursor starts.
-public enum InitialPosition: Hashable, Sendable {
+public enum InitialPosition: Codable, Hashable, Sendable {
   /// At the first entry that exists.
   case earliest
   /// Behind the last entry.

@@ -120,6 +120,7 @@ extension TopicLog {
 
   private func reserveCache(_ size: Int) -> Bool {
     if cacheBudget.reserve(size) { return true }
+    activity.evicted(now: .now())
     cacheBudget.release(cache.evict(atLeast: size))
     return cacheBudget.reserve(size)
   }

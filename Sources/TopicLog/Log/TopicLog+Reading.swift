@@ -26,6 +26,7 @@ extension TopicLog {
     let cached = cache.read(from: start, maxEntries: maxEntries, maxBytes: maxBytes)
     if !cached.isEmpty {
       cacheHits += 1
+      activity.read(cached, isCached: true, now: .now())
       return later { completion(.success(cached)) }
     }
     cacheMisses += 1
@@ -34,7 +35,9 @@ extension TopicLog {
       readAhead: readAhead
     ) { result in
       switch result {
-      case .success(let entries): self.later { completion(.success(entries)) }
+      case .success(let entries):
+        self.activity.read(entries, isCached: false, now: .now())
+        self.later { completion(.success(entries)) }
       case .failure(let error):
         if self.chain.contains(start) {
           self.later { completion(.failure(.readFailed(topic: self.name, reason: "\(error)"))) }

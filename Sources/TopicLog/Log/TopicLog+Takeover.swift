@@ -114,11 +114,6 @@ extension TopicLog {
   /// Whether the log has ended because another broker has claimed the topic.
   public var isTakenOver: Bool { if case .fenced? = endReason { true } else { false } }
 
-  /// Ends the log if another broker has claimed the topic. Otherwise only the next write would find that out.
-  public func checkOwnership() async throws {
-    _ = try await eventLoop.run { try await confirmOwnership() }
-  }
-
   /// Whether the topic is still ours; ends the log if it is not.
   func confirmOwnership() async throws -> Bool {
     guard let present = try await metadata.get(keys.topic) else {

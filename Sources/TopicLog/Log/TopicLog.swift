@@ -120,6 +120,8 @@ public final class TopicLog: @unchecked Sendable {
 
   // Figures.
   var entriesAdded: Int64 = 0
+  /// For metrics. Whoever appends counts that in.
+  public var activity = LogActivity()
   var cacheHits: Int64 = 0
   var cacheMisses: Int64 = 0
   var lastLedgerCreatedMs: Int64 = 0

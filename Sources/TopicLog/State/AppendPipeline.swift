@@ -97,7 +97,10 @@ struct AppendPipeline: Sendable {
   /// The first entries of the queue are stored.
   @inline(__always)
   mutating func confirmed(count: Int = 1) -> Action {
-    precondition(inFlight >= count, "a confirmation without an append in flight")
+    guard inFlight >= count else {
+      IllegalEvent.note(in: phase)
+      return .nothing
+    }
     inFlight -= count
     failedLedgers = 0
     return inFlight == 0 && phase == .draining ? .rollOver : .nothing

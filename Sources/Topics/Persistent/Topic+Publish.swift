@@ -90,9 +90,12 @@ extension Topic {
     if producer.kind == .client {
       publishThrottle.published(messages: Int(sum.messages), bytes: Int(sum.bytes), by: producer.port)
     }
+    let start = NIODeadline.now()
     log.append(entries) { indices, result in
       switch result {
       case .success(var position):
+        let now = NIODeadline.now()
+        self.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
         var rest = accepted[indices]
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)

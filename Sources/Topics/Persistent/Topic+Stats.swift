@@ -13,6 +13,12 @@ extension Topic {
     return stats
   }
 
+  /// Whether anybody is connected, or a replicator may be sending. On the topic's loop.
+  package var isInUse: Bool {
+    !producers.isEmpty || subscriptions.values.contains { !$0.consumers.isEmpty }
+      || replicators.all.contains { !$0.isResting }
+  }
+
   private func collectStats(_ options: StatsOptions) -> TopicStats {
     var stats = TopicStats()
     stats.msgRateIn = rates.messagesPerSecond
@@ -22,6 +28,7 @@ extension Topic {
     stats.msgInCounter = counters.messages
     stats.msgChunkPublished = chunksPublished
     stats.storageSize = log.totalSize
+    if options.includesActivity { stats.activity = log.activity.lastMinute(now: .now()) }
     stats.storageFailure = log.ledgerFailure
     stats.backlogSize = backlogSize
     if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage] {

@@ -24,6 +24,12 @@ public struct BrokerConfiguration: Sendable {
   public var replicationRequiresClientCertificate: Bool = true
   /// The host name that clients are told to connect to (`advertisedAddress`).
   public var advertisedAddress: String = "127.0.0.1"
+  /// Addresses for clients in different networks.
+  package var advertisedListeners: [ListenerAddress] = []
+  /// The one for the region's own processes; empty: the first.
+  package var internalListenerName = ""
+  /// More ports. Whoever comes in by one is told the addresses of its listener.
+  package var bindAddresses: [ListenerAddress] = []
   /// Where the admin API of this broker is, told to clients that look topics up over HTTP. Set before or after start.
   public var webServiceURL: String = ""
   /// The same over TLS; empty for none.

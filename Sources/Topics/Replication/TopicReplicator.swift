@@ -17,6 +17,9 @@ public protocol TopicReplicatorFactory: Sendable {
   ) -> (any MessageForwarder)?
   /// So many stored topics that are replicated are not loaded at the moment: their backlog is not known.
   func topicsLoading(_ count: Int)
+
+  /// These topics are closed and will not be loaded here again: another broker answers for their backlog.
+  func topicsLeft(where hasLeft: (TopicName) -> Bool)
 }
 
 extension TopicReplicatorFactory {
@@ -24,6 +27,9 @@ extension TopicReplicatorFactory {
   public var cursorProperties: [String: Int64] { [:] }
   /// A factory may leave it at that.
   public func topicsLoading(_ count: Int) {}
+
+  /// A factory may remember nothing of closed topics.
+  public func topicsLeft(where hasLeft: (TopicName) -> Bool) {}
   /// A factory may serve topics that store messages only.
   public func makeForwarder(
     topic: TopicName, schemas: @escaping SchemaLookup, on eventLoop: any EventLoop, remoteCluster: String

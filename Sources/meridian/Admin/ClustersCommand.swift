@@ -71,7 +71,8 @@ struct ClusterDataOptions: ParsableArguments {
   @Option(name: .customLong("proxy-protocol"), help: "Proxy protocol (SNI).") var proxyProtocol: String?
   @Option(name: .customLong("auth-plugin"), help: "Authentication plugin.") var authPlugin: String?
   @Option(name: .customLong("auth-parameters"), help: "Authentication parameters.") var authParameters: String?
-  @Option(name: .customLong("listener-name"), help: "Advertised listener to use.") var listenerName: String?
+  @Option(name: [.customLong("listener-name"), .customLong("listener")], help: "Advertised listener to use.")
+  var listenerName: String?
   @Flag(name: .customLong("tls-enable"), help: "Connect over TLS.") var tlsEnable = false
   @Flag(name: .customLong("tls-allow-insecure"), help: "Accept any certificate.") var tlsAllowInsecure = false
   @Option(name: .customLong("tls-trust-certs-filepath"), help: "Certificates to trust (PEM).") var trustCerts: String?

@@ -8,7 +8,7 @@ enum NamespaceSubscriptionVerbs {
   struct Bundle: ParsableArguments {
     @Option(
       name: .shortAndLong,
-      help: ArgumentHelp("Only topics of this bundle; there is one, 0x00000000_0xffffffff.", valueName: "range"))
+      help: ArgumentHelp("Only topics of this bundle, as `bundles list` shows it.", valueName: "range"))
     var bundle: String?
 
     /// The namespace's path, and the bundle's below it.

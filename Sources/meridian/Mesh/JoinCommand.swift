@@ -25,6 +25,8 @@ struct JoinCommand: AsyncParsableCommand {
       "Namespace to replicate; repeat it for more. Without it: \(JoinCommand.usualNamespace).",
       valueName: "tenant/namespace"))
   var namespace: [NamespaceArgument] = []
+  @Option(help: "The brokers' listener that other regions reach; by default `mesh`, where there is one.") var listener:
+    String?
   @Flag(help: "Show what would be changed, and change nothing.") var dryRun = false
 
   /// The one that `meridian mesh up` makes from the topologies that come with it.
@@ -43,7 +45,8 @@ struct JoinCommand: AsyncParsableCommand {
   func run() async throws {
     let namespaces = namespace.isEmpty ? [Self.usualNamespace] : namespace.map(\.name)
     let joiner = RegionJoiner(
-      regions: regions.map(\.region), namespaces: namespaces, group: MultiThreadedEventLoopGroup.singleton)
+      regions: regions.map(\.region), namespaces: namespaces, listener: listener,
+      group: MultiThreadedEventLoopGroup.singleton)
     let plan = try await joiner.plan()
     if dryRun {
       for change in plan.changes { show(change) }

@@ -42,6 +42,7 @@ struct BookieRunCommand: AsyncParsableCommand {
   var networkLocation: String?
   @Option(name: .customLong("http-port"), help: "Port for health, metrics and administration (default 8000).")
   var httpPort: Int?
+  @Option(help: "Address on which that port listens (default 127.0.0.1).") var httpHost: String?
   @Flag(
     name: .customLong("autorecovery"), inversion: .prefixedNo,
     help: "Audit and repair ledgers in this process, too (default: yes).")
@@ -97,6 +98,7 @@ struct BookieRunCommand: AsyncParsableCommand {
       settings.bookie.ledgerDirectories = try Self.paths(ledgerDirectories, "--ledger-dir")
     }
     if let networkLocation { settings.bookie.networkLocation = String(networkLocation.trimmed) }
+    if let httpHost { settings.httpServerHost = try Arguments.read("--http-host", httpHost, HostText.readName) }
     if let httpPort { settings.httpServerPort = httpPort }
     if let autoRecovery { settings.autoRecoveryDaemonEnabled = autoRecovery }
     if let logLevel { settings.logLevel = try Arguments.read("--log-level", logLevel, LogLevelText.read) }

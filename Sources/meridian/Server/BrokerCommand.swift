@@ -5,15 +5,15 @@ import Glibc
 import Telemetry
 import Transport
 
-/// `meridian broker`: the broker of a region whose bookies and metadata are other processes.
+/// `meridian broker`: a broker of a region whose bookies and metadata are other processes.
 struct BrokerCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "broker",
-    abstract: "Run the broker of a region; bookies and the metadata store are other processes.",
+    abstract: "Run a broker of a region; bookies and the metadata store are other processes.",
     discussion: """
       Serves Pulsar clients, the admin API and replication. It keeps nothing itself but certificates (in --data).
-      A region has one broker at a time: a second one waits for the first one's end, or that of its lease (10 s), and
-      is then refused.
+      Start as many as you like, each with its own --advertised-address or --admin-port. They share the topics, and
+      take over from one that stops, or whose session ends (10 s).
 
       Example: meridian broker --metadata-store-url etcd://127.0.0.1:2379 --cluster us
       """)
@@ -33,10 +33,7 @@ struct BrokerCommand: AsyncParsableCommand {
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let broker: BrokerProcess
     do {
-      broker = try await BrokerProcess.start(settings, group: group, logger: logger) { reason in
-        logger.critical("the broker stops: \(reason)")
-        Glibc.exit(1)
-      }
+      broker = try await BrokerProcess.start(settings, group: group, logger: logger)
     } catch {
       throw CommandFailure("the broker of region \(settings.clusterName) cannot start: \(ErrorText.describe(error))")
     }

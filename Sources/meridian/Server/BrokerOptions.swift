@@ -1,3 +1,4 @@
+import Catalog
 import Region
 import Commands
 import Inputs
@@ -18,6 +19,10 @@ struct BrokerOptions: ParsableArguments {
   @Option(name: .customLong("bind-address"), help: "Address to listen on (default 0.0.0.0).") var bindAddress: String?
   @Option(name: .customLong("advertised-address"), help: "Address that clients are told (default localhost).")
   var advertisedAddress: String?
+  @Option(help: "Addresses for clients in different networks, as name:pulsar://host:port, with commas.")
+  var advertisedListeners: String?
+  @Option(help: "More ports, each of one listener, as name:pulsar://address:port, with commas.") var bindAddresses:
+    String?
   @Option(name: .customLong("tls-cert"), help: "Certificate chain of the TLS port (PEM).") var certificate: String?
   @Option(name: .customLong("tls-key"), help: "Private key of the TLS port (PEM).") var privateKey: String?
   @Option(name: .customLong("tls-trust"), help: "Certificates that clients are checked against (PEM).")
@@ -39,6 +44,14 @@ struct BrokerOptions: ParsableArguments {
     if let advertisedAddress, !advertisedAddress.isEmpty {
       settings.advertisedAddress = try Arguments.read("--advertised-address", advertisedAddress, HostText.readName)
     }
+    if let advertisedListeners {
+      settings.broker.advertisedListeners = try Self.listeners(
+        "--advertised-listeners", advertisedListeners, ListenerAddress.allSchemes)
+    }
+    if let bindAddresses {
+      settings.broker.bindAddresses = try Self.listeners(
+        "--bind-addresses", bindAddresses, ListenerAddress.pulsarSchemes)
+    }
     if let certificate {
       settings.tlsCertificateFilePath = try Arguments.read("--tls-cert", certificate, PathText.read)
     }
@@ -46,5 +59,13 @@ struct BrokerOptions: ParsableArguments {
     if let trust { settings.tlsTrustCertsFilePath = try Arguments.read("--tls-trust", trust, PathText.read) }
     if let logLevel { settings.logLevel = try Arguments.read("--log-level", logLevel, LogLevelText.read) }
     return settings
+  }
+
+  private static func listeners(_ option: String, _ list: String, _ schemes: [ServiceURLText.Scheme]) throws
+    -> [ListenerAddress]
+  {
+    try ListText.read(list).map { item in
+      try Arguments.read(option, item) { text throws(InputError) in try ListenerAddress(text, schemes: schemes) }
+    }
   }
 }

@@ -9,7 +9,11 @@ enum ServerLog {
     guard let level = Logger.Level(rawValue: level) else {
       throw ValidationError("--log-level must be trace, debug, info, notice, warning or error")
     }
-    LoggingSystem.bootstrap(StreamLogHandler.standardError)
+    switch Arguments.environment("MERIDIAN_LOG_FORMAT")?.lowercased() {
+    case nil, "text": LoggingSystem.bootstrap(StreamLogHandler.standardError)
+    case "json": LoggingSystem.bootstrap { _ in StreamLogHandler.json }
+    default: throw ValidationError("MERIDIAN_LOG_FORMAT must be text or json")
+    }
     var logger = Logger(label: label)
     logger.logLevel = level
     return logger

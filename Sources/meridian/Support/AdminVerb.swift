@@ -54,6 +54,16 @@ extension AdminChange {
   func run(_ session: AdminSession) async throws { try await session.send(call()) }
 }
 
+/// A verb that returns when bundles have moved. It waits longer than the region does, to hear why they have not.
+protocol AdminMove: AdminChange {}
+
+extension AdminMove {
+  func run() async throws {
+    let call = try call()
+    try await target.options.withSession(timeout: .seconds(120)) { try await $0.send(call) }
+  }
+}
+
 /// A verb that deletes something, and with `--force` also what is in use.
 protocol AdminDeletion: AdminChange {
   var force: Bool { get }

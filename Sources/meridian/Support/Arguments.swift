@@ -59,4 +59,5 @@ enum Arguments {
   static func force(_ force: Bool) -> [(String, String)] {
     force ? [("force", "true")] : []
   }
+
 }

@@ -31,7 +31,7 @@ import Transport
     #expect(client.maximumQueuedBytesPerBookie == 1_000)
     #expect(client.placement is RegionAwarePlacement)
     // As a process writes them for another one, they are read again.
-    let again = try Self.decode(String(decoding: JSONEncoder().encode(configuration), as: UTF8.self))
+    let again = try Self.decode(String(decoding: JSONEncoder().encode(configuration.settings), as: UTF8.self))
     #expect(again.settings == configuration.settings && again.clusterName == "us")
   }
 

@@ -8,6 +8,8 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   var isCut = false
   /// Calls that fail, of a hundred: half of them before, half after they were carried out.
   var failures = 0
+  /// Requests so far.
+  private(set) var calls = 0
   private let server: MetadataServer
   private var watches: [(prefix: String, events: AsyncStream<MetadataEvent>.Continuation)] = []
 
@@ -27,7 +29,8 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   }
 
   private func call<Value: Sendable>(_ body: @escaping (MetadataServer) throws -> Value) async throws -> Value {
-    try await withUnsafeThrowingContinuation { answer in
+    calls += 1
+    return try await withUnsafeThrowingContinuation { answer in
       stage.after(isCut ? .seconds(1) : stage.microseconds(200...3000)) { [self] in
         let lost = Result<Value, any Error>.failure(MetadataError.storage("no answer"))
         guard !isCut, !stage.dice.percent(failures / 2) else { return answer.resume(with: lost) }

@@ -5,6 +5,8 @@ import MetadataStore
 final class MetadataServer {
   private(set) var records: [String: MetadataRecord] = [:]
   var sequences: [String: Int64] = [:]
+  /// How often leases were ended before their time.
+  private(set) var betrayals = 0
   var clients: [MetadataClient] = []
   private var revision: Int64 = 0
   private var holders: [Int64: MetadataClient] = [:]
@@ -57,6 +59,7 @@ final class MetadataServer {
 
   /// Ends a machine's leases before their time. It finds out with its next renewal.
   func expireLeases(of machine: Machine) {
+    betrayals += 1
     for lease in holders.filter({ $0.value.machine === machine }).keys.sorted() { revoke(lease) }
   }
 }

@@ -20,7 +20,7 @@ final class Internet {
   /// Whether the kernels can limit the pauses before a packet is sent again.
   var limitsRetransmission = true
   var troubles: [Trouble] = []
-  /// What runs under each name. A region's name leads to the broker that took its seat last.
+  /// What runs under each name.
   var hosts: [String: Machine] = [:]
   private let roundTrip: TimeAmount
 

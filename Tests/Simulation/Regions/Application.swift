@@ -20,7 +20,8 @@ final class Application: @unchecked Sendable {
       configuration.keepAliveInterval = .seconds(2)
       configuration.backoff = BackoffPolicy(initial: .milliseconds(200), maximum: .seconds(1))
       let client = try PulsarClient(
-        serviceURL: "pulsar://\(region.name):6650", configuration: configuration, group: machine.process,
+        serviceURL: "pulsar://\(region.shape.hosts(of: region.name, port: 6650))", configuration: configuration,
+        group: machine.process,
         logger: stage.logger(machine.name))
       for kind in region.shape.topics {
         persist { try await self.openProducer(kind, client) }

@@ -1,3 +1,5 @@
+import Broker
+import Ownership
 import Region
 import Topics
 import Catalog
@@ -5,8 +7,8 @@ import EventLoops
 import GeoReplication
 import Ledgers
 
-/// A real broker that waits for its region's seat and serves, started again whenever it ends.
-final class BrokerHost: @unchecked Sendable {
+/// A real broker, started again whenever it ends.
+final class BrokerHost: BrokerPeers, @unchecked Sendable {
   let name: String
   private(set) var machine: Machine?
   private(set) var metadata: MetadataClient?
@@ -14,6 +16,7 @@ final class BrokerHost: @unchecked Sendable {
   private(set) var core: BrokerCore?
   /// What it last said.
   private(set) var lag: LagReport?
+  private var regionLag: RegionLag?
   private var parts: Assembly?
   private let region: RegionLife
 
@@ -27,6 +30,28 @@ final class BrokerHost: @unchecked Sendable {
   /// The topics that it has loaded.
   var topics: [Topic] {
     (core?.broker.directory.all ?? []).compactMap { if case .persistent(let topic) = $0 { topic } else { nil } }
+  }
+
+  /// By the word of the metadata.
+  var hasSession: Bool { core != nil && region.metadata.holder(of: RegionKeys.sessions + name) === machine }
+
+  func send(_ request: BrokerRequest, to other: BrokerSession) async throws -> [UInt8] {
+    try await call(other) { try await $0.core?.broker.answer(request) }
+  }
+
+  /// Stands for a call of another broker's admin port.
+  private func call<Value: Sendable>(
+    _ other: BrokerSession, _ body: @escaping @Sendable (BrokerHost) async throws -> Value?
+  ) async throws -> Value {
+    let (answers, answer) = AsyncStream.makeStream(of: Value?.self)
+    stage.after(.seconds(1)) { answer.finish() }
+    if let host = region.brokers.first(where: { $0.name == other.broker }), let near = machine, let far = host.machine,
+      let delay = region.internet.delay(from: near, to: far)
+    {
+      stage.after(delay) { far.run { answer.yield(try? await body(host)) } }
+    }
+    for await case let value? in answers.prefix(1) { return value }
+    throw BrokerError.notReady("\(other.broker) does not answer")
   }
 
   func start() {
@@ -65,13 +90,7 @@ final class BrokerHost: @unchecked Sendable {
 
   private func serve(_ parts: Assembly, _ machine: Machine, _ metadata: MetadataClient) async throws {
     let logger = stage.logger(name)
-    let seat = try await BrokerSeat.take(broker: name, metadata: metadata, ttl: .milliseconds(1500), logger: logger) {
-      [self] reason in
-      stage.note("\(name): \(reason)")
-      stage.tally.note("brokers that lost their seat")
-      if self.parts == nil { crash(for: .milliseconds(100)) } else { stop() }
-    }
-    parts.add("the seat") { await seat.release() }
+
     let ledgers = LedgerClient(
       metadata: metadata, group: machine.process, configuration: ledgerConfiguration, logger: logger)
     parts.add("the ledger client") { try await ledgers.shutdown() }
@@ -87,24 +106,31 @@ final class BrokerHost: @unchecked Sendable {
     links.tls = try Certificates.of(region.name)
     let core = try await BrokerCore(
       configuration, links: links, cluster: ClusterData(), namespaces: [], metadata: metadata, ledgers: ledgers,
-      seat: seat,
+      member: .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
-    try await core.start()
-    region.internet.hosts[region.name] = machine
-    if !region.isSetUp { try await region.setUp(core.broker) }
+    try await core.start(in: parts) { LoadReport() }
+    regionLag = RegionLag(of: core.broker) {
+      await core.replication.lag()
+    } ask: { other in
+      try await self.call(other) { $0.core == nil ? nil : await $0.regionLag?.part() }
+    }
     (self.core, self.parts) = (core, parts)
   }
 
   private func watchLag() async throws {
-    while let core {
-      let report = await core.replication.lag()
-      if self.core != nil, region.seated === self {
-        region.internet.hosts[region.name] = machine
-        region.history.check(report, of: region)
-        lag = report
+    while let core, let regionLag {
+      if !region.isSetUp, self === region.brokers[0] {
+        await stage.logger(name).attempt("set the region up") { try await region.setUp(core.broker) }
       }
-      try await pause(for: stage.milliseconds(50...600))
+      let (asked, betrayals, wasDeceived) = (stage.now, region.metadata.betrayals, region.hasDeceivedBroker)
+      let report = await regionLag.report()
+      guard self.core != nil else { return }
+      if !wasDeceived, betrayals == region.metadata.betrayals {
+        region.history.check(report, askedAt: asked, of: region)
+      }
+      lag = report
+      try await pause(for: stage.milliseconds(50...600 * region.brokers.count))
     }
   }
 
@@ -112,7 +138,7 @@ final class BrokerHost: @unchecked Sendable {
   private var configuration: BrokerConfiguration {
     get throws {
       var broker = BrokerConfiguration(clusterName: region.name)
-      broker.advertisedAddress = region.name
+      broker.advertisedAddress = name
       broker.brokerServicePortTLS = 6651
       broker.tls = try Certificates.of(region.name)
       broker.tls?.clientAuth = .required

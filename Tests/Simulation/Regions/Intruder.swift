@@ -21,7 +21,7 @@ enum Intruder {
         options.featureFlags.meridian.region = claimed
         options.featureFlags.meridian.incarnation = 7
         options.featureFlags.meridian.linkVersion = 1
-        let address = ServiceAddress(host: target.name, port: 6651, isTLS: true)
+        let address = ServiceAddress(host: (target.owner() ?? target.brokers[0]).name, port: 6651, isTLS: true)
         let connection = try await PulsarConnection.connect(
           to: address, options: options, on: machine.process.next(), logger: logger
         ).get()

@@ -1,9 +1,10 @@
+import Ownership
 import Region
 import Broker
 import Catalog
 import EventLoops
 
-/// One life of a region: its metadata, its bookies, two brokers that compete for the seat, and an application.
+/// One life of a region: its metadata, its bookies, its brokers, and an application.
 final class RegionLife: @unchecked Sendable {
   let name: String
   /// Counts the lives of all regions.
@@ -30,18 +31,23 @@ final class RegionLife: @unchecked Sendable {
     number = history.lives.count
     history.lives.append(self)
     bookies = (1...shape.bookies).map { BookieHost("\(name)\(number)-bookie-\($0)", self) }
-    brokers = (1...2).map { BrokerHost("\(name)-broker-\($0)", self) }
+    brokers = (1...shape.brokers).map { BrokerHost("\(name)-broker-\($0)", self) }
     for bookie in bookies { bookie.start() }
     for broker in brokers { stage.after(.milliseconds(30)) { broker.start() } }
   }
 
   var stage: Stage { internet.stage }
 
-  /// The broker that has the seat, by the word of the metadata.
-  var seated: BrokerHost? {
-    guard let holder = metadata.holder(of: BrokerSeat.key), !holder.isDead else { return nil }
-    return brokers.first { $0.machine === holder }
+  /// The broker that serves a topic, by the word of the metadata.
+  func owner(of kind: MeshShape.Kind = .plain) -> BrokerHost? {
+    guard let topic = try? TopicName(kind.topic),
+      let table = try? metadata.records[RegionKeys.owners(of: topic.namespace)].map(OwnerTable.init)
+    else { return nil }
+    return brokers.first { $0.hasSession && table[topic.bundleHash].isServed(by: $0.core?.broker.ownership?.session) }
   }
+
+  /// Whether a broker relies on a lease that the store has ended before its time. It cannot know what others do with its topics.
+  var hasDeceivedBroker: Bool { brokers.contains { $0.core?.broker.ownership?.session != nil && !$0.hasSession } }
 
   /// Every process that runs.
   var machines: [Machine] {
@@ -60,7 +66,7 @@ final class RegionLife: @unchecked Sendable {
     let policies = broker.policies
     for other in shape.regions where policies.cachedCluster(other) == nil {
       var cluster = ClusterData()
-      cluster.brokerServiceUrlTls = "pulsar+ssl://\(other):6651"
+      cluster.brokerServiceUrlTls = "pulsar+ssl://\(shape.hosts(of: other, port: 6651))"
       try await policies.createCluster(other, cluster)
     }
     if policies.cachedTenant("sim") == nil {

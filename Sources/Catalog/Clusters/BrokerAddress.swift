@@ -1,5 +1,5 @@
 /// Where the owner of a topic is reached.
-public struct BrokerAddress: Hashable, Sendable {
+public struct BrokerAddress: Codable, Hashable, Sendable {
   /// `pulsar://host:port`; empty if the owner has no plain port.
   public var serviceURL: String
   /// `pulsar+ssl://host:port`; empty if the owner has no TLS port.

@@ -1,3 +1,4 @@
+import Ownership
 import Statistics
 import Catalog
 import Bytes
@@ -6,28 +7,13 @@ import MetadataStore
 
 /// `/admin/v2/brokers`, `/admin/v2/bookies` and what tools probe: one broker, its health, its version.
 struct BrokerRoutes {
-  private struct Leader: Encodable {
-    var brokerId: String
-    var serviceUrl: String
-  }
 
   private struct BookieInfo: Encodable {
     var bookieId: String
   }
 
-  private struct RackInfo: Encodable {
-    var rack: String
-    var hostname: String
-  }
-
   private struct Bookies: Encodable {
     var bookies: [BookieInfo]
-  }
-
-  private struct OwnedNamespace: Encodable {
-    var broker_assignment = "shared"
-    var is_controlled = false
-    var is_active = true
   }
 
   var services: AdminServices
@@ -35,28 +21,7 @@ struct BrokerRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let base = "\(AdminRoutes.base)/brokers"
-    routes.get(base, needs: .observe) { _ in try .json([services.brokerID()]) }
-    routes.get("\(base)/:cluster", needs: .observe) { request in
-      let cluster = try request.parameter("cluster")
-      _ = try await services.policies.cluster(cluster)
-      return try .json(cluster == services.localCluster ? [services.brokerID()] : [])
-    }
-    routes.get("\(base)/:cluster/:broker/ownedNamespaces", needs: .observe) { request in
-      guard try request.parameter("broker") == services.brokerID() else {
-        throw PolicyError(.notFound, "There is no broker \(try request.parameter("broker")) here")
-      }
-      var owned: [String: OwnedNamespace] = [:]
-      for namespace in services.policies.namespaces() {
-        let bounds = services.policies.cachedPolicies(for: namespace)?.bundles?.boundaries ?? []
-        for (lower, upper) in zip(bounds, bounds.dropFirst()) {
-          owned["\(namespace)/\(lower)_\(upper)"] = OwnedNamespace()
-        }
-      }
-      return try .json(owned)
-    }
-    routes.get("\(base)/leaderBroker", needs: .observe) { _ in
-      try .json(Leader(brokerId: services.brokerID(), serviceUrl: "http://\(services.brokerID())"))
-    }
+
     let ready: RouteBuilder.Handler = { _ in
       do {
         try await services.sources.health()
@@ -70,6 +35,11 @@ struct BrokerRoutes {
     routes.get("/status.html", needs: .probe, ready)
     let check = HealthCheck(services)
     routes.get("\(base)/health", needs: .probe) { request in
+      if let name = request.query["brokerId"], name != services.brokerID() {
+        let other = services.ownership?.others.first { $0.broker == name }
+        guard let redirect = try services.redirect(request, to: other) else { throw BundleOwnership.unknown(name) }
+        return redirect
+      }
       _ = try await ready(request)
       let health = await check.health()
       guard health.isWhole else { throw AdminFailure(503, health.text) }
@@ -100,18 +70,17 @@ struct BrokerRoutes {
       let keys = try await services.metadata.keys(prefix: prefix)
       return try .json(Bookies(bookies: keys.map { BookieInfo(bookieId: String($0.dropFirst(prefix.count))) }))
     }
-    routes.get("\(AdminRoutes.base)/bookies/racks-info", needs: .observe) { _ in
-      guard let ledgers = services.sources.storage?.ledgers else { return try .json([String: String]()) }
-      var groups: [String: [String: RackInfo]] = [:]
-      for bookie in try await LedgerOperator(client: ledgers).bookies() {
-        guard bookie.group != nil || bookie.networkLocation?.isEmpty == false else { continue }
-        groups[bookie.group ?? "default", default: [:]][bookie.id] = RackInfo(rack: bookie.rack, hostname: bookie.host)
+
+    routes.get("\(AdminRoutes.base)/broker-stats/topics", needs: .observe) { request in
+      var all = await services.broker.loadedTopicStats(StatsOptions())
+      for (broker, topics) in try request.isForRegion ? await services.statsByBroker() : [] {
+        guard let topics else {
+          throw AdminFailure(503, "Broker \(broker) does not answer, so its topics are not known")
+        }
+        all.merge(topics) { $1 }
       }
-      return try .json(groups)
-    }
-    routes.get("\(AdminRoutes.base)/broker-stats/topics", needs: .observe) { _ in
       var byNamespace: [String: NameMap<TopicStats>] = [:]
-      for (topic, stats) in await services.broker.loadedTopicStats(StatsOptions()) {
+      for (topic, stats) in all {
         byNamespace[topic.namespace.description, default: [:]][topic.description] = stats
       }
       return try .json(byNamespace)

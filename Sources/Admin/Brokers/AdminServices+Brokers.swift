@@ -1,0 +1,56 @@
+import Catalog
+import Ownership
+import Statistics
+
+/// The region's brokers. In a region of one process there is this one, and it owns everything.
+extension AdminServices {
+  var ownership: BundleOwnership? { sources.member?.ownership }
+
+  var brokerNames: [String] { ownership?.watch.map.brokers.map(\.broker) ?? [brokerID()] }
+
+  var owners: [(bundle: BundleName, broker: String?)] {
+    ownership?.owners ?? policies.allBundles.map { ($0, brokerID()) }
+  }
+
+  /// The topics of each broker; nil for one that does not answer.
+  func statsByBroker() async -> [(broker: String, topics: [TopicName: TopicStats]?)] {
+    await withTaskGroup(of: (broker: String, topics: [TopicName: TopicStats]?).self) { group in
+      group.addTask { (brokerID(), await sources.member?.allTopicStats()) }
+      for other in ownership?.others ?? [] {
+        group.addTask { (other.broker, try? await sources.member?.ask(other, .stats)) }
+      }
+      var all: [(broker: String, topics: [TopicName: TopicStats]?)] = []
+      for await one in group { all.append(one) }
+      return all.sorted { $0.broker < $1.broker }
+    }
+  }
+
+  /// The listener that a caller names, or whose admin address it has used.
+  func listener(of request: AdminRequest) -> String? {
+    request.query["listenerName"] ?? request.headers["X-Pulsar-ListenerName"]
+      ?? sources.member?.configuration.advertisedListeners.first {
+        $0.url.hasSuffix("//" + (request.headers["Host"] ?? ""))
+      }?.name
+  }
+
+  /// 307 to the same path at another broker; nil if `owner` is none, or this one.
+  func redirect(_ request: AdminRequest, to owner: BrokerSession?) throws -> AdminResponse? {
+    guard let owner, owner.broker != brokerID() else { return nil }
+    let address = try owner.listeners.address(for: listener(of: request))
+    let base = request.isTLS ? address.webServiceURLTLS : address.webServiceURL
+    guard !base.isEmpty else {
+      throw AdminFailure(503, "Broker \(owner.broker) serves this, and has no admin port with TLS")
+    }
+    return AdminResponse(status: 307, headers: [("Location", base + request.target)])
+  }
+
+  /// The same for the topic in the path. Any broker answers for a partitioned one, by asking the owners of its partitions.
+  func redirectToOwner(_ request: AdminRequest, _ domain: TopicDomain) async throws -> AdminResponse? {
+    guard let ownership else { return nil }
+    let topic = try request.topic(domain)
+    guard !ownership.owns(topic), try await policies.partitions(of: topic) == nil else { return nil }
+    _ = try await policies.policies(for: topic.namespace)
+    return try await redirect(
+      request, to: ownership.remoteOwner(of: topic, isAuthoritative: request.flag("authoritative")))
+  }
+}

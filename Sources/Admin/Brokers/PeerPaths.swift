@@ -1,0 +1,5 @@
+/// Where the brokers of a region ask each other.
+package enum PeerPaths {
+  package static let request = "/meridian/v1/peer"
+  package static let lag = "/meridian/v1/peer/lag"
+}

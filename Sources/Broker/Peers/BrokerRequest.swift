@@ -1,0 +1,38 @@
+import Bytes
+import Catalog
+import JSONCoding
+import Ownership
+import Statistics
+import TopicLog
+
+/// What one broker asks of another when a call concerns the topics of several. The names are on the wire: keep them.
+package enum BrokerRequest: Codable, Sendable {
+  /// What only a topic's owner can do.
+  package enum Order: Codable, Sendable {
+    case exists, open, unload, terminate, trim, internalStats, reserve, release, remove
+    case delete(force: Bool)
+    case stats(options: StatsOptions)
+    case subscriptions(onlyDurable: Bool)
+    case subscribe(name: String, at: InitialPosition, isReplicated: Bool, properties: NameMap<String>)
+    case unsubscribe(name: String, force: Bool)
+    case resetToTime(name: String, ms: Int64)
+    case reset(name: String, to: Position, isExcluded: Bool)
+    case skipAll(name: String)
+    case expireByAge(name: String?, seconds: Int)
+    case expire(name: String, through: Position, isExcluded: Bool)
+  }
+
+  case topic(name: TopicName, order: Order)
+  /// The loaded topics of a namespace.
+  case names(namespace: NamespaceName)
+  /// Of all its topics that are loaded or looked after.
+  case stats
+  /// For the leader.
+  case finish(deletion: Deletion)
+}
+
+/// How a broker reaches the others.
+package protocol BrokerPeers: Sendable {
+  /// Returns what ``Broker/answer(_:)`` returns there.
+  func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8]
+}

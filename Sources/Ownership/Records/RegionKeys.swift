@@ -1,0 +1,22 @@
+import Catalog
+import MetadataStore
+
+/// Where the brokers of a region keep what they agree on.
+package enum RegionKeys {
+  /// The leader's key, and the prefix of all that every broker follows. Versions that know one broker only hold this key while
+  /// they serve, so they and this one keep each other out.
+  package static let leader = "/region/broker"
+  package static let sessions = "/region/brokers/sessions/"
+  package static let owners = "/region/brokers/owners/"
+  static let rules = "/region/brokers/rules"
+  /// Changes all the time, and is read when it is needed.
+  package static let loads = "/region/load/"
+
+  package static func owners(of namespace: NamespaceName) -> String { "\(owners)\(namespace)" }
+}
+
+extension MetadataRecord {
+  func decoded<Value: Decodable>() throws -> Value {
+    try PolicyJSON.decode(Value.self, from: value, what: "record at \(key)")
+  }
+}

@@ -1,0 +1,77 @@
+import Bytes
+import Catalog
+import EventLoops
+import HTTP
+import Transport
+
+/// The proxy's HTTP port: its own health and metrics, and the admin API of the region with redirects followed.
+extension ProxyService {
+  private static let largestRequest = 16 << 20
+  private static let largestAnswer = 256 << 20
+  /// Longer than a broker waits for a bundle that moves.
+  private static let answerTime = TimeAmount.seconds(120)
+  private static let hopFields = [
+    "host", "connection", "keep-alive", "content-length", "transfer-encoding", "expect", "upgrade", "te", "date",
+  ]
+
+  package func respond(to request: HTTPRequest, on loop: any EventLoop) async -> HTTPResponse {
+    do {
+      switch request.head.target {
+      case "/metrics", "/metrics/": return Self.response(200, "text/plain; version=0.0.4", Array(metrics.utf8))
+      case "/status.html" where !watch.map.brokers.isEmpty: return Self.response(200, "text/plain", Array("ok".utf8))
+      default: return try await forward(request.head, request.body.collect(upTo: Self.largestRequest), on: loop)
+      }
+    } catch {
+      let known = error as? HTTPError
+      let reason = known?.reason ?? "The proxy got no answer from a broker: \(ErrorText.describe(error))"
+      return Self.response(known?.status ?? 502, "application/json", (try? PolicyJSON.encode(["reason": reason])) ?? [])
+    }
+  }
+
+  private func forward(_ head: HTTPRequestHead, _ body: ByteBuffer, on loop: any EventLoop) async throws -> HTTPResponse
+  {
+    var wanted: String?
+    for _ in 0..<5 {
+      let connection = try await connect(to: wanted, on: loop)
+      let alarm = loop.scheduleTask(in: Self.answerTime) { connection.close() }
+      defer {
+        alarm.cancel()
+        connection.close()
+      }
+      var fields = Self.passing(head.headers)
+      fields.append("Host", head.headers["Host"] ?? "proxy")
+      fields.append("Content-Length", "\(body.readableBytes)")
+      let answer = try await connection.send(
+        HTTPRequestHead(method: head.method, target: head.target, headers: fields), body: body)
+      guard answer.head.status == 307,
+        let next = answer.head.headers["Location"]?.split(separator: "/").dropFirst().first
+      else {
+        return HTTPResponse(
+          status: answer.head.status, headers: Self.passing(answer.head.headers), body: .bytes(answer.body))
+      }
+      wanted = String(next)
+    }
+    throw HTTPError(503, "The topic is moving between brokers: try again")
+  }
+
+  private func connect(to wanted: String?, on loop: any EventLoop) async throws -> HTTPClientConnection {
+    var failure: any Error = HTTPError(503, "The region has no broker for this")
+    for broker in BrokerEndpoint.find(wanted, \.webServiceURL, in: watch.map.brokers) {
+      do {
+        return try await .connect(
+          host: broker.host, port: broker.port, on: loop, timeout: .seconds(2), maximumAnswer: Self.largestAnswer)
+      } catch {
+        failure = error
+      }
+    }
+    throw failure
+  }
+
+  private static func passing(_ headers: HTTPHeaders) -> HTTPHeaders {
+    HTTPHeaders(headers.fields.filter { !hopFields.contains($0.name.lowercased()) }.map { ($0.name, $0.value) })
+  }
+
+  private static func response(_ status: Int, _ type: String, _ body: [UInt8]) -> HTTPResponse {
+    HTTPResponse(status: status, headers: HTTPHeaders([("Content-Type", type)]), body: .bytes(ByteBuffer(bytes: body)))
+  }
+}

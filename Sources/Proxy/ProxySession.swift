@@ -1,0 +1,162 @@
+import Bytes
+import EventLoops
+import PulsarWire
+import Transport
+
+/// One client of the proxy and its connection to a broker. Confined to the client's loop.
+///
+/// Only CONNECT is read. It names the broker, or none if the connection is for lookups. Everything behind it passes as bytes: the
+/// broker sees that a proxy has connected, and tells the client to stay with it.
+final class ProxySession: ConnectionOwner, @unchecked Sendable {
+  private enum Phase { case header, greeting, connecting, passing, closed }
+
+  private static let patience = TimeAmount.seconds(5)
+  private static let largestGreeting = 256 << 10
+
+  private let service: ProxyService
+  private let client: Connection
+  private let tlsAfterHeader: TLSContext?
+  private var phase: Phase
+  private var address: SocketAddress?
+  private var isCounted = false
+  private var broker: Connection?
+  /// What the client has sent before there is a broker for it.
+  private var unread = ByteBuffer()
+  private var timer: Scheduled<Void>?
+
+  init(_ service: ProxyService, _ client: Connection, tlsAfterHeader: TLSContext?) {
+    (self.service, self.client, self.tlsAfterHeader) = (service, client, tlsAfterHeader)
+    phase = service.options.expectsHeader ? .header : .greeting
+    address = client.remoteAddress
+  }
+
+  func opened(_ connection: Connection) {
+    if connection === client { after(4 * Self.patience) { self.client.close() } }
+  }
+
+  func received(_ bytes: ByteBuffer, on connection: Connection) {
+    if phase == .passing, let other = other(connection) {
+      other.writeAndFlush(bytes)
+      if !other.isWritable { connection.pauseReading() }
+    } else if phase != .closed, connection === client {
+      unread.writeImmutableBuffer(bytes)
+      if phase == .header { readHeader() }
+      if phase == .greeting { readGreeting() }
+    }
+  }
+
+  func writabilityChanged(_ connection: Connection) {
+    if phase == .passing, connection.isWritable { other(connection)?.resumeReading() }
+  }
+
+  func closed(_ connection: Connection, reason: (any Error)?) {
+    // An attempt that failed is not the broker.
+    guard connection === client || connection === broker else { return }
+    if connection === client, isCounted { service.left(address?.ipAddress ?? "") }
+    phase = .closed
+    timer.take()?.cancel()
+    guard let other = other(connection), other.isActive else { return }
+    // Last receipts and acknowledgements are still on their way.
+    other.closeOutput()
+    other.resumeReading()
+    after(Self.patience) { other.close() }
+  }
+
+  private func other(_ connection: Connection) -> Connection? { connection === client ? broker : client }
+
+  private func after(_ time: TimeAmount, _ body: @escaping @Sendable () -> Void) {
+    timer?.cancel()
+    timer = client.eventLoop.scheduleTask(in: time, body)
+  }
+
+  private func readHeader() {
+    switch ProxyHeader(unread) {
+    case .incomplete: break
+    case .invalid:
+      refuse(.notAllowedError, "This port expects a header of the PROXY protocol: connect through the load balancer")
+    case .whole(let length, let source):
+      unread.moveReaderIndex(forwardBy: length)
+      (phase, address) = (.greeting, source ?? address)
+      if let tlsAfterHeader { client.startTLS(tlsAfterHeader, received: exchange(&unread, with: ByteBuffer())) }
+    }
+  }
+
+  private func readGreeting() {
+    do {
+      guard let frame = try PulsarFrameDecoder(maxMessageSize: Self.largestGreeting).decode(buffer: &unread) else {
+        return
+      }
+      guard case .other(var command) = frame.command, command.type == .connect else {
+        return refuse(.notAllowedError, "The first command must be CONNECT")
+      }
+      isCounted = service.admit(address?.ipAddress ?? "")
+      guard isCounted else { return refuse(.notAllowedError, "The proxy has reached its limit of connections") }
+      let wanted = command.connect.hasProxyToBrokerURL ? command.connect.proxyToBrokerURL : nil
+      var greeting = ByteBuffer()
+      command.connect.passThroughProxy(for: client.peer?.commonName)
+      try PulsarFrameEncoder.encode(command, into: &greeting)
+      phase = .connecting
+      client.pauseReading()
+      let brokers = BrokerEndpoint.find(
+        wanted, service.brokerTLS == nil ? \.serviceURL : \.serviceURLTLS, in: service.watch.map.brokers)
+      connect(
+        to: brokers[...], greeting,
+        failure: wanted == nil
+          ? "The region has no broker" : "That is no broker of this region: look the topic up again")
+    } catch {
+      refuse(.notAllowedError, "\(error)")
+    }
+  }
+
+  private func connect(to brokers: ArraySlice<BrokerEndpoint>, _ greeting: ByteBuffer, failure: String) {
+    guard phase == .connecting else { return }
+    guard let target = brokers.first else { return refuse(.serviceNotReady, failure) }
+    Connection.connect(
+      host: target.host, port: target.port, on: client.eventLoop, timeout: Self.patience, tls: service.brokerTLS
+    ) { _ in self }
+    .whenComplete { [self] result in
+      switch result {
+      case .failure(let error):
+        connect(
+          to: brokers.dropFirst(), greeting, failure: "The proxy cannot reach the broker: \(ErrorText.describe(error))")
+      case .success(let connection):
+        guard phase == .connecting else { return connection.close() }
+        (phase, broker) = (.passing, connection)
+        connection.write(greeting)
+        connection.writeAndFlush(exchange(&unread, with: ByteBuffer()))
+        client.resumeReading()
+        follow(target)
+      }
+    }
+  }
+
+  /// A machine that has lost power closes nothing: the client would wait for its own keep-alive.
+  private func follow(_ target: BrokerEndpoint) {
+    guard service.watch.map.has(target.session) else { return client.close() }
+    after(.seconds(2)) { self.follow(target) }
+  }
+
+  private func refuse(_ code: ProtoServerError, _ reason: String) {
+    service.rejected()
+    service.logger.info("a client is refused", metadata: ["client": address?.description ?? "?", "reason": reason])
+    phase = .closed
+    var (error, bytes) = (ProtoCommandError(), ByteBuffer())
+    (error.requestID, error.error, error.message) = (.max, code, reason)
+    // It is closed with or without a last word.
+    try? PulsarFrameEncoder.encode(ProtoBaseCommand(error), into: &bytes)
+    client.writeAndFlush(bytes)
+    client.close()
+  }
+}
+
+extension ProtoCommandConnect {
+  /// Only the proxy says who the client is.
+  mutating func passThroughProxy(for principal: String?) {
+    proxyVersion = "Meridian"
+    clearProxyToBrokerURL()
+    clearOriginalAuthData()
+    clearOriginalAuthMethod()
+    clearOriginalPrincipal()
+    if let principal { originalPrincipal = principal }
+  }
+}

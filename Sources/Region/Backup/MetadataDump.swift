@@ -1,0 +1,116 @@
+import Catalog
+import Checksums
+import FoundationEssentials
+import MetadataStore
+import Ownership
+
+/// All that lasts of a region's metadata, as of one moment.
+///
+/// As a file it is JSON lines: a head with the format, the counters and a CRC32C of the rest, then one line for each record.
+package struct MetadataDump: Sendable {
+  private struct Head: Codable {
+    var meridianMetadata = 1
+    var sequences: [String: Int64]
+    var crc32c: UInt32
+  }
+
+  private struct Record: Codable, Equatable {
+    var key: String
+    /// Base64.
+    var value: String
+  }
+
+  /// Keys that tell of a running process.
+  private static let presences = [RegionKeys.sessions, "/bookies/available/"]
+  /// They and these end with a process, or are made anew.
+  private static let transient =
+    presences + [
+      RegionKeys.owners, RegionKeys.loads, "/region/health", "/ledgers/underreplicated/locks/",
+      "/ledgers/underreplicated/auditor",
+    ]
+  /// How far a restored counter jumps: the region has gone on counting since the dump.
+  private static let leap: Int64 = 1 << 20
+
+  private var records: [Record] = []
+  private var sequences: [String: Int64] = [:]
+
+  package var count: Int { records.count }
+
+  /// Reads until two passes agree in every version: the pages of one pass are not of one moment.
+  package init(of store: any MetadataStore) async throws {
+    var (last, passes) = (try await Self.lasting(in: store), 0)
+    while case let next = try await Self.lasting(in: store), next != last {
+      (last, passes) = (next, passes + 1)
+      guard passes < 10 else {
+        throw RegionError("the metadata keep changing; try at a quieter time, or use `etcdctl snapshot save`")
+      }
+    }
+    guard !last.isEmpty else { throw RegionError("the store is empty; check its address, and the root behind it") }
+    records = last.map(Self.record)
+    for name in ["ledger-id", "producer-names"] { sequences[name] = try await store.nextSequence(name) }
+  }
+
+  package init(file bytes: [UInt8]) throws {
+    guard let end = bytes.firstIndex(of: 0x0a),
+      let head = try? PolicyJSON.decode(Head.self, from: Array(bytes[..<end]), what: "dump")
+    else {
+      throw RegionError("this is no file of `meridian metadata dump`")
+    }
+    guard head.meridianMetadata == 1 else {
+      throw RegionError("the dump has format \(head.meridianMetadata); restore it with the version that wrote it")
+    }
+    let body = bytes[(end + 1)...]
+    guard body.withUnsafeBytes({ CRC32C.checksum($0) }) == head.crc32c,
+      head.sequences.values.allSatisfy({ $0 >= 0 && $0 < LedgerNumbers.end })
+    else {
+      throw RegionError("the dump is cut short or was changed; use another copy")
+    }
+    sequences = head.sequences
+    records = try body.split(separator: 0x0a).map { try PolicyJSON.decode(Record.self, from: Array($0), what: "dump") }
+  }
+
+  package func file() throws -> [UInt8] {
+    let body: [UInt8] = try records.flatMap { try PolicyJSON.encode($0) + [0x0a] }
+    return try PolicyJSON.encode(Head(sequences: sequences, crc32c: body.withUnsafeBytes { CRC32C.checksum($0) })) + [
+      0x0a
+    ] + body
+  }
+
+  /// Writes into a store that is empty, or in which this was broken off, and reads everything back.
+  package func restore(into store: any MetadataStore) async throws {
+    try await Self.requireStopped(store)
+    let own = Dictionary(records.map { ($0.key, $0.value) }) { $1 }
+    if let other = try await Self.lasting(in: store).first(where: { own[$0.key] != Self.record($0).value }) {
+      throw RegionError("the store has other metadata (\(other.key)); restore into an empty one, or below another root")
+    }
+    for (name, number) in sequences { try await store.raiseSequence(name, to: number + Self.leap) }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for (index, record) in records.enumerated() {
+        if index >= 64 { try await group.next() }
+        group.addTask { try await store.put(record.key, Array(Data(base64Encoded: record.value) ?? Data())) }
+      }
+      try await group.waitForAll()
+    }
+    guard try await Self.lasting(in: store).map(Self.record) == records else {
+      throw RegionError("what was read back is not what was written; do not use this store")
+    }
+  }
+
+  package static func requireStopped(_ store: any MetadataStore) async throws {
+    for prefix in presences {
+      guard let key = try await store.keys(prefix: prefix, after: nil, limit: 1).first else { continue }
+      throw RegionError(
+        "\(key.dropFirst(prefix.count)) is using the store; stop the region's brokers and bookies first")
+    }
+  }
+
+  private static func lasting(in store: any MetadataStore) async throws -> [MetadataRecord] {
+    try await store.list(prefix: "/").filter { record in
+      record.key != RegionKeys.leader && !transient.contains { record.key.hasPrefix($0) }
+    }
+  }
+
+  private static func record(_ stored: MetadataRecord) -> Record {
+    Record(key: stored.key, value: Data(stored.value).base64EncodedString())
+  }
+}

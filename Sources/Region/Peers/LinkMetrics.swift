@@ -1,0 +1,22 @@
+import Admin
+import GeoReplication
+
+/// One broker's part of each link. A lag that is not known is NaN, so that a sum over brokers is not known either.
+enum LinkMetrics {
+  static func samples(_ links: [LinkLag], cluster: String) -> [MetricSample] {
+    links.flatMap { link in
+      let figures: KeyValuePairs<String, Double?> = [
+        "up": link.connected ? 1 : 0, "behind_seconds": link.behindSeconds,
+        "behind_messages": link.behindMessages.map { Double($0) },
+        "behind_bytes": link.behindBytes.map { Double($0) }, "in_bytes_per_second": link.inBytesPerSecond,
+        "out_bytes_per_second": link.outBytesPerSecond, "round_trip_seconds": link.rttMs.map { $0 / 1000 },
+        "clock_skew_seconds": link.clockSkewMs.map { $0 / 1000 }, "in_flight_bytes": Double(link.inFlightBytes),
+        "topics": Double(link.topics), "blocked_topics": Double(link.blockedTopics), "gaps": Double(link.gaps),
+      ]
+      return figures.map {
+        MetricSample(
+          "meridian_link_\($0)", $1 ?? .nan, labels: [.init("cluster", cluster), .init("remote_cluster", link.to)])
+      }
+    }
+  }
+}

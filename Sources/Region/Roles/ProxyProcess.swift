@@ -1,0 +1,69 @@
+import EventLoops
+import HTTP
+import MetadataStore
+import Ownership
+import Proxy
+import Telemetry
+import Transport
+
+/// One address for a whole region. It keeps nothing, so any number of them may run.
+package struct ProxyProcess: Sendable {
+  package var bindAddress = "0.0.0.0"
+  package var port = 6650
+  package var tlsPort = 6651
+  package var adminPort = 8080
+  package var adminTLSPort: Int?
+  /// Without a certificate there are no TLS ports.
+  package var tls = TLSConfiguration()
+  package var usesTLSWithBrokers = false
+  package var options = ProxyService.Options()
+
+  package init() {}
+
+  /// Returns what runs, when clients are served.
+  package func start(metadata: any MetadataStore, group: any EventLoopGroup, logger: Logger) async throws -> Assembly {
+    try await Assembly.start(logger) { parts in
+      parts.add("the metadata store") {
+        metadata.prepareForShutdown()
+        try await metadata.close()
+      }
+      var (server, client) = (tls, tls)
+      (server.verification, client.clientAuth) = (.none, .none)
+      let front = try tls.certificateChainFile.map { _ in try TLSContext(server, role: .server) }
+      let back = usesTLSWithBrokers ? try TLSContext(client, role: .client) : nil
+      let certificates = CertificateWatch(
+        "the proxy", logger: logger, ends: { [front?.certificateEnd].compactMap { $0 } },
+        {
+          try [front, back].map { try $0?.reloadIfChanged() }.contains(true)
+        })
+      parts.add("the upkeep") { certificates.cancel() }
+      let watch = RegionWatch(metadata, on: group.next(), logger: logger)
+      try await watch.start()
+      parts.add("the watch") { watch.stop() }
+      let service = ProxyService(options, watch: watch, brokerTLS: back, logger: logger)
+      try await open(port, tlsPort, front) { port, tls in
+        let listener = try await service.listen(host: bindAddress, port: port, tls: tls, group: group)
+        parts.add("port \(port)") { await listener.close().settled() }
+      }
+      try await open(adminPort, adminTLSPort, front) { port, tls in
+        let server = try await HTTPServer.start(host: bindAddress, port: port, tls: tls, group: group) {
+          await service.respond(to: $0, on: group.any())
+        }
+        parts.add("port \(port)") { await server.stop() }
+      }
+      return parts
+    }
+  }
+
+  private func open(_ plain: Int, _ secure: Int?, _ tls: TLSContext?, _ listen: (Int, TLSContext?) async throws -> Void)
+    async throws
+  {
+    var ports: [(Int, TLSContext?)] = [(plain, nil)]
+    if let secure, let tls { ports.append((secure, tls)) }
+    for (port, tls) in ports {
+      do { try await listen(port, tls) } catch {
+        throw RegionError("\(bindAddress):\(port) cannot be listened on: \(ErrorText.describe(error))")
+      }
+    }
+  }
+}

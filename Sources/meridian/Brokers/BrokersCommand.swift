@@ -1,0 +1,100 @@
+import Commands
+import JSONCoding
+
+/// `meridian brokers`: the brokers of a region.
+struct BrokersCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "brokers", abstract: "Show and drain the brokers of a region.",
+    discussion: "Example: meridian brokers drain broker-2:8080",
+    subcommands: [List.self, Load.self, Health.self, Drain.self, Undrain.self])
+
+  static let all = AdminCall.get("/meridian/v1/brokers")
+
+  struct Named: AdminTarget {
+    @OptionGroup var options: AdminOptions
+    @Argument(help: "Name of the broker, as `brokers list` shows it.") var broker: String
+    var path: String { "\(BrokersCommand.all.path)/\(AdminSession.escape(broker))" }
+  }
+
+  struct List: AdminVerb {
+    static let configuration = CommandConfiguration.verb("list", "List the brokers.", example: "brokers list")
+    @OptionGroup var target: RegionTarget
+
+    func run(_ session: AdminSession) async throws {
+      try await session.printBrokers(
+        Table("BROKER", "STATE", "LEADER", "BUNDLES", "DOMAIN", "URL"), json: target.options.json
+      ) {
+        [
+          $0["name"].text, $0["state"].text, $0["isLeader"].isTrue ? "yes" : "-", $0["bundles"].text,
+          $0["failureDomain"].text, $0["address"]["serviceURL"].text,
+        ]
+      }
+    }
+  }
+
+  struct Load: AdminVerb {
+    static let configuration = CommandConfiguration.verb(
+      "load", "Show the last load report of each broker.", example: "brokers load")
+    @OptionGroup var target: RegionTarget
+
+    func run(_ session: AdminSession) async throws {
+      let table = Table("BROKER", "CPU", "MEMORY", "BUNDLES", "TOPICS", "CONNECTIONS", "MSG/S", "BYTES/S")
+      try await session.printBrokers(table, json: target.options.json) { broker in
+        let (load, total) = (broker["load"], broker["load"]["total"])
+        let cpu = load["cpu"].doubleValue.map { "\(Int(100 * min(1, max(0, $0))))%" } ?? "-"
+        return [
+          broker["name"].text, cpu, load["memoryBytes"].bytesText, broker["bundles"].text, total["topics"].text,
+          load["connections"].text, total["messagesPerSecond"].text, total["bytesPerSecond"].bytesText,
+        ]
+      }
+    }
+  }
+
+  struct Health: AdminVerb {
+    static let configuration = CommandConfiguration.verb(
+      "health", "Have each broker store and read a message: exit code 0 if all can.", example: "brokers health")
+    @OptionGroup var target: RegionTarget
+
+    func run(_ session: AdminSession) async throws {
+      var (table, states, failed) = (Table("BROKER", "HEALTH"), [String: String](), 0)
+      for name in try await session.send(.get("brokers")).array.map(\.text) {
+        do {
+          states[name] = try await session.send(
+            .get("brokers/health", query: [("brokerId", name), ("details", "true")])
+          ).text
+        } catch {
+          states[name] = "\(error)"
+          failed += 1
+        }
+        table.add(name, states[name] ?? "")
+      }
+      if target.options.json { try JSONOutput.print(states) } else { table.print() }
+      if failed > 0 || states.isEmpty {
+        throw CommandFailure("\(states.count - failed) of \(states.count) brokers are healthy")
+      }
+    }
+  }
+
+  struct Drain: AdminMove {
+    static let configuration = CommandConfiguration.verb(
+      "drain", "Move all topics away from a broker, and keep them away until `undrain`.",
+      example: "brokers drain broker-2:8080")
+    @OptionGroup var target: Named
+    func call() -> AdminCall { .put("\(target.path)/drain") }
+  }
+
+  struct Undrain: AdminChange {
+    static let configuration = CommandConfiguration.verb(
+      "undrain", "Let a drained broker have topics again.", example: "brokers undrain broker-2:8080")
+    @OptionGroup var target: Named
+    func call() -> AdminCall { .delete("\(target.path)/drain") }
+  }
+}
+
+extension AdminSession {
+  fileprivate func printBrokers(_ table: Table, json: Bool, row: (JSONValue) -> [String]) async throws {
+    let brokers = try await send(BrokersCommand.all)
+    if json { return try JSONOutput.print(brokers) }
+    brokers.array.reduce(into: table) { $0.add(row($1)) }.print()
+  }
+}

@@ -1,0 +1,87 @@
+import Commands
+import JSONCoding
+
+/// `meridian bundles`: the hash ranges in which a namespace's topics move between brokers.
+struct BundlesCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "bundles", abstract: "Show, split and move the bundles of a namespace.",
+    discussion: """
+      `namespaces clear-backlog` and `namespaces unsubscribe` take a --bundle too.
+      Example: meridian bundles list demo/orders
+      """, subcommands: [List.self, Topics.self, Split.self, Unload.self, Transfer.self])
+
+  struct Named: AdminTarget {
+    @OptionGroup var options: AdminOptions
+    @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
+    @Argument(help: "Bundle, as `bundles list` shows it.") var bundle: String
+    var path: String { "namespaces/\(namespace.path)/\(AdminSession.escape(bundle))" }
+  }
+
+  struct List: AdminVerb {
+    static let configuration = CommandConfiguration.verb(
+      "list", "List the bundles with their owners.", example: "bundles list demo/orders")
+    @OptionGroup var target: NamespaceTarget
+
+    func run(_ session: AdminSession) async throws {
+      let bounds = try await session.send(.get("\(target.path)/bundles"))["boundaries"].array.map(\.text)
+      let all = try await session.send(.get("/meridian/v1/bundles"))
+      var (table, owners) = (Table("BUNDLE", "OWNER"), [String: JSONValue]())
+      for range in zip(bounds, bounds.dropFirst()).map({ "\($0)_\($1)" }) {
+        owners[range] = all["\(target.namespace.name)/\(range)"]
+        table.add(range, owners[range]?.text ?? "")
+      }
+      if target.options.json { try JSONOutput.print(owners) } else { table.print() }
+    }
+  }
+
+  struct Topics: AdminVerb {
+    static let configuration = CommandConfiguration.verb(
+      "topics", "List the topics of a bundle with their hash positions.",
+      example: "bundles topics demo/orders 0x00000000_0x40000000")
+    @OptionGroup var target: Named
+
+    func run(_ session: AdminSession) async throws {
+      let positions = try await session.send(.get("\(target.path)/topicHashPositions"))["topicHashPositions"]
+      if target.options.json { return try JSONOutput.print(positions) }
+      var table = Table("TOPIC", "POSITION")
+      let rows: [(Int64, String)] = positions.object.map { ($0.value.integerValue ?? 0, $0.key) }
+      for (position, topic) in rows.sorted(by: <) { table.add(topic, "\(position)") }
+      table.print()
+    }
+  }
+
+  struct Split: AdminMove {
+    static let configuration = CommandConfiguration.verb(
+      "split", "Split a bundle, or the LARGEST or HOT one; clients do not notice.",
+      example: "bundles split demo/orders LARGEST")
+    @OptionGroup var target: Named
+    @Option(help: "range_equally_divide, topic_count_equally_divide or flow_or_qps_equally_divide.") var algorithm:
+      String?
+    @Option(help: "Split at this hash position; repeat it for more.") var at: [Int] = []
+    @Flag(help: "Move the parts to other brokers.") var unload = false
+
+    func call() throws -> AdminCall {
+      guard at.isEmpty || algorithm == nil else { throw ValidationError("give --algorithm or --at, not both") }
+      let name = at.isEmpty ? algorithm ?? "" : "specified_positions_divide"
+      return .put(
+        "\(target.path)/split", query: [("splitAlgorithmName", name), ("unload", "\(unload)")],
+        .array(at.map { .integer(Int64($0)) }))
+    }
+  }
+
+  struct Unload: AdminMove {
+    static let configuration = CommandConfiguration.verb(
+      "unload", "Move a bundle to the best other broker.", example: "bundles unload demo/orders 0x00000000_0x40000000")
+    @OptionGroup var target: Named
+    func call() -> AdminCall { .put("\(target.path)/unload") }
+  }
+
+  struct Transfer: AdminMove {
+    static let configuration = CommandConfiguration.verb(
+      "transfer", "Move a bundle to a broker.",
+      example: "bundles transfer demo/orders 0x00000000_0x40000000 --to broker-2:8080")
+    @OptionGroup var target: Named
+    @Option(help: "Name of the broker, as `brokers list` shows it.") var to: String
+    func call() -> AdminCall { .put("\(target.path)/unload", query: [("destinationBroker", to)]) }
+  }
+}

@@ -1,0 +1,93 @@
+import Commands
+import FoundationEssentials
+import Glibc
+import MetadataStore
+import Region
+import Telemetry
+
+/// `meridian metadata`: copies of a region's metadata.
+struct MetadataCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "metadata", abstract: "Back up, restore and move a region's metadata.",
+    discussion: """
+      A store is etcd://host:port[,host:port][/root], or rocksdb:DATA/metadata of a standalone that is stopped.
+      Example: meridian metadata dump --from etcd://127.0.0.1:2379 us.dump
+      """, subcommands: [Dump.self, Restore.self, Migrate.self])
+
+  struct Dump: AsyncParsableCommand {
+    static let configuration = CommandConfiguration.verb(
+      "dump", "Write all metadata to a file; a region on etcd may run meanwhile.",
+      example: "metadata dump --from etcd://127.0.0.1:2379 us.dump")
+    @Option(help: "The store to read.") var from: String
+    @Argument(help: "The file to write.") var file: PathArgument
+    @OptionGroup var tls: MetadataTLSOptions
+
+    func run() async throws {
+      let dump = try await tls.withStore(from, mustExist: true) { try await MetadataDump(of: $0) }
+      // It has the keys of the ledgers.
+      umask(0o077)
+      try Data(dump.file()).write(to: URL(fileURLWithPath: file.path), options: .atomic)
+      print("\(try MetadataCommand.read(file).count) records were written to \(file.path) and read back")
+    }
+  }
+
+  struct Restore: AsyncParsableCommand {
+    static let configuration = CommandConfiguration.verb(
+      "restore", "Fill an empty store from a file.", example: "metadata restore --to etcd://127.0.0.1:2379 us.dump")
+    @Option(help: "The store to fill.") var to: String
+    @Argument(help: "A file of `metadata dump`.") var file: PathArgument
+    @OptionGroup var tls: MetadataTLSOptions
+
+    func run() async throws { try await tls.restore(MetadataCommand.read(file), to) }
+  }
+
+  struct Migrate: AsyncParsableCommand {
+    static let configuration = CommandConfiguration.verb(
+      "migrate", "Copy the metadata of a stopped region into an empty store.",
+      example: "metadata migrate --from rocksdb:data/metadata --to etcd://127.0.0.1:2379")
+    @Option(help: "The store to read.") var from: String
+    @Option(help: "The store to fill.") var to: String
+    @OptionGroup var tls: MetadataTLSOptions
+
+    func run() async throws {
+      let dump = try await tls.withStore(from, mustExist: true) { store in
+        try await MetadataDump.requireStopped(store)
+        return try await MetadataDump(of: store)
+      }
+      try await tls.restore(dump, to)
+    }
+  }
+
+  private static func read(_ file: PathArgument) throws -> MetadataDump {
+    guard let bytes = FileManager.default.contents(atPath: file.path) else {
+      throw CommandFailure("\(file.path) cannot be read")
+    }
+    do { return try MetadataDump(file: Array(bytes)) } catch { throw CommandFailure("\(file.path): \(error)") }
+  }
+}
+
+extension MetadataTLSOptions {
+  fileprivate func restore(_ dump: MetadataDump, _ url: String) async throws {
+    try await withStore(url, mustExist: false) { try await dump.restore(into: $0) }
+    print("\(dump.count) records were written and read back")
+  }
+
+  fileprivate func withStore<Value>(_ url: String, mustExist: Bool, _ body: (any MetadataStore) async throws -> Value)
+    async throws -> Value
+  {
+    // Opening would make one.
+    if mustExist, url.hasPrefix("rocksdb:"),
+      !FileManager.default.fileExists(atPath: String(url.trimmingPrefix("rocksdb:").trimmingPrefix("//")) + "/CURRENT")
+    {
+      throw CommandFailure("there is no store at \(url); that of a standalone is in DATA/metadata")
+    }
+    let logger = try ServerLog.start("metadata", level: "warning")
+    return try await Assembly.start(logger) { parts in
+      let store = try await open(url, logger: logger)
+      parts.add("the metadata store") { try await store.close() }
+      let value = try await body(store)
+      await parts.stop()
+      return value
+    }
+  }
+}

@@ -1,0 +1,18 @@
+import Commands
+import MetadataStore
+import Telemetry
+
+/// How a command without a configuration file reaches an etcd that speaks TLS.
+struct MetadataTLSOptions: ParsableArguments {
+  @Option(help: "Authorities that etcd's certificates must come from (PEM).") var metadataTrust: PathArgument?
+  @Option(help: "Certificate chain that is shown to etcd (PEM).") var metadataCert: PathArgument?
+  @Option(help: "Its private key (PEM).") var metadataKey: PathArgument?
+
+  func open(_ url: String, logger: Logger) async throws -> any MetadataStore {
+    var tls = EtcdConfiguration.TLS()
+    (tls.trustCertsFilePath, tls.certificateFilePath, tls.keyFilePath) = (
+      metadataTrust?.path, metadataCert?.path, metadataKey?.path
+    )
+    return try await MetadataStoreURL.open(url, tls: tls == EtcdConfiguration.TLS() ? nil : tls, logger: logger)
+  }
+}

@@ -1,0 +1,123 @@
+"""docker/region.yaml and docker/machine.yaml in real containers, under load from the host. scripts/test-compose.sh runs this."""
+
+import contextlib
+import os
+import subprocess
+
+import pytest
+import requests
+
+from load import Load
+from meridian import eventually
+from topology import ROOT
+
+IMAGE = os.environ["MERIDIAN_IMAGE"]
+
+
+def call(*command):
+    ended = subprocess.run(
+        list(map(str, command)), cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400
+    )
+    assert ended.returncode == 0, f"{command}: {ended.stdout[-3000:]}{ended.stderr[-3000:]}"
+    return ended.stdout.strip()
+
+
+def mesh(*arguments):
+    return call("docker/mesh.sh", "topologies/active-active", *arguments)
+
+
+@pytest.fixture
+def regions():
+    taken = call("docker", "volume", "ls", "-q", "-f", "name=^meridian-(us_|eu_|cluster-authority)")
+    assert not taken, "there are regions already, whose data this test would delete"
+    try:
+        mesh("up")
+        yield
+    finally:
+        print(mesh("us", "logs", "--tail=30", "broker-1", "broker-2", "proxy"))
+        mesh("down", "-v")
+
+
+def test_two_clusters_lose_nothing_through_faults_and_an_upgrade(regions):
+    def link():
+        return requests.get("http://localhost:18080/meridian/v1/links", timeout=10).json()[0]
+
+    topics = {name: [f"persistent://demo/orders/{name}-{number}" for number in range(8)] for name in ("us", "eu")}
+    brokers, proxy = "pulsar://localhost:16660,localhost:16670", "pulsar://localhost:26650"
+    with Load(brokers, topics["us"]) as us, Load(proxy, topics["eu"]) as eu:
+        stats = [f"http://localhost:18081/admin/v2/{topic.replace('://', '/')}/stats" for topic in us.topics]
+        assert len({requests.get(url, timeout=10).json()["ownerBroker"] for url in stats}) == 2
+        victims = ["etcd-1", "bookie-2", "broker-1"]
+        for service in victims:
+            mesh("us", "kill", service)
+            us.flows()
+        mesh("us", "start", *victims)
+        mesh("cut", "us", "eu")
+        eventually(
+            lambda: link()["state"] == "down" and link()["behindMessages"] > 0, within=60, what="the link is down"
+        )
+        mesh("heal", "us", "eu")
+        eventually(lambda: link()["state"] == "ok", within=90, what="the link has caught up")
+        mesh("roll", "us")
+    for load in (us, eu):
+        load.verify(brokers)
+        load.verify(proxy)
+    assert "eu" in eventually(lambda: mesh("us", "run", "--rm", "meridian", "lag"))
+    assert "OK" in eventually(lambda: mesh("lag"))
+
+
+def test_a_region_on_three_machines_loses_one(tmp_path):
+    has_plugin = subprocess.run(["docker", "compose", "version"], capture_output=True).returncode == 0
+    names = [f"meridian-machine-{os.getpid()}-{number}" for number in range(3)]
+    certs = tmp_path / "certs"
+
+    def compose(name, *arguments):
+        program = ["docker", "compose"] if has_plugin else ["docker-compose"]
+        return call(*program, "-p", name, "-f", "docker/machine.yaml", "--env-file", tmp_path / name, *arguments)
+
+    def meridian(*arguments):
+        return call("docker", "exec", names[2], "timeout", 90, "meridian", *arguments)
+
+    with contextlib.ExitStack() as stack:
+        network = call("docker", "network", "create", "--internal", names[0])
+        stack.callback(call, "docker", "network", "rm", network)
+        for name in names:
+            call(
+                "docker",
+                "run",
+                "-d",
+                "--name",
+                name,
+                "--network",
+                network,
+                "--no-healthcheck",
+                "--entrypoint=sleep",
+                IMAGE,
+                900,
+            )
+            stack.callback(call, "docker", "rm", "-fv", name)
+        addresses = call(
+            "docker", "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", *names
+        ).split()
+        meridian("certs", "create-ca")
+        meridian("certs", "issue", "us", "--ip", ",".join(addresses), "--output", "/data/own")
+        call("docker", "cp", f"{names[2]}:/data/own", certs)
+        call("chmod", "-R", "a+rX", certs)
+        for name, address in zip(names, addresses):
+            (tmp_path / name).write_text(
+                f"REGION=us\nADDRESS={address}\nCERTS={certs}\nNETWORK_MODE=container:{name}\nCOMPOSE_PROFILES=etcd,bookie,broker,proxy\n"
+                + "".join(f"MACHINE_{number}={one}\n" for number, one in enumerate(addresses, 1))
+            )
+            stack.callback(compose, name, "down", "-v", "-t", 0)
+            compose(name, "up", "-d")
+        admin, service = f"--admin-url=http://{addresses[2]}:7080", f"--service-url=pulsar://{addresses[2]}:7650"
+        eventually(lambda: meridian("brokers", "health", admin).count("8080  ok") == 3, within=90, every=1)
+        meridian("namespaces", "set-retention", "public/default", "--time=1d", "--size=1G", admin)
+        meridian("topics", "create-partitioned-topic", "t", "-p", 8, admin)
+        meridian("produce", "t", *range(100), "--no-batching", service)
+        # As when its power fails: nothing is closed.
+        call("docker", "network", "disconnect", network, names[0])
+        eventually(lambda: addresses[0] not in meridian("brokers", "list", admin), within=60, every=1)
+        meridian("produce", "t", *range(100, 200), "--no-batching", service)
+        read = meridian("consume", "t", "-s", "s", "--from=earliest", "-n", 200, service)
+        assert sorted(map(int, read.split())) == list(range(200))

@@ -1,0 +1,48 @@
+# For `promtool test rules`: each series is well for ten minutes, and then it is not.
+rule_files: [../../docker/observability/prometheus/alerts.yml]
+tests:
+  - interval: 1m
+    input_series: [{ series: 'up{job="broker"}', values: "1+0x10 0 0 0 0 0 0 0" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="ProcessDown", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_broker_has_session', values: "1+0x10 0 0 0 0 0 0 0" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="BrokerWithoutSession", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_region_bundles_without_owner', values: "0+0x10 1 1 1 1 1 1 1" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="BundlesWithoutOwner", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_link_up', values: "1+0x10 0 0 0 0 0 0 0" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="LinkDown", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_link_blocked_topics', values: "0+0x10 1 1 1 1 1 1 1" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="LinkBlocked", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_link_behind_seconds', values: "60+0x10 NaN NaN NaN NaN NaN NaN NaN" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="LinkBehindOrUnknown", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'bookie_SERVER_STATUS', values: "1+0x10 0 0 0 0 0 0 0" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="BookieReadOnly", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'bookie_ledger_dir_usage', values: "80+0x10 90 90 90 90 90 90 90" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="BookieDiskFills", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_certificate_expiry_timestamp_seconds', values: "9000000+0x10 900000 900000 900000 900000 900000 900000 900000" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="CertificateEnds", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }

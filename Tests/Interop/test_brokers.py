@@ -1,0 +1,285 @@
+"""A region of several brokers as processes, with the real client."""
+
+import json
+import os
+import signal
+import time
+import zlib
+
+import pulsar
+import pytest
+
+from load import Load, connect
+from meridian import BINARY, Region, eventually
+from processes import Cluster, run
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("cluster"), loadBalancerNamespaceBundleMaxTopics=12) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def space(cluster, request):
+    """A namespace of this test alone, with two bundles at each broker."""
+    name = f"public/{request.node.name}"
+    cluster.admin("PUT", f"namespaces/{name}")
+    for number, bundle in enumerate(owners(cluster, name)):
+        cluster.cli("bundles", "transfer", name, bundle, "--to", cluster.names[number % 2])
+    return name
+
+
+def owners(cluster, space):
+    return json.loads(cluster.cli("bundles", "list", space, "--json"))
+
+
+def topics(space, domain="persistent"):
+    """One in each of four bundles."""
+    found = {zlib.crc32(name.encode()) >> 30: name for name in (f"{domain}://{space}/t{n}" for n in range(100))}
+    return [found[bundle] for bundle in range(4)]
+
+
+def path(topic):
+    return topic.replace("://", "/")
+
+
+def test_each_broker_leads_to_the_owner(cluster, space):
+    assert [[cluster.owner(topic, at) for topic in topics(space)] for at in (0, 1)] == [[0, 1, 0, 1]] * 2
+    far = path(topics(space)[1])
+    cluster.admin("PUT", far)
+    answer = cluster.call("GET", f"{far}/stats?excludeConsumers=true", allow_redirects=False)
+    assert answer.status_code == 307
+    assert answer.headers["Location"] == f"http://{cluster.names[1]}/admin/v2/{far}/stats?excludeConsumers=true"
+    assert cluster.call("PUT", far).status_code == 409
+    assert topics(space)[1] in cluster.call("GET", "/metrics?scope=region").text
+    assert topics(space)[1] in cluster.admin("GET", "broker-stats/topics?scope=region")[space]
+    assert cluster.admin("GET", "brokers") == sorted(cluster.names)
+    assert json.loads(cluster.cli("brokers", "health", "--json")) == dict.fromkeys(cluster.names, "ok")
+
+
+def test_a_partitioned_topic_is_administered_from_any_broker(cluster, space):
+    topic = f"persistent://{space}/p"
+    base = path(topic)
+    cluster.admin("PUT", f"{base}/partitions", 4)
+    cluster.admin("PUT", f"{base}/subscription/s", at=1)
+    cluster.admin("POST", f"{base}/partitions", 8)
+    assert {cluster.owner(f"{topic}-partition-{n}") for n in range(8)} == {0, 1}
+    client = connect(cluster.url)
+    producer = client.create_producer(topic, batching_enabled=False)
+    for _ in range(16):
+        producer.send(b"x")
+
+    def backlog(at):
+        return cluster.admin("GET", f"{base}/partitioned-stats", at=at)["subscriptions"]["s"]["msgBacklog"]
+
+    assert backlog(0) == backlog(1) == 16
+    cluster.admin("POST", f"{base}/subscription/s/skip_all")
+    assert backlog(1) == 0
+    cluster.admin("POST", f"{base}/subscription/s/resetcursor/0", at=1)
+    assert backlog(0) == 16
+    bundle = next(iter(owners(cluster, space)))
+    inside = json.loads(cluster.cli("bundles", "topics", space, bundle, "--json"))
+    cluster.admin("POST", f"namespaces/{space}/{bundle}/clearBacklog", at=1)
+    assert inside and backlog(0) == 16 - 2 * len(inside)
+    assert len(cluster.admin("GET", f"{base}/partitioned-internalStats")["partitions"]) == 8
+    assert cluster.call("DELETE", f"{base}/partitions").status_code == 412
+    client.close()
+    cluster.admin("DELETE", f"{base}/subscription/s")
+    cluster.admin("DELETE", f"{base}/partitions", at=1)
+    assert cluster.admin("GET", f"namespaces/{space}/topics") == []
+
+
+def test_a_namespace_is_deleted_at_all_brokers(cluster, space):
+    names = topics(space) + topics(space, "non-persistent")
+    for at in (0, 1):
+        for name in names:
+            cluster.admin("PUT", path(name), at=at)
+        assert cluster.admin("GET", f"namespaces/{space}/topics?mode=ALL", at=at) == sorted(names)
+        assert cluster.call("DELETE", f"namespaces/{space}", at=at).status_code == 409
+        cluster.admin("DELETE", f"namespaces/{space}?force=true", at=at)
+        cluster.admin("PUT", f"namespaces/{space}", at=at)
+        assert cluster.admin("GET", f"namespaces/{space}/topics?mode=ALL", at=at) == []
+
+
+def test_splits_drains_and_restarts_repeat_nothing_even_without_deduplication(cluster, space):
+    cluster.admin("POST", f"namespaces/{space}/deduplication", False)
+    with Load(cluster.url, topics(space)) as load:
+        cluster.cli("bundles", "split", space, "0x00000000_0x40000000", "--at", 16, "--at", 32)
+        cluster.cli("bundles", "split", space, "0x40000000_0x80000000", "--unload")
+        assert len(owners(cluster, space)) == 7
+        cluster.cli("brokers", "drain", cluster.names[0])
+        assert set(owners(cluster, space).values()) == {cluster.names[1]} and "drained" in cluster.cli(
+            "brokers", "list"
+        )
+        assert "No other broker" in cluster.cli("brokers", "drain", cluster.names[1], code=1)
+        cluster.cli("brokers", "undrain", cluster.names[0])
+        for broker in (1, 0):
+            load.flows()
+            assert cluster.end(broker, signal.SIGTERM) == 0
+            load.flows()
+            cluster.start(broker)
+            eventually(cluster.serves)
+    load.verify(cluster.url)
+
+
+def test_a_bundle_with_too_many_topics_is_split(cluster):
+    cluster.admin("PUT", "namespaces/public/crowded?bundles=1")
+    cluster.admin("PUT", "persistent/public/crowded/p/partitions", 16)
+    eventually(lambda: len(owners(cluster, "public/crowded")) == 2)
+    cluster.cli("bundles", "split", "public/crowded", "LARGEST", "--algorithm", "topic_count_equally_divide")
+    sizes = [
+        len(json.loads(cluster.cli("bundles", "topics", "public/crowded", b, "--json")))
+        for b in owners(cluster, "public/crowded")
+    ]
+    assert sorted(sizes) == [4, 4, 8]
+
+
+def test_rules_of_placement_take_effect(cluster, space):
+    base = "clusters/us/namespaceIsolationPolicies"
+    failover = {"policy_type": "min_available", "parameters": {"min_limit": "1", "usage_threshold": "80"}}
+    policy = {"namespaces": [space], "primary": [cluster.names[1]], "auto_failover_policy": failover}
+    assert cluster.call("POST", f"{base}/own", policy | {"primary": ["("]}).status_code == 400
+    cluster.admin("POST", f"{base}/own", policy)
+    eventually(lambda: set(owners(cluster, space).values()) == {cluster.names[1]})
+    eventually(lambda: set(owners(cluster, "public/default").values()) == {cluster.names[0]})
+    assert cluster.admin("GET", f"{base}/brokers/{cluster.names[1]}")["primary"]
+    cluster.admin("DELETE", f"{base}/own")
+    cluster.admin("POST", "clusters/us/failureDomains/a", {"brokers": cluster.names})
+    assert cluster.call("POST", "clusters/us/failureDomains/b", {"brokers": cluster.names}).status_code == 409
+    cluster.admin("POST", "bookies/racks-info/bookie-1?group=default", {"rack": "r9"})
+    eventually(lambda: cluster.admin("GET", "bookies/racks-info/bookie-1", at=1)["rack"] == "/r9")
+
+
+def test_topics_of_a_killed_broker_serve_within_five_seconds(cluster, space):
+    with Load(cluster.url, topics(space)) as load:
+        cluster.end(1, signal.SIGKILL)
+        killed = time.monotonic()
+        eventually(lambda: all(cluster.call("GET", f"{path(topic)}/stats").ok for topic in load.topics))
+        took = time.monotonic() - killed
+        load.flows()
+        cluster.start(1)
+        eventually(cluster.serves)
+    load.verify(cluster.url)
+    assert took < 5
+
+
+def test_a_broker_that_stood_still_neither_acknowledges_nor_delivers(cluster, space):
+    topic = topics(space)[1]
+    first, second = (connect(f"pulsar://127.0.0.1:{cluster.ports[0][0]}") for _ in range(2))
+    stale = first.subscribe(topic, "s", consumer_type=pulsar.ConsumerType.Shared, receiver_queue_size=1)
+    producer = first.create_producer(topic, batching_enabled=False)
+    for text in (b"a", b"b", b"c"):
+        producer.send(text)
+    cluster.running[1].send_signal(signal.SIGSTOP)
+    try:
+        # Its permit for `b`, and this message, wait in the socket.
+        assert stale.receive(20_000).data() == b"a"
+        producer.send_async(b"late", lambda *_: None)
+        eventually(lambda: cluster.owner(topic) == 0)
+        second.create_producer(topic).send(b"d")
+        cluster.admin("POST", f"{path(topic)}/subscription/s/skip_all")
+    finally:
+        cluster.running[1].send_signal(signal.SIGCONT)
+    assert stale.receive(30_000).data() == b"late"
+    reader = second.create_reader(topic, pulsar.MessageId.earliest)
+    assert [reader.read_next(20_000).data() for _ in range(5)] == [b"a", b"b", b"c", b"d", b"late"]
+    first.close()
+    second.close()
+    eventually(cluster.serves)
+
+
+def test_a_region_outlives_a_long_loss_of_etcd(cluster, space):
+    with Load(cluster.url, topics(space)) as load:
+        cluster.end("etcd", signal.SIGKILL)
+        load.flows()
+        eventually(lambda: all("no session" in cluster.call("GET", "brokers/ready", at=at).text for at in (0, 1)))
+        cluster.start("etcd")
+        load.flows()
+    load.verify(cluster.url)
+
+
+def test_a_standalone_becomes_a_cluster_and_is_restored_from_a_dump(tmp_path):
+    region = Region(tmp_path / "one", "us").start()
+    try:
+        run("produce", "t", "a", "b", "--service-url", region.url)
+    finally:
+        region.stop()
+    cluster, data, dump = Cluster(tmp_path, brokers=1), tmp_path / "one/data", tmp_path / "us.dump"
+    for number in (1, 2, 3):
+        (data / f"bookie-{number}").rename(tmp_path / f"bookie-{number}")
+    cluster.start("etcd")
+    del cluster.commands["etcd"]
+
+    def read(count):
+        return run("consume", "t", "--from", "earliest", "-n", count, "--service-url", cluster.url).split()
+
+    try:
+        run("metadata", "migrate", "--from", f"rocksdb:{data}/metadata", "--to", cluster.metadata)
+        cluster.up()
+        run("produce", "t", "c", "--service-url", cluster.url)
+        assert read(3) == ["a", "b", "c"]
+        run("metadata", "dump", "--from", cluster.metadata, dump)
+        assert dump.stat().st_mode & 0o077 == 0
+        assert "stop the region" in run("metadata", "restore", "--to", cluster.metadata, dump, code=1)
+        assert "other metadata" in run("metadata", "restore", "--to", f"rocksdb:{data}/metadata", dump, code=1)
+        run("metadata", "restore", "--to", f"rocksdb:{tmp_path}/copy", dump)
+        run("metadata", "restore", "--to", cluster.metadata + "-again", dump)
+        for name, command in cluster.commands.items():
+            cluster.end(name, signal.SIGKILL)
+            command[command.index(cluster.metadata)] += "-again"
+        cluster.up()
+        run("produce", "t", "d", "--service-url", cluster.url)
+        assert read(4) == ["a", "b", "c", "d"]
+        dump.write_bytes(dump.read_bytes()[:-40])
+        assert "cut short" in run("metadata", "restore", "--to", cluster.metadata + "-third", dump, code=1)
+    finally:
+        cluster.down()
+
+
+@pytest.mark.skipif(
+    "MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER names no binary of a version with one broker"
+)
+def test_upgrade_and_rollback_under_load(tmp_path):
+    earlier = os.environ["MERIDIAN_EARLIER"]
+    cluster = Cluster(tmp_path)
+    bookies = [f"bookie-{number}" for number in (1, 2, 3)]
+    for name in [0, *bookies]:
+        cluster.commands[name][0] = earlier
+    # The first version knows none of the file's keys.
+    del cluster.commands[0][-4:-2]
+
+    def roll_bookies(binary):
+        for name in bookies:
+            starts = cluster.log(name).count(f"bookie {name} serves")
+            cluster.end(name, signal.SIGTERM)
+            cluster.commands[name][0] = binary
+            cluster.start(name)
+            eventually(lambda: cluster.log(name).count(f"bookie {name} serves") > starts)
+            load.flows()
+
+    try:
+        for name in ["etcd", *bookies, 0]:
+            cluster.start(name)
+        eventually(lambda: cluster.is_healthy(0), within=60)
+        cluster.admin("POST", "namespaces/public/default/deduplication", True)
+        cluster.admin(
+            "POST", "namespaces/public/default/retention", {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
+        )
+        run("produce", "striped", *range(3000), "--no-batching", "--service-url", cluster.url)
+        with Load(cluster.url, topics("public/default")) as load:
+            cluster.start(1)
+            eventually(lambda: "serves a region alone" in cluster.call("GET", "brokers/ready", at=1).text)
+            cluster.end(0, signal.SIGTERM)
+            load.flows()
+            read = run("consume", "striped", "--from", "earliest", "-n", 3000, "--service-url", cluster.url)
+            assert list(map(int, read.split())) == list(range(3000))
+            roll_bookies(BINARY)
+            cluster.start(0)
+            eventually(lambda: f"waiting for the end of the broker {cluster.names[1]}" in cluster.log(0))
+            cluster.end(1, signal.SIGTERM)
+            load.flows()
+            roll_bookies(earlier)
+        load.verify(cluster.url)
+    finally:
+        cluster.down()

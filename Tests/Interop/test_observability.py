@@ -1,0 +1,152 @@
+"""Dashboards and alerts against a real Prometheus that scrapes a region under load; logs; `meridian doctor`."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+
+import pytest
+import requests
+
+from load import Load
+from meridian import Region, eventually, free_ports
+from processes import Cluster, run
+from topology import ROOT
+
+SHIPPED = ROOT / "docker/observability"
+# What Pulsar's dashboards plot and no process here has: docs/monitoring.md says why.
+ABSENT = re.compile(
+    r"node_|zookeeper|directMemory|thread_executor|FORCE_WRITE_QUEUE|bookie_entries_count|READ_ENTRY\{|pulsar_proxy_\w*(requests|ops)_total"
+)
+needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
+
+
+@pytest.fixture(scope="module")
+def regions(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("observed")
+    run("certs", "create-ca", "--dir", directory)
+
+    def tls(name):
+        run("certs", "issue", name, "--dir", directory, "--if-due")
+        return [
+            f"--tls-cert={directory}/{name}.crt",
+            f"--tls-key={directory}/{name}.key",
+            f"--tls-trust={directory}/ca.crt",
+        ]
+
+    us = Cluster(
+        directory,
+        exposeConsumerLevelMetricsInPrometheus=True,
+        loadBalancerOverrideBrokerNicSpeedGbps=10,
+        metadataStoreSessionTimeoutMillis=10_000,
+    )
+    for broker in (0, 1):
+        us.commands[broker] = ["env", "MERIDIAN_LOG_FORMAT=json", *us.commands[broker], *tls("us")]
+    (directory / "eu.conf").write_text(
+        "exposeTopicLevelMetricsInPrometheus=false\ndefaultRetentionTimeInMinutes=-1\ndefaultRetentionSizeInMB=-1\n"
+    )
+    eu = Region(directory / "eu", "eu")
+    try:
+        eu.start(*tls("eu"), f"--config={directory}/eu.conf")
+        with us:
+            run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}")
+            with Load(us.url, [f"persistent://demo/orders/t{number}" for number in range(8)]) as load:
+                consumer = load.client.subscribe(load.topics[0], "s")
+                consumer.receive(20_000)
+                yield us, eu
+            load.verify(eu.url)
+    finally:
+        eu.stop()
+
+
+@pytest.fixture(scope="module")
+def prometheus(regions):
+    us, port = regions[0], free_ports(1)[0]
+    text = (SHIPPED / "prometheus/prometheus.yml").read_text().replace("15s", "1s").replace(', "bookie-4:8000"', "")
+    targets = {f"broker-{n}:8080": ports[2] for n, ports in enumerate(us.ports, 1)} | {
+        "proxy:8080": us.proxy("proxy")[2]
+    }
+    for name, own in (targets | {f"bookie-{n}:8000": own for n, own in enumerate(us.http_ports, 1)}).items():
+        text = text.replace(name, f"127.0.0.1:{own}")
+    (us.directory / "prometheus.yml").write_text(text)
+    shutil.copy(SHIPPED / "prometheus/alerts.yml", us.directory)
+    us.commands["prometheus"] = [
+        "prometheus",
+        f"--config.file={us.directory}/prometheus.yml",
+        f"--storage.tsdb.path={us.directory}/series",
+        f"--web.listen-address=127.0.0.1:{port}",
+    ]
+    us.start("prometheus")
+
+    def ask(query):
+        return requests.post(f"http://127.0.0.1:{port}/api/v1/query", {"query": query}, timeout=10).json()["data"][
+            "result"
+        ]
+
+    eventually(lambda: len(ask("sum_over_time(up[1m]) >= 3")) == 6, within=60, every=0.5, what="all are scraped")
+    return ask
+
+
+def queries(directory):
+    found = set()
+    for file in pathlib.Path(directory).glob("*.json"):
+        json.loads(file.read_text(), object_hook=lambda fields: found.add(fields.get("expr")))
+    assert len(found) > 20
+    return sorted(filter(None, found))
+
+
+@needs_prometheus
+def test_each_alert_fires_when_it_should():
+    subprocess.run(
+        ["promtool", "test", "rules", "alerts.yml"], cwd=pathlib.Path(__file__).parent, check=True, timeout=60
+    )
+
+
+@needs_prometheus
+def test_no_panel_is_empty(prometheus):
+    watched = re.findall(r"expr: (\w+)", (SHIPPED / "prometheus/alerts.yml").read_text())
+    assert [query for query in queries(SHIPPED / "grafana/dashboards") + watched if not prometheus(query)] == []
+    assert prometheus("sum(pulsar_entry_size_le_128) > 10") and not prometheus("pulsar_entry_size_le_1_kb > 0")
+
+
+@needs_prometheus
+@pytest.mark.skipif("PULSAR_DASHBOARDS" not in os.environ, reason="PULSAR_DASHBOARDS names no directory")
+def test_pulsars_dashboards_have_data(prometheus):
+    def filled(query):
+        return re.sub(r'=~?"[^"]*\$[^"]*"', '=~".+"', re.sub(r"\$__\w*interval", "1m", query))
+
+    wanted = [query for query in queries(os.environ["PULSAR_DASHBOARDS"]) if not ABSENT.search(query)]
+    assert [query for query in wanted if not prometheus(filled(query))] == []
+
+
+def test_metrics_can_be_by_namespace(regions):
+    def sums():
+        text = requests.get(regions[1].admin_url + "/metrics", timeout=10).text
+        return "topic=" not in text and re.findall(
+            r'pulsar_in_messages_total\{cluster="eu",namespace="demo/orders"\} [1-9]', text
+        )
+
+    assert len(eventually(sums)) == 1
+
+
+def test_a_log_in_json_keeps_text_as_text(regions):
+    us = regions[0]
+    us.admin("PUT", "namespaces/demo/orders/property/k/%22%0A%5C")
+    lines = [json.loads(line) for line in us.log(0).splitlines() if line.startswith("{")]
+    assert any(line["message"].endswith('/k/"\n\\') for line in lines) and any(
+        line.get("link") == "us->eu" for line in lines
+    )
+
+
+def test_lag_and_doctor_know_all_brokers(regions):
+    us, eu = regions
+    doctor = ["doctor", "--admin-url", f"http://{us.names[0]}", "--admin-url", eu.admin_url]
+    assert [us.admin("GET", "/meridian/v1/links", at=at)[0]["topics"] for at in (0, 1)] == [8, 8]
+    assert "FAIL" not in eventually(lambda: run(*doctor))
+    us.end(1, signal.SIGKILL)
+    link = us.admin("GET", "/meridian/v1/links")[0]
+    assert "behindMessages" not in link and f"no answer from broker {us.names[1]}" in link["reason"]
+    assert f"{us.names[1]}, names and ports: Clients here cannot use this broker" in run(*doctor, code=1)
