@@ -66,7 +66,7 @@ class Load:
                 )
                 assert not self.errors
         finally:
-            self.client.shutdown()
+            self.client.close()
 
     def verify(self, url, **options):
         """Each message is there once, in order."""

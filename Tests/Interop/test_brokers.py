@@ -246,8 +246,6 @@ def test_upgrade_and_rollback_under_load(tmp_path):
     bookies = [f"bookie-{number}" for number in (1, 2, 3)]
     for name in [0, *bookies]:
         cluster.commands[name][0] = earlier
-    # The first version knows none of the file's keys.
-    del cluster.commands[0][-4:-2]
 
     def roll_bookies(binary):
         for name in bookies:
@@ -262,10 +260,6 @@ def test_upgrade_and_rollback_under_load(tmp_path):
         for name in ["etcd", *bookies, 0]:
             cluster.start(name)
         eventually(lambda: cluster.is_healthy(0), within=60)
-        cluster.admin("POST", "namespaces/public/default/deduplication", True)
-        cluster.admin(
-            "POST", "namespaces/public/default/retention", {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
-        )
         run("produce", "striped", *range(3000), "--no-batching", "--service-url", cluster.url)
         with Load(cluster.url, topics("public/default")) as load:
             cluster.start(1)

@@ -52,7 +52,7 @@ def test_a_region_starts_from_pulsars_file(tmp_path):
         exchange(client.create_producer("stock"), consumer, range(10))
         client.close()
         ignored = [line for line in log.read_text().splitlines() if "do nothing here" in line]
-        assert len(ignored) == 1 and "loadBalancerEnabled" in ignored[0] and "webServicePort," not in ignored[0]
+        assert len(ignored) == 1 and "loadManagerClassName" in ignored[0] and "webServicePort," not in ignored[0]
     finally:
         region.send_signal(signal.SIGTERM)
         assert region.wait(30) == 0

@@ -19,7 +19,8 @@ from topology import ROOT
 SHIPPED = ROOT / "docker/observability"
 # What Pulsar's dashboards plot and no process here has: docs/monitoring.md says why.
 ABSENT = re.compile(
-    r"node_|zookeeper|directMemory|thread_executor|FORCE_WRITE_QUEUE|bookie_entries_count|READ_ENTRY\{|pulsar_proxy_\w*(requests|ops)_total"
+    r"node_|container_|jetty_|zookeeper|SERVER_STATUS.* == 0|"
+    r"directMemory|thread_executor|FORCE_WRITE_QUEUE|bookie_entries_count|READ_ENTRY\{|pulsar_proxy_\w*(requests|ops)_total"
 )
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
@@ -119,7 +120,8 @@ def test_pulsars_dashboards_have_data(prometheus):
         return re.sub(r'=~?"[^"]*\$[^"]*"', '=~".+"', re.sub(r"\$__\w*interval", "1m", query))
 
     wanted = [query for query in queries(os.environ["PULSAR_DASHBOARDS"]) if not ABSENT.search(query)]
-    assert [query for query in wanted if not prometheus(filled(query))] == []
+    empty = [query for query in wanted if not prometheus(filled(query))]
+    assert not empty, "\n".join(empty)
 
 
 def test_metrics_can_be_by_namespace(regions):

@@ -82,6 +82,7 @@ extension MetricsBuilder {
     latency("bookie_read_locations_index_time", figures.indexReadLatency, labels)
     latency("bookie_read_entrylog_time", figures.readAheadLatency, labels)
     latency("bookie_readahead_time", figures.readAheadLatency, labels)
+    totals("bookie_read_entry", sum: nil, count: figures.reads, good)
     let batches = figures.readAheadLatency.count
     totals("bookie_readahead_batch_count", sum: Double(figures.readAheadEntries), count: batches, good)
     totals("bookie_readahead_batch_size", sum: Double(figures.readAheadBytes), count: batches, good)

@@ -10,18 +10,21 @@ import PulsarWire
 extension Link {
   /// Finds the remote broker that owns a topic and connects to it. Call it on `loop`; the result is on `loop`.
   ///
-  /// - Parameter last: which one had the topic's last stream. If the link leads to it, it is not asked for the owner: that would
-  ///     take a round trip.
+  /// - Parameter last: the connection of the topic's last stream. A lookup takes a round trip, so that broker is tried first, unless it
+  ///     is one of several and the stream has ended by itself: then the topic has probably moved.
   func owner(
-    of topic: TopicName, last: ServiceAddress? = nil, on loop: any EventLoop
+    of topic: TopicName, last: PulsarConnection? = nil, on loop: any EventLoop
   ) -> EventLoopFuture<PulsarConnection> {
     loop.assertInEventLoop()
     do throws(LinkError) {
       let (endpoint, connections) = try entrance(on: loop)
-      return connections.connection(to: endpoint.target.address, options: endpoint.options)
+      let known = last.flatMap {
+        $0.address == endpoint.target.address || !$0.isActive && connections.hasReached($0.address) ? $0.address : nil
+      }
+      return connections.connection(to: known ?? endpoint.target.address, options: endpoint.options)
         .flatMap { [self] seed in
           do { try verify(seed) } catch { return loop.makeFailedFuture(error) }
-          if seed.peer != nil, seed.address == last { return loop.makeSucceededFuture(seed) }
+          if seed.peer != nil, known != nil { return loop.makeSucceededFuture(seed) }
           return lookUp(topic, at: seed, isAuthoritative: false, endpoint, connections, attemptsLeft: 8)
         }
     } catch {
@@ -57,8 +60,7 @@ extension Link {
           return loop.makeFailedFuture(LinkError("it names no \(security)address for the owner of the topic"))
         }
         let owner =
-          address == connection.address
-          ? loop.makeSucceededFuture(connection) : connections.connection(to: address, options: endpoint.options)
+          connections.connection(to: address, options: endpoint.options)
         if response.response == .connect {
           return owner.flatMapThrowing { owner in
             try self.verify(owner)

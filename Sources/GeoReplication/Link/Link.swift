@@ -96,6 +96,7 @@ final class Link: @unchecked Sendable {
     eventLoop.execute { [self] in
       guard policies.cachedCluster(remote) != record else { return }
       closeSpares()
+      onEachLoop { $0.forgetBrokers() }
       perform(state.addressChanged())
     }
   }

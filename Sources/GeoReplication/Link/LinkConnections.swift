@@ -29,6 +29,9 @@ final class LinkConnections: @unchecked Sendable {
   /// What takes their place if they stand still and are given up.
   private var spares: [ServiceAddress: Entrance] = [:]
 
+  /// The brokers that streams have been connected to.
+  private var reached: Set<ServiceAddress> = []
+
   init(eventLoop: any EventLoop, logger: Logger) {
     self.eventLoop = eventLoop
     self.logger = logger
@@ -43,8 +46,17 @@ final class LinkConnections: @unchecked Sendable {
     return entrance.promise.futureResult
   }
 
-  /// Begins to connect before it is known whether the link will stand.
-  func prepare(to address: ServiceAddress, options: ConnectionOptions) {
+  func hasReached(_ address: ServiceAddress) -> Bool { reached.contains(address) }
+
+  /// The region has another address.
+  func forgetBrokers() { reached = [] }
+
+  /// Begins to connect before it is known whether the link will stand: to the region, and to the brokers that it has named.
+  func prepare(to region: ServiceAddress, options: ConnectionOptions) {
+    for address in reached.union([region]) { prepare(address, options) }
+  }
+
+  private func prepare(_ address: ServiceAddress, _ options: ConnectionOptions) {
     var entrance = entrance(address)
     if entrance.isDecided {
       if spares[address] == nil {
@@ -74,6 +86,7 @@ final class LinkConnections: @unchecked Sendable {
         guard !entrance.isDecided else { return connection.close(.connection("it is not needed any more")) }
         entrance.isDecided = true
         entrance.connection = connection
+        self.reached.insert(address)
         connection.onPong = { [weak entrance] _, _ in entrance?.isSilent = false }
         connection.closeFuture.whenComplete { _ in self.forget(address, entrance) }
         entrance.promise.succeed(connection)

@@ -37,7 +37,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   var hasBegun: Bool
   /// What an operator has ordered to pass over.
   var pendingSkip: PendingSkip?
-  private var owner: ServiceAddress?
+  private var owner: PulsarConnection?
   private var retryTimer: Scheduled<Void>?
   private var isStopped = false
   private var reportedInFlight = 0
@@ -189,7 +189,9 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     link.owner(of: topic.name, last: owner, on: eventLoop).whenComplete { [weak self] result in
       guard let self, isOpening(epoch) else { return }
       switch result {
-      case .failure(let error): fail(epoch, ErrorText.describe(error))
+      case .failure(let error):
+        if link.status.isUp { owner = nil }
+        fail(epoch, ErrorText.describe(error))
       case .success(let connection):
         let stream = ReplicatorStream(epoch: epoch, connection: connection, replicator: self)
         self.stream = stream
@@ -209,7 +211,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
             }
             skipUnseen(epoch) { self.fail(epoch, ErrorText.describe(error)) }
           case .success(let stamp):
-            owner = connection.address
+            owner = connection
             verify(stamp, of: stream)
           }
         }

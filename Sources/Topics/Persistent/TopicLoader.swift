@@ -143,7 +143,7 @@ package struct TopicLoader: Sendable {
     var position = markDelete
     if let attachment {
       guard let saved = TopicProgress(maximumProducers: limit, snapshot: attachment) else {
-        throw BrokerError(.persistence, "The deduplication snapshot of \(log.name) is damaged")
+        throw BrokerError(.persistence, "The deduplication snapshot of \(log.name) is damaged, or of a later version")
       }
       progress = saved
     }

@@ -53,7 +53,7 @@ import Testing
     ),
     (
       "regions:\n  us: { pulsr: 1 }",
-      "mesh.yaml, line 2: unknown key `pulsr` in region us; known are pulsar, pulsarTls, admin"
+      "mesh.yaml, line 2: unknown key `pulsr` in region us; known are pulsar, pulsarTls, admin, brokers, bookies"
     ),
     (
       "regions:\n  us:\nlink: []",

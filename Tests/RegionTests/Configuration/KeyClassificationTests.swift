@@ -66,7 +66,7 @@ import Testing
     let ports = try KeyClassification.explain("bindAddress")
     #expect(ports.map(\.roles) == [[.standalone, .broker], [.bookie]])
     #expect(ports.first?.standard == "0.0.0.0")
-    #expect(try KeyClassification.explain("loadBalancerEnabled").count == 1)
+    #expect(try KeyClassification.explain("loadManagerClassName").count == 1)
     #expect { try KeyClassification.explain("brokerServicePrt") } throws: { "\($0)".contains("`brokerServicePort`") }
   }
 

@@ -36,7 +36,7 @@ import Testing
     #expect(region.broker.managedLedgerDefaultEnsembleSize == 1 && region.broker.managedLedgerCacheSize == 256 << 20)
     #expect(region.broker.backlogQuotaDefaultLimitBytes == 10 << 30 && !region.broker.forceDeleteNamespaceAllowed)
     #expect(region.storage.bookie.diskUsageThreshold == 0.99 && region.storage.bookie.flushInterval == .seconds(60))
-    #expect(region.keysWithoutMeaning.contains("loadBalancerEnabled"))
+    #expect(region.keysWithoutMeaning.contains("loadManagerClassName"))
     #expect(!region.keysWithoutMeaning.contains("webServicePort"))
 
     let broker = try StandaloneConfiguration(
