@@ -408,6 +408,9 @@ struct AdminRESTTests {
       #expect(await api.status("POST", "/admin/v2/namespaces/public/default/messageTTL", "60") == 204)
       #expect(await api.call("GET", "\(base)/messageTTL?applied=true") == (200, "60"))
       #expect(await api.call("GET", "\(base)/maxUnackedMessagesOnConsumer?applied=true") == (200, "50000"))
+      let older = "/admin/v2/namespaces/public/default/schemaAutoUpdateCompatibilityStrategy"
+      #expect(await api.status("PUT", older, #""Backward""#) == 204)
+      #expect(await api.call("GET", "\(base)/schemaCompatibilityStrategy?applied=true") == (200, #""BACKWARD""#))
       #expect(await api.status("POST", "\(base)/messageTTL?messageTTL=30") == 204)
       #expect(await api.call("GET", "\(base)/messageTTL") == (200, "30"))
       #expect(await api.status("POST", "\(base)/replication", #"["us"]"#) == 204)

@@ -17,8 +17,9 @@ struct TopicPolicyEndpoint: Sendable {
     self.path = path
     facts = field.facts
     get = { own, inherited, cluster in
-      try .optional(
-        own[field] ?? inherited.flatMap { namespace, defaults in namespace[field, in: cluster] ?? defaults[field] })
+      guard let (namespace, defaults) = inherited else { return try .optional(own[field]) }
+      return try .optional(
+        AppliedPolicies(topic: own, namespace: namespace, defaults: defaults, cluster: cluster)[field])
     }
     set = { policies, request in policies[field] = try request.value(of: field, path) }
     clear = { $0[field] = nil }

@@ -18,10 +18,11 @@ extension Broker {
   public func idleTopicStats() async -> [TopicName: TopicStats] {
     var all: [TopicName: TopicStats] = [:]
     for (name, topic) in idleTopics.all where !topic.log.needsOpening && !directory.isLoaded(name) {
-      let quotas =
-        policies.cachedTopicPolicies(for: name)?.backlogQuotaMap
-        ?? policies.cachedPolicies(for: name.namespace)?.backlogQuotaMap
-      all[name] = topic.stats(quotas ?? [:])
+      let applied = AppliedPolicies(
+        topic: policies.cachedTopicPolicies(for: name) ?? TopicPolicies(),
+        namespace: policies.cachedPolicies(for: name.namespace) ?? NamespacePolicies(),
+        defaults: configuration.defaults, cluster: configuration.clusterName)
+      all[name] = topic.stats(applied.backlogQuotaMap)
       // There may be thousands.
       if all.count % 500 == 0 { await Task.yield() }
     }

@@ -13,12 +13,17 @@ public struct PolicyField<Value: PolicyValue, Stored: PolicyValue>: PolicyDeclar
   /// Refuses a value.
   public typealias Check = @Sendable (Value) throws(PolicyError) -> Void
 
+  /// Makes the value that holds.
+  public typealias Merge = @Sendable (PolicyLevels<Value>) -> Value
+
   /// Its names, and what people are told of it.
   public private(set) var facts: PolicyFacts
   /// How a namespace's record holds it.
   public let form: PolicyForm<Value, Stored>
   /// What holds unless a topic, a namespace or the broker's configuration sets something else.
   public private(set) var standard: Value?
+  /// Nil: the topic's value holds, else the namespace's, else the default.
+  public private(set) var merge: Merge?
   /// What REST answers for a namespace that has not set it; nil: no content.
   public private(set) var shownIfUnset: Value?
   /// Guards every way into the store.
@@ -54,6 +59,7 @@ public struct PolicyField<Value: PolicyValue, Stored: PolicyValue>: PolicyDeclar
   }
 
   func byDefault(_ value: Value) -> Self { changed { $0.standard = value } }
+  func merged(_ merge: @escaping Merge) -> Self { changed { $0.merge = merge } }
   func shown(ifUnset value: Value) -> Self { changed { $0.shownIfUnset = value } }
   func checked(_ check: @escaping Check) -> Self { changed { $0.check = check } }
   func checkedByRoute(_ check: @escaping Check) -> Self { changed { $0.routeCheck = check } }
@@ -76,6 +82,7 @@ public protocol PolicyDeclaration: Sendable {
   var facts: PolicyFacts { get }
   var form: PolicyForm<Value, Stored> { get }
   var standard: Value? { get }
+  var merge: PolicyField<Value, Stored>.Merge? { get }
   var shownIfUnset: Value? { get }
   var check: PolicyField<Value, Stored>.Check? { get }
   var routeCheck: PolicyField<Value, Stored>.Check? { get }

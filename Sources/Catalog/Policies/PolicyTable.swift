@@ -1,8 +1,8 @@
 import JSONCoding
 import Bytes
 
-/// Every policy, declared once. A declaration gives it its place in stored records, its default, its check, its REST routes, and its
-/// verbs with their help. Code that enforces it reads `policies.applied.<name>`.
+/// Every policy, declared once. A declaration gives it its place in stored records, its default, how levels merge, its check, its
+/// REST routes, and its verbs with their help. Code that enforces it reads `policies.applied.<name>`.
 public final class PolicyTable: Sendable {
   /// Names one policy.
   public typealias Entry<Value: PolicyValue, Stored: PolicyValue> = KeyPath<PolicyTable, PolicyField<Value, Stored>>
@@ -97,7 +97,7 @@ public final class PolicyTable: Sendable {
     "how large and old a backlog may be", .startingAs([:])
   )
   .namespace("backlog_quota_map", path: nil).topic("backlogQuotaMap")
-  .checked(PolicyCheck.quotas)
+  .byDefault([:]).merged { $0.completed }.checked(PolicyCheck.quotas)
 
   package let inactiveTopicPolicies = Policy<InactiveTopicPolicies>("when topics that nobody uses are deleted")
     .namespace("inactive_topic_policies", path: "inactiveTopicPolicies").topic("inactiveTopicPolicies")
@@ -152,13 +152,14 @@ public final class PolicyTable: Sendable {
     "which types of subscriptions consumers may ask for", .startingAs([])
   )
   .namespace("subscription_types_enabled", path: "subscriptionTypesEnabled").topic("subscriptionTypesEnabled")
-  .checkedByRoute(PolicyCheck.subscriptionTypes)
+  .byDefault([]).merged { $0.nearestUnlessEmpty }.checkedByRoute(PolicyCheck.subscriptionTypes)
   .verb("subscription-types-enabled", .subscriptionTypes, example: "--types Shared,Key_Shared")
 
   package let encryptionRequired = StandingPolicy<Bool>(
     "whether producers must encrypt their messages", .startingAs(false)
   )
   .namespace("encryption_required", path: "encryptionRequired")
+  .byDefault(false).merged { $0.demanded }
   .verb("encryption-required", .toggle(), example: "--enable")
 
   package let maxMessageSize = Policy<Int>("how large a message may be")
@@ -172,7 +173,7 @@ public final class PolicyTable: Sendable {
     .namespace("schema_compatibility_strategy", path: "schemaCompatibilityStrategy").topic(
       "schemaCompatibilityStrategy"
     )
-    .byDefault(.full).shown(ifUnset: .undefined)
+    .byDefault(.full).merged { $0.firstDefined }.shown(ifUnset: .undefined)
     .verb("schema-compatibility-strategy", .schemaCompatibility, example: "-c BACKWARD")
 
   package let schemaAutoUpdateCompatibilityStrategy = Policy<String>("the same in Pulsar's older form")
@@ -187,6 +188,7 @@ public final class PolicyTable: Sendable {
     "whether topics with a schema refuse producers without one", .startingAs(false)
   )
   .namespace("schema_validation_enforced", path: "schemaValidationEnforced").topic("schemaValidationEnforced")
+  .byDefault(false).merged { $0.demanded }
   .verb("schema-validation-enforce", .toggle(), example: "--enable")
 
   // MARK: Limits; 0 is none

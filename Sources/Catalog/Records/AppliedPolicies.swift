@@ -1,4 +1,5 @@
-/// The value of each policy for one topic: the topic's own, else its namespace's, else the default.
+/// The value of each policy for one topic: the topic's own, else its namespace's, else the default, unless the policy
+/// declares another rule.
 @dynamicMemberLookup
 public struct AppliedPolicies: Hashable, Sendable {
   private let topic: TopicPolicies
@@ -16,7 +17,16 @@ public struct AppliedPolicies: Hashable, Sendable {
 
   /// The value of a policy that declares a default.
   public subscript<Value, Stored>(dynamicMember entry: PolicyTable.Entry<Value, Stored>) -> Value {
-    let field = PolicyTable.shared[keyPath: entry]
-    return topic[field] ?? namespace[field, in: cluster] ?? defaults[dynamicMember: entry]
+    self[PolicyTable.shared[keyPath: entry]] ?? defaults[dynamicMember: entry]
+  }
+
+  /// The value of any policy; nil if nobody sets it and it has no default.
+  public subscript<Field: PolicyDeclaration>(field: Field) -> Field.Value? {
+    guard let merge = field.merge, let standard = defaults[field] else {
+      return topic[field] ?? namespace[field, in: cluster] ?? defaults[field]
+    }
+    return merge(
+      PolicyLevels(topic: topic[field], namespace: namespace[field, in: cluster], standard: standard, record: namespace)
+    )
   }
 }

@@ -40,7 +40,7 @@ extension StandaloneConfiguration {
     .limit(
       "maxTopicsPerNamespace", \.broker.defaults.maxTopicsPerNamespace, "Topics that a namespace takes; 0 is no limit."),
     .flag(
-      "encryptionRequireOnProducer", \.broker.encryptionRequireOnProducer,
+      "encryptionRequireOnProducer", \.broker.defaults.encryptionRequired,
       "Whether messages are refused that their producer has not encrypted, whatever policies say."),
     .limit(
       "subscriptionExpirationTimeMinutes", \.broker.defaults.subscriptionExpirationTimeMinutes,
@@ -49,7 +49,7 @@ extension StandaloneConfiguration {
       "isAllowAutoUpdateSchemaEnabled", \.broker.defaults.isAllowAutoUpdateSchema,
       "Whether producers may register a new version of a schema."),
     .flag(
-      "isSchemaValidationEnforced", \.broker.isSchemaValidationEnforced,
+      "isSchemaValidationEnforced", \.broker.defaults.schemaValidationEnforced,
       "Whether producers without a schema are refused where a topic has one, whatever policies say."),
     RegionSetting(
       "replicationStartAt",
@@ -69,12 +69,13 @@ extension StandaloneConfiguration {
     RegionSetting(
       "subscriptionTypesEnabled", "Types that a subscription may have.",
       show: {
-        let types = $0.broker.subscriptionTypesEnabled
+        let types = $0.broker.defaults.subscriptionTypesEnabled
         return subscriptionTypes.filter { types.isEmpty || types.contains($0) }.joined(separator: ",")
       },
       read: {
-        $0.broker.subscriptionTypesEnabled = Set(
-          try ListText.read($1).map { try WordText.read($0, of: subscriptionTypes) })
+        $0.broker.defaults.subscriptionTypesEnabled = try ListText.read($1).map {
+          try WordText.read($0, of: subscriptionTypes)
+        }
       }),
   ]
 

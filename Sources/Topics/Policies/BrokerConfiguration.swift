@@ -94,18 +94,14 @@ public struct BrokerConfiguration: Sendable {
   public var defaultNumPartitions: Int = 0
   /// The most partitions a topic may have (`maxNumPartitionsPerPartitionedTopic`).
   public var maxNumPartitionsPerPartitionedTopic: Int = 4096
-  /// Whether producers have to encrypt, whatever a namespace says (`encryptionRequireOnProducer`).
-  public var encryptionRequireOnProducer: Bool = false
-  /// Subscription types that are allowed unless a policy names others; empty for all (`subscriptionTypesEnabled`).
-  public var subscriptionTypesEnabled: Set<String> = []
-  /// Whether producers without a schema are refused on every topic that has one (`isSchemaValidationEnforced`).
-  public var isSchemaValidationEnforced: Bool = false
   /// Bytes of a backlog beyond which its quota holds unless a policy sets one; 0 for none (`backlogQuotaDefaultLimitBytes`).
-  public var backlogQuotaDefaultLimitBytes: Int64 = 0
+  public var backlogQuotaDefaultLimitBytes: Int64 = 0 { didSet { settleQuotas() } }
   /// The same by age (`backlogQuotaDefaultLimitSecond`).
-  public var backlogQuotaDefaultLimitSecond: Int = 0
+  public var backlogQuotaDefaultLimitSecond: Int = 0 { didSet { settleQuotas() } }
   /// What happens beyond both (`backlogQuotaDefaultRetentionPolicy`).
-  public var backlogQuotaDefaultRetentionPolicy: BacklogQuota.Policy = .producerRequestHold
+  public var backlogQuotaDefaultRetentionPolicy: BacklogQuota.Policy = .producerRequestHold {
+    didSet { settleQuotas() }
+  }
   /// Whether a namespace can be deleted with all that is in it (`forceDeleteNamespaceAllowed`).
   public var forceDeleteNamespaceAllowed: Bool = true
   /// The same of a tenant (`forceDeleteTenantAllowed`).
@@ -151,8 +147,7 @@ public struct BrokerConfiguration: Sendable {
   /// How long a graceful stop waits for topics to close.
   public var shutdownTimeout: Duration = .seconds(5)
 
-  /// The quotas of backlogs that hold where no policy sets one, by what they are of.
-  var backlogQuotas: [String: BacklogQuota] {
+  private mutating func settleQuotas() {
     var quotas: [String: BacklogQuota] = [:]
     if backlogQuotaDefaultLimitBytes > 0 {
       quotas[BacklogQuota.destinationStorage] = BacklogQuota(
@@ -162,7 +157,7 @@ public struct BrokerConfiguration: Sendable {
       quotas[BacklogQuota.messageAge] = BacklogQuota(
         limitTime: backlogQuotaDefaultLimitSecond, policy: backlogQuotaDefaultRetentionPolicy)
     }
-    return quotas
+    defaults.backlogQuotaMap = quotas
   }
 
   private mutating func settleInactivity() {

@@ -77,22 +77,12 @@ public struct EffectivePolicies: Hashable, Sendable {
     maxMessageSize = configuration.maxMessageSize
     ownMessageSize = topic.maxMessageSize.flatMap { $0 > 0 ? $0 : nil }
     entryLimits = configuration.entryLimits
-    isEncryptionRequired = namespace.encryptionRequired || configuration.encryptionRequireOnProducer
+    isEncryptionRequired = applied.encryptionRequired
     allowsAutoSubscriptionCreation = applied.autoSubscriptionCreationOverride.allowAutoSubscriptionCreation
-    let strategies = [
-      topic.schemaCompatibilityStrategy, namespace.schemaCompatibilityStrategy,
-      namespace.schemaAutoUpdateCompatibilityStrategy.flatMap { SchemaCompatibilityStrategy(autoUpdate: $0) },
-    ]
-    schemaCompatibility =
-      strategies.compactMap { $0 }.first { $0 != .undefined } ?? defaults.schemaCompatibilityStrategy
-    isSchemaValidationEnforced =
-      configuration.isSchemaValidationEnforced || topic.schemaValidationEnforced ?? namespace.schemaValidationEnforced
-    let types = topic.subscriptionTypesEnabled ?? namespace.subscriptionTypesEnabled
-    subscriptionTypes = types.isEmpty ? configuration.subscriptionTypesEnabled : Set(types)
-    backlogQuotas = (topic.backlogQuotaMap ?? namespace.backlogQuotaMap).merging(configuration.backlogQuotas) {
-      own, _ in
-      own
-    }
+    schemaCompatibility = applied.schemaCompatibilityStrategy
+    isSchemaValidationEnforced = applied.schemaValidationEnforced
+    subscriptionTypes = Set(applied.subscriptionTypesEnabled)
+    backlogQuotas = applied.backlogQuotaMap
     persistence = applied.persistence
     if persistence.managedLedgerMaxMarkDeleteRate <= 0 {
       persistence.managedLedgerMaxMarkDeleteRate = defaults.persistence.managedLedgerMaxMarkDeleteRate

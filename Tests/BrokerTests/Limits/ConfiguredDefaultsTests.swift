@@ -20,7 +20,7 @@ import Testing
       configuration.defaults.maxConsumersPerTopic = 3
       configuration.defaults.maxSubscriptionsPerTopic = 4
       configuration.backlogQuotaDefaultLimitBytes = 1000
-      configuration.subscriptionTypesEnabled = ["Shared"]
+      configuration.defaults.subscriptionTypesEnabled = ["Shared"]
       configuration.defaults.schemaCompatibilityStrategy = .backward
     }
     #expect(defaults.applied.maxConsumersPerTopic == 3 && defaults.applied.maxSubscriptionsPerTopic == 4)
@@ -40,8 +40,8 @@ import Testing
   /// A namespace cannot give up what the broker demands.
   @Test func demandsHoldForEveryNamespace() {
     let strict = policies { configuration, namespace in
-      configuration.encryptionRequireOnProducer = true
-      configuration.isSchemaValidationEnforced = true
+      configuration.defaults.encryptionRequired = true
+      configuration.defaults.schemaValidationEnforced = true
       namespace.encryptionRequired = false
       namespace.schemaValidationEnforced = false
     }

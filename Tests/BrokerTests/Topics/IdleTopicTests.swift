@@ -100,6 +100,18 @@ import TopicLog
     }
   }
 
+  @Test func theBrokersQuotaIsShownOfATopicThatIsNotLoaded() async throws {
+    let name = try TopicName("t")
+    try await restarted {
+      $0.retentionCheckInterval = .milliseconds(100)
+      $0.backlogQuotaDefaultLimitBytes = 12_345
+    } _: { region in
+      try await region.broker.createSubscription("s", on: name)
+    } then: { region in
+      await eventually { await region.broker.idleTopicStats()[name]?.backlogQuotaLimitSize == 12_345 }
+    }
+  }
+
   @Test func whatNobodyHasUsedSinceTheStartIsDeleted() async throws {
     let (unused, subscribed) = (try TopicName("unused"), try TopicName("subscribed"))
     try await restarted {

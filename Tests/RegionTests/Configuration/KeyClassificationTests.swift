@@ -31,7 +31,7 @@ import Testing
         "bookkeeperTLSKeyFileType", "bookkeeper_anything", "journalDirectory",
         "maxTenants", "zookeeperServers",
       ])
-    #expect(configuration.broker.encryptionRequireOnProducer)
+    #expect(configuration.broker.defaults.encryptionRequired)
   }
 
   @Test func noRoleHasTwoSettingsOfOneName() {
