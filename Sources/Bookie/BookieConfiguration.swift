@@ -53,8 +53,10 @@ public struct BookieConfiguration: Sendable {
   public var journalMarkerDelay = Duration.milliseconds(100)
   /// Bytes after which a new journal file begins. (`journalMaxSizeMB`)
   public var journalMaxFileSize = 128 * 1024 * 1024
-  /// Bytes by which a new journal file grows. (`journalPreAllocSizeMB`)
+  /// Bytes by which a new journal file grows at once, at most. (`journalPreAllocSizeMB`)
   public var journalPreallocation = 4 * 1024 * 1024
+  /// What it begins with, and grows by while its records are small.
+  var journalLeastPreallocation = 256 * 1024
   /// Bytes that may wait for a journal's disk, or be on their way to it; with more, adds wait as for room in the write cache. It
   /// bounds how long a fence waits behind adds. (`journalMaxMemorySizeMb`)
   public var journalMaxMemory = 64 * 1024 * 1024

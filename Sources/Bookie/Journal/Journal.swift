@@ -115,9 +115,10 @@ final class Journal: Sendable {
     let isEmptyThere = state.withLockedValue { $0.emptyFile == sequence }
     // What is left of a disk that is nearly full is needed for other things.
     let free = (try? configuration.environment.files.space(directory).free) ?? .max
+    let most = min(configuration.journalPreallocation, Int(clamping: free / 16))
     let file = try JournalFile(
       directory: directory, firstSequence: sequence, recycled: recycled, replaces: isEmptyThere,
-      preallocation: min(configuration.journalPreallocation, Int(clamping: free / 16)),
+      growth: min(configuration.journalLeastPreallocation, most)...most,
       mode: configuration.journalDirectIO ? .direct : .write,
       environment: configuration.environment)
     state.withLockedValue { state in

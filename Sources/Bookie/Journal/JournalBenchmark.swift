@@ -178,6 +178,7 @@ public enum JournalBenchmark {
       configuration.journalMaxGroupBytes = size
       configuration.journalMaxFileSize = (batches + 2) * size
       configuration.journalPreallocation = (batches + 2) * size
+      configuration.journalLeastPreallocation = configuration.journalPreallocation
       try configuration.environment.files.createDirectory(directory)
       let done = done
       journal = Journal(

@@ -1,7 +1,8 @@
 /// One journal file that is being written.
 ///
 /// The space ahead of the records is written with zeros beforehand, or is that of an old journal file: a sync then changes no
-/// file system metadata, which makes it about twice as fast, and a full disk shows before a record is begun.
+/// file system metadata, which makes it about twice as fast, and a full disk shows before a record is begun. Whoever comes
+/// while the file grows waits for that, so it grows by little where records are small.
 struct JournalFile {
   let firstSequence: UInt64
   let logID: UInt64
@@ -9,8 +10,10 @@ struct JournalFile {
   private(set) var offset = JournalFormat.headerSize
   private let file: any StorageFile
   private var allocated: Int
-  private let step: Int
+  private let growth: ClosedRange<Int>
 
+  /// The file grows by enough for so many records like the present one.
+  private static let recordsAhead = 64
   /// From this size on, writing zeros first costs a record more than it saves its sync.
   private static let largeRecord = 512 << 10
   /// The name of a file that is being prepared.
@@ -20,16 +23,19 @@ struct JournalFile {
   ///
   /// It gets its name only when its header and its space are on the device: a file with the name of a journal has begun, and
   /// what fails before leaves none.
-  /// - Parameter replaces: whether there is a file of its name which is known to hold no record.
+  /// - Parameters:
+  ///   - replaces: whether there is a file of its name which is known to hold no record.
+  ///   - growth: bytes by which it grows at once, unless a record needs more.
   init(
-    directory: String, firstSequence: UInt64, recycled: String?, replaces: Bool = false, preallocation: Int,
+    directory: String, firstSequence: UInt64, recycled: String?, replaces: Bool = false, growth: ClosedRange<Int>,
     mode: StorageFileMode, environment: StorageEnvironment
   ) throws(BookieError) {
     let files = environment.files
     self.firstSequence = firstSequence
     path = directory + "/" + JournalFormat.fileName(first: firstSequence)
     logID = environment.random()
-    step = JournalFormat.aligned(max(preallocation, JournalFormat.alignment))
+    self.growth = growth
+    let step = JournalFormat.aligned(max(growth.lowerBound, JournalFormat.alignment))
     let prepared = recycled ?? directory + "/" + Self.nextName
     // Only what this format wrote can be told from what will be written over it.
     if let recycled, try !Self.isJournal(recycled, files) { try files.remove(recycled) }
@@ -42,7 +48,7 @@ struct JournalFile {
     if allocated < JournalFormat.headerSize + step {
       allocated = max(allocated, JournalFormat.headerSize)
       do throws(BookieError) {
-        try extend(to: JournalFormat.headerSize + step)
+        try extend(to: allocated + step)
       } catch {
         // Records that find no room are refused when they come.
         guard error.isOutOfSpace else { throw error }
@@ -74,7 +80,8 @@ struct JournalFile {
   /// Makes sure that there is space for a record of `size` bytes. Nothing is lost if there is not.
   mutating func reserve(_ size: Int) throws(BookieError) {
     guard offset + size > allocated else { return }
-    let goal = max(offset + size, allocated + step)
+    let step = min(max(Self.recordsAhead * size, growth.lowerBound), growth.upperBound)
+    let goal = max(offset + size, allocated + JournalFormat.aligned(step))
     guard size >= Self.largeRecord, file.allocate(allocated..<goal) else { return try extend(to: goal) }
     allocated = goal
     try file.syncAll()
@@ -92,8 +99,7 @@ struct JournalFile {
     offset += size
   }
 
-  private mutating func extend(to size: Int) throws(BookieError) {
-    let goal = JournalFormat.aligned(max(size, allocated + step))
+  private mutating func extend(to goal: Int) throws(BookieError) {
     let zeros = AlignedBuffer(capacity: min(1024 * 1024, goal - allocated))
     zeros.zero(0..<zeros.bytes.count)
     while allocated < goal {

@@ -25,7 +25,8 @@ extension BookieProcessConfiguration {
       "Milliseconds after which an idle journal is closed off by a record that shows damage of the last one."),
     .megabytes("journalMaxMemorySizeMb", \.bookie.journalMaxMemory, "MiB of entries that may wait for the journal."),
     .megabytes("journalMaxSizeMB", \.bookie.journalMaxFileSize, "MiB after which a new file of the journal begins."),
-    .megabytes("journalPreAllocSizeMB", \.bookie.journalPreallocation, "MiB by which a file of the journal grows."),
+    .megabytes(
+      "journalPreAllocSizeMB", \.bookie.journalPreallocation, "MiB by which a file of the journal grows, at most."),
     .flag("journalDirectIO", \.bookie.journalDirectIO, "Whether the journal is written past the system's cache."),
   ]
 

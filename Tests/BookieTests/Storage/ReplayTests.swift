@@ -153,7 +153,7 @@ struct ReplayTests {
     var payloads: [[UInt8]] = []
     do {
       var file = try JournalFile(
-        directory: directory.path, firstSequence: 1, recycled: nil, preallocation: 4096, mode: .write,
+        directory: directory.path, firstSequence: 1, recycled: nil, growth: 4096...4096, mode: .write,
         environment: .real)
       for sequence in UInt64(1)...60 {
         // The largest is longer than a piece and the space in front of one together.
