@@ -11,7 +11,7 @@ for name in ssl crypto zstd lz4 z snappy bz2 yaml nghttp2 stdc++; do
   if [ -f "$archive" ]; then ln -sf "$archive" "$archives/"; fi
 done
 
-linker=(--no-export-dynamic --icf=safe --build-id --as-needed)
+linker=(--no-export-dynamic --icf=all -O2 --build-id --as-needed)
 # Two megabytes less to read at each start, where the loader knows the form.
 if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort -C -V; then linker+=(-zpack-relative-relocs); fi
 flags=(-Xswiftc -use-ld=lld -Xlinker "-L$archives")
@@ -19,5 +19,7 @@ for flag in "${linker[@]}"; do flags+=(-Xlinker "$flag"); done
 
 # The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
 # faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.
-exec swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib \
+# Generic types are made by code, not from their names: for a name the runtime searches all conformances of the program.
+exec swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib --disable-local-rpath \
+  -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
   -Xswiftc -gline-tables-only -Xswiftc -Xfrontend -Xswiftc -function-sections "${flags[@]}"

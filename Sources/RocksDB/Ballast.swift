@@ -24,6 +24,7 @@ struct Ballast {
   private var isRefused = false
   /// Sets it aside for the first time.
   private var first: SystemThread?
+  private let isAwaited = ConditionLock(value: false)
 
   init(directory: String, size: Int, shared: [String]) {
     self.directory = directory
@@ -48,9 +49,11 @@ struct Ballast {
     return free
   }
 
-  /// As ``restore(free:)``, while the database begins to work: some file systems take longer for it than for all the rest of a start.
+  /// As ``restore(free:)``, a moment after the database has begun to work: some file systems take longer for it than for all the
+  /// rest of a start.
   mutating func restoreMeanwhile(free: Int) {
     first = SystemThread(name: "ballast") { [self] in
+      if isAwaited.lock(whenValue: true, timeoutSeconds: 0.25) { isAwaited.unlock() }
       // Of this thread alone.
       nice(10)
       var ballast = self
@@ -59,7 +62,11 @@ struct Ballast {
   }
 
   /// Waits for ``restoreMeanwhile(free:)``.
-  mutating func settle() { first.take()?.join() }
+  mutating func settle() {
+    isAwaited.lock()
+    isAwaited.unlock(withValue: true)
+    first.take()?.join()
+  }
 
   /// Sets the space aside if it is not, and if the disk has plenty.
   mutating func restore(free: Int) {

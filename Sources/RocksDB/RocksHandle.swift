@@ -76,6 +76,8 @@ final class RocksHandle {
     rocksdb_options_set_max_write_buffer_number(options, Int32(clamping: settings.maxWriteBuffers))
     rocksdb_options_set_max_background_jobs(options, Int32(clamping: settings.maxBackgroundJobs))
     rocksdb_options_set_max_open_files(options, Int32(clamping: settings.maxOpenFiles))
+    // The library starts sixteen threads at each opening, also for no files at all.
+    rocksdb_options_set_max_file_opening_threads(options, Int32(clamping: settings.maxBackgroundJobs))
     rocksdb_options_set_max_total_wal_size(options, settings.maxTotalWALSize)
     rocksdb_options_set_bytes_per_sync(options, settings.bytesPerSync)
     rocksdb_options_set_keep_log_file_num(options, 1)

@@ -47,7 +47,7 @@ import Testing
           url: api.client.url,
           as: AdminIdentity(ClientCredential(plugin: role == "stranger" ? nil : "token", parameters: token)),
           timeout: .seconds(30))
-        for route in api.server.routes.handlers {
+        for route in try await api.server.routes.get().handlers {
           let isAllowed = try #require(rows.first { $0.first == "\(route.action)" })[column] == "yes"
           let path = route.pattern.replacing(":tenant", with: "public").replacing(":namespace", with: "default")
           #expect(
@@ -68,9 +68,11 @@ import Testing
         ("/admin/v2/", ""), ("non-persistent", "persistent"), ("/bookies/:bookie/", "/"),
         (":tenant/:namespace/:topic", "TOPIC"), (":tenant/:namespace", "NS"),
       ]
-      for (action, routes) in Dictionary(grouping: api.server.routes.handlers, by: { "\($0.action)" }).sorted(by: {
-        $0.key < $1.key
-      }) {
+      for (action, routes) in Dictionary(grouping: try await api.server.routes.get().handlers, by: { "\($0.action)" })
+        .sorted(by: {
+          $0.key < $1.key
+        })
+      {
         let paths = Dictionary(grouping: routes) { short.reduce($0.pattern) { $0.replacing($1.0, with: $1.1) } }
         let lines = paths.map { "\($0.key)  \(Set($0.value.map(\.method)).sorted().joined(separator: " "))\n" }
         text += "\n### \(action)\n\n```\n\(lines.sorted().joined())```\n"

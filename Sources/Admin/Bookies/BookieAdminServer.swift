@@ -48,7 +48,8 @@ public final class BookieAdminServer: Sendable {
     }
     routes.get("/metrics", needs: .scrape, scrape)
     let responder = AdminResponder(
-      routes: routes.table, doorkeeper: configuration.doorkeeper, maximumBodySize: configuration.maximumBodySize,
+      routes: group.next().makeSucceededFuture(routes.table), doorkeeper: configuration.doorkeeper,
+      maximumBodySize: configuration.maximumBodySize,
       logger: logger)
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?

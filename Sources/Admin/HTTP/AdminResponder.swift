@@ -13,22 +13,20 @@ import Telemetry
 struct AdminResponder: Sendable {
   typealias Handler = @Sendable (AdminRequest) async throws -> AdminResponse
 
-  var routes: RouteTable<Route>
+  /// Requests that come before these are there wait.
+  var routes: EventLoopFuture<RouteTable<Route>>
   var doorkeeper: Doorkeeper
   /// Nil in a process without a broker.
   var policies: PolicyStore?
   var maximumBodySize: Int
   var logger: Logger
-  /// When it begins to answer; requests that come earlier wait. nil: at once.
-  var opening: EventLoopFuture<Void>?
   var isTLS = false
 
   /// Answers one request.
   func respond(to request: HTTPRequest) async -> HTTPResponse {
     let answer: AdminResponse
     do {
-      try await opening?.get()
-      answer = await self.answer(request)
+      answer = await self.answer(request, by: try await routes.get())
     } catch {
       answer = .failure(503, "The server could not start: \(error)")
     }
@@ -38,7 +36,7 @@ struct AdminResponder: Sendable {
     return HTTPResponse(status: answer.status, headers: headers, body: .bytes(ByteBuffer(bytes: answer.body)))
   }
 
-  private func answer(_ request: HTTPRequest) async -> AdminResponse {
+  private func answer(_ request: HTTPRequest, by routes: RouteTable<Route>) async -> AdminResponse {
     guard let target = AdminRequest.Target(request.head.target) else {
       return .failure(400, "The request's path or query is not well formed")
     }

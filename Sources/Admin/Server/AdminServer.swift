@@ -9,14 +9,16 @@ public final class AdminServer: Sendable {
   private let listeners: [AdminListener]
   private let tlsContext: TLSContext?
   private let logger: Logger
-  let routes: RouteTable<Route>
+  let routes: EventLoopFuture<RouteTable<Route>>
 
   /// The port it listens on.
   public let port: Int
   /// The TLS port it listens on; nil: none.
   public let tlsPort: Int?
 
-  private init(routes: RouteTable<Route>, listeners: [AdminListener], tlsContext: TLSContext?, logger: Logger) {
+  private init(
+    routes: EventLoopFuture<RouteTable<Route>>, listeners: [AdminListener], tlsContext: TLSContext?, logger: Logger
+  ) {
     self.listeners = listeners
     self.tlsContext = tlsContext
     self.logger = logger
@@ -37,10 +39,13 @@ public final class AdminServer: Sendable {
     let services = AdminServices(
       broker: broker, policies: policies, metadata: metadata, sources: sources, configuration: configuration,
       startedAtMs: WallClock.nowMs(), loop: group.next(), brokerID: { brokerID.withLockedValue { $0 } })
+    // Hundreds of routes take their time, and the first client of the broker need not wait for them.
+    let routes = (opening ?? services.loop.makeSucceededFuture(())).flatMap {
+      NIOThreadPool.singleton.runIfActive(eventLoop: services.loop) { AdminRoutes.table(services, logger: logger) }
+    }
     let responder = AdminResponder(
-      routes: AdminRoutes.table(services, logger: logger), doorkeeper: configuration.doorkeeper, policies: policies,
-      maximumBodySize: configuration.maximumBodySize,
-      logger: logger, opening: opening)
+      routes: routes, doorkeeper: configuration.doorkeeper, policies: policies,
+      maximumBodySize: configuration.maximumBodySize, logger: logger)
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?
     do {

@@ -109,8 +109,7 @@ struct BrokerRole: Sendable {
       opening.fail(error)
       throw error
     }
-    let hasOwn = configuration.tlsCertificateFilePath == nil || configuration.tlsKeyFilePath == nil
-    let own = hasOwn ? ownCertificate(configuration) : nil
+    let own = ownCertificate(configuration)
     let watch = [
       CertificateWatch("the TLS port", logger: logger, ends: certificates) {
         try own?.renew()
@@ -166,14 +165,13 @@ struct BrokerRole: Sendable {
     tls.verification = .none
     tls.rules = configuration.tlsRules
     tls.clientAuth = configuration.tlsRequireTrustedClientCertOnConnect ? .required : .optional
-    if let certificate = configuration.tlsCertificateFilePath, let key = configuration.tlsKeyFilePath {
-      tls.certificateChainFile = certificate
-      tls.privateKeyFile = key
+    guard let own = ownCertificate(configuration) else {
+      tls.certificateChainFile = configuration.tlsCertificateFilePath
+      tls.privateKeyFile = configuration.tlsKeyFilePath
       tls.trustRootsFile = configuration.tlsTrustCertsFilePath
       if tls.trustRootsFile == nil, tls.clientAuth == .optional { tls.clientAuth = .none }
       return tls
     }
-    let own = ownCertificate(configuration)
     try own.renew()
     tls.certificateChainFile = own.certificateFile
     tls.privateKeyFile = own.keyFile
@@ -181,8 +179,10 @@ struct BrokerRole: Sendable {
     return tls
   }
 
-  private static func ownCertificate(_ configuration: StandaloneConfiguration) -> RegionCertificate {
-    RegionCertificate(
+  /// Nil if the region is given one.
+  static func ownCertificate(_ configuration: StandaloneConfiguration) -> RegionCertificate? {
+    guard configuration.tlsCertificateFilePath == nil || configuration.tlsKeyFilePath == nil else { return nil }
+    return RegionCertificate(
       cluster: configuration.clusterName, directory: configuration.dataDirectory + "/certs",
       address: configuration.advertisedAddress)
   }

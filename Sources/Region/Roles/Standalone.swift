@@ -26,6 +26,14 @@ public struct Standalone: Sendable {
   private let role: BrokerRole
   private let parts: Assembly
 
+  /// Builds what the start will need and no setting decides, beside the reading of settings. Join it before the process ends.
+  package static func warmUp() -> SystemThread {
+    SystemThread(name: "warm-up") {
+      TLSContext.loadLibrary()
+      _ = PolicyTable.all
+    }
+  }
+
   /// Starts everything, in the order in which the parts need each other; returns when clients are served.
   public static func start(
     _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger
@@ -45,12 +53,9 @@ public struct Standalone: Sendable {
     try DataDirectory.create(data)
     let lock = try DataDirectoryLock(directory: data)
     parts.add("the lock") { withExtendedLifetime(lock) {} }
-    // What is built at its first use takes as long as opening the storage: both go on side by side.
-    let warming = SystemThread(name: "warm-up") {
-      TLSContext.loadLibrary()
-      _ = PolicyTable.all
-    }
-    parts.add("the warm-up") { try await NIOThreadPool.singleton.runIfActive { warming.join() } }
+    // Keys take as long to make as the storage takes to open. The broker makes what is missing then, and tells why it cannot.
+    let keys = SystemThread(name: "certificate") { try? BrokerRole.ownCertificate(configuration)?.renew() }
+    parts.add("the certificate") { try await NIOThreadPool.singleton.runIfActive { keys.join() } }
     let bookieConfigurations = (1...configuration.numberOfBookies).map { configuration.bookie($0) }
     // They are on one disk: whichever needs it first when that is full has what is left.
     let databases = bookieConfigurations.map(\.indexPath)
@@ -88,6 +93,7 @@ public struct Standalone: Sendable {
     var sources = AdminSources()
     sources.storage = BookieAdminSources(
       bookies: bookies.withLockedValue { $0 }, ledgers: ledgers, autoRecovery: autoRecovery)
+    if !keys.hasEnded { try await NIOThreadPool.singleton.runIfActive { keys.join() } }
     return try await BrokerRole.start(
       configuration, metadata: metadata, ledgers: ledgers, sources: sources, in: parts, group: group, logger: logger)
   }

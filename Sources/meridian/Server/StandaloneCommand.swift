@@ -19,6 +19,8 @@ struct StandaloneCommand: AsyncParsableCommand {
 
   func run() async throws {
     let interrupt = Interrupt.install()
+    let warming = Standalone.warmUp()
+    defer { warming.join() }
     let settings = try options.settings(.standalone)
     let logger = try ServerLog.start(settings.clusterName, level: settings.logLevel)
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
