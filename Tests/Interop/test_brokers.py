@@ -3,6 +3,7 @@
 import itertools
 import json
 import os
+import re
 import signal
 import time
 import zlib
@@ -14,6 +15,7 @@ import wire
 from load import Load, connect
 from meridian import BINARY, Region, eventually
 from processes import Cluster, run
+from topology import ROOT
 
 
 @pytest.fixture(scope="module")
@@ -216,17 +218,22 @@ def test_a_standalone_becomes_a_cluster_and_is_restored_from_a_dump(tmp_path):
     def read(count):
         return run("consume", "t", "--from", "earliest", "-n", count, "--service-url", cluster.url).split()
 
+    def as_in_the_manual(verb):
+        (line,) = re.findall(rf"meridian (metadata {verb} [^`\n]*)", (ROOT / "docs/backup.md").read_text())
+        line = line.replace("etcd://10.0.0.1:2379/restored", cluster.metadata + "-again").replace("us.dump", str(dump))
+        run(*line.replace("etcd://10.0.0.1:2379", cluster.metadata).replace(":data/", f":{data}/").split())
+
     try:
-        run("metadata", "migrate", "--from", f"rocksdb:{data}/metadata", "--to", cluster.metadata)
+        as_in_the_manual("migrate")
         cluster.up()
         run("produce", "t", "c", "--service-url", cluster.url)
         assert read(3) == ["a", "b", "c"]
-        run("metadata", "dump", "--from", cluster.metadata, dump)
+        as_in_the_manual("dump")
         assert dump.stat().st_mode & 0o077 == 0
         assert "stop the region" in run("metadata", "restore", "--to", cluster.metadata, dump, code=1)
         assert "other metadata" in run("metadata", "restore", "--to", f"rocksdb:{data}/metadata", dump, code=1)
         run("metadata", "restore", "--to", f"rocksdb:{tmp_path}/copy", dump)
-        run("metadata", "restore", "--to", cluster.metadata + "-again", dump)
+        as_in_the_manual("restore")
         for name, command in cluster.commands.items():
             cluster.end(name, signal.SIGKILL)
             command[command.index(cluster.metadata)] += "-again"
