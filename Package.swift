@@ -78,7 +78,7 @@ let targets: [Target] = [
     "Ledgers", ["BookieWire", "Checksums", "MetadataStore", "Transport", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 6
-  floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, early),
+  floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
   floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "PulsarWire"] + ground, cold),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, cold),
   floor("AdminClient", ["Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
@@ -90,7 +90,7 @@ let targets: [Target] = [
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
 
   // Floor 8
-  floor("Subscriptions", ["Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
+  floor("Subscriptions", ["Catalog", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
 
   // Floor 9
   floor(

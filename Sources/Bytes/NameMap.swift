@@ -64,10 +64,13 @@ public struct NameMap<Value>: ExpressibleByDictionaryLiteral, Sequence {
     storage.updateValue(value, forKey: Name(name))
   }
 
-  /// Removes the value of `name`, and returns it.
+  /// Removes the value of `name`, and returns it. With the last one the memory goes, too.
   @inlinable
   @discardableResult
-  public mutating func removeValue(forKey name: String) -> Value? { storage.removeValue(forKey: Name(name)) }
+  public mutating func removeValue(forKey name: String) -> Value? {
+    defer { if storage.isEmpty { storage = [:] } }
+    return storage.removeValue(forKey: Name(name))
+  }
 
   /// The same names with other values.
   @inlinable

@@ -34,3 +34,8 @@ extension RandomAccessCollection<LedgerEntry> {
     return (count, bytes)
   }
 }
+
+extension [LedgerEntry] {
+  /// By index: a copy of each entry would count references.
+  var payloadBytes: Int { indices.reduce(0) { $0 + self[$1].payload.readableBytes } }
+}

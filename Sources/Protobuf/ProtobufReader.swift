@@ -59,19 +59,20 @@ public struct ProtobufReader {
   mutating func longVarint(_ first: UInt8) throws(ProtobufError) -> UInt64 {
     var value = UInt64(first & 0x7f)
     var (shift, next) = (7 as UInt64, offset)
-    while next < end {
-      let byte = memory[next]
+    let (bytes, limit) = (memory.baseAddress.unsafelyUnwrapped, min(end, offset &+ 9))
+    while next < limit {
+      let byte = bytes.load(fromByteOffset: next, as: UInt8.self)
       next &+= 1
-      // The tenth byte has room for one bit.
-      if shift == 63, byte > 1 { throw .malformedVarint }
       value |= UInt64(byte & 0x7f) &<< shift
       if byte < 0x80 {
+        // The tenth byte has room for one bit.
+        if shift == 63, byte > 1 { throw .malformedVarint }
         offset = next
         return value
       }
       shift &+= 7
     }
-    throw .truncated
+    throw shift > 63 ? .malformedVarint : .truncated
   }
 
   /// The offsets of a length-delimited value; moves behind it.

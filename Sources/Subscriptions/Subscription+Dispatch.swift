@@ -1,3 +1,4 @@
+import Bytes
 import EventLoops
 import Telemetry
 import TopicLog
@@ -78,17 +79,21 @@ extension Subscription {
     guard let key = single.activeConsumer, let consumer = roster[key], single.demand > 0 else { return }
     let (entries, isLimited) = (readAhead.waiting.prefix(budget), limits.isActive)
     consumer.outgoing.reserveCapacity(min(entries.count, single.demand))
-    for entry in entries {
-      guard !isLimited || !limits.isOverdrawn else { return }
-      if let facts = wanted(entry, needsKey: false) {
-        let ackSet = cursor.remainingBatchBits(entry.position)
-        let messages = ackSet.map { max(1, $0.setBits) } ?? facts.messages
-        guard case .deliver = single.offer(messages: messages) else { return }
-        hand(entry, facts, messages: messages, ackSet: ackSet, redeliveryCount: 0, to: consumer)
+    var taken = 0
+    entries.withUnsafeBufferPointer { entries in
+      while taken < entries.count, !isLimited || !limits.isOverdrawn {
+        let (position, payload) = (entries[taken].position, entries[taken].payload)
+        if let facts = wanted(position, payload, needsKey: false) {
+          let ackSet = cursor.remainingBatchBits(position)
+          let messages = ackSet.map { max(1, $0.setBits) } ?? facts.messages
+          guard case .deliver = single.offer(messages: messages) else { return }
+          hand(position, payload, facts, messages: messages, ackSet: ackSet, redeliveryCount: 0, to: consumer)
+        }
+        taken += 1
       }
-      readAhead.removeFirst()
-      budget -= 1
     }
+    readAhead.removeFirst(taken)
+    budget -= taken
   }
 
   private func deliverShared(_ budget: inout Int) {
@@ -96,7 +101,7 @@ extension Subscription {
     guard !replays.isReading else { return }
     let nowMs = readAhead.isEmpty ? 0 : wallClockMs()
     while budget > 0, !limits.isOverdrawn, let entry = readAhead.first {
-      guard let facts = wanted(entry, needsKey: shared.kind == .keyShared) else {
+      guard let facts = wanted(entry.position, entry.payload, needsKey: shared.kind == .keyShared) else {
         readAhead.removeFirst()
         budget -= 1
         continue
@@ -113,7 +118,8 @@ extension Subscription {
         budget -= 1
         guard let consumer = roster[key] else { continue }
         hand(
-          entry, facts, messages: description.messages, ackSet: ackSet, redeliveryCount: redeliveryCount, to: consumer)
+          entry.position, entry.payload, facts, messages: description.messages, ackSet: ackSet,
+          redeliveryCount: redeliveryCount, to: consumer)
       }
     }
   }
@@ -124,7 +130,7 @@ extension Subscription {
       for position in vanished { shared.vanished(position) }
       // What the rate does not allow now stays among those that are to be read again.
       for entry in found where !limits.isOverdrawn && shared.replay.item(at: entry.position) != nil {
-        guard let facts = wanted(entry, needsKey: false) else {
+        guard let facts = wanted(entry.position, entry.payload, needsKey: false) else {
           shared.vanished(entry.position)
           continue
         }
@@ -134,7 +140,8 @@ extension Subscription {
           let consumer = roster[key]
         {
           hand(
-            entry, facts, messages: description.messages, ackSet: ackSet, redeliveryCount: redeliveryCount, to: consumer
+            entry.position, entry.payload, facts, messages: description.messages, ackSet: ackSet,
+            redeliveryCount: redeliveryCount, to: consumer
           )
         }
       }
@@ -143,11 +150,11 @@ extension Subscription {
 
   /// The facts of an entry that a consumer must get; nil for one that is acknowledged or that is none of their business.
   @inline(__always)
-  private func wanted(_ entry: LogEntry, needsKey: Bool) -> EntryFacts? {
-    if cursor.isAcknowledged(entry.position) { return nil }
-    let facts = EntryFacts(entry.payload, needsKey: needsKey)
+  private func wanted(_ position: Position, _ payload: ByteBuffer, needsKey: Bool) -> EntryFacts? {
+    if cursor.isAcknowledged(position) { return nil }
+    let facts = EntryFacts(payload, needsKey: needsKey)
     if facts.isMarker {
-      _ = cursor.acknowledge(entry.position)
+      _ = cursor.acknowledge(position)
       return nil
     }
     return facts
@@ -159,18 +166,19 @@ extension Subscription {
 
   @inline(__always)
   private func hand(
-    _ entry: LogEntry, _ facts: EntryFacts, messages: Int, ackSet: [Int64]?, redeliveryCount: UInt32,
+    _ position: Position, _ payload: consuming ByteBuffer, _ facts: EntryFacts, messages: Int, ackSet: [Int64]?,
+    redeliveryCount: UInt32,
     to consumer: SubscriptionConsumer
   ) {
     if consumer.outgoing.isEmpty { touched.append(consumer) }
     readAhead.delivered(messages: messages)
     if limits.isActive {
-      limits.take(messages: messages, bytes: entry.payload.readableBytes - facts.brokerMetadataLength)
+      limits.take(messages: messages, bytes: payload.readableBytes - facts.brokerMetadataLength)
     }
     if facts.isChunk { consumer.outgoingChunks += 1 }
     consumer.outgoing.append(
       Delivery(
-        position: entry.position, entry: entry.payload, brokerMetadataLength: facts.brokerMetadataLength,
+        position: position, entry: payload, brokerMetadataLength: facts.brokerMetadataLength,
         messages: messages, redeliveryCount: redeliveryCount, ackSet: ackSet))
   }
 
@@ -187,9 +195,9 @@ extension Subscription {
 
       var messages = 0
       var bytes = 0
-      for delivery in batch {
-        messages += delivery.messages
-        bytes += delivery.entry.readableBytes - delivery.brokerMetadataLength
+      for index in batch.indices {
+        messages += batch[index].messages
+        bytes += batch[index].entry.readableBytes - batch[index].brokerMetadataLength
       }
       counters.out.record(messages: messages, bytes: bytes, now: now)
       consumer.counters.sent(messages: messages, bytes: bytes, entries: batch.count, now: now, nowMs: nowMs)

@@ -1,5 +1,6 @@
 import Bytes
 import EventLoops
+import Protobuf
 import Telemetry
 import TopicLog
 
@@ -45,7 +46,10 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   private(set) var roster = ConsumerRoster()
 
   var single = SingleActiveDispatcher(kind: .exclusive)
-  package var shared = SharedDispatcher(kind: .shared, limits: SharedDispatcher.Limits())
+  package var shared: SharedDispatcher {
+    _read { yield sharedBox.value }
+    _modify { yield &sharedBox.value }
+  }
   var readAhead: ReadAhead
   var replays = ReplayReads()
   var isDispatching = false
@@ -60,8 +64,19 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   package var isTerminated = false
   /// Consumers that the current round has something for.
   var touched: [SubscriptionConsumer] = []
-  package var counters = SubscriptionCounters()
+  package var counters: SubscriptionCounters {
+    _read { yield countersBox.value }
+    _modify { yield &countersBox.value }
+  }
   private var listener: TopicLog.ListenerID?
+
+  // Both are large: subscriptions that have not changed them have the same.
+  private var sharedBox = Subscription.unused.shared
+  private var countersBox = Subscription.unused.counters
+  private static let unused = (
+    shared: Boxed(SharedDispatcher(kind: .shared, limits: SharedDispatcher.Limits())),
+    counters: Boxed(SubscriptionCounters())
+  )
 
   /// Makes the subscription over a cursor that is open. On the loop.
   /// - Parameter properties: if empty, those that are stored with the cursor.

@@ -1,8 +1,12 @@
-"""What one message may cost the server. `make bench` prints what it does cost."""
+"""What one message and one topic may cost the server. `make bench` prints what a message does cost."""
+
+import pathlib
+import re
 
 import counts
 import pytest
-from meridian import BINARY
+import requests
+from meridian import BINARY, Region
 
 # Each is less than one above the count, so one more for each message fails.
 CEILINGS = {
@@ -21,3 +25,20 @@ def costs():
 @pytest.mark.parametrize(("path", "what"), [(path, what) for path, row in CEILINGS.items() for what in row])
 def test_ceiling(costs, path, what):
     assert 0 < costs[path][what] <= CEILINGS[path][what]
+
+
+def test_memory_of_an_idle_topic(tmp_path):
+    region = Region(tmp_path).start()
+
+    def kibibytes_with(topics):
+        with requests.Session() as session:
+            for topic in topics:
+                url = f"{region.admin_url}/admin/v2/persistent/public/default/t{topic}/subscription/s"
+                session.put(url, timeout=30).raise_for_status()
+        return int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{region.process.pid}/status").read_text())[1])
+
+    try:
+        first = kibibytes_with(range(300))
+        assert 0 < (kibibytes_with(range(300, 3300)) - first) / 3000 <= 7
+    finally:
+        region.stop()

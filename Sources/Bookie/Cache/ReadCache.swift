@@ -38,8 +38,10 @@ final class ReadCache: Sendable {
   /// Takes the entries that a batch read wants next, as far as they were read together.
   func fill(_ batch: inout BatchFilling, before end: Int64) {
     guard let (block, start) = find(batch.ledgerID, batch.next) else { return }
-    for index in start..<block.entries.count {
-      guard block.entryIDs[index] < end, batch.take(block.entryIDs[index], block.entries[index]) else { return }
+    let (ids, entries) = (block.entryIDs, block.entries)
+    batch.expect(entries.count - start)
+    for index in start..<entries.count {
+      guard ids[index] < end, batch.take(ids[index], entries[index]) else { return }
     }
   }
 

@@ -86,7 +86,8 @@ struct WriteCacheHalf {
 
   /// Appends an item to an entry log.
   func write(_ item: Item, ledgerID: Int64, to log: EntryLogWriter) throws(BookieError) {
-    try segments[Int(item.segment)].write(item.location, ledgerID: ledgerID, to: log)
+    // Through a span the segment is not copied for each entry.
+    try segments.span[Int(item.segment)].write(item.location, ledgerID: ledgerID, to: log)
   }
 
   /// The items of a ledger from an entry on.

@@ -22,20 +22,25 @@ final class EntryLogReader: Sendable {
     throws(BookieError) -> [ByteBuffer]
   {
     let total = items.reduce(0) { $0 + $1.size + LocationRun.recordOverhead }
-    var rest = try Self.bytes(of: file, at: Int(offset), count: total)
+    let records = try Self.bytes(of: file, at: Int(offset), count: total)
     var entries: [ByteBuffer] = []
     entries.reserveCapacity(items.count)
-    for item in items {
-      guard
-        let (size, crc) = rest.readMultipleIntegers(as: (UInt32, UInt32).self), Int(size) == item.size,
-        let entry = rest.readSlice(length: item.size),
-        entry.withUnsafeReadableBytes({ EntryLogFormat.checksum($0, seed: seed) }) == crc,
-        entry.getInteger(at: entry.readerIndex, as: Int64.self) == ledgerID,
-        entry.getInteger(at: entry.readerIndex + 8, as: Int64.self) == item.entryID
-      else {
-        throw .damaged(path: file.path, "the record of entry \(ledgerID):\(item.entryID) fails its checksum")
+    try records.withUnsafeReadableBytes { bytes throws(BookieError) in
+      var end = 0
+      for item in items {
+        let start = end + LocationRun.recordOverhead
+        end = start + item.size
+        let (size, crc) = bytes.loadUnaligned(
+          fromByteOffset: start - LocationRun.recordOverhead, as: (UInt32, UInt32).self)
+        let entry = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
+        guard Int(size.bigEndian) == item.size, item.size >= 16,
+          EntryLogFormat.checksum(entry, seed: seed) == crc.bigEndian,
+          entry.loadUnaligned(as: (Int64, Int64).self) == (ledgerID.bigEndian, item.entryID.bigEndian)
+        else {
+          throw .damaged(path: file.path, "the record of entry \(ledgerID):\(item.entryID) fails its checksum")
+        }
+        entries.append(records.subslice(start..<end))
       }
-      entries.append(entry)
     }
     return entries
   }

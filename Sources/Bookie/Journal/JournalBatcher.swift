@@ -1,5 +1,6 @@
 import EventLoops
 import Queues
+import Telemetry
 
 /// Decides when the journal writes and syncs, and how much: group commit.
 ///
@@ -66,9 +67,10 @@ struct JournalBatcher {
 
   /// The first `count` appends are being written.
   mutating func began(count: Int, now: NIODeadline) {
+    guard count <= queue.count else { return IllegalEvent.note(in: queue.count) }
     lastStart = now
     lastEntries = 0
-    for _ in 0..<min(count, queue.count) {
+    for _ in 0..<count {
       let first = queue.removeFirst()
       queuedBytes -= first.bytes
       lastEntries += first.entries

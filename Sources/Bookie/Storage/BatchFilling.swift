@@ -21,6 +21,9 @@ struct BatchFilling {
     maxCount = read.maxCount <= 0 ? .max : Int(read.maxCount)
   }
 
+  /// Makes room for the first entries, of which so many are at hand.
+  mutating func expect(_ count: Int) { if entries.isEmpty { entries.reserveCapacity(min(count, maxCount)) } }
+
   /// Takes the entry if it is the next one and fits; the first one always fits. Returns whether more is wanted from there.
   @discardableResult @inline(__always)
   mutating func take(_ entryID: Int64, _ entry: @autoclosure () -> ByteBuffer) -> Bool {

@@ -46,28 +46,44 @@ public struct LedgerEntryCodec: Sendable {
   ///   - ledgerID: the ledger that was asked for.
   ///   - entryID: the entry that was asked for; nil for a read of the last entry.
   /// - Returns: the header and a slice of the payload.
+  @inlinable @inline(__always)
   public func decode(
     _ entry: ByteBuffer, ledgerID: Int64, entryID: Int64?
   ) throws(BookieWireError) -> (header: LedgerEntryHeader, payload: ByteBuffer) {
-    var rest = entry
-    guard let header = LedgerEntryHeader(reading: &rest), entry.readableBytes >= overhead else {
-      throw .entryTooShort(entry.readableBytes, atLeast: overhead)
+    let header = try entry.withUnsafeReadableBytes { bytes throws(BookieWireError) in
+      try verifiedHeader(of: bytes, ledgerID: ledgerID, entryID: entryID)
     }
+    var payload = entry
+    payload.moveReaderIndex(forwardBy: overhead)
+    return (header, payload)
+  }
+
+  @usableFromInline
+  func verifiedHeader(
+    of entry: UnsafeRawBufferPointer, ledgerID: Int64, entryID: Int64?
+  ) throws(BookieWireError) -> LedgerEntryHeader {
+    guard entry.count >= overhead else { throw .entryTooShort(entry.count, atLeast: overhead) }
+    let (ledger, id, confirmed, length) = entry.loadUnaligned(as: (Int64, Int64, Int64, Int64).self)
+    let header = LedgerEntryHeader(
+      ledgerID: ledger.bigEndian, entryID: id.bigEndian, lastAddConfirmed: confirmed.bigEndian, length: length.bigEndian
+    )
     guard header.ledgerID == ledgerID, entryID == nil || header.entryID == entryID else {
       throw .entryMismatch(
         expectedLedger: ledgerID, expectedEntry: entryID, ledgerID: header.ledgerID, entryID: header.entryID)
     }
-    guard entry.withUnsafeReadableBytes({ hasDigest($0, header) }) else {
-      throw .digestMismatch(ledgerID: header.ledgerID, entryID: header.entryID)
-    }
-    rest.moveReaderIndex(forwardBy: digest.byteCount)
-    return (header, rest)
+    guard hasDigest(entry, header) else { throw .digestMismatch(ledgerID: header.ledgerID, entryID: header.entryID) }
+    return header
   }
 
   private func hasDigest(_ entry: UnsafeRawBufferPointer, _ header: LedgerEntryHeader) -> Bool {
-    withUnsafeTemporaryAllocation(byteCount: 64, alignment: 8) { front in
-      write(header, .init(rebasing: entry[overhead...]), .init(start: nil, count: 0), to: front)
-      return (LedgerEntryHeader.byteCount..<overhead).allSatisfy { front[$0] == entry[$0] }
+    let (end, payload) = (LedgerEntryHeader.byteCount, UnsafeRawBufferPointer(rebasing: entry[overhead...]))
+    if digest == .crc32c {
+      let sum = CRC32C.checksum(payload, extending: CRC32C.checksum(UnsafeRawBufferPointer(rebasing: entry[..<end])))
+      return sum.bigEndian == entry.loadUnaligned(fromByteOffset: end, as: UInt32.self)
+    }
+    return withUnsafeTemporaryAllocation(byteCount: 64, alignment: 8) { front in
+      write(header, payload, .init(start: nil, count: 0), to: front)
+      return (end..<overhead).allSatisfy { front[$0] == entry[$0] }
     }
   }
 

@@ -1,3 +1,5 @@
+import Telemetry
+
 /// Tells whether topics keep up with what one connection asks of them.
 ///
 /// From time to time a mark is sent along behind the requests; it comes back when they are done. Who has sent too much
@@ -26,6 +28,7 @@ struct OutboxPace: Hashable, Sendable {
   /// The mark came back.
   /// - Returns: whether the next one is to be sent at once.
   mutating func reached() -> Bool {
+    if !isMarkOut { IllegalEvent.note(in: self) }
     isMarkOut = false
     return sent(0)
   }

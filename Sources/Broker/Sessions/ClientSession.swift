@@ -370,21 +370,27 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     let keepsBrokerMetadata = client.features.supportsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))
-    var buffer = ByteBuffer(
-      capacity: batch.reduce(0) { $0 + 48 + ($1.entry.readableBytes <= Self.copyLimit ? $1.entry.readableBytes : 0) })
-    for delivery in batch {
-      let entry = (keepsBrokerMetadata ? 0 : delivery.brokerMetadataLength)..<delivery.entry.readableBytes
-      command.messageID.ledgerID = delivery.position.ledgerID
-      command.messageID.entryID = delivery.position.entryID
-      command.redeliveryCount = delivery.redeliveryCount
-      if let ackSet = delivery.ackSet { command.ackSet = ackSet }
+    // By index: a copy of each delivery would count references.
+    var capacity = 48 * batch.count
+    for index in batch.indices where batch[index].entry.readableBytes <= Self.copyLimit {
+      capacity += batch[index].entry.readableBytes
+    }
+    var buffer = ByteBuffer(capacity: capacity)
+    for index in batch.indices {
+      let entry = (keepsBrokerMetadata ? 0 : batch[index].brokerMetadataLength)..<batch[index].entry.readableBytes
+      command.messageID.ledgerID = batch[index].position.ledgerID
+      command.messageID.entryID = batch[index].position.entryID
+      command.redeliveryCount = batch[index].redeliveryCount
+      if let ackSet = batch[index].ackSet { command.ackSet = ackSet }
       PulsarFrameEncoder.encode(command, payloadLength: entry.count, into: &buffer)
-      if delivery.ackSet != nil { command.ackSet = [] }
+      if batch[index].ackSet != nil { command.ackSet = [] }
       if entry.upperBound <= Self.copyLimit {
-        delivery.entry.withUnsafeReadableBytes { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[entry])) }
+        batch[index].entry.withUnsafeReadableBytes {
+          _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[entry]))
+        }
       } else {
         connection.write(buffer)
-        connection.write(delivery.entry.subslice(entry))
+        connection.write(batch[index].entry.subslice(entry))
         buffer = ByteBuffer()
       }
     }

@@ -133,7 +133,7 @@ struct LedgerReadAhead {
       return
     }
     streams[index].buffer = entries[...]
-    streams[index].bufferBytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
+    streams[index].bufferBytes = entries.payloadBytes
     if let waiting {
       streams[index].lastUsed = now
       serve(index, waiting, &actions)

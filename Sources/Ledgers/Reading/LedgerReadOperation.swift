@@ -109,14 +109,16 @@ final class LedgerReadOperation: @unchecked Sendable {
   private func verify(_ raw: [ByteBuffer], _ from: EntryID, _ bookie: String) -> [LedgerEntry] {
     var entries: [LedgerEntry] = []
     entries.reserveCapacity(raw.count)
-    for (index, bytes) in raw.enumerated() {
+    let (codec, stride) = (codec, reader.stride)
+    let raw = raw.span
+    for index in raw.indices {
       do throws(BookieWireError) {
         let (header, payload) = try codec.decode(
-          bytes, ledgerID: ledgerID, entryID: from + EntryID(index * reader.stride))
+          raw[index], ledgerID: ledgerID, entryID: from + EntryID(index * stride))
         entries.append(
           LedgerEntry(
             ledgerID: ledgerID, entryID: header.entryID, cumulativeLength: header.length, payload: payload))
-      } catch .entryMismatch where index == 1 && reader.stride > 1 {
+      } catch .entryMismatch where index == 1 && stride > 1 {
         // The bookie knows no strides.
         break
       } catch {

@@ -129,7 +129,7 @@ struct LedgerReader {
       inFlight -= 1
       for suspect in units[index].suspects { actions.append(.repair(from, bookie: suspect)) }
       seenEntries += entries.count
-      seenBytes += entries.reduce(0) { $0 + $1.payload.readableBytes }
+      seenBytes += entries.payloadBytes
       takePrefix(&actions)
       if !isFinished { askMore(now: now, &actions) }
     case .entries, .failed, .absent, .damaged:

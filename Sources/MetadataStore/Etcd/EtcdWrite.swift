@@ -1,3 +1,5 @@
+import Telemetry
+
 /// Decides what became of one change, so that it is made exactly once and its answer is the truth, however many answers
 /// are lost.
 ///
@@ -54,6 +56,7 @@ struct EtcdWrite {
 
   /// Takes the answer to an attempt at `step`, and moves on.
   mutating func receive(_ answer: Answer) {
+    guard step == .change || step == .settle else { return IllegalEvent.note(in: step) }
     switch answer {
     case .lost:
       isUncertain = true

@@ -30,14 +30,16 @@ struct ProtobufWriter {
 
   @inline(__always)
   mutating func varint(_ value: UInt64) {
-    // In a copy, which stays in registers: a store of a byte could change `self`, for all the compiler knows.
-    var (value, writer) = (value, self)
+    let size = ProtobufSize.varint(value)
+    precondition(size <= bytes.count &- count)
+    var (value, place) = (value, bytes.baseAddress.unsafelyUnwrapped + count)
+    count &+= size
     while value >= 0x80 {
-      writer.byte(UInt8(truncatingIfNeeded: value) | 0x80)
-      value >>= 7
+      place.storeBytes(of: UInt8(truncatingIfNeeded: value) | 0x80, as: UInt8.self)
+      place += 1
+      value &>>= 7
     }
-    writer.byte(UInt8(truncatingIfNeeded: value))
-    count = writer.count
+    place.storeBytes(of: UInt8(truncatingIfNeeded: value), as: UInt8.self)
   }
 
   @inline(__always)

@@ -1,3 +1,4 @@
+import Telemetry
 import TopicLog
 
 /// What one subscription read from the log and has not handed out, and where it reads next. Bounded in bytes.
@@ -63,7 +64,7 @@ struct ReadAhead {
     guard let last = new.last else { return true }
     // A full answer means that there is more to come: catching up profits from larger reads.
     batch = new.count >= batch ? min(maxBatch, batch * 2) : minBatch
-    for entry in new { bufferedBytes += entry.payload.readableBytes }
+    bufferedBytes += new.payloadBytes
     if isEmpty {
       entries = new
       head = 0
@@ -85,10 +86,11 @@ struct ReadAhead {
     return true
   }
 
-  /// Takes away the first entry.
-  mutating func removeFirst() {
-    bufferedBytes -= entries[head].payload.readableBytes
-    head += 1
+  /// Takes away the first entries.
+  mutating func removeFirst(_ count: Int = 1) {
+    guard count <= self.count else { return IllegalEvent.note(in: self.count) }
+    for index in head..<head + count { bufferedBytes -= entries[index].payload.readableBytes }
+    head += count
     if head == entries.count {
       entries = []
       head = 0

@@ -1,3 +1,4 @@
+import Telemetry
 import TopicLog
 
 /// Decides for Shared and Key_Shared subscriptions: each entry goes to one of many consumers and is remembered until it
@@ -42,6 +43,7 @@ package struct SharedDispatcher: Sendable {
   package mutating func add(
     _ key: ConsumerKey, name: String, priorityLevel: Int, policy: KeySharedPolicy = KeySharedPolicy()
   ) throws(SubscriptionError) {
+    guard indexes[key] == nil else { return IllegalEvent.note(in: members) }
     if kind == .keyShared {
       try assignment.add(key, name: name, policy: policy)
       if members.isEmpty { allowsOutOfOrderDelivery = policy.allowsOutOfOrderDelivery }

@@ -1,4 +1,5 @@
 import EventLoops
+import Telemetry
 
 /// Decides for Exclusive and Failover subscriptions: all messages go to one active consumer, in the order of the log.
 ///
@@ -57,6 +58,10 @@ struct SingleActiveDispatcher: Sendable {
   ) throws(SubscriptionError) -> Change {
     if case .exclusive = kind, let other = members.first {
       throw .consumerBusy("The exclusive subscription already has the consumer \(other.name).")
+    }
+    guard !members.contains(where: { $0.key == key }) else {
+      IllegalEvent.note(in: members)
+      return Change()
     }
     let before = activeConsumer
     let member = Member(key: key, name: name, priorityLevel: priorityLevel)

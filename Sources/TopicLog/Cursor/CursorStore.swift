@@ -14,7 +14,7 @@ final class CursorStore: @unchecked Sendable {
 
   private let cursor: String
   private unowned let log: TopicLog
-  private let key: String
+  private var key: String { log.keys.cursor(cursor) }
   private let createdAtMs: Int64
   private var version: MetadataVersion?
   private var writer: SegmentWriter?
@@ -27,7 +27,6 @@ final class CursorStore: @unchecked Sendable {
   init(cursor: String, log: TopicLog, version: MetadataVersion?, ledger: Int64?, createdAtMs: Int64) {
     self.cursor = cursor
     self.log = log
-    self.key = log.keys.cursor(cursor)
     self.version = version
     self.listedLedger = ledger
     self.createdAtMs = createdAtMs

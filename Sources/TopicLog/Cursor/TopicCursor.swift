@@ -22,7 +22,9 @@ public final class TopicCursor: @unchecked Sendable {
 
   private var state: CursorState
   private let store: CursorStore?
-  private var rounds: SerialRounds?
+  private lazy var rounds = store.map { store in
+    SerialRounds(on: log.eventLoop) { [weak self] in try await self?.saveNow(in: store) }
+  }
   private var savedGeneration: UInt64
   private var savedMarkDelete: Position
   private var isSaveScheduled = false
@@ -36,9 +38,6 @@ public final class TopicCursor: @unchecked Sendable {
     self.isDurable = store != nil
     self.savedGeneration = state.generation
     self.savedMarkDelete = state.markDelete
-    if let store {
-      rounds = SerialRounds(on: log.eventLoop) { [weak self] in try await self?.saveNow(in: store) }
-    }
   }
 
   // MARK: Questions

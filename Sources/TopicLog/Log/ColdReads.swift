@@ -76,10 +76,10 @@ final class ColdReads {
       case .success(let entries):
         done(
           .success(
-            entries.map {
+            entries.indices.map {
               LogEntry(
-                position: Position(ledgerID: start.ledgerID, entryID: $0.entryID), payload: $0.payload,
-                cumulativeLength: $0.cumulativeLength)
+                position: Position(ledgerID: start.ledgerID, entryID: entries[$0].entryID),
+                payload: entries[$0].payload, cumulativeLength: entries[$0].cumulativeLength)
             }))
       case .failure(let error):
         // The handle may be older than the ledger's state: try once with a fresh one.
@@ -118,7 +118,7 @@ final class ColdReads {
 
   private func keep(_ entries: [LogEntry]) {
     guard let first = entries.first?.position else { return }
-    let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
+    let bytes = entries.payloadBytes
     while runs.count >= Self.maximumRuns { dropLeastRecentRun() }
     while !budget.reserve(bytes) {
       guard !runs.isEmpty else { return }

@@ -20,7 +20,7 @@ extension TopicLog {
       if let cursor = cursors[name], cursor.isDurable { return cursor }
       if let task = cursorsBeingMade[name] { return try await task.value }
       let task = Task(on: eventLoop) {
-        defer { self.cursorsBeingMade[name] = nil }
+        defer { self.cursorsBeingMade.removeValue(forKey: name) }
         let state = CursorState(initial, properties: properties, in: self.chain)
         let cursor = self.makeDurableCursor(name, state: state, record: nil)
         try await cursor.create()

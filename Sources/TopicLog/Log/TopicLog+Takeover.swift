@@ -10,28 +10,32 @@ extension TopicLog {
   /// - Parameters:
   ///   - name: `tenant/namespace/domain/encoded-topic` (or `domain://tenant/namespace/topic`).
   ///   - record: the topic's, if the caller has just read it.
+  ///   - confirmRight: throws unless this process may take the topic. It is asked between reading the topic's record and claiming
+  ///     it, so whoever has lost that right cannot take the topic from a successor: either this fails, or the claim does.
   /// - Throws: `TopicLogError`: the metadata store or too many bookies are out of reach, or another broker was faster.
   public static func open(
     name: String, record: MetadataRecord? = nil, ledgers: LedgerClient, metadata: any MetadataStore,
     configuration: TopicLogConfiguration = .init(),
-    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger
+    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger,
+    confirmRight: @escaping @Sendable () async throws -> Void = {}
   ) async throws -> TopicLog {
     try await open(
       name: name, record: record, provider: BookieLedgerProvider(client: ledgers), metadata: metadata,
       configuration: configuration,
-      cache: cache, on: eventLoop, logger: logger)
+      cache: cache, on: eventLoop, logger: logger, confirmRight: confirmRight)
   }
 
   static func open(
     name: String, record: MetadataRecord? = nil, provider: any LedgerProvider, metadata: any MetadataStore,
     configuration: TopicLogConfiguration,
-    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger
+    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger,
+    confirmRight: @escaping @Sendable () async throws -> Void = {}
   ) async throws -> TopicLog {
     let log = TopicLog(
       name: name, provider: provider, metadata: metadata, configuration: configuration, cache: cache, on: eventLoop,
       logger: logger)
     do {
-      try await log.eventLoop.run { try await log.takeOver(record) }
+      try await log.eventLoop.run { try await log.takeOver(record, confirmRight) }
     } catch {
       // The failure that led here is the one to report.
       try? await log.eventLoop.run { log.end(.closed(topic: name)) }
@@ -40,10 +44,8 @@ extension TopicLog {
     return log
   }
 
-  private func takeOver(_ known: MetadataRecord?) async throws {
-    recordRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.putRecord() }
-    trimRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.trimNow() }
-    let record = try await claim(known)
+  private func takeOver(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws {
+    let record = try await claim(known, confirmRight)
     let wasClean = record.ledgers.allSatisfy { $0.closedAtMs > 0 }
     try await recoverChain(record)
     // What recovery found out, unless the record says so already.
@@ -72,11 +74,11 @@ extension TopicLog {
   // MARK: Ownership
 
   /// Makes this the topic's owner and returns the record as the owner before left it.
-  private func claim(_ known: MetadataRecord?) async throws -> TopicRecord {
+  private func claim(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws -> TopicRecord {
     for attempt in 0..<10 {
       try await backoff(min(attempt, 3))
       let present = attempt == 0 && known != nil ? known : try await metadata.get(keys.topic)
-      try await configuration.confirmRight()
+      try await confirmRight()
       var record = try present.map { try decode($0) } ?? TopicRecord.with { $0.createdAtMs = openedAtMs }
       if record.deleting {
         // Nothing is deleted on the word of a record that was read a while ago.
@@ -214,7 +216,6 @@ extension TopicLog {
 
   /// Saves the topic's record as it is now.
   func writeRecord() async throws {
-    guard let recordRounds else { throw TopicLogError.closed(topic: name) }
     try await recordRounds.request()
   }
 
@@ -249,7 +250,7 @@ extension TopicLog {
   }
 
   /// One compare-and-set of the record, repeated while its outcome is unknown.
-  private func putRecord() async throws {
+  func putRecord() async throws {
     var lastError: (any Error)?
     for attempt in 0..<5 {
       do {

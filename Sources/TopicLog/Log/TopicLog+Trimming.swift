@@ -8,7 +8,7 @@ extension TopicLog {
     try await eventLoop.run {
       try requireOpen()
       checkRollover()
-      try await trimRounds?.request()
+      try await trimRounds.request()
     }
   }
 
@@ -17,7 +17,7 @@ extension TopicLog {
     guard endReason == nil, !isClosing, !trimmable().isEmpty else { return }
     Task(on: eventLoop) {
       do {
-        try await self.trimRounds?.request()
+        try await self.trimRounds.request()
       } catch {
         self.logger.warning("cannot trim yet", metadata: ["topic": "\(self.name)", "error": "\(error)"])
       }

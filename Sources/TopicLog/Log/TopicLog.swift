@@ -2,6 +2,7 @@ import Bytes
 import EventLoops
 import Ledgers
 import MetadataStore
+import Protobuf
 import Queues
 import Telemetry
 
@@ -47,7 +48,12 @@ public final class TopicLog: @unchecked Sendable {
   /// The loop on which the log lives.
   public let eventLoop: any EventLoop
   /// How the log works. Policies that change are set here, on the loop.
-  public var configuration: TopicLogConfiguration
+  public var configuration: TopicLogConfiguration {
+    _read { yield sharedConfiguration.value }
+    _modify { yield &sharedConfiguration.value }
+  }
+  private var sharedConfiguration: Boxed<TopicLogConfiguration>
+  private static let configurations = LastBox<TopicLogConfiguration>()
   /// Nothing at or behind this position is trimmed, whatever the cursors say; nil: no such limit.
   public var trimFloor: Position?
   /// Makes the header of the first entry of each ledger out of its own: what tells whose ledger it is.
@@ -58,8 +64,8 @@ public final class TopicLog: @unchecked Sendable {
   let provider: any LedgerProvider
   let metadata: any MetadataStore
   let cacheBudget: EntryCacheBudget
-  let logger: Logger
-  let keys: TopicKeys
+  package let logger: Logger
+  var keys: TopicKeys { TopicKeys(name: name) }
   let openedAtMs: Int64
 
   // Ownership and the topic's record.
@@ -73,7 +79,7 @@ public final class TopicLog: @unchecked Sendable {
   public internal(set) var properties: [String: String] = [:]
   /// Ledgers that left the log and still have to be deleted.
   var condemned: Set<Int64> = []
-  var recordRounds: SerialRounds?
+  lazy var recordRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.putRecord() }
 
   // Appending.
   var chain = LedgerChain()
@@ -104,7 +110,7 @@ public final class TopicLog: @unchecked Sendable {
   var isEvictionScheduled = false
   /// While positive, the log is not trimmed.
   var trimHolds = 0
-  var trimRounds: SerialRounds?
+  lazy var trimRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.trimNow() }
 
   // Cursors.
   /// The cursors by name, non-durable ones included.
@@ -138,11 +144,10 @@ public final class TopicLog: @unchecked Sendable {
     self.name = name
     self.provider = provider
     self.metadata = metadata
-    self.configuration = configuration
+    self.sharedConfiguration = Self.configurations.box(configuration)
     self.cacheBudget = cache
     self.eventLoop = eventLoop
     self.logger = logger
-    self.keys = TopicKeys(name: name)
     var chance = Chance()
     self.owner = UInt64.random(in: 1 ... .max, using: &chance)
     self.openedAtMs = WallClock.nowMs()

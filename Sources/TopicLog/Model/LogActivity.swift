@@ -39,7 +39,7 @@ public struct LogActivity: Sendable {
     let bytes =
       first.position.ledgerID == last.position.ledgerID
       ? Int(last.cumulativeLength - first.cumulativeLength) + first.payload.readableBytes
-      : entries.reduce(0) { $0 + $1.payload.readableBytes }
+      : entries.payloadBytes
     add(entries.count, to: isCached ? .cached : .cold)
     add(bytes, to: isCached ? .cachedBytes : .coldBytes)
   }

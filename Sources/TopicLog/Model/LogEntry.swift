@@ -17,3 +17,8 @@ public struct LogEntry: Sendable {
     self.cumulativeLength = cumulativeLength
   }
 }
+
+extension [LogEntry] {
+  /// By index: a copy of each entry would count references.
+  package var payloadBytes: Int { indices.reduce(0) { $0 + self[$1].payload.readableBytes } }
+}

@@ -1,15 +1,11 @@
 import Ledgers
 
 /// How a topic's log stores, keeps and caches entries. The defaults are Pulsar's.
-public struct TopicLogConfiguration: Sendable {
+public struct TopicLogConfiguration: Equatable, Sendable {
   /// Copies and placement of the topic's ledgers (`managedLedgerDefaultEnsembleSize`, `…WriteQuorum`, `…AckQuorum`).
   public var ledgerOptions = LedgerOptions()
   /// Copies and placement of the ledgers that hold cursors' states.
   public var cursorLedgerOptions = LedgerOptions()
-
-  /// Throws unless this process may take the topic. It is asked between reading the topic's record and claiming it, so whoever has
-  /// lost that right cannot take the topic from a successor: either this fails, or the claim does.
-  public var confirmRight: @Sendable () async throws -> Void = {}
 
   /// Entries after which a ledger is rolled over (`managedLedgerMaxEntriesPerLedger`).
   public var maxEntriesPerLedger: Int64 = 50_000

@@ -1,16 +1,14 @@
 /// Where a topic's records are in the metadata store.
 struct TopicKeys: Sendable {
-  /// The topic's record: `/topics/<path>`.
-  let topic: String
-  /// What the keys of its cursors begin with: `/cursors/<path>/`.
-  let cursorPrefix: String
+  private let path: String
 
   /// Keys for a topic given as `tenant/namespace/domain/encoded-topic`, or as `domain://tenant/namespace/topic`.
-  init(name: String) {
-    let path = Self.path(of: name)
-    topic = "/topics/" + path
-    cursorPrefix = "/cursors/" + path + "/"
-  }
+  init(name: String) { path = Self.path(of: name) }
+
+  /// The topic's record.
+  var topic: String { "/topics/" + path }
+  /// What the keys of its cursors begin with.
+  var cursorPrefix: String { "/cursors/" + path + "/" }
 
   func cursor(_ name: String) -> String { cursorPrefix + Self.encode(name) }
 
@@ -21,6 +19,7 @@ struct TopicKeys: Sendable {
   }
 
   private static func path(of name: String) -> String {
+    guard name.utf8.contains(UInt8(ascii: ":")) else { return name }
     let bytes = Array(name.utf8)
     let mark = Array("://".utf8)
     guard bytes.count > mark.count,

@@ -155,7 +155,7 @@ extension Topic {
       let subscription = Subscription.makeNonDurable(
         topic: topic.name.description, name: spec.subscription, log: topic.log, start: start,
         partitionIndex: topic.name.partition ?? -1, configuration: topic.subscriptionLimits(),
-        properties: spec.properties, wallClockMs: { WallClock.nowMs() }, logger: topic.logger)
+        properties: spec.properties, wallClockMs: { WallClock.nowMs() }, logger: topic.log.logger)
       topic.subscriptions[spec.subscription] = subscription
       topic.limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }
@@ -207,13 +207,13 @@ extension Topic {
       let subscription = try await Subscription.open(
         topic: self.name.description, name: name, log: log, initial: initial,
         partitionIndex: self.name.partition ?? -1, configuration: limits, properties: properties,
-        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() }, logger: logger)
+        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() }, logger: log.logger)
       result = .success(subscription)
     } catch {
       result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
     }
     return try await onLoop { topic in
-      topic.openingSubscriptions[name] = nil
+      topic.openingSubscriptions.removeValue(forKey: name)
       let subscription = try result.get()
       guard topic.state != .closed else {
         subscription.close(.topicClosed)
@@ -233,7 +233,7 @@ extension Topic {
       topic: self.name.description, name: name, log: log, cursor: cursor, partitionIndex: self.name.partition ?? -1,
       configuration: subscriptionLimits(), properties: SubscriptionProperties.decode(cursor.attachment ?? []),
       isReplicated: cursor.properties[Subscription.replicatedProperty] == 1, wallClockMs: { WallClock.nowMs() },
-      logger: logger)
+      logger: log.logger)
     subscriptions[name] = subscription
     if lifecycle.isTerminated { subscription.topicTerminated() }
   }

@@ -29,7 +29,7 @@ public final class Topic: @unchecked Sendable {
   /// The stored messages. Owned by the topic; replicators read it.
   public let log: TopicLog
   /// The region this broker serves.
-  public let localCluster: String
+  public var localCluster: String { configuration.clusterName }
   /// Which life of the region it is.
   public let incarnation: UInt64
   /// What the namespace and the topic set.
@@ -44,8 +44,12 @@ public final class Topic: @unchecked Sendable {
   private let sharedConfiguration: Boxed<BrokerConfiguration>
   let schemas: SchemaRegistry
   /// The topic as the registry names it.
-  let schemaPrefix: String
-  package let logger: Logger
+  lazy var schemaPrefix = schemas.prefix(name)
+  package var logger: Logger {
+    var logger = log.logger
+    logger[metadataKey: "topic"] = "\(name)"
+    return logger
+  }
   let createdAtMs: Int64
   package var metadata: (any MetadataStore)?
 
@@ -100,7 +104,7 @@ public final class Topic: @unchecked Sendable {
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: TopicProgress, progressPosition: Position,
     policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: Boxed<BrokerConfiguration>,
     schemas: SchemaRegistry,
-    createdAtMs: Int64, logger: Logger
+    createdAtMs: Int64
   ) {
     self.name = name
     self.eventLoop = log.eventLoop
@@ -113,16 +117,11 @@ public final class Topic: @unchecked Sendable {
     self.sharedPolicies = policies
     self.sharedConfiguration = configuration
     self.schemas = schemas
-    self.schemaPrefix = schemas.prefix(name)
-    self.localCluster = configuration.value.clusterName
     self.incarnation = configuration.value.incarnation
     self.createdAtMs = createdAtMs
     self.lastUseMs = WallClock.nowMs()
     self.admission = ProducerAdmission(
       maximumProducers: policies.value.applied.maxProducersPerTopic, topicEpoch: topicEpoch)
-    var logger = logger
-    logger[metadataKey: "topic"] = "\(name)"
-    self.logger = logger
   }
 
   /// Those that promise to keep their place. A reader's is its own business: whatever acts on subscriptions by itself, or

@@ -16,7 +16,7 @@ package struct TopicLoader: Sendable {
   package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
   private let sharedConfiguration: Boxed<BrokerConfiguration>
   /// Those of the topic that was loaded last: most have the same.
-  private let lastPolicies = NIOLockedValueBox<Boxed<EffectivePolicies>?>(nil)
+  private let lastPolicies = LastBox<EffectivePolicies>()
   package let metadata: any MetadataStore
   package let ledgers: LedgerClient
   package let cache: EntryCacheBudget
@@ -51,13 +51,11 @@ package struct TopicLoader: Sendable {
     logConfiguration.cursorMaxEntriesPerLedger = Int64(configuration.managedLedgerCursorMaxEntriesPerLedger)
     logConfiguration.cursorRolloverTime = configuration.managedLedgerCursorRolloverTime
     logConfiguration.cacheEvictionTime = configuration.managedLedgerCacheEvictionTimeThreshold
-    logConfiguration.confirmRight = confirmRight
     let log: TopicLog
     do {
       log = try await TopicLog.open(
         name: name.storagePath, record: record, ledgers: ledgers, metadata: metadata, configuration: logConfiguration,
-        cache: cache,
-        on: loop, logger: logger)
+        cache: cache, on: loop, logger: logger, confirmRight: confirmRight)
     } catch {
       throw BrokerError(.notReady, "Topic \(name) could not be loaded: \(error)")
     }
@@ -114,9 +112,9 @@ package struct TopicLoader: Sendable {
     return try await log.eventLoop.submit {
       let topic = Topic(
         name: name, log: log, progressCursor: cursor, progress: progress, progressPosition: position,
-        policies: shared(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
-        createdAtMs: WallClock.nowMs(), logger: logger)
-      topic.lifecycle.isTerminated = log.internalStats.state == "Terminated"
+        policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
+        createdAtMs: WallClock.nowMs())
+      topic.lifecycle.isTerminated = log.terminatedPosition != nil
       // What was replayed belongs into a snapshot: the cursor of the last one keeps it from being trimmed.
       if position > cursor.markDelete { topic.snapshot.entriesSince = 1 }
       topic.metadata = metadata
@@ -126,13 +124,6 @@ package struct TopicLoader: Sendable {
       log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }
       return topic
     }.get()
-  }
-
-  private func shared(_ policies: EffectivePolicies) -> Boxed<EffectivePolicies> {
-    if let last = lastPolicies.withLockedValue({ $0 }), last.value == policies { return last }
-    let new = Boxed(policies)
-    lastPolicies.withLockedValue { $0 = new }
-    return new
   }
 
   // MARK: Replay
