@@ -19,6 +19,12 @@ if grep -rnE --include='*.swift' 'clock_gettime|ContinuousClock|SystemRandom|\.r
   exit 1
 fi
 
+# Swift 6.3 releases a large part of what `_read` has yielded after the place that held it is freed. Generic code yields in place.
+if grep -rnw --include='*.swift' --exclude={Boxed,Deque}.swift '_read' Sources; then
+  echo "lint: the compiler can make a use after free of these lines; write 'get'." >&2
+  exit 1
+fi
+
 find Sources -name '*.swift' -exec awk '
   /^ *(defer \{ )?(_ = )?try\? / && before !~ /^ *(\/\/|try\? )/ {
     print FILENAME ":" FNR ": handle the error, or say in the line above why it may be ignored"; failed = 1

@@ -99,9 +99,9 @@ extension Subscription {
   private func deliverShared(_ budget: inout Int) {
     // Entries that are read again come first: later ones must not take their permits meanwhile.
     guard !replays.isReading else { return }
-    let nowMs = readAhead.isEmpty ? 0 : wallClockMs()
+    let (nowMs, needsKey) = (readAhead.isEmpty ? 0 : wallClockMs(), shared.kind == .keyShared)
     while budget > 0, !limits.isOverdrawn, let entry = readAhead.first {
-      guard let facts = wanted(entry.position, entry.payload, needsKey: shared.kind == .keyShared) else {
+      guard let facts = wanted(entry.position, entry.payload, needsKey: needsKey) else {
         readAhead.removeFirst()
         budget -= 1
         continue

@@ -47,7 +47,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
 
   var single = SingleActiveDispatcher(kind: .exclusive)
   package var shared: SharedDispatcher {
-    _read { yield sharedBox.value }
+    get { sharedBox.value }
     _modify { yield &sharedBox.value }
   }
   var readAhead: ReadAhead
@@ -65,7 +65,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// Consumers that the current round has something for.
   var touched: [SubscriptionConsumer] = []
   package var counters: SubscriptionCounters {
-    _read { yield countersBox.value }
+    get { countersBox.value }
     _modify { yield &countersBox.value }
   }
   private var listener: TopicLog.ListenerID?

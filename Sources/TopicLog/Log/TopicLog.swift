@@ -49,7 +49,7 @@ public final class TopicLog: @unchecked Sendable {
   public let eventLoop: any EventLoop
   /// How the log works. Policies that change are set here, on the loop.
   public var configuration: TopicLogConfiguration {
-    _read { yield sharedConfiguration.value }
+    get { sharedConfiguration.value }
     _modify { yield &sharedConfiguration.value }
   }
   private var sharedConfiguration: Boxed<TopicLogConfiguration>

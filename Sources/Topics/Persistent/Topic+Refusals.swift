@@ -20,19 +20,21 @@ extension Topic {
     case .open: break
     case .recovering, .closed: return BrokerError(.notReady, "Topic \(name) takes no messages at the moment: reconnect")
     }
-    if send.body.count > policies.maxMessageSize + PulsarProtocol.frameOverhead {
+    if send.body.count > sharedPolicies.value.maxMessageSize + PulsarProtocol.frameOverhead {
       return tooLarge(send.body.count)
     }
     // Chunks are as large as the broker allows, and what another region took in is taken here too.
-    if let own = policies.ownMessageSize, send.body.count > own, isOfClient,
+    if let own = sharedPolicies.value.ownMessageSize, send.body.count > own, isOfClient,
       !send.isChunk
     {
       return tooLarge(send.body.count, limit: own)
     }
-    if policies.isEncryptionRequired, isOfClient, !send.isEncrypted {
+    if sharedPolicies.value.isEncryptionRequired, isOfClient, !send.isEncrypted {
       return BrokerError(.metadata, "Messages must be encrypted")
     }
-    if isOfClient, let refusal = policies.entryLimits.refusal(ofMessages: send.messages, run.metadata(of: send)) {
+    if isOfClient,
+      let refusal = sharedPolicies.value.entryLimits.refusal(ofMessages: send.messages, run.metadata(of: send))
+    {
       return refusal
     }
     return isOfClient && !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
@@ -50,7 +52,7 @@ extension Topic {
       return BrokerError(
         .notAllowed, "A message with replicated_from or marker_type comes from a region, not from an application")
     }
-    if policies.maxDeliveryDelayMs > 0, let due = metadata.deliverAtTimeMs,
+    if sharedPolicies.value.maxDeliveryDelayMs > 0, let due = metadata.deliverAtTimeMs,
       // Clients say both: whatever they are, the difference must not overflow.
       Double(due) - Double(metadata.publishTimeMs) > Double(policies.maxDeliveryDelayMs)
     {

@@ -34,13 +34,14 @@ public final class Topic: @unchecked Sendable {
   public let incarnation: UInt64
   /// What the namespace and the topic set.
   public internal(set) var policies: EffectivePolicies {
-    _read { yield sharedPolicies.value }
+    get { sharedPolicies.value }
     set { sharedPolicies = Boxed(newValue) }
   }
-  /// Policies and configuration are large, and most topics have the same: they are kept once.
-  private var sharedPolicies: Boxed<EffectivePolicies>
+  /// Policies and configuration are large, and most topics have the same: they are kept once. What runs for each message looks into the
+  /// box, since `policies` may copy them.
+  private(set) var sharedPolicies: Boxed<EffectivePolicies>
 
-  package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
+  package var configuration: BrokerConfiguration { sharedConfiguration.value }
   private let sharedConfiguration: Boxed<BrokerConfiguration>
   let schemas: SchemaRegistry
   /// The topic as the registry names it.

@@ -13,7 +13,7 @@ package struct TopicLoader: Sendable {
   /// Entries read at once while the log is replayed.
   private static let replayBatch = 1000
 
-  package var configuration: BrokerConfiguration { _read { yield sharedConfiguration.value } }
+  package var configuration: BrokerConfiguration { sharedConfiguration.value }
   private let sharedConfiguration: Boxed<BrokerConfiguration>
   /// Those of the topic that was loaded last: most have the same.
   private let lastPolicies = LastBox<EffectivePolicies>()
