@@ -32,6 +32,8 @@ SETTINGS = {
     "managedLedgerDefaultWriteQuorum": 1,
     "managedLedgerDefaultAckQuorum": 1,
     "flushInterval": 3_600_000,
+    # Under callgrind a backlog keeps a loop from its heartbeats for many seconds.
+    "replicationHeartbeatTimeoutSeconds": 600,
 }
 
 

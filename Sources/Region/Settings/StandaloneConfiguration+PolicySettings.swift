@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Inputs
 
 extension StandaloneConfiguration {
@@ -51,6 +52,10 @@ extension StandaloneConfiguration {
     .flag(
       "isSchemaValidationEnforced", \.broker.defaults.schemaValidationEnforced,
       "Whether producers without a schema are refused where a topic has one, whatever policies say."),
+    RegionSetting(
+      "replicationHeartbeatTimeoutSeconds", "Seconds without an answer after which a link to another region is down.",
+      show: { "\($0.replication.heartbeatTimeout.nanoseconds / 1_000_000_000)" },
+      read: { $0.replication.heartbeatTimeout = .seconds(Int64(try SettingNumber.read($1, 2...3600))) }),
     RegionSetting(
       "replicationStartAt",
       "Where a new link begins in topics that have messages already: earliest or latest.",

@@ -24,7 +24,7 @@ import Testing
       "authenticationEnabled": "false", "tlsCiphers": "", "maxTenants": "0",
       "bookkeeperTLSKeyFileType": "PEM",
       "zookeeperServers": "zk:2181", "bookkeeper_anything": "1", "journalDirectory": "/x",
-      "encryptionRequireOnProducer": "true",
+      "encryptionRequireOnProducer": "true", "replicationHeartbeatTimeoutSeconds": "20",
     ])
     #expect(
       configuration.keysWithoutMeaning == [
@@ -32,6 +32,7 @@ import Testing
         "maxTenants", "zookeeperServers",
       ])
     #expect(configuration.broker.defaults.encryptionRequired)
+    #expect(configuration.replication.heartbeatTimeout.nanoseconds == 20_000_000_000)
   }
 
   @Test func noRoleHasTwoSettingsOfOneName() {
