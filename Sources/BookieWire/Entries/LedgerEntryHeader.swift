@@ -22,14 +22,6 @@ public struct LedgerEntryHeader: Hashable, Sendable {
     self.length = length
   }
 
-  /// Reads a header off the front of `buffer`; nil (and nothing consumed) if it holds fewer than 32 bytes.
-  public init?(reading buffer: inout ByteBuffer) {
-    guard
-      let (ledger, entry, confirmed, length) = buffer.readMultipleIntegers(as: (Int64, Int64, Int64, Int64).self)
-    else { return nil }
-    self.init(ledgerID: ledger, entryID: entry, lastAddConfirmed: confirmed, length: length)
-  }
-
   /// Appends the 32 bytes to `buffer`.
   public func write(into buffer: inout ByteBuffer) {
     buffer.writeMultipleIntegers(ledgerID, entryID, lastAddConfirmed, length)
