@@ -90,14 +90,13 @@ let targets: [Target] = [
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
 
   // Floor 8
-  floor("Subscriptions", ["Catalog", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
+  floor("Subscriptions", ["Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
 
   // Floor 9
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire", "Schemas", "Statistics",
-      "Subscriptions",
+      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
       "TopicLog", "Transport",
     ] + ground, early),
 
@@ -105,9 +104,8 @@ let targets: [Target] = [
   floor(
     "Broker",
     [
-      "Access", "Catalog", "Credentials", "Inputs", "JSONCoding", "Ledgers", "MetadataStore", "Ownership", "Protobuf",
-      "PulsarWire", "Schemas", "Statistics", "Subscriptions",
-      "TopicLog", "Topics", "Transport",
+      "Access", "Catalog", "Credentials", "Inputs", "JSONCoding", "Ledgers", "MetadataStore", "Ownership", "PulsarWire",
+      "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
     ] + ground, early),
 
   floor(

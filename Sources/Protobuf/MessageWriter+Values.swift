@@ -1,3 +1,4 @@
+import Bytes
 import FoundationEssentials
 
 /// Values: without a tag for packed lists.

@@ -1,3 +1,5 @@
+import Bytes
+
 /// What generated messages need in addition: embedded messages, enumerations, fields from the future.
 extension ProtobufReader {
   /// Decodes an embedded message. A second occurrence of the field merges into the first, as protobuf asks.

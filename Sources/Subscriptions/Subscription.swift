@@ -1,6 +1,5 @@
 import Bytes
 import EventLoops
-import Protobuf
 import Telemetry
 import TopicLog
 

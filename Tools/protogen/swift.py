@@ -127,6 +127,7 @@ class Writer:
         self.line(f"// Written by Tools/protogen from {self.file.name}: change that, then run scripts/protos.sh.")
         self.line("// swift-format-ignore-file")
         self.line()
+        self.line("import Bytes")
         self.line("import FoundationEssentials")
         self.line("import Protobuf")
         for type in self.file.types:

@@ -1,4 +1,4 @@
-import Protobuf
+import Bytes
 import Access
 import Catalog
 import Credentials

@@ -1,3 +1,4 @@
+import Bytes
 import Protobuf
 
 /// A position as a client sees it (`MessageIdData`).

@@ -1,3 +1,4 @@
+import Bytes
 import Protobuf
 
 /// SEND: a producer hands over one entry (`CommandSend`). The entry itself is the frame's payload.

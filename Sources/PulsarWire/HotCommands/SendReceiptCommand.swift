@@ -1,3 +1,4 @@
+import Bytes
 import Protobuf
 
 /// SEND_RECEIPT: an entry is stored (`CommandSendReceipt`).

@@ -2,7 +2,6 @@ import Bytes
 import EventLoops
 import Ledgers
 import MetadataStore
-import Protobuf
 import Queues
 import Telemetry
 

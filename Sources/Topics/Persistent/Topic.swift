@@ -1,4 +1,3 @@
-import Protobuf
 import Subscriptions
 import Schemas
 import Access

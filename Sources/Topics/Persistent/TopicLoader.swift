@@ -1,4 +1,4 @@
-import Protobuf
+import Bytes
 import Schemas
 import Catalog
 import EventLoops

@@ -1,6 +1,7 @@
 // Written by Tools/protogen from Samples.proto: change that, then run scripts/protos.sh.
 // swift-format-ignore-file
 
+import Bytes
 import FoundationEssentials
 import Protobuf
 

@@ -1,5 +1,4 @@
-import EventLoops
-import Protobuf
+import Bytes
 
 /// Keeps equal values once where they come in a row, as the settings of thousands of topics do.
 package struct LastBox<Value: Equatable & Sendable>: Sendable {

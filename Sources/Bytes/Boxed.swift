@@ -1,7 +1,6 @@
 /// A value behind a reference, copied when a second owner changes it.
 ///
-/// Generated messages keep embedded messages this way: a message may contain its own type, and one with many fields
-/// stays cheap to pass on.
+/// A large value stays cheap to pass on this way, and many owners keep it once. A type may also contain itself.
 public struct Boxed<Value: Sendable>: Sendable {
   @usableFromInline
   final class Storage: @unchecked Sendable {
