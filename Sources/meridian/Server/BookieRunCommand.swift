@@ -71,6 +71,7 @@ struct BookieRunCommand: AsyncParsableCommand {
         name, host: settings.bookie.host, port: process.bookie.port, httpHost: settings.httpServerHost,
         httpPort: process.httpPort))
     fflush(nil)
+    ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     logger.info("bookie \(name) stops")
     await process.shutdown()

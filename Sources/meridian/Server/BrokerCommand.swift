@@ -44,6 +44,7 @@ struct BrokerCommand: AsyncParsableCommand {
         settings.clusterName, pulsar: address.serviceURL, tls: address.serviceURLTLS, admin: address.webServiceURL,
         advertised: settings.advertisedAddress, bound: settings.bindAddress))
     fflush(nil)
+    ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     logger.info("the broker of region \(settings.clusterName) stops")
     await broker.shutdown()

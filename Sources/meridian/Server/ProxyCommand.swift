@@ -97,6 +97,7 @@ struct ProxyCommand: AsyncParsableCommand {
       throw CommandFailure("the proxy cannot start: \(ErrorText.describe(error))")
     }
     logger.info("the proxy serves", metadata: ["port": "\(pulsarPort)", "adminPort": "\(adminPort)"])
+    ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     await parts.stop()
   }

@@ -37,6 +37,7 @@ struct StandaloneCommand: AsyncParsableCommand {
         settings.clusterName, pulsar: address.serviceURL, tls: address.serviceURLTLS, admin: address.webServiceURL,
         advertised: settings.advertisedAddress, bound: settings.bindAddress))
     fflush(nil)
+    ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     logger.info("region \(settings.clusterName) stops")
     await region.shutdown()
