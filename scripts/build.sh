@@ -19,7 +19,8 @@ for flag in "${linker[@]}"; do flags+=(-Xlinker "$flag"); done
 
 # The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
 # faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.
+# Lists of files would get another name in each plan, so that one new source file compiles everything again.
 # Generic types are made by code, not from their names: for a name the runtime searches all conformances of the program.
 exec swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib --disable-local-rpath \
-  -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
+  -Xswiftc -driver-filelist-threshold=1000000 -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
   -Xswiftc -gline-tables-only -Xswiftc -Xfrontend -Xswiftc -function-sections "${flags[@]}"
