@@ -19,6 +19,31 @@ import Testing
     await #expect(throws: CancellationError.self) { try await pool.runIfActive {} }
   }
 
+  @Test func noWorkWaitsWhileAThreadSleeps() async throws {
+    let pool = NIOThreadPool(numberOfThreads: 4)
+    pool.start()
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    for _ in 0..<500 {
+      let (begun, haveAllBegun) = (NIOLockedValueBox(0), ConditionLock(value: false))
+      let jobs = (0..<4).map { _ in
+        pool.runIfActive(eventLoop: loop) {
+          let count = begun.withLockedValue { count in
+            count += 1
+            return count
+          }
+          if count == 4 {
+            haveAllBegun.lock()
+          } else if !haveAllBegun.lock(whenValue: true, timeoutSeconds: 20) {
+            throw Failure()
+          }
+          haveAllBegun.unlock(withValue: true)
+        }
+      }
+      for job in jobs { try await job.get() }
+    }
+    try await pool.shutdownGracefully()
+  }
+
   @Test func whatWaitsAtTheEndIsTold() async throws {
     let pool = NIOThreadPool(numberOfThreads: 2)
     pool.start()

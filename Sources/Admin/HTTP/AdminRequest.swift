@@ -12,15 +12,15 @@ struct AdminRequest: Sendable {
     var query: [String: String]
 
     init?(_ target: String) {
-      let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+      let parts = target.utf8.split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
       components = []
-      let path = parts[0].split(separator: "/", omittingEmptySubsequences: false)
+      let path = parts[0].split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       for component in path.drop(while: \.isEmpty) {
-        guard let decoded = PercentCoding.decode(component) else { return nil }
+        guard let decoded = PercentCoding.decode(Substring(component)) else { return nil }
         components.append(decoded)
       }
       query = [:]
-      for pair in (parts.count > 1 ? parts[1] : "").split(separator: "&") {
+      for pair in (parts.count > 1 ? Substring(parts[1]) : "").split(separator: "&") {
         let halves = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         guard let name = PercentCoding.decode(halves[0], plusIsSpace: true),
           let value = PercentCoding.decode(halves.count > 1 ? halves[1] : "", plusIsSpace: true)

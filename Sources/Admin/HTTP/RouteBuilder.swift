@@ -60,7 +60,10 @@ struct Route: Sendable {
     guard
       let namespace = try? NamespaceName(tenant: parameters["tenant"] ?? "", localName: parameters["namespace"] ?? "")
     else { return permission }
-    let domain: TopicDomain = pattern.contains("/non-persistent/") ? .nonPersistent : .persistent
+    let isPersistent = !pattern.utf8.split(separator: UInt8(ascii: "/")).contains {
+      $0.elementsEqual("non-persistent".utf8)
+    }
+    let domain: TopicDomain = isPersistent ? .persistent : .nonPersistent
     permission.namespace = namespace
     permission.topic = parameters["topic"].flatMap {
       // As above.

@@ -322,9 +322,7 @@ public final class Broker: Sendable {
   }
 
   func effectivePolicies(_ topic: TopicName, _ namespace: NamespacePolicies) async throws -> EffectivePolicies {
-    EffectivePolicies(
-      configuration: configuration, namespace: namespace,
-      topic: policies.cachedTopicPolicies(for: topic) ?? TopicPolicies())
+    loader.policies(namespace: namespace, topic: policies.cachedTopicPolicies(for: topic) ?? TopicPolicies())
   }
 
   private func policyChanged(_ change: PolicyChange) async {

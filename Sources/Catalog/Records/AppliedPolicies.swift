@@ -15,6 +15,11 @@ public struct AppliedPolicies: Hashable, Sendable {
     self.cluster = cluster
   }
 
+  /// Whether it was made of these.
+  package func isOf(topic: TopicPolicies, namespace: NamespacePolicies) -> Bool {
+    self.topic == topic && self.namespace == namespace
+  }
+
   /// The value of a policy that declares a default.
   public subscript<Value, Stored>(dynamicMember entry: PolicyTable.Entry<Value, Stored>) -> Value {
     self[PolicyTable.shared[keyPath: entry]] ?? defaults[dynamicMember: entry]

@@ -59,14 +59,15 @@ public final class NIOThreadPool: Sendable {
     }
     guard isAccepted else { return body(.cancelled) }
     mustLook.lock()
-    mustLook.unlock(withValue: true)
+    mustLook.unlock(withValue: true, wakingOne: true)
   }
 
   private func work() {
     while true {
       mustLook.lock(whenValue: true)
       let (body, phase, isLast) = state.withLockedValue { ($0.waiting.popFirst(), $0.phase, $0.waiting.isEmpty) }
-      mustLook.unlock(withValue: !isLast || phase == .ended)
+      let isMore = !isLast || phase == .ended
+      mustLook.unlock(withValue: isMore, wakingOne: isMore)
       if let body { body(phase == .ended ? .cancelled : .active) } else if phase == .ended { return }
     }
   }

@@ -37,6 +37,12 @@ package struct TopicLoader: Sendable {
     self.logger = logger
   }
 
+  /// What holds for a topic. It is worked out once for those in a row that set the same.
+  package func policies(namespace: NamespacePolicies, topic: TopicPolicies) -> EffectivePolicies {
+    if let last = lastPolicies.value, last.applied.isOf(topic: topic, namespace: namespace) { return last }
+    return EffectivePolicies(configuration: configuration, namespace: namespace, topic: topic)
+  }
+
   /// Takes the topic over. Throws ``BrokerError``.
   package func load(
     _ name: TopicName, record: MetadataRecord?, policies: EffectivePolicies, on loop: any EventLoop,
