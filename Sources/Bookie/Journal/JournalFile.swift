@@ -1,3 +1,5 @@
+import Glibc
+
 /// One journal file that is being written.
 ///
 /// The space ahead of the records is written with zeros beforehand, or is that of an old journal file: a sync then changes no
@@ -16,6 +18,13 @@ struct JournalFile {
   private static let recordsAhead = 64
   /// From this size on, writing zeros first costs a record more than it saves its sync.
   private static let largeRecord = 512 << 10
+  /// Pages that are never written take no memory, and no add waits for them to be cleared.
+  private nonisolated(unsafe) static let zeros: UnsafeRawBufferPointer = {
+    let count = 1 << 20
+    let start = mmap(nil, count, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+    precondition(start != MAP_FAILED, "out of memory")
+    return UnsafeRawBufferPointer(start: start, count: count)
+  }()
   /// The name of a file that is being prepared.
   static let nextName = "next.free"
 
@@ -100,11 +109,9 @@ struct JournalFile {
   }
 
   private mutating func extend(to goal: Int) throws(BookieError) {
-    let zeros = AlignedBuffer(capacity: min(1024 * 1024, goal - allocated))
-    zeros.zero(0..<zeros.bytes.count)
     while allocated < goal {
-      let count = min(zeros.bytes.count, goal - allocated)
-      try file.write(UnsafeRawBufferPointer(rebasing: zeros.bytes[0..<count]), at: allocated)
+      let count = min(Self.zeros.count, goal - allocated)
+      try file.write(UnsafeRawBufferPointer(rebasing: Self.zeros[0..<count]), at: allocated)
       allocated += count
     }
     try file.syncAll()
