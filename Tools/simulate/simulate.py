@@ -16,8 +16,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # A process keeps the memory of its seeds, so it gets only a few.
 SEEDS_PER_PROCESS = 10
-# Otherwise the order of Swift's dictionaries differs from run to run.
-REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1"}
+# Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
+# process, and a curve that the machine prefers can cost more than all else in a seed.
+REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
 
 
 @dataclass
