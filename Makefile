@@ -2,6 +2,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 MERIDIAN := .build/release/meridian
+MEASURE := MERIDIAN_BIN=$(MERIDIAN) PYTHONPATH=Tests/Interop .build/interop-venv/bin/python
 TOPOLOGY ?= topologies/two-region.yaml
 SECONDS_TO_FUZZ ?= 60
 SEEDS ?= 10000
@@ -10,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate replay mutants faults package bench test-release figures figures-cluster bench-io-uring format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-compose fuzz simulate replay mutants faults package bench test-release test-install scorecard figures figures-cluster bench-io-uring format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -36,6 +37,9 @@ test-interop: setup ## Run the tests with the real pulsar-client alone
 test-release: package ## Test the release build: what a message may cost, and the packages
 	@scripts/setup.sh valgrind
 	@scripts/test.sh --release-only
+
+test-install: package ## Install the packages on bare Debian 12 and 13, and run them under systemd (as root)
+	@scripts/test-install.sh
 
 test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client
 	@scripts/test-compose.sh
@@ -64,11 +68,16 @@ bench: build ## Count allocations, retains, copies, system calls and instruction
 	@scripts/setup.sh valgrind
 	@Benchmarks/counts.py $(MERIDIAN)
 
-figures: build ## Measure on the disk of DIRECTORY what docs/performance.md states (six minutes, on a quiet machine)
+scorecard: build ## Measure the table of docs/performance.md (seven minutes, on a quiet machine)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/scorecard.py
+
+figures: build ## Measure regions and bookies on the disk of DIRECTORY (five minutes, on a quiet machine)
 	@Benchmarks/figures.sh $(DIRECTORY)
 
-figures-cluster: build ## Measure a region of several processes (ten minutes; after `make test`, which installs the client)
-	@MERIDIAN_BIN=$(MERIDIAN) PYTHONPATH=Tests/Interop .build/interop-venv/bin/python Benchmarks/cluster.py
+figures-cluster: build ## Measure a region of several processes (ten minutes)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/cluster.py
 
 bench-io-uring: ## Measure COUNT synced writes of SIZE bytes in DIRECTORY, io_uring's among them (needs liburing-dev and a C compiler)
 	@mkdir -p .build && $(CC) -O2 -Wall -Wextra -o .build/io-uring Benchmarks/io_uring.c -luring && .build/io-uring $(DIRECTORY) $(SIZE) $(COUNT)

@@ -1,4 +1,4 @@
-"""The figures of docs/performance.md for a region of several processes, on loopback with data in memory. `make figures-cluster` runs it."""
+"""The figures of docs/measurements.md for a region of several processes, on loopback with data in memory. `make figures-cluster` runs it."""
 
 import base64
 import concurrent.futures

@@ -1,18 +1,17 @@
 #!/usr/bin/env bash
-# Measures what docs/performance.md states, in about six minutes: Benchmarks/figures.sh [DIRECTORY ON THE DISK TO MEASURE].
+# Measures regions and bookies for docs/measurements.md, in about five minutes: Benchmarks/figures.sh [DIRECTORY ON THE DISK TO MEASURE].
 # Two regions and a standalone region run one after the other on their usual ports. Nothing else should run meanwhile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 meridian=$(realpath "${MERIDIAN:-.build/release/meridian}")
 topology=$(realpath topologies/two-region.yaml)
 work=$(mktemp -d "$(realpath "${1:-.}")/figures-XXXXXX")
-memory=$(mktemp -d -p /dev/shm)
 region=
 finish() {
   "$meridian" mesh down --data "$work/mesh" >/dev/null 2>&1 || true
   if [ -n "$region" ]; then kill "$region" 2>/dev/null || true; fi
   wait
-  rm -rf "$work" "$memory"
+  rm -rf "$work"
 }
 trap finish EXIT
 cd "$work"
@@ -51,32 +50,6 @@ stop() {
   wait "$region" || true
   region=
 }
-
-usage() {
-  echo "$1: $(awk '/VmRSS/ { print $2 }' "/proc/$region/status") KiB resident," \
-    "$(awk '{ print 10 * ($14 + $15) }' "/proc/$region/stat") ms of CPU so far"
-}
-
-printf '%s=1\n' numberOfBookies managedLedgerDefault{EnsembleSize,WriteQuorum,AckQuorum} >one-copy.conf
-start --data "$memory/idle" --config one-copy.conf
-printf '\n== 10,000 idle topics\n'
-usage "none"
-curl -fsS -X PUT "http://127.0.0.1:8080/admin/v2/persistent/public/default/t[1-10000]/subscription/s" >/dev/null
-sleep 3
-usage "all"
-sleep 10
-usage "ten seconds later"
-stop
-
-start --data "$memory/load" --config one-copy.conf
-short=(--pid "$region" --no-limits --warmup 500ms)
-for topic in single batched; do "$meridian" topics create-subscription "$topic" -s perf >/dev/null; done
-measure "In memory: message by message" perf produce single --size 100 --no-batching --max-pending 10000 --duration 8s "${short[@]}"
-measure "In memory: their backlog" perf consume single --queue-size 10000 --duration 2s "${short[@]}"
-measure "In memory: in batches" perf produce batched "${bulk[@]}" --duration 4s "${short[@]}"
-measure "In memory: their backlog" perf consume batched --queue-size 10000 --duration 1s "${short[@]}"
-stop
-rm -rf "${memory:?}"/*
 
 start --data standalone
 measure "Publishing in batches" perf produce a "${bulk[@]}" --pid "$region"

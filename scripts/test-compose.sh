@@ -165,14 +165,7 @@ fi
 # ---- pulsar-client
 
 venv=.build/interop-venv
-if ! "$venv/bin/python" -c 'import pulsar' 2>/dev/null; then
-  if ! python3 -m venv "$venv" 2>/dev/null; then
-    scripts/setup.sh python3-venv
-    quietly "making $venv" python3 -m venv "$venv"
-  fi
-  quietly "installing pulsar-client" \
-    "$venv/bin/pip" install --quiet --disable-pip-version-check -r Tests/Interop/requirements.txt
-fi
+quietly "installing pulsar-client" scripts/venv.sh
 
 # ---- two regions
 

@@ -40,16 +40,8 @@ elif [ "$1" = --interop-only ]; then
   run "swift build" swift build --product meridian || finish
 fi
 
-install_pytest() {
-  if [ -x "$venv/bin/pytest" ]; then return; fi
-  if ! python3 -m venv "$venv" 2>/dev/null; then
-    scripts/setup.sh python3-venv && python3 -m venv "$venv" || return
-  fi
-  "$venv/bin/pip" install --quiet --disable-pip-version-check -r Tests/Interop/requirements.txt
-}
-
 venv=.build/interop-venv
-run "installing pytest" install_pytest || finish
+run "installing pytest" scripts/venv.sh || finish
 if [ "${1:-}" = --release-only ]; then
   export MERIDIAN_BIN=$PWD/.build/release/meridian PYTHONPATH=$PWD/Benchmarks:$PWD/Tests/Interop
   run "release tests" "$venv/bin/pytest" Tests/Release
