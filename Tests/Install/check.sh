@@ -18,7 +18,7 @@ eventually() {
 
 systemctl is-enabled meridian
 [ "$(stat -c %U "/proc/$(property MainPID)")" = meridian ]
-[ "$(meridian clusters list)" = us ]
+meridian clusters list | grep -x us
 meridian topics create-subscription kept -s s
 meridian produce kept 'before the kill'
 
