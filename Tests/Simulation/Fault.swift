@@ -9,7 +9,7 @@ enum Fault: String, CaseIterable {
   case brokerCrash, brokerRestart, bookieCrash, applicationCrash, powerLoss, standstill, unloading
   case bundleMove, bundleSplit, drain
   case failedSync, fullDisk, slowDisk
-  case leaseLoss, twoOwners, metadataOutage, lostMetadataAnswers
+  case leaseLoss, twoOwners, metadataOutage, lostMetadataAnswers, unansweredAdds
   case clockJump, clockDrift
   case rebuiltRegion, intruder
 
@@ -81,6 +81,14 @@ enum Fault: String, CaseIterable {
       region.metadata.expireLeases(of: client.machine)
     case .metadataOutage: for client in region.metadata.clients { set(client, \.isCut, to: true, then: false) }
     case .lostMetadataAnswers: for client in region.metadata.clients { set(client, \.failures, to: 30, then: 0) }
+    case .unansweredAdds:
+      // A writer that cannot close its failed ledger has it recovered, and finds entries there that nobody has confirmed.
+      guard let writer = broker.machine, let client = broker.metadata else { return }
+      for bookie in region.bookies { mesh.trouble(from: bookie.name, to: writer.name, for: time).isCut = true }
+      set(client, \.failures, to: 50, then: 0)
+      stage.after(stage.milliseconds(2...30)) {
+        for wire in region.bookies.flatMap({ $0.machine?.wires ?? [] }) { wire.sever() }
+      }
 
     case .clockJump:
       region.hadWrongClock = true

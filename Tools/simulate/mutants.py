@@ -14,13 +14,16 @@ from mistakes import MISTAKES
 from simulate import ROOT, run_all, run_process
 
 COPY = ROOT / ".build/mutants"
+# Lines of one name are one mistake: what is guarded twice shows only without both guards.
+NAMES = list(dict.fromkeys(mistake[0] for mistake in MISTAKES))
 SWITCH = '\nimport Glibc\nprivate let mutant = getenv("MERIDIAN_MUTANT").flatMap { Int(String(cString: $0)) }\n'
 
 
 def mutated() -> dict[Path, str]:
     """The text of each file that has mistakes."""
     texts: dict[Path, str] = {}
-    for number, (name, file, piece, replacement) in enumerate(MISTAKES):
+    for name, file, piece, replacement in MISTAKES:
+        number = NAMES.index(name)
         (path,) = (ROOT / "Sources").rglob(f"{file}.swift")
         parts = re.split(r"\s+".join(map(re.escape, piece.split())), texts.get(path) or path.read_text() + SWITCH)
         if len(parts) == 1:
@@ -63,8 +66,7 @@ def main() -> int:
     if options.check:
         return 0
     binary = build(texts)
-    names = (mistake[0] for mistake in MISTAKES)
-    caught = [hunt(binary, *mistake) for mistake in enumerate(names) if any(w in mistake[1] for w in options.words)]
+    caught = [hunt(binary, *mistake) for mistake in enumerate(NAMES) if any(w in mistake[1] for w in options.words)]
     print(f"{sum(caught)} of {len(caught)} mistakes were caught within 500 seeds")
     return 0 if all(caught) else 1
 
