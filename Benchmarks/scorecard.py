@@ -78,7 +78,9 @@ ROWS = {
 
 
 def number(value: float) -> str:
-    return f"{round(value, -3):,.0f}" if value >= 10_000 else f"{value:#.3g}".rstrip(".")
+    """Three digits, and no exponent."""
+    rounded = float(f"{value:.3g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:#.3g}"
 
 
 class TimedRegion(Region):
