@@ -12,6 +12,7 @@ let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"]
 let early: [SwiftSetting] = [.unsafeFlags(["-disable-cmo"], .when(configuration: .release))]
 
 /// For code that does little or nothing for a single message: it compiles sooner when it is made small instead of fast.
+/// The few functions in it that do work for each message say `@_optimize(speed)`.
 let cold: [SwiftSetting] = early + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 /// What every floor above the ground may use.
@@ -63,7 +64,7 @@ let targets: [Target] = [
   floor("HTTP", ["CNghttp2", "Transport"] + ground, cold),
   floor("Checksums", ["CChecksums", "Bytes"]),
   floor("Compression", ["CZstd", "CLZ4", "CZlib"] + ground),
-  floor("RocksDB", ["CRocksDB", "CChecksums"] + ground),
+  floor("RocksDB", ["CRocksDB", "CChecksums"] + ground, cold),
 
   // Floor 4
   floor("Credentials", ["CCrypt", "COpenSSL", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, cold),
@@ -106,7 +107,7 @@ let targets: [Target] = [
     [
       "Access", "Catalog", "Credentials", "Inputs", "JSONCoding", "Ledgers", "MetadataStore", "Ownership", "PulsarWire",
       "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
-    ] + ground, early),
+    ] + ground, cold),
 
   floor(
     "GeoReplication",

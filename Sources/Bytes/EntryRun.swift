@@ -7,9 +7,10 @@ public struct EntryRun: Sendable {
     @usableFromInline var body: Range<Int>
     /// Bytes of all entries up to and including this one.
     @usableFromInline var total: Int
+    @usableFromInline var checksum: UInt32?
 
-    @inlinable init(head: Range<Int>, body: Range<Int>, total: Int) {
-      (self.head, self.body, self.total) = (head, body, total)
+    @inlinable init(head: Range<Int>, body: Range<Int>, total: Int, checksum: UInt32? = nil) {
+      (self.head, self.body, self.total, self.checksum) = (head, body, total, checksum)
     }
   }
 
@@ -36,14 +37,16 @@ public struct EntryRun: Sendable {
   }
 
   /// Adds an entry. `body` counts from the first readable byte of the bodies; `head` appends the head.
+  /// - Parameter checksum: the body's CRC32C, if it is known.
   @inlinable @inline(__always)
-  public mutating func append(body: Range<Int>, head: (inout ByteBuffer) -> Void) {
+  public mutating func append(body: Range<Int>, checksum: UInt32? = nil, head: (inout ByteBuffer) -> Void) {
     precondition(own.upperBound == places.count, "A part of a run cannot grow")
     precondition(body.lowerBound >= 0 && body.upperBound <= bodies.readableBytes, "The body is outside of the buffer")
     let start = heads.writerIndex
     head(&heads)
     let head = start..<heads.writerIndex
-    places.append(Place(head: head, body: body, total: (places.last?.total ?? 0) + head.count + body.count))
+    places.append(
+      Place(head: head, body: body, total: (places.last?.total ?? 0) + head.count + body.count, checksum: checksum))
     own = own.lowerBound..<places.count
   }
 
@@ -64,6 +67,9 @@ public struct EntryRun: Sendable {
 
   /// The body of an entry.
   @inlinable public func body(at index: Int) -> ByteBuffer { bodies.subslice(place(index).body) }
+
+  /// The CRC32C of an entry's body, if it is known: who needs one over the entry need not read the body again.
+  @inlinable public func bodyChecksum(at index: Int) -> UInt32? { place(index).checksum }
 
   /// Calls `visit` with head and body of an entry.
   @inlinable @inline(__always)
@@ -98,7 +104,7 @@ public struct EntryRun: Sendable {
     var run = EntryRun(bodies: bodies, entries: count, headBytes: heads.readableBytes + count * size)
     for index in 0..<count {
       withBytes(at: index) { head, body in
-        run.append(body: place(index).body) { heads in
+        run.append(body: place(index).body, checksum: place(index).checksum) { heads in
           heads.writeWithUnsafeMutableBytes(minimumWritableBytes: size + head.count) { room in
             fill(.init(rebasing: room[..<size]), head, body)
             UnsafeMutableRawBufferPointer(rebasing: room[size...]).copyMemory(from: head)
@@ -132,5 +138,13 @@ public struct EntryRun: Sendable {
   func place(_ index: Int) -> Place {
     precondition(index >= 0 && index < count, "The run has fewer entries")
     return places[own.lowerBound + index]
+  }
+}
+
+extension BufferList {
+  /// Adds the body of an entry of a run.
+  @inlinable @inline(__always)
+  public mutating func append(_ label: Element.Label, bodyAt index: Int, of run: EntryRun) {
+    append(label, run.place(index).body, of: run.bodies)
   }
 }

@@ -21,21 +21,36 @@ public struct LedgerEntry: Equatable, Sendable {
   }
 }
 
-extension RandomAccessCollection<LedgerEntry> {
+extension LedgerEntry: LabelledBuffer {
+  /// Everything but the payload.
+  public typealias Label = (ledgerID: LedgerID, entryID: EntryID, cumulativeLength: Int64)
+
+  /// The entry of these parts.
+  @inlinable
+  public init(label: Label, buffer: ByteBuffer) {
+    self.init(
+      ledgerID: label.ledgerID, entryID: label.entryID, cumulativeLength: label.cumulativeLength, payload: buffer)
+  }
+
+  /// Everything but the payload.
+  @inlinable public var label: Label { (ledgerID, entryID, cumulativeLength) }
+  /// The payload.
+  @inlinable public var buffer: ByteBuffer { payload }
+}
+
+/// Entries that were read together.
+public typealias LedgerEntries = BufferList<LedgerEntry>
+
+extension LedgerEntries {
   /// How many of the first entries are within the limits, and their bytes of payload.
   func fitting(through last: EntryID, bytes limit: Int, atLeastOne: Bool) -> (count: Int, bytes: Int) {
     var (count, bytes) = (0, 0)
     for index in indices {
-      let size = self[index].payload.readableBytes
-      guard self[index].entryID <= last, bytes + size <= limit || (atLeastOne && count == 0) else { break }
+      let size = size(at: index)
+      guard label(at: index).entryID <= last, bytes + size <= limit || (atLeastOne && count == 0) else { break }
       count += 1
       bytes += size
     }
     return (count, bytes)
   }
-}
-
-extension [LedgerEntry] {
-  /// By index: a copy of each entry would count references.
-  var payloadBytes: Int { indices.reduce(0) { $0 + self[$1].payload.readableBytes } }
 }

@@ -45,7 +45,7 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
 
   /// Hands a group of entries to consumers, one call of each sink. Entries that nobody can take are dropped.
   /// - Parameter entries: as stored entries are, with or without broker metadata.
-  package func publish(_ entries: [LogEntry]) {
+  package func publish(_ entries: LogEntries) {
     eventLoop.assertInEventLoop()
     for consumer in consumers {
       let isWritable = consumer.sink.isWritable
@@ -56,38 +56,34 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
       }
     }
     let now = NIODeadline.now()
-    for entry in entries { offer(entry, now: now) }
+    for index in entries.indices { offer(index, of: entries, now: now) }
     let nowMs = wallClockMs()
     for consumer in consumers where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
-      consumer.outgoing = []
-      let messages = batch.reduce(0) { $0 + $1.messages }
-      let bytes = batch.reduce(0) { $0 + $1.entry.readableBytes - $1.brokerMetadataLength }
+      consumer.outgoing = Deliveries()
+      let (messages, bytes) = (batch.messages, batch.bytes)
       counters.out.record(messages: messages, bytes: bytes, now: now)
       counters.lastConsumedMs = nowMs
-      consumer.counters.sent(messages: messages, bytes: bytes, entries: batch.count, now: now, nowMs: nowMs)
+      consumer.counters.sent(messages: messages, bytes: bytes, entries: batch.entries.count, now: now, nowMs: nowMs)
       consumer.sink.deliver(batch)
     }
   }
 
-  private func offer(_ entry: LogEntry, now: NIODeadline) {
-    let facts = EntryFacts(entry.payload, needsKey: type == .keyShared)
+  private func offer(_ index: Int, of entries: LogEntries, now: NIODeadline) {
+    let facts = EntryFacts(index, of: entries, needsKey: type == .keyShared)
     guard !facts.isMarker else { return }
     let decision: DispatchDecision
     if usesShared {
       // Nothing is remembered of what was delivered: no key waits for another consumer, and nothing is held back.
-      decision = shared.offerUnremembered(EntryDescription(entry, facts, messages: facts.messages))
+      decision = shared.offerUnremembered(EntryDescription(index, of: entries, facts, messages: facts.messages))
     } else {
       decision = single.offer(messages: facts.messages)
     }
     guard case .deliver(let key, _) = decision, let consumer = roster[key] else {
-      dropped.record(messages: facts.messages, bytes: entry.payload.readableBytes, now: now)
+      dropped.record(messages: facts.messages, bytes: entries.size(at: index), now: now)
       return
     }
-    consumer.outgoing.append(
-      Delivery(
-        position: entry.position, entry: entry.payload, brokerMetadataLength: facts.brokerMetadataLength,
-        messages: facts.messages))
+    consumer.outgoing.append(index, of: entries, facts, messages: facts.messages)
   }
 
   // MARK: Consumers
@@ -195,7 +191,7 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
   private func detach(_ consumer: SubscriptionConsumer) -> Bool {
     guard roster.remove(consumer) else { return false }
     consumer.detach()
-    consumer.outgoing = []
+    consumer.outgoing = Deliveries()
     return true
   }
 

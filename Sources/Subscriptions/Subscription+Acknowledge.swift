@@ -7,8 +7,16 @@ extension Subscription {
     let before = cursor.markDelete
     let hadToWait = usesShared && (shared.isBlockedOnUnacked || !shared.replay.isEmpty)
     let wasBlocked = usesShared && shared.member(consumer.key)?.isBlocked ?? false
-    var messages = 0
-    for id in ids where isPlausible(id.position) { messages += acknowledgeOne(id) }
+    var (messages, start) = (0, 0)
+    while start < ids.count {
+      let run = start..<ids.endOfRun(from: start)
+      if run.count > 1, cursor.acknowledgeNext(run.count, from: ids[start].position) {
+        for index in run { messages += completed(ids[index].position, messages: ids[index].batchSize) }
+      } else {
+        for id in ids[run] where isPlausible(id.position) { messages += acknowledgeOne(id) }
+      }
+      start = run.upperBound
+    }
     guard messages > 0 else { return nil }
     countAcknowledged(messages, by: consumer, markDeleteBefore: before)
     // A dispatch costs more than an acknowledgement: only when something may have been waiting for it.
@@ -41,9 +49,7 @@ extension Subscription {
   private func acknowledgeOne(_ id: Acknowledgement) -> Int {
     let ackSet = id.effectiveAckSet
     switch cursor.acknowledge(id.position, batchAckSet: ackSet, batchSize: id.batchSize) {
-    case .entryComplete:
-      guard usesShared else { return ackSet == nil ? max(1, id.batchSize ?? 1) : 1 }
-      return shared.acknowledged(id.position).map { Int($0.messages) } ?? 1
+    case .entryComplete: return completed(id.position, messages: ackSet == nil ? id.batchSize : nil)
     case .partial:
       guard usesShared, let remaining = cursor.remainingBatchBits(id.position) else { return 1 }
       return shared.partlyAcknowledged(id.position, remaining: remaining.setBits)
@@ -52,6 +58,13 @@ extension Subscription {
       if usesShared { shared.acknowledged(id.position) }
       return 0
     }
+  }
+
+  /// The cursor has taken the last of an entry; `messages` is what its client says that this stood for.
+  /// - Returns: the messages that were acknowledged by this.
+  @inline(__always)
+  private func completed(_ position: Position, messages: Int?) -> Int {
+    usesShared ? shared.acknowledged(position).map { Int($0.messages) } ?? 1 : max(1, messages ?? 1)
   }
 
   /// Readers send entry -1 for "nothing before the first entry"; ids beyond the end were never handed out.
@@ -91,4 +104,16 @@ extension Subscription {
 extension Acknowledgement {
   /// Clients send an empty set for a whole entry.
   var effectiveAckSet: [Int64]? { ackSet.flatMap { $0.isEmpty ? nil : $0 } }
+}
+
+extension [Acknowledgement] {
+  /// Behind the ids from `start` on that name whole entries, one after the other; behind the first one at least.
+  fileprivate func endOfRun(from start: Int) -> Int {
+    var (end, next) = (start, self[start].position)
+    while end < count, self[end].position == next, self[end].ackSet == nil, next.entryID < .max {
+      end += 1
+      next.entryID += 1
+    }
+    return Swift.max(end, start + 1)
+  }
 }

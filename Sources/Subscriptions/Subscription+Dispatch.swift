@@ -77,20 +77,16 @@ extension Subscription {
 
   private func deliverToActive(_ budget: inout Int) {
     guard let key = single.activeConsumer, let consumer = roster[key], single.demand > 0 else { return }
-    let (entries, isLimited) = (readAhead.waiting.prefix(budget), limits.isActive)
-    consumer.outgoing.reserveCapacity(min(entries.count, single.demand))
+    let (entries, isLimited) = (readAhead.waiting, limits.isActive)
+    let most = min(entries.count, budget)
+    consumer.outgoing.entries.reserveCapacity(min(most, single.demand))
     var taken = 0
-    entries.withUnsafeBufferPointer { entries in
-      while taken < entries.count, !isLimited || !limits.isOverdrawn {
-        let (position, payload) = (entries[taken].position, entries[taken].payload)
-        if let facts = wanted(position, payload, needsKey: false) {
-          let ackSet = cursor.remainingBatchBits(position)
-          let messages = ackSet.map { max(1, $0.setBits) } ?? facts.messages
-          guard case .deliver = single.offer(messages: messages) else { return }
-          hand(position, payload, facts, messages: messages, ackSet: ackSet, redeliveryCount: 0, to: consumer)
-        }
-        taken += 1
+    while taken < most, !isLimited || !limits.isOverdrawn {
+      if let offer = wanted(taken, of: entries, needsKey: false) {
+        guard case .deliver = single.offer(messages: offer.messages) else { break }
+        hand(taken, of: entries, offer, redeliveryCount: 0, to: consumer)
       }
+      taken += 1
     }
     readAhead.removeFirst(taken)
     budget -= taken
@@ -98,88 +94,85 @@ extension Subscription {
 
   private func deliverShared(_ budget: inout Int) {
     // Entries that are read again come first: later ones must not take their permits meanwhile.
-    guard !replays.isReading else { return }
-    let (nowMs, needsKey) = (readAhead.isEmpty ? 0 : wallClockMs(), shared.kind == .keyShared)
-    while budget > 0, !limits.isOverdrawn, let entry = readAhead.first {
-      guard let facts = wanted(entry.position, entry.payload, needsKey: needsKey) else {
-        readAhead.removeFirst()
-        budget -= 1
-        continue
+    guard !replays.isReading, !readAhead.isEmpty else { return }
+    let (entries, nowMs, needsKey) = (readAhead.waiting, wallClockMs(), shared.kind == .keyShared)
+    var taken = 0
+    offering: while taken < min(entries.count, budget), !limits.isOverdrawn {
+      if let offer = wanted(taken, of: entries, needsKey: needsKey) {
+        switch shared.offer(EntryDescription(taken, of: entries, offer.facts, messages: offer.messages), nowMs: nowMs) {
+        case .hold: break offering
+        case .drop, .setAside: break
+        case .deliver(let key, let redeliveryCount):
+          if let consumer = roster[key] {
+            hand(taken, of: entries, offer, redeliveryCount: redeliveryCount, to: consumer)
+          }
+        }
       }
-      let ackSet = cursor.remainingBatchBits(entry.position)
-      let description = describe(entry, facts, ackSet)
-      switch shared.offer(description, nowMs: nowMs) {
-      case .hold: return
-      case .drop, .setAside:
-        readAhead.removeFirst()
-        budget -= 1
-      case .deliver(let key, let redeliveryCount):
-        readAhead.removeFirst()
-        budget -= 1
-        guard let consumer = roster[key] else { continue }
-        hand(
-          entry.position, entry.payload, facts, messages: description.messages, ackSet: ackSet,
-          redeliveryCount: redeliveryCount, to: consumer)
-      }
+      taken += 1
     }
+    readAhead.removeFirst(taken)
+    budget -= taken
   }
 
   private func deliverReplays(_ answers: [ReplayReads.Answer]) {
     for answer in answers {
       let (found, vanished) = answer.split()
       for position in vanished { shared.vanished(position) }
-      // What the rate does not allow now stays among those that are to be read again.
-      for entry in found where !limits.isOverdrawn && shared.replay.item(at: entry.position) != nil {
-        guard let facts = wanted(entry.position, entry.payload, needsKey: false) else {
-          shared.vanished(entry.position)
+      for index in found.indices {
+        let position = found.label(at: index).position
+        // What the rate does not allow now stays among those that are to be read again.
+        guard !limits.isOverdrawn, shared.replay.item(at: position) != nil else { continue }
+        guard let offer = wanted(index, of: found, needsKey: false) else {
+          shared.vanished(position)
           continue
         }
-        let ackSet = cursor.remainingBatchBits(entry.position)
-        let description = describe(entry, facts, ackSet)
-        if case .deliver(let key, let redeliveryCount) = shared.offerReplay(description),
-          let consumer = roster[key]
-        {
-          hand(
-            entry.position, entry.payload, facts, messages: description.messages, ackSet: ackSet,
-            redeliveryCount: redeliveryCount, to: consumer
-          )
+        let description = EntryDescription(index, of: found, offer.facts, messages: offer.messages)
+        if case .deliver(let key, let redeliveryCount) = shared.offerReplay(description), let consumer = roster[key] {
+          hand(index, of: found, offer, redeliveryCount: redeliveryCount, to: consumer)
         }
       }
     }
   }
 
-  /// The facts of an entry that a consumer must get; nil for one that is acknowledged or that is none of their business.
+  /// An entry that a consumer must get.
+  private struct Offer {
+    let facts: EntryFacts
+    /// Those of its messages that are not acknowledged.
+    let messages: Int
+    let isPartlyAcknowledged: Bool
+  }
+
+  /// Nil for an entry that is acknowledged or that is none of the consumers' business.
   @inline(__always)
-  private func wanted(_ position: Position, _ payload: ByteBuffer, needsKey: Bool) -> EntryFacts? {
+  private func wanted(_ index: Int, of entries: LogEntries, needsKey: Bool) -> Offer? {
+    let position = entries.label(at: index).position
     if cursor.isAcknowledged(position) { return nil }
-    let facts = EntryFacts(payload, needsKey: needsKey)
+    let facts = EntryFacts(index, of: entries, needsKey: needsKey)
     if facts.isMarker {
       _ = cursor.acknowledge(position)
       return nil
     }
-    return facts
-  }
-
-  private func describe(_ entry: LogEntry, _ facts: EntryFacts, _ ackSet: [Int64]?) -> EntryDescription {
-    EntryDescription(entry, facts, messages: ackSet.map { max(1, $0.setBits) } ?? facts.messages)
+    guard let remaining = cursor.remainingBatchBits(position) else {
+      return Offer(facts: facts, messages: facts.messages, isPartlyAcknowledged: false)
+    }
+    return Offer(facts: facts, messages: max(1, remaining.setBits), isPartlyAcknowledged: true)
   }
 
   @inline(__always)
   private func hand(
-    _ position: Position, _ payload: consuming ByteBuffer, _ facts: EntryFacts, messages: Int, ackSet: [Int64]?,
-    redeliveryCount: UInt32,
-    to consumer: SubscriptionConsumer
+    _ index: Int, of entries: LogEntries, _ offer: Offer, redeliveryCount: UInt32, to consumer: SubscriptionConsumer
   ) {
     if consumer.outgoing.isEmpty { touched.append(consumer) }
-    readAhead.delivered(messages: messages)
+    readAhead.delivered(messages: offer.messages)
     if limits.isActive {
-      limits.take(messages: messages, bytes: payload.readableBytes - facts.brokerMetadataLength)
+      limits.take(messages: offer.messages, bytes: entries.size(at: index) - offer.facts.brokerMetadataLength)
     }
-    if facts.isChunk { consumer.outgoingChunks += 1 }
+    if offer.isPartlyAcknowledged {
+      let position = entries.label(at: index).position
+      consumer.outgoing.ackSets[position] = cursor.remainingBatchBits(position)
+    }
     consumer.outgoing.append(
-      Delivery(
-        position: position, entry: payload, brokerMetadataLength: facts.brokerMetadataLength,
-        messages: messages, redeliveryCount: redeliveryCount, ackSet: ackSet))
+      index, of: entries, offer.facts, messages: offer.messages, redeliveryCount: redeliveryCount)
   }
 
   private func flushOutgoing() {
@@ -191,20 +184,13 @@ extension Subscription {
     counters.lastConsumedMs = nowMs
     for consumer in round where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
-      consumer.outgoing = []
-
-      var messages = 0
-      var bytes = 0
-      for index in batch.indices {
-        messages += batch[index].messages
-        bytes += batch[index].entry.readableBytes - batch[index].brokerMetadataLength
-      }
-      counters.out.record(messages: messages, bytes: bytes, now: now)
-      consumer.counters.sent(messages: messages, bytes: bytes, entries: batch.count, now: now, nowMs: nowMs)
-      if consumer.outgoingChunks > 0 {
-        counters.chunks.record(messages: consumer.outgoingChunks, bytes: 0, now: now)
-        consumer.counters.chunks.record(messages: consumer.outgoingChunks, bytes: 0, now: now)
-        consumer.outgoingChunks = 0
+      consumer.outgoing = Deliveries()
+      counters.out.record(messages: batch.messages, bytes: batch.bytes, now: now)
+      consumer.counters.sent(
+        messages: batch.messages, bytes: batch.bytes, entries: batch.entries.count, now: now, nowMs: nowMs)
+      if batch.chunks > 0 {
+        counters.chunks.record(messages: batch.chunks, bytes: 0, now: now)
+        consumer.counters.chunks.record(messages: batch.chunks, bytes: 0, now: now)
       }
       consumer.sink.deliver(batch)
     }
@@ -221,7 +207,7 @@ extension Subscription {
     }
   }
 
-  private func received(_ result: Result<[LogEntry], TopicLogError>, for request: ReadAhead.Request) {
+  private func received(_ result: Result<LogEntries, TopicLogError>, for request: ReadAhead.Request) {
     switch result {
     case .success(let entries):
       guard readAhead.received(entries, for: request) else { return }
@@ -252,7 +238,7 @@ extension Subscription {
   }
 
   private func receivedReplay(
-    _ result: Result<[LogEntry], TopicLogError>, run: ReplayReads.Run, index: Int, epoch: UInt64
+    _ result: Result<LogEntries, TopicLogError>, run: ReplayReads.Run, index: Int, epoch: UInt64
   ) {
     let answers = replays.received(try? result.get(), run: run, index: index, epoch: epoch)
     if case .failure(let error) = result, epoch == replays.epoch { retry(after: error) }

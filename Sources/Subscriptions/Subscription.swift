@@ -246,7 +246,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     guard roster.remove(consumer) else { return false }
     if consumers.isEmpty { cursor.isActive = false }
     consumer.detach()
-    consumer.outgoing = []
+    consumer.outgoing = Deliveries()
     return true
   }
 

@@ -204,6 +204,33 @@ struct CacheAndCheckpointTests {
     #expect(cache.entry(ledgerID: 9, entryID: 7) == nil)
   }
 
+  @Test("A large entry whose body's checksum is known has the same one in the journal")
+  func knownChecksum() {
+    let body = ByteBuffer(bytes: (0..<EntrySegment.gatherLimit).map { UInt8($0 % 251) })
+    var run = EntryRun(bodies: body, entries: 1, headBytes: 0)
+    run.append(body: 0..<body.readableBytes, checksum: CRC32C.checksum(body)) { $0.writeString("head") }
+    var segment = EntrySegment(capacity: 0)
+    _ = segment.append(0, of: run)
+    var computed: UInt32 = 0
+    segment.forEachPiece { computed = CRC32C.checksum($0, extending: computed) }
+    #expect(segment.checksum == computed)
+  }
+
+  @Test("The read cache lets go of a block when a reader has got its last entry, and of no other")
+  func passedBlocks() {
+    let cache = ReadCache(capacity: 10_000)
+    func insert(_ ledger: Int64, _ ids: [Int64]) {
+      cache.insert(ledgerID: ledger, entryIDs: ids, entries: .init(ids.map { ByteBuffer(string: "\($0)") }))
+    }
+    insert(2, [2, 3])
+    let one = cache.byteCount
+    for ids: [Int64] in [[0, 1], [2, 3], [4, 5]] { insert(1, ids) }
+    cache.passed(3..<5, of: 1)
+    #expect((0...5).filter { cache.entry(ledgerID: 1, entryID: $0) != nil } == [0, 1, 4, 5])
+    cache.passed(0..<6, of: 1)
+    #expect(cache.byteCount == one && cache.entry(ledgerID: 2, entryID: 3) != nil)
+  }
+
   @Test("A ledger is deleted only after two rounds, and a mass delete is refused")
   func garbage() {
     var selection = GarbageSelection(share: 0.5, minimum: 3)

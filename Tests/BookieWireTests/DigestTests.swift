@@ -1,6 +1,7 @@
 import TestSupport
 import BookieWire
 import Bytes
+import Checksums
 import Testing
 
 @Suite("Bookie wire: entries and digests", .oneCore)
@@ -22,6 +23,22 @@ struct DigestTests {
         try codec.decode(damaged, ledgerID: 3, entryID: 4)
       }
     }
+  }
+
+  @Test("A body whose checksum is known gets the same digest", arguments: LedgerDigest.allCases)
+  func knownChecksum(_ digest: LedgerDigest) {
+    let bodies = ByteBuffer(bytes: (0..<3000).map { UInt8($0 % 251) })
+    func stored(isKnown: Bool) -> [ByteBuffer] {
+      var run = EntryRun(bodies: bodies, entries: 3, headBytes: 0)
+      for body in [0..<700, 700..<700, 700..<3000] {
+        run.append(body: body, checksum: isKnown ? CRC32C.checksum(bodies.subslice(body)) : nil) {
+          $0.writeString("head")
+        }
+      }
+      let entries = LedgerEntryCodec(digest: digest).encode(run, after: Self.header)
+      return (0..<3).map(entries.head)
+    }
+    #expect(stored(isKnown: true) == stored(isKnown: false))
   }
 
   @Test("An entry of another ledger or number, or too short, is refused")

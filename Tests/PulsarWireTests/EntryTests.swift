@@ -39,6 +39,8 @@ struct EntryTests {
       #expect(header.payload == payload)
       #expect(try MessageMetadata(decoding: header.metadata) == metadata)
       try header.verifyChecksum()
+      let derived = try stored.withUnsafeReadableBytes { try EntryLayout($0).checksumOfProducerBytes(in: $0) }
+      #expect(derived == (checksum ? CRC32C.checksum(produced) : nil))
     }
   }
 

@@ -97,6 +97,21 @@ struct CursorStateTests {
     }
   }
 
+  @Test("takes the next entries in one step as it would one by one, and no others")
+  func nextEntries() {
+    let chain = chain([(5, 4), (7, 3)])
+    let all = positions(chain)
+    var state = CursorState(.earliest, in: chain)
+    func takes(_ count: Int, from index: Int) -> Bool { state.acknowledgeNext(count, from: all[index], in: chain) }
+    #expect(!takes(2, from: 1) && !takes(5, from: 0) && !takes(0, from: 0) && state.generation == 0)
+    _ = state.acknowledge(all[1], batchAckSet: [0b10], batchSize: 2, in: chain)
+    #expect(takes(4, from: 0) && !takes(4, from: 0))
+    #expect(state.markDelete == all[3] && state.acknowledgedCounter == 4 && state.partial.isEmpty)
+    _ = state.acknowledge(all[5], batchAckSet: nil, batchSize: nil, in: chain)
+    #expect(!takes(2, from: 4), "the second one would be counted twice")
+    check(state, NaiveCursor(all: all, acknowledged: Set(all[..<4] + [all[5]])), chain)
+  }
+
   private func check(_ state: CursorState, _ naive: NaiveCursor, _ chain: LedgerChain) {
     #expect(state.markDelete == naive.markDelete ?? Position(ledgerID: 5, entryID: -1))
     #expect(state.backlog(in: chain) == naive.backlog)

@@ -76,7 +76,7 @@ struct LedgerRoutes {
       var bytes = 0
       var next = first
       while next <= last {
-        let entries: [LedgerEntry]
+        let entries: LedgerEntries
         do {
           entries = try await operations.read(id, from: next, through: last, maxBytes: 4 << 20)
         } catch LedgerError.noSuchEntry where next > first || request.query["start_entry_id"] == nil {

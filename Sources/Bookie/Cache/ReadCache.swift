@@ -10,7 +10,7 @@ final class ReadCache: Sendable {
     var first: Int64
     var last: Int64
     var entryIDs: [Int64]
-    var entries: [ByteBuffer]
+    var entries: BufferList<ByteBuffer>
     var byteCount: Int
   }
 
@@ -19,7 +19,6 @@ final class ReadCache: Sendable {
     /// The ledger of each block, oldest first.
     var order: Deque<Int64> = []
     var byteCount = 0
-
   }
 
   private let capacity: Int
@@ -41,7 +40,7 @@ final class ReadCache: Sendable {
     let (ids, entries) = (block.entryIDs, block.entries)
     batch.expect(entries.count - start)
     for index in start..<entries.count {
-      guard ids[index] < end, batch.take(ids[index], entries[index]) else { return }
+      guard ids[index] < end, batch.take(ids[index], at: index, of: entries) else { return }
     }
   }
 
@@ -56,8 +55,8 @@ final class ReadCache: Sendable {
   }
 
   /// Keeps entries, which are in order.
-  func insert(ledgerID: Int64, entryIDs: [Int64], entries: [ByteBuffer]) {
-    let byteCount = entries.reduce(64) { $0 + $1.readableBytes + 32 }
+  func insert(ledgerID: Int64, entryIDs: [Int64], entries: BufferList<ByteBuffer>) {
+    let byteCount = 64 + entries.byteCount + 32 * entries.count
     guard byteCount <= capacity, let first = entryIDs.first, let last = entryIDs.last else { return }
     state.withLockedValue { state in
       state.blocks[ledgerID, default: []].append(
@@ -67,6 +66,18 @@ final class ReadCache: Sendable {
       while state.byteCount > capacity, let oldest = state.order.popFirst() {
         state.byteCount -= state.blocks[oldest]?.popFirst()?.byteCount ?? 0
         if state.blocks[oldest]?.isEmpty == true { state.blocks[oldest] = nil }
+      }
+    }
+  }
+
+  /// Forgets the blocks that end among entries that a reader has got. It does not come back to them, and their memory serves
+  /// the next block while the processor still has it at hand.
+  func passed(_ entryIDs: Range<Int64>, of ledgerID: Int64) {
+    state.withLockedValue { state in
+      while let place = state.blocks[ledgerID]?.lastIndex(where: { entryIDs.contains($0.last) }) {
+        state.byteCount -= state.blocks[ledgerID]?.remove(at: place).byteCount ?? 0
+        if state.blocks[ledgerID]?.isEmpty == true { state.blocks[ledgerID] = nil }
+        if let turn = state.order.lastIndex(of: ledgerID) { state.order.remove(at: turn) }
       }
     }
   }

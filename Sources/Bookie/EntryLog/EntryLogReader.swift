@@ -19,11 +19,11 @@ final class EntryLogReader: Sendable {
 
   /// The entries of `items`, whose records lie one behind the other from `offset` on. All of them are verified.
   func entries(_ items: ArraySlice<LocationRun.Item>, ledgerID: Int64, at offset: UInt64)
-    throws(BookieError) -> [ByteBuffer]
+    throws(BookieError) -> BufferList<ByteBuffer>
   {
     let total = items.reduce(0) { $0 + $1.size + LocationRun.recordOverhead }
     let records = try Self.bytes(of: file, at: Int(offset), count: total)
-    var entries: [ByteBuffer] = []
+    var entries = BufferList<ByteBuffer>()
     entries.reserveCapacity(items.count)
     try records.withUnsafeReadableBytes { bytes throws(BookieError) in
       var end = 0
@@ -39,7 +39,7 @@ final class EntryLogReader: Sendable {
         else {
           throw .damaged(path: file.path, "the record of entry \(ledgerID):\(item.entryID) fails its checksum")
         }
-        entries.append(records.subslice(start..<end))
+        entries.append((), start..<end, of: records)
       }
     }
     return entries

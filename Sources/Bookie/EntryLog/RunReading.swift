@@ -7,7 +7,7 @@ struct RunReading {
 
   private let run: LocationRun
   private let ledgerID: Int64
-  private(set) var whole: [(run: LocationRun, entries: [ByteBuffer])] = []
+  private(set) var whole: [(run: LocationRun, entries: BufferList<ByteBuffer>)] = []
   private(set) var damaged: [LocationRun] = []
 
   /// Reads a run. Damage is what the log does not have, and what the disk does not give even when it is asked again.
@@ -24,7 +24,7 @@ struct RunReading {
       return
     }
     var offset = run.offset
-    var piece: (run: LocationRun, entries: [ByteBuffer])?
+    var piece: (run: LocationRun, entries: BufferList<ByteBuffer>)?
     var bad: LocationRun?
     for item in run.items {
       let entry = try Self.asked { () throws(BookieError) in

@@ -60,7 +60,8 @@ struct EntrySegment {
   }
 
   /// Appends an entry. Returns where its item header is, for `void`, and where its bytes are.
-  mutating func append(_ entry: EntryBytes) -> (item: Int, location: Location) {
+  /// - Parameter known: its CRC32C, if that is known.
+  mutating func append(_ entry: EntryBytes, checksum known: UInt32? = nil) -> (item: Int, location: Location) {
     let size = entry.count
     let item = begin(size)
     let offset = UInt32(arena.writerIndex)
@@ -68,8 +69,8 @@ struct EntrySegment {
       entry.copy(into: &arena)
       return (item, Location(offset: offset, length: UInt32(size), payload: -1))
     }
-    var checksum: UInt32 = 0
-    entry.forEachPiece { checksum = CRC32C.checksum($0, extending: checksum) }
+    var checksum = known ?? 0
+    if known == nil { entry.forEachPiece { checksum = CRC32C.checksum($0, extending: checksum) } }
     payloads.append(Payload(offset: arena.writerIndex, entry: entry, checksum: checksum))
     return (item, Location(offset: offset, length: UInt32(size), payload: Int32(payloads.count - 1)))
   }
@@ -78,7 +79,11 @@ struct EntrySegment {
   mutating func append(_ index: Int, of run: EntryRun) -> (item: Int, location: Location) {
     let size = run.size(at: index)
     guard size < Self.gatherLimit else {
-      return append(EntryBytes(head: run.head(at: index), body: run.body(at: index)))
+      let (head, body) = (run.head(at: index), run.body(at: index))
+      let checksum = run.bodyChecksum(at: index).map {
+        CRC32C.combine(CRC32C.checksum(head), $0, lengthOfB: body.readableBytes)
+      }
+      return append(EntryBytes(head: head, body: body), checksum: checksum)
     }
     let item = begin(size)
     run.withBytes(at: index) { head, body in

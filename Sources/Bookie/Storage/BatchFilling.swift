@@ -6,7 +6,7 @@ struct BatchFilling {
   let ledgerID: Int64
   /// The entry that is wanted next.
   private(set) var next: Int64
-  private(set) var entries: [ByteBuffer] = []
+  private(set) var entries = BufferList<ByteBuffer>()
   private(set) var bytes: Int64 = 0
   private(set) var isFull = false
   private let maxSize: Int64
@@ -29,12 +29,24 @@ struct BatchFilling {
   mutating func take(_ entryID: Int64, _ entry: @autoclosure () -> ByteBuffer) -> Bool {
     guard entryID == next, !isFull else { return entryID < next && !isFull }
     let entry = entry()
-    let total = bytes + Int64(entry.readableBytes)
+    return take(size: entry.readableBytes) { $0.append(entry) }
+  }
+
+  /// The same for an entry of a list.
+  @inline(__always)
+  mutating func take(_ entryID: Int64, at index: Int, of list: BufferList<ByteBuffer>) -> Bool {
+    guard entryID == next, !isFull else { return entryID < next && !isFull }
+    return take(size: list.size(at: index)) { $0.append((), bytesAt: index, of: list) }
+  }
+
+  @inline(__always)
+  private mutating func take(size: Int, _ append: (inout BufferList<ByteBuffer>) -> Void) -> Bool {
+    let total = bytes + Int64(size)
     // As BookKeeper counts: 36 bytes for the answer, and 4 for each entry.
     isFull = !entries.isEmpty && 36 + 4 * Int64(entries.count + 1) + total > maxSize
     guard !isFull else { return false }
     bytes = total
-    entries.append(entry)
+    append(&entries)
     isFull = entries.count == maxCount || next > .max - stride
     next &+= stride
     return !isFull

@@ -67,7 +67,6 @@ extension BookieStorage {
 
   /// A prefix of the entries asked for, within the limits; the first one always, if it can be read.
   private func batch(_ read: BatchReadRequest, _ disk: DiskUse) -> BookieResponse? {
-
     var response = BatchReadResponse(
       requestID: read.requestID, code: .ok, ledgerID: read.ledgerID, startEntryID: read.startEntryID)
     guard read.startEntryID >= 0 else {
@@ -87,6 +86,10 @@ extension BookieStorage {
       }
     }
     response.entries = batch.entries
+    // Between the entries of a lane lie those of the others.
+    if read.flags.stride == 1, batch.next > read.startEntryID {
+      readCache.passed(read.startEntryID..<batch.next, of: read.ledgerID)
+    }
     count(max(1, batch.entries.count), bytes: batch.bytes, since: start)
     return .batchRead(response)
   }

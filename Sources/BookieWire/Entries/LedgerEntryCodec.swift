@@ -31,11 +31,12 @@ public struct LedgerEntryCodec: Sendable {
   /// The entries of a run as they are stored, numbered on from `previous`: the header of the entry before them, with the last
   /// confirmed entry as it is now.
   public func encode(_ run: EntryRun, after previous: LedgerEntryHeader) -> EntryRun {
-    var header = previous
+    var (header, index) = (previous, 0)
     return run.prefixed(by: overhead) { front, head, body in
       header.entryID += 1
       header.length += Int64(head.count + body.count)
-      write(header, head, body, to: front)
+      write(header, head, body, checksum: run.bodyChecksum(at: index), to: front)
+      index += 1
     }
   }
 
@@ -58,8 +59,8 @@ public struct LedgerEntryCodec: Sendable {
     return (header, payload)
   }
 
-  @usableFromInline
-  func verifiedHeader(
+  /// As ``decode(_:ledgerID:entryID:)``; the payload begins behind ``overhead``.
+  public func verifiedHeader(
     of entry: UnsafeRawBufferPointer, ledgerID: Int64, entryID: Int64?
   ) throws(BookieWireError) -> LedgerEntryHeader {
     guard entry.count >= overhead else { throw .entryTooShort(entry.count, atLeast: overhead) }
@@ -88,9 +89,10 @@ public struct LedgerEntryCodec: Sendable {
   }
 
   /// Writes the header, and the digest over it and the two pieces of the payload.
+  /// - Parameter checksum: the CRC32C of the second piece, if it is known.
   private func write(
     _ header: LedgerEntryHeader, _ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer,
-    to front: UnsafeMutableRawBufferPointer
+    checksum: UInt32? = nil, to front: UnsafeMutableRawBufferPointer
   ) {
     let end = LedgerEntryHeader.byteCount
     front.storeBytes(
@@ -101,7 +103,11 @@ public struct LedgerEntryCodec: Sendable {
     switch digest {
     case .crc32c:
       var sum = CRC32C.checksum(first, extending: CRC32C.checksum(head))
-      if !second.isEmpty { sum = CRC32C.checksum(second, extending: sum) }
+      if let checksum {
+        sum = CRC32C.combine(sum, checksum, lengthOfB: second.count)
+      } else if !second.isEmpty {
+        sum = CRC32C.checksum(second, extending: sum)
+      }
       front.storeBytes(of: sum.bigEndian, toByteOffset: end, as: UInt32.self)
     case .crc32:
       let sum = [head, first, second].reduce(0) { CRC32IEEE.checksum($1, extending: $0) }
@@ -112,5 +118,4 @@ public struct LedgerEntryCodec: Sendable {
     case .dummy: break
     }
   }
-
 }

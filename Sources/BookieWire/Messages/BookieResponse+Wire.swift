@@ -26,13 +26,13 @@ extension BookieResponse {
           requestID: header.requestID, code: code, ledgerID: ledger, entryID: entry, entry: code == .ok ? rest : nil))
     case .batchRead, .auth:
       guard let id = rest.readInteger(as: UInt64.self) else { throw .truncated("the request id") }
-      var entries: [ByteBuffer] = []
+      var entries = BufferList<ByteBuffer>()
       while rest.readableBytes > 0 {
-        guard let size = rest.readInteger(as: Int32.self), size >= 0, let slice = rest.readSlice(length: Int(size))
-        else {
+        guard let size = rest.readInteger(as: Int32.self), size >= 0, size <= rest.readableBytes else {
           throw .truncated("an entry of a batch read")
         }
-        entries.append(slice)
+        entries.append((), 0..<Int(size), of: rest)
+        rest.moveReaderIndex(forwardBy: Int(size))
       }
       self = .batchRead(
         BatchReadResponse(requestID: id, code: code, ledgerID: ledger, startEntryID: entry, entries: entries))

@@ -68,11 +68,12 @@ public struct BatchReadResponse: Hashable, Sendable {
   /// The request's first entry.
   public var startEntryID: Int64
   /// A prefix of the entries asked for, as they are stored.
-  public var entries: [ByteBuffer]
+  public var entries: BufferList<ByteBuffer>
 
   /// An answer of the given fields.
   public init(
-    requestID: UInt64, code: BookieReturnCode, ledgerID: Int64, startEntryID: Int64, entries: [ByteBuffer] = []
+    requestID: UInt64, code: BookieReturnCode, ledgerID: Int64, startEntryID: Int64,
+    entries: BufferList<ByteBuffer> = []
   ) {
     self.requestID = requestID
     self.code = code

@@ -93,7 +93,7 @@ final class HealthTopic: Sendable {
 
   private static func read(_ position: Position, of log: TopicLog) async throws -> LogEntry? {
     try await log.eventLoop.flatSubmit {
-      let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+      let promise = log.eventLoop.makePromise(of: LogEntries.self)
       log.read(from: position, maxEntries: 1, maxBytes: .max) {
         promise.completeWith($0.mapError { $0 as any Error })
       }

@@ -133,6 +133,7 @@ extension ClientSession {
 
   // MARK: Acknowledging
 
+  @_optimize(speed)
   func handle(_ ack: AckCommand) {
     guard case .open(_, _, let consumer, _, let outbox) = consumers[ack.consumerID] else {
       if let requestID = ack.requestID {

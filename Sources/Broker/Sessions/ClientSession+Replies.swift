@@ -20,6 +20,7 @@ extension ClientSession {
     }
   }
 
+  @_optimize(speed)
   private func encode(_ reply: PublishReply, into buffer: inout ByteBuffer) {
     switch reply.outcome {
     case .hold(let topic): return hold(for: topic)

@@ -315,6 +315,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   // MARK: Publishing
 
+  @_optimize(speed)
   func handle(_ send: SendCommand, entry: Range<Int>, in bytes: ByteBuffer) {
     if sendingProducer != send.producerID {
       guard client != nil else { return abort("its first command is not CONNECT") }
@@ -364,33 +365,30 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   }
 
   /// Sends entries to one consumer, as they are stored.
-  func deliver(_ batch: [Delivery], to sink: SessionConsumerSink) {
+  @_optimize(speed)
+  func deliver(_ batch: Deliveries, to sink: SessionConsumerSink) {
     eventLoop.assertInEventLoop()
     guard !isClosed, sink.isAttached, mayServe(), let client else { return }
     let keepsBrokerMetadata = client.features.supportsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))
-    // By index: a copy of each delivery would count references.
-    var capacity = 48 * batch.count
-    for index in batch.indices where batch[index].entry.readableBytes <= Self.copyLimit {
-      capacity += batch[index].entry.readableBytes
-    }
+    let (entries, hasAckSets) = (batch.entries, !batch.ackSets.isEmpty)
+    var capacity = 48 * entries.count
+    for index in entries.indices where entries.size(at: index) <= Self.copyLimit { capacity += entries.size(at: index) }
     var buffer = ByteBuffer(capacity: capacity)
-    for index in batch.indices {
-      let entry = (keepsBrokerMetadata ? 0 : batch[index].brokerMetadataLength)..<batch[index].entry.readableBytes
-      command.messageID.ledgerID = batch[index].position.ledgerID
-      command.messageID.entryID = batch[index].position.entryID
-      command.redeliveryCount = batch[index].redeliveryCount
-      if let ackSet = batch[index].ackSet { command.ackSet = ackSet }
-      PulsarFrameEncoder.encode(command, payloadLength: entry.count, into: &buffer)
-      if batch[index].ackSet != nil { command.ackSet = [] }
-      if entry.upperBound <= Self.copyLimit {
-        batch[index].entry.withUnsafeReadableBytes {
-          _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[entry]))
-        }
+    for index in entries.indices {
+      let label = entries.label(at: index)
+      let sent = (keepsBrokerMetadata ? 0 : label.brokerMetadataLength)..<entries.size(at: index)
+      command.messageID.ledgerID = label.position.ledgerID
+      command.messageID.entryID = label.position.entryID
+      command.redeliveryCount = label.redeliveryCount
+      if hasAckSets { command.ackSet = batch.ackSets[label.position] ?? [] }
+      PulsarFrameEncoder.encode(command, payloadLength: sent.count, into: &buffer)
+      if sent.upperBound <= Self.copyLimit {
+        entries.withBytes(at: index) { _ = buffer.writeBytes(UnsafeRawBufferPointer(rebasing: $0[sent])) }
       } else {
         connection.write(buffer)
-        connection.write(batch[index].entry.subslice(entry))
+        connection.write(entries[index].buffer.subslice(sent))
         buffer = ByteBuffer()
       }
     }

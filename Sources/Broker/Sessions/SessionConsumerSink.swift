@@ -28,7 +28,7 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   /// From now on nothing is sent to the consumer. On the session's loop.
   func detach() { isAttached = false }
 
-  func deliver(_ batch: [Delivery]) {
+  func deliver(_ batch: Deliveries) {
     onSession { session, sink in session.deliver(batch, to: sink) }
   }
 

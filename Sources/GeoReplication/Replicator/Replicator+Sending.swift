@@ -61,7 +61,7 @@ extension Replicator {
 
   /// Sends or skips entries in order; one flush for all. Stops at one that has to wait or cannot be sent: what is behind
   /// it is read again.
-  private func send(_ entries: [LogEntry], _ epoch: UInt64) {
+  private func send(_ entries: LogEntries, _ epoch: UInt64) {
     guard let stream, state.phase == .streaming else { return }
     let now = NIODeadline.now()
     var (frames, front) = (ByteBuffer(), ByteBuffer())

@@ -155,8 +155,8 @@ public final class LedgerClient: Sendable {
     // The entry itself says how long the ledger is up to it.
     let probe = ReadableLedger(
       id: id, metadata: metadata, lastEntry: last, length: 0, bookies: bookies, store: store)
-    let entries: [LedgerEntry] = try await loop.flatSubmit {
-      let promise = loop.makePromise(of: [LedgerEntry].self)
+    let entries: LedgerEntries = try await loop.flatSubmit {
+      let promise = loop.makePromise(of: LedgerEntries.self)
       probe.read(from: last, through: last, maxBytes: Int.max) { promise.completeWith($0.mapError { $0 as any Error }) }
       return promise.futureResult
     }.get()

@@ -39,7 +39,7 @@ final class GatheredReads {
   private static let maximumCount = 16
 
   let count: Int
-  private let completion: (BookieReturnCode?, [ByteBuffer]) -> Void
+  private let completion: (BookieReturnCode?, BufferList<ByteBuffer>) -> Void
   private var answers: [(code: BookieReturnCode?, bytes: ByteBuffer?)?]
   private var outstanding: Int
 
@@ -56,6 +56,6 @@ final class GatheredReads {
     outstanding -= 1
     guard outstanding == 0 else { return }
     let found = answers.prefix { $0?.code == .ok && $0?.bytes != nil }.compactMap { $0?.bytes }
-    completion(answers.first??.code, found)
+    completion(answers.first??.code, BufferList(found))
   }
 }

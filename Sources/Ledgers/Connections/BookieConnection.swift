@@ -122,7 +122,7 @@ final class BookieConnection: @unchecked Sendable {
   /// that knows no batches.
   func batchRead(
     ledgerID: LedgerID, from: EntryID, count: Int, stride: Int = 1, maxBytes: Int,
-    completion: @escaping (BookieReturnCode?, [ByteBuffer]) -> Void
+    completion: @escaping (BookieReturnCode?, BufferList<ByteBuffer>) -> Void
   ) {
     eventLoop.assertInEventLoop()
     let wanted = BookieRequestTable.BatchRead(

@@ -19,7 +19,7 @@ struct BookieRequestTable {
     var count: Int
     var stride = 1
     var maxBytes: Int
-    var completion: (BookieReturnCode?, [ByteBuffer]) -> Void
+    var completion: (BookieReturnCode?, BufferList<ByteBuffer>) -> Void
   }
 
   private struct Waiting {

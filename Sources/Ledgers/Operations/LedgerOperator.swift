@@ -39,15 +39,15 @@ public struct LedgerOperator: Sendable {
   /// the end. Throws ``LedgerError/noSuchEntry(_:_:)`` if `from` is beyond it.
   public func read(
     _ id: LedgerID, from: EntryID, through: EntryID, maxBytes: Int = 1 << 20
-  ) async throws -> [LedgerEntry] {
+  ) async throws -> LedgerEntries {
     guard from >= 0, through >= from, maxBytes > 0 else {
       throw LedgerError.invalidRequest("entries \(from) through \(through) with \(maxBytes) bytes make no sense.")
     }
     let loop = client.group.next()
     let ledger = try await client.openLedgerWithoutRecovery(id, on: loop)
     guard from <= ledger.lastEntry else { throw LedgerError.noSuchEntry(id, from) }
-    return try await loop.flatSubmit { () -> EventLoopFuture<[LedgerEntry]> in
-      let promise = loop.makePromise(of: [LedgerEntry].self)
+    return try await loop.flatSubmit { () -> EventLoopFuture<LedgerEntries> in
+      let promise = loop.makePromise(of: LedgerEntries.self)
       ledger.read(from: from, through: min(through, ledger.lastEntry), maxBytes: maxBytes) {
         promise.completeWith($0.mapError { $0 as any Error })
       }

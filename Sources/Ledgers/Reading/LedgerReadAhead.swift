@@ -23,7 +23,7 @@ struct LedgerReadAhead {
     /// Read ahead; then `fetched`.
     case fetch(id: UInt64, from: EntryID, through: EntryID, maxBytes: Int)
     /// These are the entries of the request: a run from its first one on, at least one.
-    case answer(UInt64, [LedgerEntry])
+    case answer(UInt64, LedgerEntries)
   }
 
   private struct Fetch {
@@ -40,7 +40,7 @@ struct LedgerReadAhead {
     var lastUsed: NIODeadline
     var isContinued = false
     /// From `next` on.
-    var buffer = ArraySlice<LedgerEntry>()
+    var buffer = LedgerEntries()
     var bufferBytes = 0
     var fetch: Fetch?
     var waiting: Request?
@@ -122,7 +122,7 @@ struct LedgerReadAhead {
   /// What was to be read ahead is here; nil if it could not be read: whoever waits for it reads for himself, and gets to
   /// know why.
   mutating func fetched(
-    _ id: UInt64, _ entries: [LedgerEntry]?, last: EntryID, room: Int, now: NIODeadline, _ actions: inout [Action]
+    _ id: UInt64, _ entries: LedgerEntries?, last: EntryID, room: Int, now: NIODeadline, _ actions: inout [Action]
   ) {
     guard let index = streams.firstIndex(where: { $0.fetch?.id == id }) else { return }
     streams[index].fetch = nil
@@ -132,8 +132,8 @@ struct LedgerReadAhead {
       if let waiting { actions.append(.read(waiting)) }
       return
     }
-    streams[index].buffer = entries[...]
-    streams[index].bufferBytes = entries.payloadBytes
+    streams[index].buffer = entries
+    streams[index].bufferBytes = entries.byteCount
     if let waiting {
       streams[index].lastUsed = now
       serve(index, waiting, &actions)
@@ -164,8 +164,8 @@ struct LedgerReadAhead {
   private mutating func serve(_ index: Int, _ request: Request, _ actions: inout [Action]) {
     let buffer = streams[index].buffer
     let (count, bytes) = buffer.fitting(through: request.through, bytes: request.maxBytes, atLeastOne: true)
-    let entries = Array(buffer.prefix(count))
-    streams[index].buffer = count == buffer.count ? [] : buffer.dropFirst(count)
+    let entries = buffer.part(0..<count)
+    streams[index].buffer = buffer.part(count..<buffer.count)
     streams[index].bufferBytes -= bytes
     streams[index].next += EntryID(entries.count)
     actions.append(.answer(request.id, entries))

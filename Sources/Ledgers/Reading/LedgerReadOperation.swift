@@ -8,7 +8,7 @@ final class LedgerReadOperation: @unchecked Sendable {
   private let bookies: LoopBookies
   private let codec: LedgerEntryCodec
   private let ledgerID: LedgerID
-  private let completion: (Result<[LedgerEntry], LedgerError>) -> Void
+  private let completion: (Result<LedgerEntries, LedgerError>) -> Void
   private let start = NIODeadline.now()
   private var reader: LedgerReader
   private var actions: [LedgerReader.Action] = []
@@ -19,7 +19,7 @@ final class LedgerReadOperation: @unchecked Sendable {
   /// Starts to read; `completion` runs once, on the loop, and not before this returns.
   static func start(
     _ reader: LedgerReader, codec: LedgerEntryCodec, bookies: LoopBookies,
-    completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     let operation = LedgerReadOperation(reader, codec, bookies, completion)
     operation.reader.start(now: .now(), &operation.actions)
@@ -28,7 +28,7 @@ final class LedgerReadOperation: @unchecked Sendable {
 
   private init(
     _ reader: LedgerReader, _ codec: LedgerEntryCodec, _ bookies: LoopBookies,
-    _ completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    _ completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     self.reader = reader
     self.ledgerID = reader.ledgerID
@@ -90,7 +90,7 @@ final class LedgerReadOperation: @unchecked Sendable {
     return .now()
   }
 
-  private func answered(_ from: EntryID, _ bookie: String, _ code: BookieReturnCode?, _ raw: [ByteBuffer]) {
+  private func answered(_ from: EntryID, _ bookie: String, _ code: BookieReturnCode?, _ raw: BufferList<ByteBuffer>) {
     guard !reader.isFinished else { return }
     let answer: LedgerReader.Answer
     switch ReadMeaning(code) {
@@ -106,18 +106,16 @@ final class LedgerReadOperation: @unchecked Sendable {
   }
 
   /// The leading entries whose bytes are what the writer wrote.
-  private func verify(_ raw: [ByteBuffer], _ from: EntryID, _ bookie: String) -> [LedgerEntry] {
-    var entries: [LedgerEntry] = []
+  private func verify(_ raw: BufferList<ByteBuffer>, _ from: EntryID, _ bookie: String) -> LedgerEntries {
+    var entries: LedgerEntries = []
     entries.reserveCapacity(raw.count)
-    let (codec, stride) = (codec, reader.stride)
-    let raw = raw.span
+    let (codec, stride, overhead) = (codec, reader.stride, codec.overhead)
     for index in raw.indices {
       do throws(BookieWireError) {
-        let (header, payload) = try codec.decode(
-          raw[index], ledgerID: ledgerID, entryID: from + EntryID(index * stride))
-        entries.append(
-          LedgerEntry(
-            ledgerID: ledgerID, entryID: header.entryID, cumulativeLength: header.length, payload: payload))
+        let header = try raw.withBytes(at: index) { bytes throws(BookieWireError) in
+          try codec.verifiedHeader(of: bytes, ledgerID: ledgerID, entryID: from + EntryID(index * stride))
+        }
+        entries.append((ledgerID, header.entryID, header.length), bytesAt: index, of: raw, skipping: overhead)
       } catch .entryMismatch where index == 1 && stride > 1 {
         // The bookie knows no strides.
         break

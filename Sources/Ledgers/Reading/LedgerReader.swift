@@ -14,13 +14,13 @@ struct LedgerReader {
     /// The bookie lacks its copy of the entry, or has it damaged, and another bookie has it.
     case repair(EntryID, bookie: String)
     /// The reading has ended.
-    case finish(Result<[LedgerEntry], LedgerError>)
+    case finish(Result<LedgerEntries, LedgerError>)
   }
 
   /// A bookie's answer.
   enum Answer: Equatable {
     /// Entries whose digests are right: in order from the one asked for, at least one.
-    case entries([LedgerEntry])
+    case entries(LedgerEntries)
     /// It has no such entry.
     case absent
     /// It has the entry, or cannot be sure that it has not, and cannot return it as it was written.
@@ -54,7 +54,7 @@ struct LedgerReader {
     /// Bookies whose copy is missing or damaged.
     var suspects: [String] = []
     var speculateAt = NIODeadline.distantFuture
-    var received: [LedgerEntry]?
+    var received: LedgerEntries?
     var isExhausted: Bool { answered.count == order.count }
   }
 
@@ -71,7 +71,7 @@ struct LedgerReader {
 
   private var units = Deque<Unit>()
   private var nextToAsk: EntryID
-  private var prefix: [LedgerEntry] = []
+  private var prefix: LedgerEntries = []
   private var prefixBytes = 0
   private var inFlight = 0
   private var seenBytes = 0
@@ -125,11 +125,11 @@ struct LedgerReader {
     switch answer {
     case .entries(let entries) where !entries.isEmpty:
       // It may be the late answer to a longer request.
-      units[index].received = Array(entries.prefix(units[index].count))
+      units[index].received = entries.part(0..<min(entries.count, units[index].count))
       inFlight -= 1
       for suspect in units[index].suspects { actions.append(.repair(from, bookie: suspect)) }
       seenEntries += entries.count
-      seenBytes += entries.payloadBytes
+      seenBytes += entries.byteCount
       takePrefix(&actions)
       if !isFinished { askMore(now: now, &actions) }
     case .entries, .failed, .absent, .damaged:
@@ -212,7 +212,7 @@ struct LedgerReader {
     let lanes = units.map { $0.received ?? [] }
     let count = lanes.indices.map { lanes[$0].count * lanes.count + $0 }.min() ?? 0
     guard count > 0 else { return }
-    units[0].received = (0..<count).map { lanes[$0 % lanes.count][$0 / lanes.count] }
+    units[0].received = LedgerEntries((0..<count).lazy.map { lanes[$0 % lanes.count][$0 / lanes.count] })
     units = [units[0]]
     nextToAsk = units[0].from + EntryID(count)
     // A bookie of an earlier version brings one entry of its lane: asking one by one is quicker then.
@@ -229,7 +229,7 @@ struct LedgerReader {
         units.removeFirst()
         let (count, bytes) = entries.fitting(
           through: through, bytes: maxBytes - prefixBytes, atLeastOne: prefix.isEmpty)
-        if prefix.isEmpty, count == entries.count { prefix = entries } else { prefix += entries[..<count] }
+        prefix.append(contentsOf: entries.part(0..<count))
         prefixBytes += bytes
         if count < entries.count { return finish(.success(prefix), &actions) }
         // A bookie may stop early: the rest is asked for anew.
@@ -251,7 +251,7 @@ struct LedgerReader {
     if nextToAsk > through { finish(.success(prefix), &actions) }
   }
 
-  private mutating func finish(_ result: Result<[LedgerEntry], LedgerError>, _ actions: inout [Action]) {
+  private mutating func finish(_ result: Result<LedgerEntries, LedgerError>, _ actions: inout [Action]) {
     isFinished = true
     units.removeAll()
     actions.append(.finish(result))

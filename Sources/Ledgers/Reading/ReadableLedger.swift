@@ -44,7 +44,7 @@ public final class ReadableLedger: @unchecked Sendable {
   /// Reads the entries `from` through `through`, both at most ``lastEntry``: a contiguous run that starts at `from`, has
   /// at least one entry, and ends early where `maxBytes` of payload are reached.
   public func read(
-    from: EntryID, through: EntryID, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    from: EntryID, through: EntryID, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     eventLoop.assertInEventLoop()
     guard isOpen else { return eventLoop.failLater(.closed(id), completion) }
@@ -86,7 +86,7 @@ enum LedgerReads {
   static func start(
     _ view: ReadMetadata, codec: LedgerEntryCodec, bookies: LoopBookies, from: EntryID, through: EntryID,
     last: EntryID, maxBytes: Int, averageSize: Int,
-    completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     guard isPossible(from: from, through: through, last: last, maxBytes: maxBytes) else {
       return bookies.eventLoop.failLater(
@@ -94,7 +94,7 @@ enum LedgerReads {
           "ledger \(view.id): entries \(from) through \(through) with \(maxBytes) bytes at most were asked for; "
             + "0 through \(last) can be read."), completion)
     }
-    let attempt = { (completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void) in
+    let attempt = { (completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void) in
       let reader = reader(view.id, view.metadata, bookies, from, through, maxBytes, averageSize)
       LedgerReadOperation.start(reader, codec: codec, bookies: bookies, completion: completion)
     }

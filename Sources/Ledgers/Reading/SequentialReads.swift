@@ -19,7 +19,7 @@ final class ReadAheadBudget: Sendable {
 
 /// Reads of one handle, with ``LedgerReadAhead``. Confined to the loop.
 final class SequentialReads: @unchecked Sendable {
-  typealias Completion = (Result<[LedgerEntry], LedgerError>) -> Void
+  typealias Completion = (Result<LedgerEntries, LedgerError>) -> Void
   /// Reads entries for real; calls its completion later, on the loop.
   typealias Read = (_ from: EntryID, _ through: EntryID, _ maxBytes: Int, @escaping Completion) -> Void
 
@@ -81,7 +81,7 @@ final class SequentialReads: @unchecked Sendable {
     }
   }
 
-  private func ended(_ request: LedgerReadAhead.Request, _ result: Result<[LedgerEntry], LedgerError>) {
+  private func ended(_ request: LedgerReadAhead.Request, _ result: Result<LedgerEntries, LedgerError>) {
     let completion = callers.removeValue(forKey: request.id)
     if case .success(let entries) = result, let last = entries.last {
       ahead.readEnded(
@@ -91,7 +91,7 @@ final class SequentialReads: @unchecked Sendable {
     completion?(result)
   }
 
-  private func fetched(_ id: UInt64, _ entries: [LedgerEntry]?) {
+  private func fetched(_ id: UInt64, _ entries: LedgerEntries?) {
     ahead.fetched(id, entries, last: lastEntry(), room: budget.room, now: .now(), &actions)
     perform()
   }

@@ -134,7 +134,7 @@ public final class WritableLedger: @unchecked Sendable {
   /// Reads the entries `from` through `through`, both at most ``lastAddConfirmed``: a contiguous run that starts at
   /// `from`, has at least one entry, and ends early where `maxBytes` of payload are reached.
   public func read(
-    from: EntryID, through: EntryID, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    from: EntryID, through: EntryID, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     eventLoop.assertInEventLoop()
     if LedgerReads.isPossible(from: from, through: through, last: writer.lastAddConfirmed, maxBytes: maxBytes) {

@@ -48,6 +48,14 @@ public struct EntryLayout: Hashable, Sendable {
     guard computed == checksum else { throw .checksumMismatch(expected: checksum, computed: computed) }
   }
 
+  /// The CRC32C of all the producer's bytes, from the checksum among them, which must have been verified.
+  public func checksumOfProducerBytes(in entry: UnsafeRawBufferPointer) -> UInt32? {
+    guard let checksum else { return nil }
+    let covered = metadata.lowerBound - 4
+    let front = CRC32C.checksum(UnsafeRawBufferPointer(rebasing: entry[producerBytesOffset..<covered]))
+    return CRC32C.combine(front, checksum, lengthOfB: entry.count - covered)
+  }
+
   /// Reads the message metadata of the entry that this is the layout of.
   @inlinable
   public func facts(of entry: UnsafeRawBufferPointer) throws(PulsarWireError) -> MessageFacts {

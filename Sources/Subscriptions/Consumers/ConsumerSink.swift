@@ -1,35 +1,3 @@
-import Bytes
-import TopicLog
-
-/// One entry on its way to one consumer.
-package struct Delivery: Sendable {
-  /// Where the entry is in the topic's log.
-  package var position: Position
-  /// The entry as stored: broker entry metadata (if the entry has it), checksum, metadata, payload. Not copied.
-  package var entry: ByteBuffer
-  /// The number of bytes of `entry` that the broker entry metadata takes; what follows is the producer's own bytes,
-  /// beginning with its checksum. A session skips this many for clients that did not ask for broker metadata.
-  package var brokerMetadataLength: Int
-  /// The messages in the entry (1 if it is no batch): what it costs in permits.
-  package var messages: Int
-  /// How many times the entry was handed out before because a consumer asked for it again.
-  package var redeliveryCount: UInt32
-  /// For a partly acknowledged batch: the bits of the messages that remain, as in `MESSAGE.ack_set`. Otherwise nil.
-  package var ackSet: [Int64]?
-
-  init(
-    position: Position, entry: ByteBuffer, brokerMetadataLength: Int, messages: Int, redeliveryCount: UInt32 = 0,
-    ackSet: [Int64]? = nil
-  ) {
-    self.position = position
-    self.entry = entry
-    self.brokerMetadataLength = brokerMetadataLength
-    self.messages = messages
-    self.redeliveryCount = redeliveryCount
-    self.ackSet = ackSet
-  }
-}
-
 /// Why the broker closes a consumer.
 package enum ConsumerCloseReason: String, Sendable {
   case seek
@@ -52,7 +20,7 @@ package protocol ConsumerSink: AnyObject {
   func sharesConnection(with other: any ConsumerSink) -> Bool
 
   /// Sends the entries, in order. Called once per consumer and dispatch round.
-  func deliver(_ batch: [Delivery])
+  func deliver(_ batch: Deliveries)
 
   /// Tells a Failover consumer whether it is the active one.
   func activeConsumerChanged(isActive: Bool)

@@ -64,9 +64,7 @@ package final class SubscriptionConsumer: @unchecked Sendable {
   package let eventLoop: any EventLoop
 
   /// What the current dispatch round has for this consumer.
-  var outgoing: [Delivery] = []
-  /// How many entries of `outgoing` are chunks of larger messages.
-  var outgoingChunks = 0
+  var outgoing = Deliveries()
   var knowsEndOfTopic = false
   package var counters = ConsumerCounters()
 

@@ -28,10 +28,12 @@ struct EntryDescription: Sendable, Equatable {
   }
 
   /// Describes a stored entry.
-  init(_ entry: LogEntry, _ facts: EntryFacts, messages: Int) {
+  @inline(__always)
+  init(_ index: Int, of entries: LogEntries, _ facts: EntryFacts, messages: Int) {
     self.init(
-      position: entry.position, messages: messages, keyHash: facts.keyHash, deliverAtMs: facts.deliverAtMs,
-      chunkOf: facts.isChunk ? EntryFacts.chunkedMessage(entry.payload) : nil)
+      position: entries.label(at: index).position, messages: messages, keyHash: facts.keyHash,
+      deliverAtMs: facts.deliverAtMs,
+      chunkOf: facts.isChunk ? EntryFacts.chunkedMessage(entries[index].payload) : nil)
     isFirstChunk = facts.isFirstChunk
     isLastChunk = facts.isLastChunk
   }

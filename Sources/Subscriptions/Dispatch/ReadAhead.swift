@@ -20,8 +20,7 @@ struct ReadAhead {
   private(set) var epoch: UInt64 = 0
   private(set) var isReading = false
   private(set) var bufferedBytes = 0
-  private var entries: [LogEntry] = []
-  private var head = 0
+  private(set) var waiting = LogEntries()
   private var batch: Int
   /// A running average: how many permits an entry is likely to take.
   private(set) var averageMessages = 1.0
@@ -34,13 +33,10 @@ struct ReadAhead {
     self.batch = self.minBatch
   }
 
-  var count: Int { entries.count - head }
-  var isEmpty: Bool { head == entries.count }
-  var first: LogEntry? { head < entries.count ? entries[head] : nil }
-
-  var waiting: ArraySlice<LogEntry> { entries[head...] }
+  var count: Int { waiting.count }
+  var isEmpty: Bool { waiting.isEmpty }
   /// The next entry that consumers have not seen.
-  var frontier: Position { first?.position ?? next }
+  var frontier: Position { isEmpty ? next : waiting.label(at: 0).position }
 
   /// The number of entries that `messages` permits are likely to take, at least one.
   func entries(forMessages messages: Int) -> Int {
@@ -58,23 +54,14 @@ struct ReadAhead {
 
   /// The answer to `request`.
   /// - Returns: false if it is out of date and must be ignored.
-  mutating func received(_ new: [LogEntry], for request: Request) -> Bool {
+  mutating func received(_ new: LogEntries, for request: Request) -> Bool {
     guard request.epoch == epoch else { return false }
     isReading = false
     guard let last = new.last else { return true }
     // A full answer means that there is more to come: catching up profits from larger reads.
     batch = new.count >= batch ? min(maxBatch, batch * 2) : minBatch
-    bufferedBytes += new.payloadBytes
-    if isEmpty {
-      entries = new
-      head = 0
-    } else {
-      if head > entries.count / 2 {
-        entries.removeSubrange(..<head)
-        head = 0
-      }
-      entries.append(contentsOf: new)
-    }
+    bufferedBytes += new.byteCount
+    waiting.append(contentsOf: new)
     next = Position(ledgerID: last.position.ledgerID, entryID: last.position.entryID + 1)
     return true
   }
@@ -87,14 +74,10 @@ struct ReadAhead {
   }
 
   /// Takes away the first entries.
-  mutating func removeFirst(_ count: Int = 1) {
+  mutating func removeFirst(_ count: Int) {
     guard count <= self.count else { return IllegalEvent.note(in: self.count) }
-    for index in head..<head + count { bufferedBytes -= entries[index].payload.readableBytes }
-    head += count
-    if head == entries.count {
-      entries = []
-      head = 0
-    }
+    for index in 0..<count { bufferedBytes -= waiting.size(at: index) }
+    waiting = waiting.part(count..<waiting.count)
   }
 
   mutating func delivered(messages: Int) { averageMessages += (Double(messages) - averageMessages) / 16 }
@@ -102,8 +85,7 @@ struct ReadAhead {
   /// Forgets what was read, also what is on its way, and begins again at `position`.
   mutating func rewind(to position: Position) {
     next = position
-    entries = []
-    head = 0
+    waiting = []
     bufferedBytes = 0
     isReading = false
     epoch += 1

@@ -13,7 +13,7 @@ struct ReplayReads {
   /// What came back for one run.
   struct Answer {
     var run: Run
-    var entries: [LogEntry]
+    var entries: LogEntries
   }
 
   private(set) var epoch: UInt64 = 0
@@ -41,7 +41,7 @@ struct ReplayReads {
 
   /// The answer for run number `index`; nil entries for a failure.
   /// - Returns: all answers in order once the last one is there.
-  mutating func received(_ entries: [LogEntry]?, run: Run, index: Int, epoch: UInt64) -> [Answer]? {
+  mutating func received(_ entries: LogEntries?, run: Run, index: Int, epoch: UInt64) -> [Answer]? {
     guard epoch == self.epoch, missing > 0 else { return nil }
     missing -= 1
     if let entries { answers[index] = Answer(run: run, entries: entries) } else { didFail = true }
@@ -62,8 +62,8 @@ struct ReplayReads {
 extension ReplayReads.Answer {
   /// The entries of the run, and the positions of it that no longer exist. What was cut off by a limit of bytes is in
   /// neither.
-  func split() -> (found: ArraySlice<LogEntry>, vanished: [Position]) {
-    let found = entries.prefix { $0.position <= run.last }
+  func split() -> (found: LogEntries, vanished: [Position]) {
+    let found = entries.part(entries.prefix { $0.position <= run.last }.indices)
     var vanished: [Position] = []
     var expected = run.first
     for entry in found {

@@ -1,5 +1,6 @@
 import Bytes
 import PulsarWire
+import TopicLog
 
 /// What dispatch must know of a stored entry: read from its metadata without touching the payload.
 package struct EntryFacts {
@@ -42,20 +43,33 @@ extension EntryFacts {
   /// behind it waits for ever.
   /// - Parameter needsKey: whether `keyHash` is wanted.
   package init(_ entry: ByteBuffer, needsKey: Bool) {
-    do {
-      try entry.withUnsafeReadableBytes { bytes throws(PulsarWireError) in
-        let layout = try EntryLayout(bytes)
-        try take(layout.facts(of: bytes), layout, entry, needsKey: needsKey)
-      }
+    entry.withUnsafeReadableBytes { read($0, needsKey: needsKey) { entry } }
+  }
+
+  /// The same of an entry that was read with others.
+  @inline(__always)
+  init(_ index: Int, of entries: LogEntries, needsKey: Bool) {
+    entries.withBytes(at: index) { read($0, needsKey: needsKey) { entries[index].payload } }
+  }
+
+  /// - Parameter entry: the same bytes as a buffer, which few entries need.
+  @inline(__always)
+  private mutating func read(_ bytes: UnsafeRawBufferPointer, needsKey: Bool, entry: () -> ByteBuffer) {
+    do throws(PulsarWireError) {
+      let layout = try EntryLayout(bytes)
+      let metadata = try layout.facts(of: bytes)
+      take(metadata, layout, size: bytes.count)
+      if needsKey { keyHash = Self.keyHash(MessageMetadataView(entry().subslice(layout.metadata), facts: metadata)) }
     } catch {
-      brokerMetadataLength = (try? EntryHeader.producerBytesOffset(in: entry)) ?? 0
+      brokerMetadataLength = (try? EntryHeader.producerBytesOffset(in: entry())) ?? 0
     }
   }
 
-  private mutating func take(_ metadata: MessageFacts, _ layout: EntryLayout, _ entry: ByteBuffer, needsKey: Bool) {
+  @inline(__always)
+  private mutating func take(_ metadata: MessageFacts, _ layout: EntryLayout, size: Int) {
     brokerMetadataLength = layout.producerBytesOffset
     // A wrong count must not eat up all permits.
-    messages = metadata.messageCount(inBytes: entry.readableBytes)
+    messages = metadata.messageCount(inBytes: size)
     publishTimeMs = metadata.publishTimeMs
     deliverAtMs = metadata.deliverAtTimeMs ?? 0
     isMarker = metadata.markerType != nil
@@ -64,7 +78,6 @@ extension EntryFacts {
       isFirstChunk = metadata.chunkID ?? 0 == 0
       isLastChunk = metadata.chunkID ?? 0 >= (metadata.numChunksFromMessage ?? 0) - 1
     }
-    if needsKey { keyHash = Self.keyHash(MessageMetadataView(entry.subslice(layout.metadata), facts: metadata)) }
   }
 
   /// Names the message whose chunk `entry` is: the same for all its chunks, in this process.

@@ -137,6 +137,15 @@ public final class TopicCursor: @unchecked Sendable {
     return outcome
   }
 
+  /// Acknowledges `count` whole entries from `first` on in one step, as a reader does that keeps the order. False if they are
+  /// not simply the next ones: nothing has changed then.
+  public func acknowledgeNext(_ count: Int, from first: Position) -> Bool {
+    log.eventLoop.assertInEventLoop()
+    guard state.acknowledgeNext(count, from: first, in: log.chain) else { return false }
+    saveSoon()
+    return true
+  }
+
   /// Everything up to `last` is about to be trimmed.
   func overtaken(through last: Position) {
     guard last > state.markDelete else { return }

@@ -6,12 +6,12 @@ import Ledgers
 /// Fetches more than was asked for and keeps it for a while, so that who reads on, or reads the same, finds it here.
 /// Readers that ask for the same place at the same time share one fetch. Confined to the log's loop.
 final class ColdReads {
-  typealias Completion = (Result<[LogEntry], LedgerError>) -> Void
+  typealias Completion = (Result<LogEntries, LedgerError>) -> Void
 
   fileprivate struct Run {
     let ledgerID: Int64
     let firstEntry: Int64
-    let entries: [LogEntry]
+    let entries: LogEntries
     let bytes: Int
     var lastUsed: NIODeadline
   }
@@ -71,16 +71,12 @@ final class ColdReads {
 
   private func fetch(_ start: Position, through: Int64, maxBytes: Int, mayRetry: Bool) {
     let done: Completion = { [weak log] result in log?.coldReads.fetched(start, result) }
-    let answer: (Result<[LedgerEntry], LedgerError>) -> Void = { [weak log] result in
+    let answer: (Result<LedgerEntries, LedgerError>) -> Void = { [weak log] result in
       switch result {
       case .success(let entries):
         done(
           .success(
-            entries.indices.map {
-              LogEntry(
-                position: Position(ledgerID: start.ledgerID, entryID: entries[$0].entryID),
-                payload: entries[$0].payload, cumulativeLength: entries[$0].cumulativeLength)
-            }))
+            entries.relabelled { (Position(ledgerID: start.ledgerID, entryID: $0.entryID), $0.cumulativeLength) }))
       case .failure(let error):
         // The handle may be older than the ledger's state: try once with a fresh one.
         guard mayRetry, let reads = log?.coldReads else { return done(.failure(error)) }
@@ -100,7 +96,7 @@ final class ColdReads {
     }
   }
 
-  private func fetched(_ start: Position, _ result: Result<[LogEntry], LedgerError>) {
+  private func fetched(_ start: Position, _ result: Result<LogEntries, LedgerError>) {
     guard let waiters = fetching.removeValue(forKey: start) else { return }
     switch result {
     case .failure(let error):
@@ -116,9 +112,9 @@ final class ColdReads {
     }
   }
 
-  private func keep(_ entries: [LogEntry]) {
+  private func keep(_ entries: LogEntries) {
     guard let first = entries.first?.position else { return }
-    let bytes = entries.payloadBytes
+    let bytes = entries.byteCount
     while runs.count >= Self.maximumRuns { dropLeastRecentRun() }
     while !budget.reserve(bytes) {
       guard !runs.isEmpty else { return }
@@ -235,14 +231,14 @@ extension ColdReads.Run {
 
 extension ColdReads.Waiter {
   /// Answers with the part of `entries` that this reader asked for.
-  fileprivate func serve(_ entries: [LogEntry], from start: Int) {
+  fileprivate func serve(_ entries: LogEntries, from start: Int) {
     var end = start
     var bytes = 0
     while end < entries.count, end - start < maxEntries {
-      bytes += entries[end].payload.readableBytes
+      bytes += entries.size(at: end)
       if end > start, bytes > maxBytes { break }
       end += 1
     }
-    completion(.success(start == 0 && end == entries.count ? entries : Array(entries[start..<end])))
+    completion(.success(entries.part(start..<end)))
   }
 }

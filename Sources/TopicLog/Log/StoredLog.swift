@@ -124,7 +124,7 @@ extension TopicLog {
       }
       defer { reader.close() }
       guard position.entryID >= 0, position.entryID <= reader.lastEntry else { return nil }
-      let entries: [LedgerEntry] = try await withCheckedThrowingContinuation { continuation in
+      let entries: LedgerEntries = try await withCheckedThrowingContinuation { continuation in
         reader.read(from: position.entryID, through: position.entryID, maxBytes: .max) {
           continuation.resume(with: $0.mapError { $0 as any Error })
         }

@@ -122,7 +122,7 @@ extension TopicLog {
         let reader = try await provider.recover(ledger, on: eventLoop)
         defer { reader.close() }
         guard reader.lastEntry >= 0 else { return nil }
-        let entries: [LedgerEntry] = try await withCheckedThrowingContinuation { continuation in
+        let entries: LedgerEntries = try await withCheckedThrowingContinuation { continuation in
           reader.read(from: reader.lastEntry, through: reader.lastEntry, maxBytes: .max) {
             continuation.resume(with: $0.mapError { $0 as any Error })
           }

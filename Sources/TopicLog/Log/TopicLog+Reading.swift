@@ -7,14 +7,14 @@ extension TopicLog {
   /// `completion` is called on the loop, never before this method has returned.
   public func read(
     from: Position, maxEntries: Int, maxBytes: Int,
-    completion: @escaping (Result<[LogEntry], TopicLogError>) -> Void
+    completion: @escaping (Result<LogEntries, TopicLogError>) -> Void
   ) {
     read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: maxEntries > 1, completion: completion)
   }
 
   func read(
     from: Position, maxEntries: Int, maxBytes: Int, readAhead: Bool,
-    completion: @escaping (Result<[LogEntry], TopicLogError>) -> Void
+    completion: @escaping (Result<LogEntries, TopicLogError>) -> Void
   ) {
     eventLoop.assertInEventLoop()
     if let endReason {

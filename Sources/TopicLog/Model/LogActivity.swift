@@ -33,13 +33,13 @@ public struct LogActivity: Sendable {
     }
   }
 
-  mutating func read(_ entries: [LogEntry], isCached: Bool, now: NIODeadline) {
+  mutating func read(_ entries: LogEntries, isCached: Bool, now: NIODeadline) {
     guard let first = entries.first, let last = entries.last else { return }
     advance(to: now)
     let bytes =
       first.position.ledgerID == last.position.ledgerID
       ? Int(last.cumulativeLength - first.cumulativeLength) + first.payload.readableBytes
-      : entries.payloadBytes
+      : entries.byteCount
     add(entries.count, to: isCached ? .cached : .cold)
     add(bytes, to: isCached ? .cachedBytes : .coldBytes)
   }

@@ -18,7 +18,21 @@ public struct LogEntry: Sendable {
   }
 }
 
-extension [LogEntry] {
-  /// By index: a copy of each entry would count references.
-  package var payloadBytes: Int { indices.reduce(0) { $0 + self[$1].payload.readableBytes } }
+extension LogEntry: LabelledBuffer {
+  /// Everything but the payload.
+  public typealias Label = (position: Position, cumulativeLength: Int64)
+
+  /// The entry of these parts.
+  @inlinable
+  public init(label: Label, buffer: ByteBuffer) {
+    self.init(position: label.position, payload: buffer, cumulativeLength: label.cumulativeLength)
+  }
+
+  /// Everything but the payload.
+  @inlinable public var label: Label { (position, cumulativeLength) }
+  /// The payload.
+  @inlinable public var buffer: ByteBuffer { payload }
 }
+
+/// Entries that were read together.
+public typealias LogEntries = BufferList<LogEntry>

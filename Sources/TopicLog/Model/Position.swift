@@ -3,7 +3,7 @@
 /// Positions order as the log does. They only grow, also when a topic is deleted and created again, because ledger ids
 /// come from a durable sequence of the region. A position need not name an existing entry: `(ledger, -1)` stands before
 /// the first entry of a ledger.
-public struct Position: Codable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct Position: Codable, Hashable, Comparable, Sendable, BitwiseCopyable, CustomStringConvertible {
   /// The ledger's id; -1 stands before every ledger.
   public var ledgerID: Int64
   /// The entry's number in its ledger, from 0; -1 stands before the first.

@@ -81,6 +81,18 @@ struct CursorState: Sendable {
     return .entryComplete
   }
 
+  /// Acknowledges `count` whole entries from `first` on in one step, if they are the next ones and nothing behind them is
+  /// acknowledged yet. False, and nothing changes, otherwise.
+  mutating func acknowledgeNext(_ count: Int, from first: Position, in chain: LedgerChain) -> Bool {
+    guard count > 0, acknowledged.isEmpty, chain.first(after: markDelete) == first else { return false }
+    let last = Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(count) - 1)
+    guard chain.contains(last) else { return false }
+    generation += 1
+    acknowledgedCounter += Int64(count)
+    moveMarkDelete(to: last, in: chain)
+    return true
+  }
+
   /// Acknowledges everything up to `position`, of its own batch only what `batchAckSet` says. True if that changed
   /// anything.
   @discardableResult

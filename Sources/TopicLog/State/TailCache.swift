@@ -40,10 +40,10 @@ struct TailCache {
   /// Entries from `position` on, as many as the limits allow and at least one; none if `position` is not here.
   ///
   /// The first read of a run joins its parts; later readers share the result.
-  mutating func read(from position: Position, maxEntries: Int, maxBytes: Int) -> [LogEntry] {
+  mutating func read(from position: Position, maxEntries: Int, maxBytes: Int) -> LogEntries {
     let start = runs.partitioningIndex { $0.last >= position }
     guard start < runs.count, runs[start].first <= position else { return [] }
-    var result: [LogEntry] = []
+    var result: LogEntries = []
     var total = 0
     for place in start..<runs.count {
       runs[place].entries.join()
@@ -51,10 +51,8 @@ struct TailCache {
       for index in (place == start ? Int(position.entryID - run.first.entryID) : 0)..<run.entries.count {
         total += run.entries.size(at: index)
         guard result.isEmpty || (total <= maxBytes && result.count < maxEntries) else { return result }
-        result.append(
-          LogEntry(
-            position: run.position(at: index), payload: run.entries.body(at: index),
-            cumulativeLength: run.lengthBefore + Int64(run.entries.byteCount(through: index))))
+        let length = run.lengthBefore + Int64(run.entries.byteCount(through: index))
+        result.append((run.position(at: index), length), bodyAt: index, of: run.entries)
       }
     }
     return result

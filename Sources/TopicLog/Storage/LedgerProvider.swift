@@ -29,7 +29,7 @@ class SegmentWriter: @unchecked Sendable {
   ) { completion(.failure(.closed(id))) }
 
   func read(
-    from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) { completion(.failure(.closed(id))) }
 
   func close() async throws -> (lastEntry: Int64, length: Int64) { throw LedgerError.closed(id) }
@@ -51,7 +51,7 @@ class SegmentReader: @unchecked Sendable {
   }
 
   func read(
-    from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) { completion(.failure(.closed(id))) }
 
   func close() {}
@@ -97,7 +97,7 @@ struct BookieLedgerProvider: LedgerProvider {
 
     override func read(
       from: Int64, through: Int64, maxBytes: Int,
-      completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       ledger.read(from: from, through: through, maxBytes: maxBytes, completion: completion)
     }
@@ -117,7 +117,7 @@ struct BookieLedgerProvider: LedgerProvider {
 
     override func read(
       from: Int64, through: Int64, maxBytes: Int,
-      completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       ledger.read(from: from, through: through, maxBytes: maxBytes, completion: completion)
     }

@@ -37,7 +37,7 @@ extension Topic {
           marks.append(mark)
         }
         stamp(&pending, &header, isLocal: isOfClient)
-        entries.append(body: send.body) { header.encode(into: &$0) }
+        entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
         accepted.append(pending)
         producer.appendStarted()
         lifecycle.appendStarted()

@@ -357,8 +357,8 @@ extension Topic {
   }
 
   /// Reads entries from anywhere.
-  package func read(from: Position, maxEntries: Int, maxBytes: Int = 5 * 1024 * 1024) async throws -> [LogEntry] {
-    let promise = eventLoop.makePromise(of: [LogEntry].self)
+  package func read(from: Position, maxEntries: Int, maxBytes: Int = 5 * 1024 * 1024) async throws -> LogEntries {
+    let promise = eventLoop.makePromise(of: LogEntries.self)
     eventLoop.execute {
       self.log.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes) { result in
         promise.completeWith(result.mapError { $0 })

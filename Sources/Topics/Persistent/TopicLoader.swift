@@ -151,7 +151,7 @@ package struct TopicLoader: Sendable {
     while true {
       let from = position
       let batch = try await log.eventLoop.flatSubmit {
-        let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+        let promise = log.eventLoop.makePromise(of: LogEntries.self)
         log.read(from: log.position(after: from), maxEntries: Self.replayBatch, maxBytes: 8 * 1024 * 1024) {
           promise.completeWith($0.mapError { $0 as any Error })
         }

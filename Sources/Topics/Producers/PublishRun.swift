@@ -19,6 +19,8 @@ package struct PublishRun: Sendable {
     let isMarker: Bool
     /// The producer's bytes: checksum, metadata, payload.
     fileprivate(set) var body: Range<Int>
+    /// Their CRC32C, where it saves reading them again.
+    fileprivate(set) var checksum: UInt32?
     /// Messages in the entry, by its own count: what the SEND around it says concerns nobody else.
     fileprivate(set) var messages = 1
     fileprivate(set) var sequence = ProducerDeduplication.Sequence(0, through: 0, chunk: nil)
@@ -29,6 +31,9 @@ package struct PublishRun: Sendable {
     fileprivate var origin: Int32?
     fileprivate var fault: Int32?
   }
+
+  /// Below this size, computing a checksum anew is as quick as combining two.
+  private static let leastToCombine = 512
 
   package let producerID: UInt64
   let bytes: ByteBuffer
@@ -81,6 +86,7 @@ package struct PublishRun: Sendable {
         let (entry, start) = (UnsafeRawBufferPointer(rebasing: all[send.body]), send.body.lowerBound)
         let layout = try EntryLayout(entry)
         try layout.verifyChecksum(of: entry)
+        if entry.count >= Self.leastToCombine { send.checksum = layout.checksumOfProducerBytes(in: entry) }
         send.body = start + layout.producerBytesOffset..<send.body.upperBound
         send.metadata = start + layout.metadata.lowerBound..<start + layout.metadata.upperBound
         let facts = try layout.facts(of: entry)

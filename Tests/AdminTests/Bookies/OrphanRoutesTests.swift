@@ -104,7 +104,7 @@ struct OrphanRoutesTests {
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       try await log.trim()
       let entries = try await log.eventLoop.flatSubmit {
-        let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+        let promise = log.eventLoop.makePromise(of: LogEntries.self)
         log.read(from: .earliest, maxEntries: 100, maxBytes: .max) {
           promise.completeWith($0.mapError { $0 as any Error })
         }
@@ -114,7 +114,7 @@ struct OrphanRoutesTests {
       if texts.count < 5, let last = entries.last {
         // A read may end with a ledger.
         texts += try await log.eventLoop.flatSubmit {
-          let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+          let promise = log.eventLoop.makePromise(of: LogEntries.self)
           log.read(from: log.position(after: last.position), maxEntries: 100, maxBytes: .max) {
             promise.completeWith($0.mapError { $0 as any Error })
           }

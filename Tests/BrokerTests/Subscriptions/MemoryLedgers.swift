@@ -48,7 +48,7 @@ final class MemoryLedgers: LedgerProvider {
     }
   }
 
-  private func read(_ id: Int64, _ range: ClosedRange<Int64>, _ maxBytes: Int) -> Result<[LedgerEntry], LedgerError> {
+  private func read(_ id: Int64, _ range: ClosedRange<Int64>, _ maxBytes: Int) -> Result<LedgerEntries, LedgerError> {
     state.withLockedValue { state in
       if state.readsThatFail > 0 {
         state.readsThatFail -= 1
@@ -57,7 +57,7 @@ final class MemoryLedgers: LedgerProvider {
       guard let entries = state.entries[id], range.lowerBound >= 0, range.upperBound < entries.count else {
         return .failure(.noSuchEntry(id, range.upperBound))
       }
-      var found: [LedgerEntry] = []
+      var found: LedgerEntries = []
       var bytes = 0
       for entry in range {
         let payload = entries[Int(entry)]
@@ -94,7 +94,7 @@ final class MemoryLedgers: LedgerProvider {
     }
 
     override func read(
-      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       let result = ledgers.read(id, from...through, maxBytes)
       loop.assumeIsolated().execute { completion(result) }
@@ -117,7 +117,7 @@ final class MemoryLedgers: LedgerProvider {
     }
 
     override func read(
-      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       let result = ledgers.read(id, from...through, maxBytes)
       loop.assumeIsolated().execute { completion(result) }

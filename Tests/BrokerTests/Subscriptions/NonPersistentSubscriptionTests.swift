@@ -18,12 +18,13 @@ import TopicLog
 
   private func options(_ name: String) -> ConsumerOptions { ConsumerOptions(consumerID: 1, name: name) }
 
-  private func entries(_ range: Range<Int64>, messages: Int? = nil) throws -> [LogEntry] {
-    try range.map {
-      LogEntry(
-        position: Position(ledgerID: 0, entryID: $0), payload: try StoredEntry.make("\($0)", messages: messages),
-        cumulativeLength: 0)
-    }
+  private func entries(_ range: Range<Int64>, messages: Int? = nil) throws -> LogEntries {
+    LogEntries(
+      try range.map {
+        LogEntry(
+          position: Position(ledgerID: 0, entryID: $0), payload: try StoredEntry.make("\($0)", messages: messages),
+          cumulativeLength: 0)
+      })
   }
 
   @Test func deliversAtOnceAndDropsWithoutPermits() throws {

@@ -9,12 +9,13 @@ import TopicLog
 @Suite(.oneCore) struct ReadAheadTests {
   private let end = Position(ledgerID: 1, entryID: 10_000)
 
-  private func entries(_ range: Range<Int64>, bytes: Int = 10) -> [LogEntry] {
-    range.map {
-      LogEntry(
-        position: Position(ledgerID: 1, entryID: $0), payload: ByteBuffer(repeating: 0, count: bytes),
-        cumulativeLength: 0)
-    }
+  private func entries(_ range: Range<Int64>, bytes: Int = 10) -> LogEntries {
+    LogEntries(
+      range.map {
+        LogEntry(
+          position: Position(ledgerID: 1, entryID: $0), payload: ByteBuffer(repeating: 0, count: bytes),
+          cumulativeLength: 0)
+      })
   }
 
   private func make() -> ReadAhead {
@@ -39,7 +40,7 @@ import TopicLog
     #expect(ahead.frontier == Position(ledgerID: 1, entryID: 0))
     // Everything that is wanted is there.
     #expect(ahead.request(demand: 5, lastConfirmed: end) == nil)
-    for _ in 0..<5 { ahead.removeFirst() }
+    ahead.removeFirst(5)
     #expect(ahead.bufferedBytes == 0)
     #expect(ahead.frontier == ahead.next)
   }
@@ -49,7 +50,7 @@ import TopicLog
     let request = try ask(&ahead, demand: 1_000)
     #expect(ahead.received(entries(0..<4, bytes: 3_000), for: request) == true)
     #expect(ahead.request(demand: 1_000, lastConfirmed: end) == nil)
-    ahead.removeFirst()
+    ahead.removeFirst(1)
     #expect(ahead.request(demand: 1_000, lastConfirmed: end)?.maxBytes == 1_000)
   }
 
@@ -61,7 +62,7 @@ import TopicLog
       sizes.append(request.maxEntries)
       let from = request.from.entryID
       #expect(ahead.received(entries(from..<from + Int64(request.maxEntries)), for: request) == true)
-      while !ahead.isEmpty { ahead.removeFirst() }
+      ahead.removeFirst(ahead.count)
     }
     #expect(sizes == [100, 200, 400, 400])
     let request = try ask(&ahead, demand: 5_000)
@@ -78,7 +79,7 @@ import TopicLog
     #expect(ahead.failed(old) == false)
     #expect(ahead.isReading)
     #expect(ahead.received(entries(3..<8), for: new) == true)
-    #expect(ahead.first?.position.entryID == 3)
+    #expect(ahead.waiting.first?.position.entryID == 3)
   }
 
   @Test func demandCountsMessages() {

@@ -55,18 +55,33 @@ enum StoredEntry {
 
 /// Collects what a subscription hands to one consumer. Confined to the topic's loop, like the real ones.
 final class RecordingSink: ConsumerSink, @unchecked Sendable {
+  struct Delivered {
+    let position: Position
+    let entry: ByteBuffer
+    let brokerMetadataLength: Int
+    let messages: Int
+    let redeliveryCount: UInt32
+    let ackSet: [Int64]?
+  }
+
   var isWritable = true
   let probe: @Sendable () async -> Bool = { true }
-  private(set) var deliveries: [Delivery] = []
+  private(set) var deliveries: [Delivered] = []
   private(set) var batches = 0
   private(set) var activeNotices: [Bool] = []
   private(set) var endOfTopicNotices = 0
   private(set) var closed: ConsumerCloseReason?
-  var onDeliver: (([Delivery]) -> Void)?
+  var onDeliver: (([Delivered]) -> Void)?
 
   func sharesConnection(with other: any ConsumerSink) -> Bool { false }
 
-  func deliver(_ batch: [Delivery]) {
+  func deliver(_ round: Deliveries) {
+    let batch = round.entries.map {
+      Delivered(
+        position: $0.label.position, entry: $0.buffer, brokerMetadataLength: $0.label.brokerMetadataLength,
+        messages: $0.label.messages, redeliveryCount: $0.label.redeliveryCount, ackSet: round.ackSets[$0.label.position]
+      )
+    }
     deliveries.append(contentsOf: batch)
     batches += 1
     onDeliver?(batch)

@@ -32,6 +32,25 @@ import Testing
     }
   }
 
+  @Test(arguments: [SubscriptionType.exclusive, .shared])
+  func idsInARowCountAsTheyWouldAlone(type: SubscriptionType) async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 7) { harness in
+      let positions = try await harness.append(0..<20)
+      let subscription = try await harness.open()
+      let (consumer, sink) = try await harness.consumer(subscription, type: type, permits: 100)
+      await harness.wait(sink, count: 20)
+      try await harness.on {
+        let beyond = [Int64.max - 1, .max].map { Position(ledgerID: positions[0].ledgerID, entryID: $0) }
+        let ids = positions[0..<10] + positions[8..<10] + beyond + positions[12..<15]
+        #expect(consumer.acknowledge(ids.map { Acknowledgement($0) }) == nil)
+        #expect(subscription.markDelete == positions[9] && subscription.backlogEntries == 7)
+        #expect(consumer.acknowledge(positions[10..<16].map { Acknowledgement($0) }) == nil)
+        #expect(subscription.markDelete == positions[15] && subscription.backlogEntries == 4)
+        #expect(type != .shared || subscription.shared.member(consumer.key)?.unacked == 4)
+      }
+    }
+  }
+
   @Test func onlyOneExclusiveConsumerAndOneTypeAtATime() async throws {
     try await SubscriptionHarness.with { harness in
       let subscription = try await harness.open()

@@ -196,8 +196,8 @@ final class LedgerLoad: Sendable {
     var next: Int64 = 0
     while next <= ledger.lastEntry {
       let from = next
-      let entries = try await loop.flatSubmit { () -> EventLoopFuture<[LedgerEntry]> in
-        let promise = loop.makePromise(of: [LedgerEntry].self)
+      let entries = try await loop.flatSubmit { () -> EventLoopFuture<LedgerEntries> in
+        let promise = loop.makePromise(of: LedgerEntries.self)
         ledger.read(from: from, through: ledger.lastEntry, maxBytes: 1 << 20) {
           promise.completeWith($0.mapError { $0 as any Error })
         }

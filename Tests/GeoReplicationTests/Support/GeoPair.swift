@@ -99,7 +99,7 @@ extension GeoRegion {
     while true {
       let start = from
       let batch = try await log.eventLoop.flatSubmit {
-        let promise = log.eventLoop.makePromise(of: [LogEntry].self)
+        let promise = log.eventLoop.makePromise(of: LogEntries.self)
         let next = log.firstPosition(atOrAfter: log.position(after: start))
         guard let next else {
           promise.succeed([])

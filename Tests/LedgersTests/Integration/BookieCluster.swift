@@ -216,8 +216,8 @@ extension ReadableLedger {
     var entries: [LedgerEntry] = []
     while Int64(entries.count) <= lastEntry {
       let from = EntryID(entries.count)
-      entries += try await eventLoop.flatSubmit { () -> EventLoopFuture<[LedgerEntry]> in
-        let promise = self.eventLoop.makePromise(of: [LedgerEntry].self)
+      entries += try await eventLoop.flatSubmit { () -> EventLoopFuture<LedgerEntries> in
+        let promise = self.eventLoop.makePromise(of: LedgerEntries.self)
         self.read(from: from, through: self.lastEntry, maxBytes: maxBytes) {
           promise.completeWith($0.mapError { $0 as any Error })
         }

@@ -284,8 +284,8 @@ import Testing
       let ledger = try await client.createLedger(
         LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2), on: cluster.loop)
       #expect(try await LedgerLoad.run(ledger, count: 200, size: 5_000).acknowledged == 200)
-      let entries = try await ledger.eventLoop.flatSubmit { () -> EventLoopFuture<[LedgerEntry]> in
-        let promise = ledger.eventLoop.makePromise(of: [LedgerEntry].self)
+      let entries = try await ledger.eventLoop.flatSubmit { () -> EventLoopFuture<LedgerEntries> in
+        let promise = ledger.eventLoop.makePromise(of: LedgerEntries.self)
         ledger.read(from: 10, through: ledger.lastAddConfirmed, maxBytes: 100_000) {
           promise.completeWith($0.mapError { $0 as any Error })
         }

@@ -12,9 +12,9 @@ import Testing
 
   private static func read(
     _ ledger: ReadableLedger, _ from: EntryID, _ through: EntryID, maxBytes: Int = 1 << 20
-  ) async throws -> [LedgerEntry] {
-    try await ledger.eventLoop.flatSubmit { () -> EventLoopFuture<[LedgerEntry]> in
-      let promise = ledger.eventLoop.makePromise(of: [LedgerEntry].self)
+  ) async throws -> LedgerEntries {
+    try await ledger.eventLoop.flatSubmit { () -> EventLoopFuture<LedgerEntries> in
+      let promise = ledger.eventLoop.makePromise(of: LedgerEntries.self)
       ledger.read(from: from, through: through, maxBytes: maxBytes) {
         promise.completeWith($0.mapError { $0 as any Error })
       }

@@ -10,12 +10,13 @@ import Testing
 
   private static func at(_ seconds: Int64) -> NIODeadline { .uptimeNanoseconds(UInt64(seconds + 10) * 1_000_000_000) }
 
-  private static func entries(_ range: ClosedRange<EntryID>, size: Int = 100) -> [LedgerEntry] {
-    range.map {
-      LedgerEntry(
-        ledgerID: 1, entryID: $0, cumulativeLength: ($0 + 1) * Int64(size),
-        payload: ByteBuffer(repeating: UInt8(truncatingIfNeeded: $0), count: size))
-    }
+  private static func entries(_ range: ClosedRange<EntryID>, size: Int = 100) -> LedgerEntries {
+    LedgerEntries(
+      range.map {
+        LedgerEntry(
+          ledgerID: 1, entryID: $0, cumulativeLength: ($0 + 1) * Int64(size),
+          payload: ByteBuffer(repeating: UInt8(truncatingIfNeeded: $0), count: size))
+      })
   }
 
   /// A ledger of the entries 0...99 of 100 bytes, read ten at a time.
@@ -42,7 +43,7 @@ import Testing
       return actions
     }
 
-    mutating func fetched(_ id: UInt64, _ entries: [LedgerEntry]?) -> [LedgerReadAhead.Action] {
+    mutating func fetched(_ id: UInt64, _ entries: LedgerEntries?) -> [LedgerReadAhead.Action] {
       actions = []
       ahead.fetched(id, entries, last: last, room: room, now: LedgerReadAheadTests.at(0), &actions)
       return actions

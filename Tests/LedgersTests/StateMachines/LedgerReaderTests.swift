@@ -138,15 +138,15 @@ import Testing
     #expect(actions == [.read(from: 0, count: 6, maxBytes: 1_000, bookie: "b2")])
     actions = []
     reader.answered(
-      from: 0, bookie: "b2", .entries((0...3).map { Self.entry($0) }), now: Self.at(0), &actions)
+      from: 0, bookie: "b2", .entries(.init((0...3).map { Self.entry($0) })), now: Self.at(0), &actions)
     #expect(actions == [.read(from: 4, count: 2, maxBytes: 960, bookie: "b2")])
     actions = []
     reader.answered(from: 4, bookie: "b2", .failed, now: Self.at(0), &actions)
     #expect(actions == [.read(from: 4, count: 2, maxBytes: 960, bookie: "b0")])
     actions = []
     reader.answered(
-      from: 4, bookie: "b0", .entries((4...5).map { Self.entry($0) }), now: Self.at(0), &actions)
-    #expect(actions == [.finish(.success((0...5).map { Self.entry($0) }))])
+      from: 4, bookie: "b0", .entries(.init((4...5).map { Self.entry($0) })), now: Self.at(0), &actions)
+    #expect(actions == [.finish(.success(.init((0...5).map { Self.entry($0) })))])
   }
 
   @Test func keepsABoundedNumberInFlight() {

@@ -77,7 +77,8 @@ import Testing
             payload: ByteBuffer(string: "x"))
         }
         reader.answered(
-          from: from, bookie: bookie, isFaulty && bookie == "b1" ? .failed : .entries(entries), now: .now(), &actions)
+          from: from, bookie: bookie, isFaulty && bookie == "b1" ? .failed : .entries(.init(entries)), now: .now(),
+          &actions)
       }
       guard case .finish(let result)? = actions.last else { throw LedgerError.closed(1) }
       #expect(try result.get().map(\.entryID) == Array(first...99))

@@ -117,18 +117,16 @@ final class InterposedBookie: BookieService {
         }
         return .read(read)
       case .batchRead(var read):
-        for (index, entry) in read.entries.enumerated() {
+        let entries = read.entries
+        read.entries = []
+        for (index, var entry) in entries.enumerated() {
           let id = read.startEntryID + Int64(index)
           if let code = faults.readCodes[id] {
-            read.entries.removeSubrange(index...)
             if index == 0 { read.code = code }
             break
           }
-          if faults.flipped.contains(id) {
-            var bad = entry
-            flip(&bad)
-            read.entries[index] = bad
-          }
+          if faults.flipped.contains(id) { flip(&entry) }
+          read.entries.append(entry)
         }
         return .batchRead(read)
       case .add, .auth: return response

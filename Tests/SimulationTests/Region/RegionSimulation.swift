@@ -291,7 +291,7 @@ final class RegionSimulation {
       }
       var next: EntryID = 0
       while next <= ledger.lastEntry {
-        var answer: Result<[LedgerEntry], LedgerError>?
+        var answer: Result<LedgerEntries, LedgerError>?
         SimulatedReader(
           network, client: "last", ledgerID: id, metadata: ledger, from: next, through: ledger.lastEntry,
           onSuspect: { _ in }

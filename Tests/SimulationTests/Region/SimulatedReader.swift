@@ -9,7 +9,7 @@ final class SimulatedReader {
   private let network: SimulatedNetwork
   private let client: String
   private let ledgerID: LedgerID
-  private let onEnd: (Result<[LedgerEntry], LedgerError>) -> Void
+  private let onEnd: (Result<LedgerEntries, LedgerError>) -> Void
   private let onSuspect: (SuspectCopies) -> Void
   private var reader: LedgerReader
   private var actions: [LedgerReader.Action] = []
@@ -18,7 +18,7 @@ final class SimulatedReader {
   init(
     _ network: SimulatedNetwork, client: String, ledgerID: LedgerID, metadata: LedgerMetadata,
     from: EntryID, through: EntryID, onSuspect: @escaping (SuspectCopies) -> Void,
-    _ onEnd: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+    _ onEnd: @escaping (Result<LedgerEntries, LedgerError>) -> Void
   ) {
     self.network = network
     self.client = client
@@ -85,11 +85,11 @@ final class SimulatedReader {
     }
   }
 
-  private func verify(_ code: BookieReturnCode, _ raw: [ByteBuffer], _ from: EntryID)
+  private func verify(_ code: BookieReturnCode, _ raw: BufferList<ByteBuffer>, _ from: EntryID)
     -> LedgerReader.Answer
   {
     guard code == .ok else { return code.isNegative ? .absent : .failed }
-    var entries: [LedgerEntry] = []
+    var entries: LedgerEntries = []
     for (index, bytes) in raw.enumerated() {
       let id = from + EntryID(index)
       guard

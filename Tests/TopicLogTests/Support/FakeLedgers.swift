@@ -73,14 +73,14 @@ final class FakeLedgers: LedgerProvider {
     state.withLockedValue { $0.ledgers[id] = nil }
   }
 
-  func read(_ id: Int64, _ from: Int64, _ through: Int64, _ maxBytes: Int) -> Result<[LedgerEntry], LedgerError> {
+  func read(_ id: Int64, _ from: Int64, _ through: Int64, _ maxBytes: Int) -> Result<LedgerEntries, LedgerError> {
     state.withLockedValue { state in
       state.reads += 1
       guard let ledger = state.ledgers[id] else { return .failure(.noSuchLedger(id)) }
       guard from >= 0, through < ledger.entries.count, from <= through else {
         return .failure(.noSuchEntry(id, through))
       }
-      var result: [LedgerEntry] = []
+      var result: LedgerEntries = []
       var bytes = 0
       var length = ledger.entries[..<Int(from)].reduce(0) { $0 + Int64($1.readableBytes) }
       for entry in from...through {
@@ -142,7 +142,7 @@ final class FakeLedgers: LedgerProvider {
     }
 
     override func read(
-      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       let result = ledgers.read(id, from, through, maxBytes)
       loop.assumeIsolated().execute { completion(result) }
@@ -177,7 +177,7 @@ final class FakeLedgers: LedgerProvider {
     }
 
     override func read(
-      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<[LedgerEntry], LedgerError>) -> Void
+      from: Int64, through: Int64, maxBytes: Int, completion: @escaping (Result<LedgerEntries, LedgerError>) -> Void
     ) {
       let result = ledgers.read(id, from, through, maxBytes)
       loop.assumeIsolated().execute { completion(result) }

@@ -38,7 +38,7 @@ extension TopicLog {
     }
   }
 
-  func read(from: Position, maxEntries: Int = 100, maxBytes: Int = .max) async throws -> [LogEntry] {
+  func read(from: Position, maxEntries: Int = 100, maxBytes: Int = .max) async throws -> LogEntries {
     try await eventLoop.run {
       try await withCheckedThrowingContinuation { continuation in
         self.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes) {
