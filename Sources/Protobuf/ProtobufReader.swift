@@ -57,6 +57,19 @@ public struct ProtobufReader {
 
   @usableFromInline
   mutating func longVarint(_ first: UInt8) throws(ProtobufError) -> UInt64 {
+    if memory.count &- offset >= 7 {
+      // All bytes at once: the first one without its high bit is the last.
+      let word = UInt64(littleEndian: memory.loadUnaligned(fromByteOffset: offset &- 1, as: UInt64.self))
+      let stops = ~word & 0x8080_8080_8080_8080
+      let next = offset &+ stops.trailingZeroBitCount &>> 3
+      if stops != 0, next <= end {
+        offset = next
+        var bits = word & (stops ^ (stops &- 1))
+        bits = bits & 0x007f_007f_007f_007f | (bits & 0x7f00_7f00_7f00_7f00) &>> 1
+        bits = bits & 0x0000_3fff_0000_3fff | (bits & 0x3fff_0000_3fff_0000) &>> 2
+        return bits & 0x0000_0000_0fff_ffff | (bits & 0x0fff_ffff_0000_0000) &>> 4
+      }
+    }
     var value = UInt64(first & 0x7f)
     var (shift, next) = (7 as UInt64, offset)
     let (bytes, limit) = (memory.baseAddress.unsafelyUnwrapped, min(end, offset &+ 9))
