@@ -94,6 +94,12 @@ size_t meridian_heap_used(void) {
 
 void meridian_heap_trim(void) { malloc_trim(0); }
 
+void meridian_heap_keep(int bytes) {
+  mallopt(M_TRIM_THRESHOLD, bytes);
+  // Setting one stops the other from adapting, and larger blocks would each be a mapping of their own.
+  mallopt(M_MMAP_THRESHOLD, bytes / 2);
+}
+
 void meridian_start_writing(int descriptor, int64_t offset, int64_t count) {
   // Without the flags that wait, this leaves a failure for the next sync to report.
   sync_file_range(descriptor, offset, count, SYNC_FILE_RANGE_WRITE);

@@ -23,7 +23,7 @@ public struct Deque<Element> {
 
   /// Adds an element at the end.
   @inlinable
-  public mutating func append(_ element: __owned Element) {
+  public mutating func append(_ element: consuming Element) {
     let storage = writable(capacity: count + 1)
     (storage.places + storage.ring.pointee.place(storage.ring.pointee.count)).initialize(to: element)
     storage.ring.pointee.count += 1

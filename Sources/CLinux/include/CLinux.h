@@ -38,6 +38,9 @@ size_t meridian_heap_used(void);
 /// Gives the free pages of the heap back to the system. Whoever allocates meanwhile may wait for some milliseconds.
 void meridian_heap_trim(void);
 
+/// From now on the heap keeps up to `bytes` that were freed, for each thread, instead of giving them back at once.
+void meridian_heap_keep(int bytes);
+
 /// Has the disk begin with a part of a file, and does not wait for it.
 void meridian_start_writing(int descriptor, int64_t offset, int64_t count);
 

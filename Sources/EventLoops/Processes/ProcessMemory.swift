@@ -30,4 +30,8 @@ public struct ProcessMemory: Hashable, Sendable {
 
   /// Gives back what is held. Other threads may wait for some milliseconds.
   public static func giveBack() { meridian_heap_trim() }
+
+  /// Keeps freed memory for the next messages: new pages cost more than what is done with their bytes. Not for servers, since
+  /// ``giveBack()`` does not reach all that is kept this way.
+  public static func keepFreed() { meridian_heap_keep(32 << 20) }
 }

@@ -141,7 +141,7 @@ public final class Consumer: Sendable {
 
   /// The messages are done. That costs less than saying it of each.
   public func acknowledge(_ messages: [ReceivedMessage]) {
-    var rest = messages.map(\.id)[...]
+    var rest = messages.indices.map { messages[$0].id }[...]
     while let first = rest.first {
       let ids = rest.prefix { $0.partition == first.partition }
       partition(of: first)?.submit(.acknowledgeAll(ids))

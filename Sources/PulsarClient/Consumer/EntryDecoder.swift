@@ -3,6 +3,8 @@ import Compression
 import PulsarWire
 
 /// Makes messages of an entry as the broker delivers it: checksum, metadata, decompression, batch.
+///
+/// It holds numbers only: who asks for bytes shows it the entry again.
 struct EntryDecoder {
   /// Why an entry cannot be used.
   struct Corrupt: Error {
@@ -12,27 +14,15 @@ struct EntryDecoder {
     var permits: Int
   }
 
-  /// One message with what a consumer decides by.
-  struct Part {
-    var index: Int32
-    var payload: ByteBuffer
-    var key: String?
-    var properties: [MessageProperty]?
-    var sequenceID: UInt64
-    var eventTimeMs: Int64
-  }
-
-  let payload: ByteBuffer
-  let metadata: MessageMetadataView
+  let facts: MessageFacts
+  private let layout: EntryLayout
 
   @inline(__always)
-  init(_ entry: ByteBuffer) throws(Corrupt) {
+  init(_ entry: UnsafeRawBufferPointer) throws(Corrupt) {
     do {
-      let layout = try entry.withUnsafeReadableBytes(EntryLayout.init)
-      try entry.withUnsafeReadableBytes(layout.verifyChecksum)
-      metadata = MessageMetadataView(
-        entry.subslice(layout.metadata), facts: try entry.withUnsafeReadableBytes(layout.facts))
-      payload = entry.subslice(layout.metadata.upperBound..<entry.readableBytes)
+      layout = try EntryLayout(entry)
+      try layout.verifyChecksum(of: entry)
+      facts = try layout.facts(of: entry)
     } catch {
       let reason: ProtoCommandAck.ValidationError =
         if case .checksumMismatch = error { .checksumMismatch } else { .batchDeSerializeError }
@@ -40,30 +30,43 @@ struct EntryDecoder {
     }
   }
 
-  /// Messages that the entry counts for.
-  var messageCount: Int { min(metadata.messageCount, max(1, Int(PulsarProtocol.defaultMaxMessageSize))) }
-  var isBatch: Bool { metadata.numMessagesInBatch != nil }
+  func metadata(of entry: ByteBuffer) -> MessageMetadataView {
+    MessageMetadataView(entry.subslice(layout.metadata), facts: facts)
+  }
 
   @inline(__always)
-  func decompress(_ payload: ByteBuffer, limit: Int) throws(Corrupt) -> ByteBuffer {
-    metadata.compression == .none ? payload : try expand(payload, limit: limit)
+  func payload(of entry: ByteBuffer) -> ByteBuffer { entry.subslice(layout.metadata.upperBound..<entry.readableBytes) }
+
+  @inline(__always)
+  func isFrom(_ sender: ReceivedMessage.Sender, _ entry: ByteBuffer) -> Bool {
+    entry.withUnsafeReadableBytes { sender.metadata.hasSender(of: facts, in: .init(rebasing: $0[layout.metadata])) }
+  }
+
+  /// Messages that the entry counts for.
+  var messageCount: Int { min(facts.messageCount, max(1, Int(PulsarProtocol.defaultMaxMessageSize))) }
+  var isBatch: Bool { facts.numMessagesInBatch != nil }
+
+  @inline(__always)
+  func decompress(_ payload: inout ByteBuffer, limit: Int) throws(Corrupt) {
+    if facts.compression != .none { payload = try expand(payload, limit: limit) }
   }
 
   private func expand(_ payload: ByteBuffer, limit: Int) throws(Corrupt) -> ByteBuffer {
-    guard let codec = metadata.compression.codec else {
+    guard let codec = facts.compression.codec else {
       throw Corrupt(
-        reason: .decompressionError, description: "compression \(metadata.compression.rawValue) is not known here",
+        reason: .decompressionError, description: "compression \(facts.compression.rawValue) is not known here",
         permits: messageCount)
     }
     do {
-      return try codec.decompress(payload, uncompressedSize: Int(metadata.uncompressedSize), limit: limit)
+      return try codec.decompress(payload, uncompressedSize: Int(facts.uncompressedSize), limit: limit)
     } catch {
       throw Corrupt(reason: .decompressionError, description: "\(error)", permits: messageCount)
     }
   }
 
-  /// The messages of a decompressed batch; those that compaction removed are not among them.
-  func parts(of batch: ByteBuffer) throws(Corrupt) -> [Part] {
+  /// Shows the messages of a decompressed batch, until it meets one that is damaged.
+  @inline(__always)
+  func forEachMessage(of batch: ByteBuffer, _ visit: (BatchReader.Message) -> Void) throws(Corrupt) {
     // Each message has at least its size word and a byte of metadata: a count beyond that is not believed.
     guard messageCount <= batch.readableBytes / 4 + 1 else {
       throw Corrupt(
@@ -72,29 +75,10 @@ struct EntryDecoder {
         permits: messageCount)
     }
     var reader = BatchReader(payload: batch, count: messageCount)
-    var parts: [Part] = []
-    parts.reserveCapacity(messageCount)
     do {
-      while let message = try reader.next() {
-        if message.metadata.compactedOut { continue }
-        parts.append(
-          Part(
-            index: Int32(message.index), payload: message.payload, key: message.metadata.partitionKey,
-            properties: message.metadata.properties.isEmpty ? nil : message.metadata.properties,
-            sequenceID: message.metadata.sequenceID ?? metadata.sequenceID &+ UInt64(message.index),
-            eventTimeMs: message.metadata.eventTimeMs))
-      }
+      while let message = try reader.next() { visit(message) }
     } catch {
       throw Corrupt(reason: .batchDeSerializeError, description: "\(error)", permits: messageCount)
     }
-    return parts
-  }
-
-  /// The one message of an entry that is no batch.
-  func whole(_ payload: ByteBuffer) -> Part {
-    Part(
-      index: -1, payload: payload, key: metadata.partitionKey,
-      properties: metadata.hasProperties ? metadata.properties : nil, sequenceID: metadata.sequenceID,
-      eventTimeMs: metadata.eventTimeMs)
   }
 }

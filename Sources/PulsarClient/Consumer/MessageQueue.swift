@@ -7,7 +7,7 @@ final class MessageQueue: Sendable {
   private struct Item {
     var partition: Int
     var epoch: UInt64
-    var messages: ArraySlice<ReceivedMessage>
+    var messages: Deque<ReceivedMessage>
   }
 
   private struct Waiter {
@@ -25,19 +25,19 @@ final class MessageQueue: Sendable {
     var cancelled: Set<UInt64> = []
 
     mutating func take() -> (message: ReceivedMessage, partition: Int, grant: Int?)? {
-      take(atMost: 1).map { ($0.messages[$0.messages.startIndex], $0.partition, $0.grant) }
+      var taken: [ReceivedMessage] = []
+      return take(atMost: 1, into: &taken).map { (taken[0], $0.partition, $0.grant) }
     }
 
-    mutating func take(atMost count: Int) -> (messages: ArraySlice<ReceivedMessage>, partition: Int, grant: Int?)? {
-      guard let item = items.first else { return nil }
-      let taken = item.messages.prefix(count)
-      if taken.count == item.messages.count {
-        items.removeFirst()
-      } else {
-        items[0].messages = item.messages.dropFirst(count)
-      }
-      lastTaken[item.partition] = taken.last?.id
-      return (taken, item.partition, permits[item.partition].free(taken.count, epoch: item.epoch))
+    /// Moves messages that came together; a copy would count references for each.
+    mutating func take(atMost count: Int, into taken: inout [ReceivedMessage]) -> (partition: Int, grant: Int?)? {
+      guard var item = items.popFirst() else { return nil }
+      let (partition, count) = (item.partition, min(count, item.messages.count))
+      taken.reserveCapacity(taken.count + count)
+      for _ in 0..<count { taken.append(item.messages.removeFirst()) }
+      lastTaken[partition] = taken.last?.id
+      if !item.messages.isEmpty { items.prepend(item) }
+      return (partition, permits[partition].free(count, epoch: item.epoch))
     }
   }
 
@@ -95,14 +95,15 @@ final class MessageQueue: Sendable {
     state.withLockedValue { $0.lastTaken[partition] }
   }
 
-  /// Hands messages over; `dropped` counts those that the broker sent and that are not among them.
-  func offer(_ messages: [ReceivedMessage], dropped: Int, partition: Int, epoch: UInt64) {
+  /// Takes the messages over; `dropped` counts those that the broker sent and that are not among them.
+  func offer(_ messages: inout Deque<ReceivedMessage>, dropped: Int, partition: Int, epoch: UInt64) {
     guard !messages.isEmpty || dropped > 0 else { return }
     var ready: [(CheckedContinuation<ReceivedMessage?, any Error>, ReceivedMessage)] = []
     let grant = state.withLockedValue { state -> Int? in
       guard epoch == state.permits[partition].epoch else { return nil }
       var grant = dropped > 0 ? state.permits[partition].free(dropped, epoch: epoch) : nil
-      if !messages.isEmpty { state.items.append(Item(partition: partition, epoch: epoch, messages: messages[...])) }
+      if !messages.isEmpty { state.items.append(Item(partition: partition, epoch: epoch, messages: messages)) }
+      messages = []
       // Tasks wait only while nothing is there: what they get is of this partition.
       while !state.waiters.isEmpty, let (message, _, more) = state.take() {
         if let more { grant = (grant ?? 0) + more }
@@ -134,8 +135,8 @@ final class MessageQueue: Sendable {
     var grants: [(Int, Int)] = []
     let messages = state.withLockedValue { state in
       var messages: [ReceivedMessage] = []
-      while messages.count < count, let (taken, partition, grant) = state.take(atMost: count - messages.count) {
-        messages += taken
+      while messages.count < count, let (partition, grant) = state.take(atMost: count - messages.count, into: &messages)
+      {
         if let grant { grants.append((partition, grant)) }
       }
       return messages

@@ -32,7 +32,8 @@ extension PartitionConsumer {
         if let receipt { receiptWaiters.append(receipt) }
         acks.acknowledgeCumulative(id)
       case .acknowledgeAll(let ids):
-        for id in ids where acks.acknowledge(id) { sendAcknowledgements() }
+        var next = ids.startIndex
+        while next < ids.endIndex { if acks.acknowledge(ids, from: &next) { sendAcknowledgements() } }
       case .negativeAcknowledge(let id):
         for entry in acks.entries(of: id) { nacks.add(entry, now: .now()) }
         scheduleRedelivery()

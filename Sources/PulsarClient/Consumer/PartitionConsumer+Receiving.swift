@@ -1,5 +1,6 @@
 import Bytes
 import PulsarWire
+import Queues
 
 /// From entries to messages.
 extension PartitionConsumer {
@@ -10,7 +11,7 @@ extension PartitionConsumer {
       return
     }
     do {
-      try take(message, EntryDecoder(entry))
+      try take(message, entry)
     } catch {
       corruptEntries += 1
       dropped += error.permits
@@ -27,91 +28,114 @@ extension PartitionConsumer {
   }
 
   @inline(__always)
-  private func take(_ command: MessageCommand, _ decoder: EntryDecoder) throws(EntryDecoder.Corrupt) {
-    let entry = AckTracker.Entry(ledgerID: command.messageID.ledgerID, entryID: command.messageID.entryID)
-
-    if decoder.metadata.markerType != nil {
+  private func take(_ command: MessageCommand, _ bytes: ByteBuffer) throws(EntryDecoder.Corrupt) {
+    let decoder = try bytes.withUnsafeReadableBytes(EntryDecoder.init)
+    var id = MessageID(ledgerID: command.messageID.ledgerID, entryID: command.messageID.entryID, partition: partition)
+    if decoder.facts.markerType != nil {
       dropped += 1
-      acknowledgeNow(entry)
-      return
+      return acknowledgeNow(id.entry)
     }
-    if sender?.metadata.hasSender(of: decoder.metadata) != true { sender = .init(topic: topic, decoder.metadata) }
-    var payload = decoder.payload
-    if decoder.metadata.isEncrypted {
+    let sender = sender(of: bytes, decoder)
+    var payload = decoder.payload(of: bytes)
+    if decoder.facts.isEncrypted {
       // Only the application has the keys: it gets the bytes as they are.
-      offer(decoder, decoder.whole(payload), entry, 0, command)
       dropped += decoder.messageCount - 1
-      return
+    } else if decoder.facts.isChunk, let uuid = decoder.metadata(of: bytes).uuid {
+      guard let whole = try assemble(payload, of: uuid, &id, decoder) else { return }
+      payload = whole
+    } else {
+      try decoder.decompress(&payload, limit: configuration.maxMessageBytes)
+      if decoder.isBatch { return try take(batch: payload, id, decoder, command, from: sender) }
     }
-    if decoder.metadata.isChunk, let uuid = decoder.metadata.uuid {
-      resumeAt = nil  // from here on the assembler knows
-      let outcome = chunks.add(
-        uuid: uuid, chunk: Int(decoder.metadata.chunkID ?? -1), of: Int(decoder.metadata.numChunksFromMessage ?? 0),
-        total: Int(decoder.metadata.totalChunkMessageSize ?? 0), payload: payload, entry: entry)
-      guard case .complete(let whole) = outcome else {
-        dropped += 1
-        return
+    guard start?.drops(id) != true else { return dropped += 1 }
+    gathered.append(
+      ReceivedMessage(
+        id: id, payload: payload, key: decoder.facts.hasPartitionKey ? decoder.metadata(of: bytes).partitionKey : nil,
+        sequenceID: decoder.facts.sequenceID, publishTimeMs: decoder.facts.publishTimeMs,
+        eventTimeMs: decoder.facts.eventTimeMs, redeliveryCount: Int(command.redeliveryCount),
+        someProperties: decoder.facts.hasProperties ? decoder.metadata(of: bytes).properties : nil, sender: sender))
+  }
+
+  @inline(__always)
+  private func sender(of entry: ByteBuffer, _ decoder: EntryDecoder) -> ReceivedMessage.Sender {
+    if let sender, decoder.isFrom(sender, entry) { return sender }
+    let new = ReceivedMessage.Sender(topic: topic, decoder.metadata(of: entry))
+    sender = new
+    return new
+  }
+
+  /// Takes a chunk. With the last one it returns the message, and says in `id` where that begins.
+  @inline(never)
+  private func assemble(
+    _ chunk: ByteBuffer, of uuid: String, _ id: inout MessageID, _ decoder: EntryDecoder
+  ) throws(EntryDecoder.Corrupt) -> ByteBuffer? {
+    resumeAt = nil  // from here on the assembler knows
+    let outcome = chunks.add(
+      uuid: uuid, chunk: Int(decoder.facts.chunkID ?? -1), of: Int(decoder.facts.numChunksFromMessage ?? 0),
+      total: Int(decoder.facts.totalChunkMessageSize ?? 0), payload: chunk, entry: id.entry)
+    guard case .complete(let whole) = outcome else {
+      dropped += 1
+      return nil
+    }
+    var payload = whole.payload
+    do {
+      try decoder.decompress(&payload, limit: configuration.maxMessageBytes)
+    } catch {
+      // The last chunk is acknowledged with the reason; the others go with it.
+      for chunk in whole.entries.dropLast() { acknowledgeNow(chunk) }
+      throw error
+    }
+    acks.delivered(chunks: whole.entries)
+    id.firstChunk = whole.entries.first.map { MessageID.Chunk(ledgerID: $0.ledgerID, entryID: $0.entryID) }
+    return payload
+  }
+
+  /// Takes the messages of a batch that are still wanted; none if one of them is damaged.
+  @inline(never)
+  private func take(
+    batch: ByteBuffer, _ entry: MessageID, _ decoder: EntryDecoder, _ command: MessageCommand,
+    from sender: ReceivedMessage.Sender
+  ) throws(EntryDecoder.Corrupt) {
+    let (count, before) = (decoder.messageCount, gathered.count)
+    var id = entry
+    id.batchSize = Int32(clamping: count)
+    // Not before the first message: the count is not believed until then.
+    var wanted: BatchBits?
+    do {
+      try decoder.forEachMessage(of: batch) { message in
+        if wanted == nil { wanted = acks.delivered(batch: entry.entry, count: count, ackSet: command.ackSet) }
+        id.batchIndex = Int32(message.index)
+        guard !message.metadata.compactedOut, wanted?.contains(message.index) == true, start?.drops(id) != true else {
+          return
+        }
+        gathered.append(
+          ReceivedMessage(
+            id: id, payload: message.payload, key: message.metadata.partitionKey,
+            sequenceID: message.metadata.sequenceID ?? decoder.facts.sequenceID &+ UInt64(message.index),
+            publishTimeMs: decoder.facts.publishTimeMs, eventTimeMs: message.metadata.eventTimeMs,
+            redeliveryCount: Int(command.redeliveryCount), someProperties: message.metadata.someProperties,
+            sender: sender))
       }
-      do {
-        payload = try decoder.decompress(whole.payload, limit: configuration.maxMessageBytes)
-      } catch {
-        // The last chunk is acknowledged with the reason; the others go with it.
-        for chunk in whole.entries.dropLast() { acknowledgeNow(chunk) }
-        throw error
-      }
-      acks.delivered(chunks: whole.entries)
-      let begin = whole.entries.first.map { MessageID.Chunk(ledgerID: $0.ledgerID, entryID: $0.entryID) }
-      offer(decoder, decoder.whole(payload), entry, 0, command, firstChunk: begin)
-      return
+    } catch {
+      while gathered.count > before { gathered.removeLast() }
+      acks.forget(batch: entry.entry)
+      throw error
     }
-    payload = try decoder.decompress(payload, limit: configuration.maxMessageBytes)
-    guard decoder.isBatch else {
-      offer(decoder, decoder.whole(payload), entry, 0, command)
-      return
-    }
-    let parts = try decoder.parts(of: payload)
-    let count = decoder.messageCount
-    let wanted = acks.delivered(batch: entry, count: count, ackSet: command.ackSet)
-    dropped += count - parts.count
-    for part in parts {
-      if wanted.contains(Int(part.index)) {
-        offer(decoder, part, entry, Int32(clamping: count), command)
-      } else {
-        dropped += 1
-      }
-    }
+    dropped += count - (gathered.count - before)
   }
 
   private func acknowledgeNow(_ entry: AckTracker.Entry) {
     if acks.acknowledge(MessageID(ledgerID: entry.ledgerID, entryID: entry.entryID)) { sendAcknowledgements() }
   }
 
-  private func offer(
-    _ decoder: EntryDecoder, _ part: EntryDecoder.Part, _ entry: AckTracker.Entry, _ batchSize: Int32,
-    _ command: MessageCommand, firstChunk: MessageID.Chunk? = nil
-  ) {
-    let id = MessageID(
-      ledgerID: entry.ledgerID, entryID: entry.entryID, partition: partition, batchIndex: part.index,
-      batchSize: batchSize, firstChunk: firstChunk)
-    guard let sender, start?.drops(id) != true else {
-      dropped += 1
-      return
-    }
-    gathered.append(
-      ReceivedMessage(
-        id: id, payload: part.payload, key: part.key, sequenceID: part.sequenceID,
-        publishTimeMs: decoder.metadata.publishTimeMs, eventTimeMs: part.eventTimeMs,
-        redeliveryCount: Int(command.redeliveryCount), someProperties: part.properties, sender: sender))
-  }
-
   func receivedAll() {
     guard !gathered.isEmpty || dropped > 0 else { return }
-    let messages = gathered
     let count = dropped
-    gathered = []
-
+    var messages = Deque<ReceivedMessage>()
+    swap(&messages, &gathered)
     dropped = 0
-    queue.offer(messages, dropped: count, partition: index, epoch: epoch)
+    // Where many came, many follow.
+    if messages.count > 16 { gathered.reserveCapacity(messages.count) }
+    queue.offer(&messages, dropped: count, partition: index, epoch: epoch)
   }
-
 }

@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import PulsarWire
+import Queues
 import Telemetry
 import Transport
 
@@ -52,7 +53,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   var corruptEntries = 0
   private var isConnectPending = false
   var epoch: UInt64 = 0
-  var gathered: [ReceivedMessage] = []
+  var gathered = Deque<ReceivedMessage>()
   /// Of the last entry.
   var sender: ReceivedMessage.Sender?
   var dropped = 0

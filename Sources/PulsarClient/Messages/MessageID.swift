@@ -72,6 +72,8 @@ public struct MessageID: Hashable, Comparable, Sendable, CustomStringConvertible
     "\(ledgerID):\(entryID):\(partition)" + (batchIndex >= 0 ? ":\(batchIndex)" : "")
   }
 
+  var entry: AckTracker.Entry { AckTracker.Entry(ledgerID: ledgerID, entryID: entryID) }
+
   /// The entry with which reading has to begin to get the message: the first chunk of one in chunks.
   var wire: MessageIDData {
     MessageIDData(

@@ -116,7 +116,9 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
       return room.inbox
     }
     time = (.now(), WallClock.nowMs())
-    for next in messages { enqueue(next.message, next.completion) }
+    // Through a span they are not copied.
+    let submitted = messages.span
+    for index in submitted.indices { enqueue(submitted[index].message, submitted[index].completion) }
   }
 
   /// Waits until something was stored, then a reservation is worth another try; any thread.

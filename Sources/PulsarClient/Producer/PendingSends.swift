@@ -28,10 +28,10 @@ struct PendingSends<Payload> {
   var isEmpty: Bool { entries.isEmpty }
   var oldest: NIODeadline? { entries.first?.enqueuedAt }
 
-  mutating func append(_ entry: __owned Entry) {
+  mutating func append(_ entry: consuming Entry) {
     messages += entry.messages
     bytes += entry.bytes
-    entries.append(entry)
+    entries.append(consume entry)
   }
 
   mutating func receipt(sequence: UInt64) -> Receipt {

@@ -1,4 +1,5 @@
 import Bytes
+import Protobuf
 
 /// Takes the messages out of a batch payload (decompressed).
 public struct BatchReader: Sendable {
@@ -28,10 +29,11 @@ public struct BatchReader: Sendable {
     guard let size: UInt32 = buffer.readInteger() else {
       throw .malformedFrame("the batch ends before message \(index) of \(count)")
     }
-    guard let encoded = buffer.readSlice(length: Int(size)) else {
+    guard size <= buffer.readableBytes else {
       throw .malformedFrame("the metadata of message \(index) does not fit its batch")
     }
-    let metadata = try SingleMessageMetadata(decoding: encoded)
+    let metadata = try buffer.parse(first: Int(size), SingleMessageMetadata.decode)
+    buffer.moveReaderIndex(forwardBy: Int(size))
     guard metadata.payloadSize >= 0, let payload = buffer.readSlice(length: Int(metadata.payloadSize)) else {
       throw .malformedFrame("the payload of message \(index) does not fit its batch")
     }

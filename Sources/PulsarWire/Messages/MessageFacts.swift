@@ -70,6 +70,9 @@ public struct MessageFacts: Hashable, Sendable {
   /// Whether the message names a version of a schema.
   @inlinable public var hasSchemaVersion: Bool { schemaVersionPlace.range?.isEmpty == false }
 
+  /// Whether the message has a partition key.
+  public var hasPartitionKey: Bool { partitionKeyPlace.range != nil }
+
   /// Whether the message came from another region.
   @inlinable public var isReplicated: Bool { replicatedFromPlace.range != nil }
 
@@ -139,5 +142,4 @@ public struct MessageFacts: Hashable, Sendable {
     guard hasSequence else { throw .missingField("MessageMetadata.sequence_id") }
     guard hasTime else { throw .missingField("MessageMetadata.publish_time") }
   }
-
 }

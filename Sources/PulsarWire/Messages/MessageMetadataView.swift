@@ -28,21 +28,19 @@ public struct MessageMetadataView: Hashable, Sendable {
   @inlinable @inline(__always)
   public subscript<Value>(dynamicMember fact: KeyPath<MessageFacts, Value>) -> Value { facts[keyPath: fact] }
 
-  /// Whether producer, region and schema version are those of `other`.
-  public func hasSender(of other: MessageMetadataView) -> Bool {
+  /// Whether producer, region and schema version are those of other metadata: `others`, with the facts `other`.
+  public func hasSender(of other: MessageFacts, in others: UnsafeRawBufferPointer) -> Bool {
     encoded.withUnsafeReadableBytes { own in
-      other.encoded.withUnsafeReadableBytes { others in
-        func isSame(_ one: MessageFacts.Place, _ two: MessageFacts.Place) -> Bool {
-          guard let first = one.range, let second = two.range else { return one == two }
-          return first.count == second.count
-            && memcmp(
-              own.baseAddress.unsafelyUnwrapped + first.lowerBound,
-              others.baseAddress.unsafelyUnwrapped + second.lowerBound, first.count) == 0
-        }
-        return isSame(facts.producerNamePlace, other.facts.producerNamePlace)
-          && isSame(facts.replicatedFromPlace, other.facts.replicatedFromPlace)
-          && isSame(facts.schemaVersionPlace, other.facts.schemaVersionPlace)
+      func isSame(_ one: MessageFacts.Place, _ two: MessageFacts.Place) -> Bool {
+        guard let first = one.range, let second = two.range else { return one == two }
+        return first.count == second.count && second.upperBound <= others.count
+          && memcmp(
+            own.baseAddress.unsafelyUnwrapped + first.lowerBound,
+            others.baseAddress.unsafelyUnwrapped + second.lowerBound, first.count) == 0
       }
+      return isSame(facts.producerNamePlace, other.producerNamePlace)
+        && isSame(facts.replicatedFromPlace, other.replicatedFromPlace)
+        && isSame(facts.schemaVersionPlace, other.schemaVersionPlace)
     }
   }
 

@@ -4,7 +4,12 @@ import Protobuf
 /// What stands in front of each message of a batch (`SingleMessageMetadata`).
 public struct SingleMessageMetadata: Hashable, Sendable {
   /// The message's properties, in order.
-  public var properties: [MessageProperty]
+  public var properties: [MessageProperty] {
+    get { someProperties ?? [] }
+    set { someProperties = newValue.isEmpty ? nil : newValue }
+  }
+  /// The same, but nil for none, which unlike an empty array costs nothing to copy.
+  public private(set) var someProperties: [MessageProperty]?
   /// The key by which the message is routed and ordered.
   public var partitionKey: String?
   /// Bytes of the message's payload. `BatchBuilder` sets it.
@@ -30,7 +35,7 @@ public struct SingleMessageMetadata: Hashable, Sendable {
     compactedOut: Bool = false, eventTimeMs: Int64 = 0, partitionKeyIsBase64: Bool = false,
     orderingKey: ByteBuffer? = nil, sequenceID: UInt64? = nil, nullValue: Bool = false, nullPartitionKey: Bool = false
   ) {
-    self.properties = properties
+    someProperties = properties.isEmpty ? nil : properties
     self.partitionKey = partitionKey
     self.payloadSize = payloadSize
     self.compactedOut = compactedOut
@@ -61,7 +66,9 @@ extension SingleMessageMetadata {
       switch tag {
       case 10:
         var pair = try reader.nested()
-        metadata.properties.append(try MessageProperty.decode(&pair))
+        var properties = metadata.someProperties.take() ?? []
+        properties.append(try MessageProperty.decode(&pair))
+        metadata.someProperties = properties
       case 18: metadata.partitionKey = try reader.string("SingleMessageMetadata.partition_key")
       case 24:
         metadata.payloadSize = try reader.int32()
@@ -82,7 +89,9 @@ extension SingleMessageMetadata {
 
   var encodedSize: Int {
     var size = ProtobufSize.field(24, payloadSize)
-    for property in properties { size += ProtobufSize.delimited(10, property.encodedSize) }
+    if let someProperties {
+      for property in someProperties { size += ProtobufSize.delimited(10, property.encodedSize) }
+    }
     if let partitionKey { size += ProtobufSize.field(18, partitionKey) }
     if compactedOut { size += ProtobufSize.field(32, true) }
     if eventTimeMs != 0 { size += ProtobufSize.field(40, eventTimeMs) }
@@ -95,9 +104,11 @@ extension SingleMessageMetadata {
   }
 
   func write(to writer: inout ProtobufWriter) {
-    for property in properties {
-      writer.field(10, UInt64(property.encodedSize))
-      property.write(to: &writer)
+    if let someProperties {
+      for property in someProperties {
+        writer.field(10, UInt64(property.encodedSize))
+        property.write(to: &writer)
+      }
     }
     if let partitionKey { writer.field(18, partitionKey) }
     writer.field(24, payloadSize)

@@ -2,14 +2,14 @@ import Bytes
 import Protobuf
 
 extension ByteBuffer {
-  /// Runs a decoder over the readable bytes; offsets that the reader reports count from the reader index.
+  /// Runs a decoder over the readable bytes, or the first `count` of them; offsets that the reader reports count from the reader index.
   @inline(__always)
   func parse<T>(
-    _ body: (inout ProtobufReader) throws(ProtobufError) -> T
+    first count: Int = .max, _ body: (inout ProtobufReader) throws(ProtobufError) -> T
   ) throws(PulsarWireError) -> T {
     do throws(ProtobufError) {
       return try withUnsafeReadableBytes { bytes throws(ProtobufError) in
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufReader(UnsafeRawBufferPointer(rebasing: bytes.prefix(count)))
         return try body(&reader)
       }
     } catch {

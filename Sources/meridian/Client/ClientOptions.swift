@@ -34,6 +34,7 @@ struct ClientOptions: ParsableArguments {
   func makeClient(group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton, patience: TimeAmount? = nil) throws
     -> PulsarClient
   {
+    ProcessMemory.keepFreed()
     var configuration = ClientConfiguration(as: try .fromEnvironment())
     // Somebody is waiting at the prompt.
     configuration.operationTimeout = min(.seconds(10), max(.seconds(2), patience ?? .seconds(10)))

@@ -32,13 +32,19 @@ final class LatencyRecorder: Sendable {
     state.withLockedValue { $0.isMeasuring = false }
   }
 
-  func record(_ latency: TimeAmount, bytes: Int) {
-    let microseconds = max(1, min(600_000_000, latency.nanoseconds / 1000))
+  func record(_ latency: TimeAmount, bytes: Int) { record(count: 1) { _ in (latency, bytes) } }
+
+  /// Records messages that came together.
+  @inline(__always)
+  func record(count: Int, _ message: (Int) -> (latency: TimeAmount, bytes: Int)) {
     state.withLockedValue { state in
       guard state.isMeasuring else { return }
-      state.count += 1
-      state.bytes += bytes
-      _ = state.histogram.record(UInt64(microseconds))
+      state.count += count
+      for index in 0..<count {
+        let (latency, bytes) = message(index)
+        state.bytes += bytes
+        _ = state.histogram.record(UInt64(max(1, min(600_000_000, latency.nanoseconds / 1000))))
+      }
     }
   }
 

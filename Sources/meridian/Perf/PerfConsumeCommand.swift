@@ -53,9 +53,8 @@ struct PerfConsumeCommand: AsyncParsableCommand {
         Task(on: MultiThreadedEventLoopGroup.singleton.next()) {
           while let messages = try? await receiver.consumer.receive(atMost: 500) {
             let now = Clock.nowMs()
-            for message in messages {
-              receiver.recorder.record(
-                .milliseconds(max(0, now - message.publishTimeMs)), bytes: message.payload.readableBytes)
+            receiver.recorder.record(count: messages.count) {
+              (.milliseconds(max(0, now - messages[$0].publishTimeMs)), messages[$0].payload.readableBytes)
             }
             receiver.consumer.acknowledge(messages)
           }

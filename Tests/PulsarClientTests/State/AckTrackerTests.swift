@@ -24,6 +24,25 @@ import Testing
     #expect(tracker.isEmpty)
   }
 
+  @Test func manyAreTakenEntryByEntry() {
+    var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
+    for id: Int64 in [5, 6] { _ = tracker.delivered(batch: entry(1, id), count: 3, ackSet: []) }
+    let ids = [
+      part(5, 0), part(5, 1), part(5, 2), part(5, 2), part(6, 1), MessageID(ledgerID: 1, entryID: 7), part(6, 0),
+    ]
+    var (next, steps) = (0, [Int]())
+    while next < ids.count {
+      _ = tracker.acknowledge(ids[...], from: &next)
+      steps.append(next)
+    }
+    #expect(steps == [4, 5, 6, 7])
+    #expect(
+      tracker.drain().individual == [
+        MessageIDData(ledgerID: 1, entryID: 5), MessageIDData(ledgerID: 1, entryID: 7),
+        MessageIDData(ledgerID: 1, entryID: 6, ackSet: [0b100]),
+      ])
+  }
+
   @Test func withIndexesTheBitsThatAreLeftAreTold() {
     var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
     _ = tracker.delivered(batch: entry(1, 5), count: 3, ackSet: [])

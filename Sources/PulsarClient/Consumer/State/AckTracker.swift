@@ -51,6 +51,12 @@ struct AckTracker {
     return bits
   }
 
+  /// A batch that came has turned out to be damaged.
+  mutating func forget(batch entry: Entry) {
+    batches[entry] = nil
+    partial.remove(entry)
+  }
+
   /// A message in chunks came; the last one's id is the message's.
   mutating func delivered(chunks entries: [Entry]) {
     guard let last = entries.last else { return }
@@ -59,24 +65,40 @@ struct AckTracker {
 
   /// The entries that a message is in: all chunks of one in chunks.
   func entries(of id: MessageID) -> [Entry] {
-    let entry = Entry(ledgerID: id.ledgerID, entryID: id.entryID)
+    let entry = id.entry
     return chunks[entry] ?? [entry]
   }
 
   /// A message is done.
   ///
   /// - Returns: whether so much waits that it is to be told at once.
-  mutating func acknowledge(_ id: MessageID) -> Bool {
-    let entry = Entry(ledgerID: id.ledgerID, entryID: id.entryID)
+  mutating func acknowledge(_ id: MessageID) -> Bool { acknowledge(CollectionOfOne(id), of: id) }
+
+  /// The messages from `next` on are done, as far as they are of one entry; moves `next` behind them.
+  ///
+  /// - Returns: whether so much waits that it is to be told at once.
+  mutating func acknowledge(_ ids: ArraySlice<MessageID>, from next: inout Int) -> Bool {
+    let (start, first) = (next, ids[next])
+    next += 1
+    while first.batchIndex >= 0, next < ids.endIndex, ids[next].batchIndex >= 0, ids[next].entry == first.entry {
+      next += 1
+    }
+    return next == start + 1 ? acknowledge(first) : acknowledge(ids[start..<next], of: first)
+  }
+
+  /// - Parameter ids: messages of one batch, or one that is in none; `id` is the first.
+  private mutating func acknowledge(_ ids: some Sequence<MessageID>, of id: MessageID) -> Bool {
+    let entry = id.entry
     guard id.entryID >= 0 else { return false }
     guard id.batchIndex >= 0 else {
       if !chunks.isEmpty, let all = chunks.removeValue(forKey: entry) { done += all } else { done.append(entry) }
       return done.count + partial.count >= maxGroupSize
     }
     // A batch that is not known any more was acknowledged in whole, or belongs to another consumer.
-    guard let index = batches.index(forKey: entry), batches.values[index].remove(Int(id.batchIndex)) else {
-      return false
-    }
+    guard let index = batches.index(forKey: entry) else { return false }
+    var isNews = false
+    for id in ids where batches.values[index].remove(Int(id.batchIndex)) { isNews = true }
+    guard isNews else { return false }
     if batches.values[index].isEmpty {
       batches.remove(at: index)
       partial.remove(entry)
@@ -92,7 +114,7 @@ struct AckTracker {
     guard id.entryID >= 0 else { return }
     if let mark = cumulativeMark, id <= mark { return }
     cumulativeMark = id
-    let entry = Entry(ledgerID: id.ledgerID, entryID: id.entryID)
+    let entry = id.entry
     batches = batches.filter { $0.key >= entry }
     chunks = chunks.filter { $0.key > entry }
     partial = partial.filter { $0 >= entry }
