@@ -112,7 +112,7 @@ struct BrokerRole: Sendable {
     let own = ownCertificate(configuration)
     let watch = [
       CertificateWatch("the TLS port", logger: logger, ends: certificates) {
-        try own?.renew()
+        try own?.renewIfDue(nowMs: WallClock.nowMs())
         let isNew = try broker.reloadCertificates()
         return try admin.reloadCertificates() || isNew
       },

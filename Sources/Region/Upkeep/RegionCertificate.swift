@@ -1,3 +1,4 @@
+import EventLoops
 import FoundationEssentials
 import Transport
 
@@ -7,10 +8,30 @@ struct RegionCertificate: Sendable {
   let directory: String
   /// The name or address that clients are told.
   let address: String
+  /// The hour and the files when they were last found in order.
+  private let checked = NIOLockedValueBox<(hour: Int64, files: [Data?])?>(nil)
+
+  init(cluster: String, directory: String, address: String) {
+    (self.cluster, self.directory, self.address) = (cluster, directory, address)
+  }
 
   var certificateFile: String { "\(directory)/broker.crt" }
   var keyFile: String { "\(directory)/broker.key" }
   var authorityFile: String { "\(directory)/ca.crt" }
+
+  /// As ``renew()``, but only once an hour while the files stay as they are: parsing them takes a core from messages for
+  /// milliseconds. Blocks.
+  /// - Returns: whether it has looked into them.
+  @discardableResult
+  func renewIfDue(nowMs: Int64) throws -> Bool {
+    let hour = nowMs / 3_600_000
+    let files = [certificateFile, keyFile, authorityFile, "\(directory)/\(CertificateAuthority.privateKeyFileName)"]
+      .map(FileManager.default.contents)
+    if let last = checked.withLockedValue({ $0 }), last == (hour, files) { return false }
+    try renew()
+    checked.withLockedValue { $0 = (hour, files) }
+    return true
+  }
 
   /// Makes the certificate, or makes it anew when it is about to expire or is for another address. Blocks.
   func renew() throws {
