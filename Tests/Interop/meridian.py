@@ -229,6 +229,17 @@ def is_running(pid):
         return False
 
 
+def freeze(pid):
+    """Returns when no thread of the process runs any more: they go on for a moment after SIGSTOP is sent."""
+    os.kill(pid, signal.SIGSTOP)
+    threads = pathlib.Path(f"/proc/{pid}/task")
+    eventually(
+        lambda: all(stat.read_text().rsplit(")", 1)[1].split()[0] == "T" for stat in threads.glob("*/stat")),
+        every=0.001,
+        what=f"process {pid} stands still",
+    )
+
+
 def quiet():
     """A logger that keeps the client library's chatter out of the test output."""
     import logging

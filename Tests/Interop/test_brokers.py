@@ -13,7 +13,7 @@ import pytest
 
 import wire
 from load import Load, connect
-from meridian import BINARY, Region, eventually
+from meridian import BINARY, Region, eventually, freeze
 from processes import Cluster, run
 from topology import ROOT
 
@@ -175,7 +175,7 @@ def test_a_broker_that_stood_still_neither_acknowledges_nor_delivers(cluster, sp
     producer = first.create_producer(topic, batching_enabled=False)
     for text in (b"a", b"b", b"c"):
         producer.send(text)
-    cluster.running[1].send_signal(signal.SIGSTOP)
+    freeze(cluster.running[1].pid)
     try:
         # Its permit for `b`, and this message, wait in the socket.
         assert stale.receive(20_000).data() == b"a"

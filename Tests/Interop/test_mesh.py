@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 import pytest
-from meridian import BINARY, Mesh, eventually, is_running
+from meridian import BINARY, Mesh, eventually, freeze, is_running
 
 
 @pytest.fixture
@@ -63,13 +63,13 @@ def test_a_mesh_whose_supervisor_was_killed_obeys(own_mesh):
 
 def test_a_supervisor_that_is_frozen_is_replaced_or_ended(own_mesh):
     recorded = state(own_mesh)
-    os.kill(recorded["supervisor"], signal.SIGSTOP)
+    freeze(recorded["supervisor"])
     own_mesh.cli("mesh", "status", "--data", str(own_mesh.data), timeout=15)
     own_mesh.up()
     assert not is_running(recorded["supervisor"])
     assert state(own_mesh)["processes"] == recorded["processes"]
 
-    os.kill(state(own_mesh)["supervisor"], signal.SIGSTOP)
+    freeze(state(own_mesh)["supervisor"])
     own_mesh.cli("mesh", "down", "--data", str(own_mesh.data), timeout=30)
     assert not any(map(is_running, recorded["processes"].values()))
 

@@ -9,7 +9,7 @@ import pulsar
 import pytest
 import requests
 
-from meridian import BINARY, Mesh, eventually, free_ports
+from meridian import BINARY, Mesh, eventually, free_ports, freeze
 
 
 def consume(client, topic, count, timeout=20_000):
@@ -245,7 +245,7 @@ def test_a_silent_region_is_unknown_not_zero(tmp_path):
     try:
         eventually(lambda: mesh.lag()[1] == 0, what="a healthy mesh")
         pid = mesh.pid("eu")
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             report, code = mesh.lag()
             eu = next(r for r in report["regions"] if r["name"] == "eu")

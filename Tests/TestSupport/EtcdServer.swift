@@ -110,9 +110,4 @@ public final class EtcdServer: @unchecked Sendable {
     try FileManager.default.removeItem(atPath: directory.file("data"))
     try FileManager.default.copyItem(atPath: directory.file("saved"), toPath: directory.file("data"))
   }
-
-  /// Stops its threads without its knowing, or lets them go on.
-  public func setPaused(_ isPaused: Bool) {
-    kill(processID, isPaused ? SIGSTOP : SIGCONT)
-  }
 }
