@@ -37,9 +37,11 @@ struct DiskWatch {
   private let journals: [String]
   private let ledgers: [String]
   private let isAnyEnough: Bool
-  private(set) var levels: [String: DiskLevel] = [:]
+  private(set) var levels: [String: DiskLevel] = [:] { didSet { mode = decideMode() } }
   /// Whether an operator wants it read-only.
-  private(set) var isForced = false
+  private(set) var isForced = false { didSet { mode = decideMode() } }
+  /// What may be written now. Every add asks.
+  private(set) var mode = Mode.writable
 
   /// - Parameter isAnyEnough: whether one full ledger directory makes the bookie read-only, or only all of them.
   init(thresholds: Thresholds, journals: [String], ledgers: [String], isAnyEnough: Bool) {
@@ -49,8 +51,7 @@ struct DiskWatch {
     self.isAnyEnough = isAnyEnough
   }
 
-  /// What may be written now.
-  var mode: Mode {
+  private func decideMode() -> Mode {
     // The index and the marks are in the first ledger directory: without them nothing can be flushed.
     let needed = journals + ledgers.prefix(1)
     if needed.contains(where: { level($0) == .hard }) || ledgers.allSatisfy({ level($0) == .hard }) { return .noWrites }
