@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 _Thread_local struct meridian_world *meridian_thread_world;
@@ -106,3 +107,17 @@ void meridian_start_writing(int descriptor, int64_t offset, int64_t count) {
 }
 
 int meridian_allocate(int descriptor, int64_t offset, int64_t count) { return fallocate(descriptor, 0, offset, count); }
+
+void meridian_set_time_slice(uint64_t nanoseconds) {
+  // The kernel's `sched_attr`, which the headers of older systems lack.
+  struct {
+    uint32_t size, policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t runtime, deadline, period;
+  } attributes;
+  if (syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 || attributes.policy != SCHED_OTHER) return;
+  attributes.runtime = nanoseconds;
+  syscall(SYS_sched_setattr, 0, &attributes, 0);
+}

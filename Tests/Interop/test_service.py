@@ -1,11 +1,13 @@
-"""A region under a service manager that waits to be told, as systemd does with `Type=notify`."""
+"""A region and its system: a service manager that waits to be told (systemd with `Type=notify`), and the scheduler."""
 
 import concurrent.futures
 import os
+import pathlib
+import re
 import socket
 
 import pytest
-from meridian import Region
+from meridian import Region, eventually
 
 
 @pytest.mark.parametrize("is_file", [True, False])
@@ -31,3 +33,16 @@ def test_it_serves_although_the_manager_cannot_be_told(tmp_path, monkeypatch, na
     monkeypatch.setenv("NOTIFY_SOCKET", name)
     Region(tmp_path).start().stop()
     assert f"cannot write to NOTIFY_SOCKET {name}" in (tmp_path / "log").read_text()
+
+
+@pytest.mark.skipif(
+    tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 15),
+    reason="not every older Linux shows the length of a thread's turn",
+)
+def test_a_thread_that_wakes_does_not_wait_for_the_turn_of_a_flush(region):
+    def turn(name):
+        threads = pathlib.Path(f"/proc/{region.process.pid}/task").iterdir()
+        thread = next(thread for thread in threads if (thread / "comm").read_text().strip() == name)
+        return int(re.search(r"se\.slice\s*:\s*(\d+)", (thread / "sched").read_text())[1])
+
+    eventually(lambda: turn("bookie-flush") > turn("loop-0") == turn("journal-0"))

@@ -5,6 +5,7 @@
 #elseif canImport(Darwin)
   import Darwin
 #endif
+import CLinux
 import EventLoops
 
 /// A thread for work that blocks.
@@ -16,13 +17,15 @@ final class WorkerThread: Sendable {
     case ordinary
     /// It gives way.
     case background
+    /// It gives way, also in the middle of its turn: nobody waits for a single step of it.
+    case upkeep
 
     /// Linux counts niceness by thread.
     fileprivate var niceness: Int32 {
       switch self {
       case .urgent: -10
       case .ordinary: 0
-      case .background: 5
+      case .background, .upkeep: 5
       }
     }
   }
@@ -83,6 +86,8 @@ final class WorkerThread: Sendable {
   private static func take(_ priority: Priority) {
     #if os(Linux)
       if priority.niceness != 0 { _ = nice(priority.niceness) }
+      // Longer than the system's usual turn, which is 3 ms at most.
+      if priority == .upkeep { meridian_set_time_slice(5_000_000) }
     #endif
   }
 

@@ -14,6 +14,10 @@ int meridian_allowed_cores(void);
 /// Names the thread that calls; 15 bytes are kept.
 void meridian_name_thread(const char *name);
 
+/// Asks for turns of this length on a processor for the thread that calls. Since Linux 6.12 a thread with shorter turns that
+/// wakes does not wait for the end of a longer one. Older systems ignore it.
+void meridian_set_time_slice(uint64_t nanoseconds);
+
 /// `epoll_wait` for so many nanoseconds; negative: for ever.
 int meridian_epoll_wait(int poll, struct epoll_event *events, int capacity, int64_t nanoseconds);
 
