@@ -59,6 +59,7 @@ COPY Package.swift LICENSE ./
 COPY Sources Sources
 COPY Tests Tests
 COPY scripts/build.sh scripts/
+COPY Tools/order/start.txt Tools/order/
 RUN scripts/build.sh
 COPY Tools/package Tools/package
 # The symbols come along for the report of a crash.
