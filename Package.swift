@@ -155,7 +155,8 @@ let targets: [Target] = [
 
   // Tests
   .target(
-    name: "TestSupport", dependencies: ["Bytes", "EventLoops", "Telemetry", "Transport"], path: "Tests/TestSupport",
+    name: "TestSupport", dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "Telemetry", "Transport"],
+    path: "Tests/TestSupport",
     swiftSettings: strict),
   tests("Bytes", []),
   tests("Queues", []),

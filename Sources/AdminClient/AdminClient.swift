@@ -157,7 +157,7 @@ public final class AdminClient: Sendable {
         + query.sorted { $0.key < $1.key }
         .map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.joined(separator: "&")
     }
-    let deadline = ContinuousClock.now + timeout
+    let deadline = NIODeadline.now() + TimeAmount(timeout)
     var address = address
     var redirects = 0
     while true {
@@ -186,7 +186,7 @@ public final class AdminClient: Sendable {
   }
 
   private func ask(
-    _ address: AdminURL, _ method: String, _ target: String, _ body: [UInt8]?, _ deadline: ContinuousClock.Instant
+    _ address: AdminURL, _ method: String, _ target: String, _ body: [UInt8]?, _ deadline: NIODeadline
   ) async throws(AdminClientError) -> HTTPAnswer {
     var headers = [("Host", address.host), ("Accept", "application/json, */*"), ("User-Agent", "meridian")]
     if let body {
@@ -207,7 +207,7 @@ public final class AdminClient: Sendable {
   }
 
   private func exchange(
-    _ request: HTTPRequestHead, _ body: ByteBuffer?, with address: AdminURL, _ deadline: ContinuousClock.Instant
+    _ request: HTTPRequestHead, _ body: ByteBuffer?, with address: AdminURL, _ deadline: NIODeadline
   ) async throws -> HTTPAnswer {
     if address == self.address, let connection = idle.withLockedValue({ $0.popLast() }) {
       do {
@@ -225,11 +225,11 @@ public final class AdminClient: Sendable {
   }
 
   /// A connection to the first of the hosts that can be reached; each has its share of the time.
-  private func connect(to address: AdminURL, _ deadline: ContinuousClock.Instant) async throws -> HTTPClientConnection {
+  private func connect(to address: AdminURL, _ deadline: NIODeadline) async throws -> HTTPClientConnection {
     let tls = address.isTLS ? try self.tls ?? TLSContext(tlsConfiguration, role: .client) : nil
     var hosts = address.endpoints[...]
     while true {
-      let left = deadline - .now
+      let left = Duration(deadline - .now())
       let share = max(.milliseconds(1), left / hosts.count)
       let host = hosts.removeFirst()
       do {
@@ -248,10 +248,10 @@ public final class AdminClient: Sendable {
 
   private func exchange(
     _ request: HTTPRequestHead, _ body: ByteBuffer?, on connection: HTTPClientConnection, _ address: AdminURL,
-    _ deadline: ContinuousClock.Instant
+    _ deadline: NIODeadline
   ) async throws -> HTTPAnswer {
     let isLate = NIOLockedValueBox(false)
-    let alarm = connection.eventLoop.scheduleTask(in: TimeAmount(max(.zero, deadline - .now))) {
+    let alarm = connection.eventLoop.scheduleTask(deadline: deadline) {
       isLate.withLockedValue { $0 = true }
       connection.close()
     }

@@ -49,7 +49,12 @@ extension Connection {
     tls: TLSContext? = nil, serverHostname: String? = nil, options: Options = Options(),
     owner: @escaping @Sendable (Connection) -> any ConnectionOwner
   ) -> EventLoopFuture<Connection> {
-    connect(
+    if VirtualProcess.currentNetwork != nil, let host = address.ipAddress, let port = address.port {
+      return connect(
+        host: host, port: port, on: eventLoop, timeout: timeout, tls: tls, serverHostname: serverHostname,
+        options: options, owner: owner)
+    }
+    return connect(
       on: eventLoop, timeout: timeout, tls: tls, serverHostname: serverHostname ?? address.ipAddress, options: options,
       owner: owner
     ) { $0.connect(to: [address], host: address.ipAddress ?? address.pathname ?? "", port: address.port ?? 0) }

@@ -65,7 +65,7 @@ struct AdminServerTests {
     }
   }
 
-  @Test("A part that does not answer is named in time", .timeLimit(.minutes(1)))
+  @Test("A part that does not answer is named in time", .virtualTime)
   func silence() async throws {
     var sources = AdminSources()
     sources.storageCheck = { try await pause(for: .seconds(600)) }
@@ -130,7 +130,7 @@ struct AdminServerTests {
     }
   }
 
-  @Test("What the client says of servers that are not there, silent, or not an admin API")
+  @Test("What the client says of servers that are not there, silent, or not an admin API", .virtualTime)
   func clientErrors() async throws {
     let port = try await freePort()
     let absent = try AdminClient(url: "http://127.0.0.1:\(port)", timeout: .seconds(5))
@@ -218,7 +218,7 @@ struct AdminServerTests {
   }
 
   /// Whoever sees the broker's port open finds this one open too; what is asked too early is answered when it can be.
-  @Test func requestsWaitUntilTheServerOpens() async throws {
+  @Test(.virtualTime) func requestsWaitUntilTheServerOpens() async throws {
     let opening = MultiThreadedEventLoopGroup.singleton.next().makePromise(of: Void.self)
     try await AdminFixture.run(opening: opening.futureResult) { fixture in
       let isOpen = ManagedAtomic(false)

@@ -171,7 +171,7 @@ struct BookieRestartTests {
     }
   }
 
-  @Test("Deleted ledgers disappear, with the logs that hold nothing else")
+  @Test("Deleted ledgers disappear, with the logs that hold nothing else", .virtualTime)
   func garbage() async throws {
     try await BookieHarness.with { configuration in
       configuration.garbageCollectionInterval = .milliseconds(50)

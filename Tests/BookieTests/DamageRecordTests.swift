@@ -5,7 +5,7 @@ import Testing
 
 @testable import Bookie
 
-@Suite("Damage, as the cluster is told of it", .oneCore)
+@Suite("Damage, as the cluster is told of it", .oneCore, .virtualTime)
 struct DamageRecordTests {
   @Test("Numbers become ranges and come back; a record is bounded, whatever is damaged, and whatever it says")
   func records() {
@@ -50,7 +50,7 @@ struct DamageRecordTests {
       let store = StubbornStore(harness.metadata)
       try await harness.metadata.put("/bookies/damaged/b1/4", Array("3-5".utf8))
       store.refuse("/bookies/damaged/")
-      let bookie = try await Bookie.start(
+      let bookie = try await Bookie.startInTest(
         configuration: harness.configuration, metadata: store, group: MultiThreadedEventLoopGroup.singleton,
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       bookie.storage.damage.add(4, [9])

@@ -90,7 +90,7 @@ struct FullDiskTests {
     }
   }
 
-  @Test("Damage is told to the cluster, survives a restart there, and disappears when it is repaired")
+  @Test("Damage is told to the cluster, survives a restart there, and disappears when it is repaired", .virtualTime)
   func damageQueue() async throws {
     try await BookieHarness.with {
       $0.diskCheckInterval = .milliseconds(30)

@@ -45,6 +45,21 @@ import Testing
     #expect(try run(seed: 2) != first)
   }
 
+  @Test(.virtualTime) func aTestRunsInAWorldAndItsFailuresCount() async throws {
+    let start = NIODeadline.now()
+    try await pause(for: .minutes(30))
+    #expect(.now() - start == .minutes(30))
+    #expect(Test.current?.name == "aTestRunsInAWorldAndItsFailuresCount()")
+  }
+
+  @Test(.virtualTime) func threadsAreEndedWithoutLeavingTheWorld() async throws {
+    let (group, pool) = (MultiThreadedEventLoopGroup(numberOfThreads: 1), NIOThreadPool(numberOfThreads: 1))
+    pool.start()
+    try await pool.shutdownGracefully()
+    try await group.shutdownGracefully()
+    #expect(VirtualProcess.current != nil)
+  }
+
   @Test func whatWaitsForNothingIsFound() throws {
     let world = World()
     let loop = world.makeLoop()

@@ -6,7 +6,7 @@ import Transport
 
 @testable import HTTP
 
-@Suite("gRPC", .oneCore) struct GRPCClientTests {
+@Suite("gRPC", .oneCore, .virtualTime) struct GRPCClientTests {
   private func client(_ port: Int, _ change: (inout GRPCClient.Configuration) -> Void = { _ in }) -> GRPCClient {
     var configuration = GRPCClient.Configuration(host: "127.0.0.1", port: port)
     configuration.backoff = BackoffPolicy(initial: .milliseconds(10), maximum: .milliseconds(20))
@@ -77,11 +77,11 @@ import Transport
     }
     #expect(bytes == 20_000_000)
     try await client.stream("/endless", ByteBuffer(repeating: 1, count: 1_000)) { _ in false }
-    let waiting = Task { try await client.stream("/silent", ByteBuffer()) { _ in true } }
+    let waiting = Task(on: testLoops.next()) { try await client.stream("/silent", ByteBuffer()) { _ in true } }
     try await pause(for: .milliseconds(20))
     waiting.cancel()
     #expect(await code { try await waiting.value } == .cancelled)
-    let other = Task { try await client.stream("/silent", ByteBuffer()) { _ in true } }
+    let other = Task(on: testLoops.next()) { try await client.stream("/silent", ByteBuffer()) { _ in true } }
     try await pause(for: .milliseconds(20))
     await client.close()
     #expect(await code { try await other.value } == .cancelled)

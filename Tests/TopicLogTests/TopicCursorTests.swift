@@ -4,7 +4,7 @@ import Testing
 
 @testable import TopicLog
 
-@Suite("A topic's cursors", .oneCore)
+@Suite("A topic's cursors", .oneCore, .virtualTime)
 struct TopicCursorTests {
   let ledgers = FakeLedgers()
   let metadata = MemoryMetadata()

@@ -228,7 +228,7 @@ import Testing
     }
   }
 
-  @Test func silentAndVanishingPeersAreGivenUp() async throws {
+  @Test(.virtualTime) func silentAndVanishingPeersAreGivenUp() async throws {
     try await TLSTestBench.with { bench in
       let server = try await bench.server(handshakeTimeout: .milliseconds(100))
       let silent = try await Connection.connect(host: "127.0.0.1", port: server.port, on: bench.group.next()) { _ in

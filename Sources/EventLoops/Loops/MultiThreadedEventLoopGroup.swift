@@ -51,7 +51,7 @@ public final class MultiThreadedEventLoopGroup: EventLoopGroup {
   public func shutdownGracefully(_ done: @escaping @Sendable ((any Error)?) -> Void) {
     precondition(self !== Self.singleton, "the shared event loops never end")
     for loop in loops { loop.end() }
-    SystemThread(name: "loops-end") { [loops] in
+    SystemThread.wait(name: "loops-end") { [loops] in
       for loop in loops { loop.waitForEnd() }
       done(nil)
     }

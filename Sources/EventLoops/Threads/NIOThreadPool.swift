@@ -114,7 +114,7 @@ public final class NIOThreadPool: Sendable {
     }
     mustLook.lock()
     mustLook.unlock(withValue: true)
-    SystemThread(name: "pool-end") {
+    SystemThread.wait(name: "pool-end") {
       for thread in threads { thread.join() }
       // Without threads nobody else does it.
       while let body = self.state.withLockedValue({ $0.waiting.popFirst() }) { body(.cancelled) }

@@ -25,6 +25,12 @@ public final class SystemThread: Sendable {
     pthread_detach(thread)
   }
 
+  /// Runs `body`, which waits for other threads, on a thread of its own. In a `World` the caller runs it: nothing may reach a
+  /// world from outside.
+  static func wait(name: String, _ body: @escaping @Sendable () -> Void) {
+    if meridian_current_world() == nil { SystemThread(name: name, body) } else { body() }
+  }
+
   /// Blocks until the function has returned.
   public func join() {
     done.lock(whenValue: true)

@@ -60,7 +60,9 @@ struct IndexRebuildTests {
     }
   }
 
-  @Test("Every entry is found again; all ledgers are fenced; what is not found is unknown until it was compared")
+  @Test(
+    "Every entry is found again; all ledgers are fenced; what is not found is unknown until it was compared",
+    .virtualTime)
   func rebuild() async throws {
     try await BookieHarness.with(Self.configure) { harness in
       let stored = try await Self.fill(harness)
@@ -102,7 +104,7 @@ struct IndexRebuildTests {
     }
   }
 
-  @Test("A damaged record leaves a ledger of which something is unknown; lost marks are made anew too")
+  @Test("A damaged record leaves a ledger of which something is unknown; lost marks are made anew too", .virtualTime)
   func damagedLog() async throws {
     try await BookieHarness.with(Self.configure) { harness in
       var stored = try await Self.fill(harness)

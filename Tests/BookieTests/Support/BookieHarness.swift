@@ -49,7 +49,7 @@ final class BookieHarness: Sendable {
   func start(_ adjust: (inout BookieConfiguration) -> Void = { _ in }) async throws -> Bookie {
     var configuration = configuration
     adjust(&configuration)
-    return try await Bookie.start(
+    return try await Bookie.startInTest(
       configuration: configuration, metadata: metadata, group: MultiThreadedEventLoopGroup.singleton,
       logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
   }

@@ -8,7 +8,7 @@ import Testing
 @testable import Broker
 
 /// Policies that look after what nobody uses, and what clients ask for that a topic does otherwise.
-@Suite(.oneCore, .serialized) struct IdlenessTests {
+@Suite(.oneCore, .virtualTime) struct IdlenessTests {
   private let topic = "persistent://public/default/t"
 
   private func set(_ region: TestRegion, _ change: (inout NamespacePolicies) -> Void) async throws {

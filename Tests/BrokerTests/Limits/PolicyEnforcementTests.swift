@@ -10,7 +10,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite(.oneCore, .serialized) struct PolicyEnforcementTests {
+@Suite(.oneCore, .virtualTime) struct PolicyEnforcementTests {
   private let topic = "persistent://public/default/t"
 
   private func set(_ region: TestRegion, _ change: (inout NamespacePolicies) -> Void) async throws {
@@ -35,17 +35,17 @@ import TopicLog
       let name = "\(domain)://public/default/t"
       let client = try await region.connect()
       try await client.producer(name)
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       try await publish(client, 1, size: 1300)
       try await publish(client, 1, from: 1)
-      #expect(ContinuousClock.now - start >= .milliseconds(300))
+      #expect(NIODeadline.now() - start >= .milliseconds(300))
       if domain == "persistent" {
         #expect(try await region.broker.topicStats(try TopicName(name)).publishRateLimitedTimes > 0)
       }
       // At a byte a second the next would be due in a minute, but the operator changes his mind.
       try await set(region) { $0.publishRate["eu"] = PublishRate(publishThrottlingRateInByte: 1) }
       try await publish(client, 1, from: 2)
-      let next = Task { try await publish(client, 1, from: 3) }
+      let next = Task(on: testLoops.next()) { try await publish(client, 1, from: 3) }
       try await set(region) { $0.publishRate = [:] }
       try await next.value
       try await client.close()
@@ -77,10 +77,10 @@ import TopicLog
     } _: { region in
       let client = try await region.connect()
       try await client.producer(topic)
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       try await publish(client, 1, size: 1300)
       try await publish(client, 1, from: 1)
-      #expect(ContinuousClock.now - start >= .milliseconds(300))
+      #expect(NIODeadline.now() - start >= .milliseconds(300))
       try await client.close()
     }
   }
@@ -97,15 +97,15 @@ import TopicLog
         first.limits.own.apply(DispatchRate(dispatchThrottlingRateInMsg: 200))
       }
       try await harness.append(0..<260)
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       let (_, one) = try await harness.consumer(first, type: type)
       let (_, two) = try await harness.consumer(second, type: type)
       await harness.wait(one, count: 260)
       // 60 beyond what was saved, at 200 a second.
-      #expect(ContinuousClock.now - start >= .milliseconds(280))
+      #expect(NIODeadline.now() - start >= .milliseconds(280))
       await harness.wait(two, count: 260)
       // 520 of both, of which 400 were saved.
-      #expect(ContinuousClock.now - start >= .milliseconds(280))
+      #expect(NIODeadline.now() - start >= .milliseconds(280))
       #expect(try await harness.texts(one) == (0..<260).map { "\($0)" })
       #expect(try await harness.texts(two) == (0..<260).map { "\($0)" })
       let stats = try await harness.on { first.stats() }
@@ -194,7 +194,7 @@ import TopicLog
       try await client.producer(topic)
       try await publish(client, 3)
       let loaded = try #require(region.broker.loadedTopic(name))
-      try await Task.sleep(for: .seconds(1.1))
+      try await pause(for: .milliseconds(1100))
       try await set(region) { $0.messageTTLInSeconds = 1 }
       await eventually { try await loaded.onLoop { $0.subscriptions["s"]?.backlogEntries } == 0 }
       try await client.close()

@@ -5,7 +5,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite(.oneCore) struct SubscriptionControlTests {
+@Suite(.oneCore, .virtualTime) struct SubscriptionControlTests {
   @Test func seekDisconnectsAndDeliversFromThere() async throws {
     try await SubscriptionHarness.with { harness in
       let positions = try await harness.append(0..<10)

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Broker
 
-@Suite(.oneCore) struct SubscriptionTests {
+@Suite(.oneCore, .virtualTime) struct SubscriptionTests {
   @Test func exclusiveConsumerGetsEverythingInOrder() async throws {
     try await SubscriptionHarness.with(entriesPerLedger: 7) { harness in
       let positions = try await harness.append(0..<20)

@@ -7,7 +7,7 @@ import Testing
 @testable import Broker
 
 /// Partitioned topics, namespaces and tenants are whole or gone, whatever fails and whoever is connected.
-@Suite(.oneCore, .serialized) struct DeletionTests {
+@Suite(.oneCore, .virtualTime) struct DeletionTests {
   private func kind(_ body: () async throws -> Void) async -> BrokerError.Kind? {
     do {
       try await body()

@@ -5,7 +5,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite("Whether messages can be stored", .oneCore, .timeLimit(.minutes(1)))
+@Suite("Whether messages can be stored", .oneCore, .virtualTime)
 struct HealthTopicTests {
   @Test("is found out by one that no client sees, and again after a failure")
   func check() async throws {

@@ -9,7 +9,7 @@ import TopicLog
 @testable import Broker
 
 /// What is stored is looked after and shown, also in topics that nobody has asked for since the broker started.
-@Suite(.oneCore, .serialized) struct IdleTopicTests {
+@Suite(.oneCore, .virtualTime) struct IdleTopicTests {
   private func publish(_ region: TestRegion, _ count: UInt64, to name: TopicName) async throws {
     let client = try await region.connect()
     try await client.producer(name.description)

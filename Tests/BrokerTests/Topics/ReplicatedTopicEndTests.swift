@@ -31,7 +31,7 @@ private final class RestingReplicators: TopicReplicatorFactory {
   }
 }
 
-@Suite(.oneCore, .serialized) struct ReplicatedTopicEndTests {
+@Suite(.oneCore, .virtualTime) struct ReplicatedTopicEndTests {
   @Test func aReplicatedTopicEndsWhenNoRegionNeedsIt() async throws {
     let replicators = RestingReplicators()
     try await TestRegion.with(replicators: replicators) { region in

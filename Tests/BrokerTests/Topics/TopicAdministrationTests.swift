@@ -6,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-@Suite(.oneCore, .serialized) struct TopicAdministrationTests {
+@Suite(.oneCore, .virtualTime) struct TopicAdministrationTests {
   @Test func aTopicWhoseTerminationFailsGoesOn() async throws {
     try await TestRegion.with { region in
       let name = try TopicName("t")

@@ -7,7 +7,7 @@ import Testing
 @testable import Broker
 @testable import Topics
 
-@Suite(.oneCore) struct PublishRunTests {
+@Suite(.oneCore, .virtualTime) struct PublishRunTests {
   private let topic = "persistent://public/default/t"
 
   @Test func whatOneReadBringsIsAnsweredInOrderWithARefusalInTheMiddle() async throws {

@@ -8,7 +8,7 @@ import TopicLog
 
 @testable import Broker
 
-@Suite(.oneCore, .serialized) struct ReplicatorCursorTests {
+@Suite(.oneCore, .virtualTime) struct ReplicatorCursorTests {
   /// What is published before the cursor exists would never be sent, as it begins with the next message.
   @Test func aTopicServesOnlyWhenItsReplicatorHasACursor() async throws {
     try await TemporaryDirectory.with { directory in

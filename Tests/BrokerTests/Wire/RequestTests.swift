@@ -1,11 +1,12 @@
 @testable import Catalog
+import EventLoops
 import PulsarWire
 import TestSupport
 import Testing
 
 @testable import Broker
 
-@Suite(.oneCore, .serialized) struct RequestTests {
+@Suite(.oneCore, .virtualTime) struct RequestTests {
   private let topic = "persistent://public/default/t"
 
   private func partitions(_ client: WireClient, _ topic: String) async throws
@@ -228,9 +229,9 @@ import Testing
       let region = try await TestRegion.start(in: directory)
       let client = try await region.connect()
       try await client.producer(topic)
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       try await region.broker.shutdown()
-      #expect(ContinuousClock.now - start < .seconds(5))
+      #expect(NIODeadline.now() - start < .seconds(5))
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
       try await client.closed()
       try await region.stop()

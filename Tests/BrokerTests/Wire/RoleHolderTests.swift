@@ -1,3 +1,4 @@
+import EventLoops
 import PulsarWire
 import TestSupport
 import Testing
@@ -5,7 +6,7 @@ import Testing
 @testable import Broker
 
 /// What only one client can have does not stay with one that does not answer. These clients answer no PING.
-@Suite(.oneCore, .serialized) struct RoleHolderTests {
+@Suite(.oneCore, .virtualTime) struct RoleHolderTests {
   private func withRegion(_ timeout: Duration = .milliseconds(100), _ body: (TestRegion) async throws -> Void)
     async throws
   {
@@ -74,12 +75,12 @@ import Testing
       let (holder, other) = (try await region.connect(), try await region.connect())
       try await holder.subscribe("t", "s")
       try await other.sendSubscribe("t", "s")
-      let refusal = Task { try await other.receive(.error).error.error }
+      let refusal = Task(on: testLoops.next()) { try await other.receive(.error).error.error }
       // Whatever comes from it is a sign of life.
-      let life = Task {
+      let life = Task(on: testLoops.next()) {
         while !Task.isCancelled {
           try await holder.flow(1, 1)
-          try await Task.sleep(for: .milliseconds(5))
+          try await pause(for: .milliseconds(5))
         }
       }
       #expect(try await refusal.value == .consumerBusy)

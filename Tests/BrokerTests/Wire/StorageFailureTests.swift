@@ -6,7 +6,7 @@ import Testing
 
 @testable import Broker
 
-@Suite("When nothing can be stored", .oneCore, .timeLimit(.minutes(1)))
+@Suite("When nothing can be stored", .oneCore, .virtualTime)
 struct StorageFailureTests {
   @Test("a producer is refused with the reason, and taken once there is room")
   func producer() async throws {

@@ -213,8 +213,8 @@ private final class Inbox: Sendable {
   func close() { state.withLockedValue { $0.isClosed = true } }
 
   func next() async throws -> PulsarFrame {
-    let deadline = ContinuousClock.now + .seconds(60)
-    while ContinuousClock.now < deadline {
+    let deadline = NIODeadline.now() + .seconds(60)
+    while NIODeadline.now() < deadline {
       let (frame, isClosed) = state.withLockedValue { state -> (PulsarFrame?, Bool) in
         (state.frames.isEmpty ? nil : state.frames.removeFirst(), state.isClosed)
       }
@@ -224,16 +224,16 @@ private final class Inbox: Sendable {
         return frame
       }
       if isClosed { throw TestSupportError("The broker closed the connection.") }
-      try await Task.sleep(for: .milliseconds(1))
+      try await pause(for: .milliseconds(1))
     }
     throw TestSupportError("Nothing came within a minute.")
   }
 
   func closed() async throws {
-    let deadline = ContinuousClock.now + .seconds(60)
-    while ContinuousClock.now < deadline {
+    let deadline = NIODeadline.now() + .seconds(60)
+    while NIODeadline.now() < deadline {
       if state.withLockedValue({ $0.isClosed }) { return }
-      try await Task.sleep(for: .milliseconds(1))
+      try await pause(for: .milliseconds(1))
     }
     throw TestSupportError("The broker did not close the connection.")
   }

@@ -1,3 +1,4 @@
+import EventLoops
 import Statistics
 import Catalog
 import GeoReplication
@@ -5,7 +6,7 @@ import TestSupport
 import Testing
 
 /// Two whole regions of which something fails under load.
-@Suite(.oneCore, .serialized) struct FaultTests {
+@Suite(.oneCore, .virtualTime) struct FaultTests {
   /// Produces in both regions while `fault` runs, then expects everything everywhere, once and in order.
   private func underLoad(
     _ pair: GeoPair, _ name: String, messages: Int = 600, fault: @escaping @Sendable () async throws -> Void
@@ -19,7 +20,7 @@ import Testing
         group.addTask {
           for _ in 0..<20 {
             try await producer.send(messages / 20, padding: 200)
-            try await Task.sleep(for: .milliseconds(20))
+            try await pause(for: .milliseconds(20))
           }
         }
       }
@@ -41,8 +42,8 @@ import Testing
     try await GeoPair.with { pair in
       try await underLoad(pair, "breaks") {
         for _ in 0..<10 {
-          try await Task.sleep(for: .milliseconds(Int.random(in: 5...80)))
-          try await (Bool.random() ? pair.toEU : pair.toUS).reset()
+          try await pause(for: .milliseconds(Chance.number(in: 5...80)))
+          try await (Chance.number(in: 0...1) == 0 ? pair.toEU : pair.toUS).reset()
         }
       }
     }
@@ -52,9 +53,9 @@ import Testing
     try await GeoPair.with { pair in
       try await underLoad(pair, "destination") {
         for _ in 0..<2 {
-          try await Task.sleep(for: .milliseconds(150))
+          try await pause(for: .milliseconds(150))
           try await pair.eu.stop()
-          try await Task.sleep(for: .milliseconds(100))
+          try await pause(for: .milliseconds(100))
           try await pair.eu.start()
         }
       }
@@ -103,13 +104,13 @@ import Testing
       await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
       try await pair.toEU.setSilent(true)
       try await producer.send(20)
-      let sent = ContinuousClock.now
+      let sent = NIODeadline.now()
       await eventually { await pair.link(from: pair.us)?.state == .down }
       let down = await pair.link(from: pair.us)
       #expect(down?.reason.contains("no answer from eu (127.0.0.1:\(pair.toEU.port)) for 2 s") == true)
       #expect(down?.connected == false)
       #expect(down?.behindMessages == 20)
-      let age = (ContinuousClock.now - sent) / .seconds(1)
+      let age = Duration(NIODeadline.now() - sent) / .seconds(1)
       #expect((down?.behindSeconds ?? 0) >= age - 0.5)
       await eventually { (await pair.link(from: pair.us)?.behindSeconds ?? 0) > (down?.behindSeconds ?? 0) + 0.5 }
       try await pair.toEU.setSilent(false)

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Two whole regions: what policies keep apart, and what is on record when something is lost.
-@Suite(.oneCore, .serialized) struct PolicyTests {
+@Suite(.oneCore, .virtualTime) struct PolicyTests {
   @Test func residencyBeatsWhatOtherPoliciesNameAndIsCounted() async throws {
     try await GeoPair.with(namespaceInUS: { $0.residencyDeny = ["eu"] }) { pair in
       let topic = try GeoPair.topic("residency")

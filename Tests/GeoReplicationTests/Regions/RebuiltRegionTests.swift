@@ -9,7 +9,7 @@ import Transport
 @testable import Broker
 
 /// A region that is set up anew under its name, with nothing on its disks.
-@Suite(.oneCore, .serialized) struct RebuiltRegionTests {
+@Suite(.oneCore, .virtualTime) struct RebuiltRegionTests {
   @Test(arguments: [ReplicationStart.earliest, .latest])
   func itIsFilledFromWhatOthersHave(start: ReplicationStart) async throws {
     let topic = try GeoPair.topic("rebuilt")

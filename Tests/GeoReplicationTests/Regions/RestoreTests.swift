@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// A region that is set back to an older copy of its disks gives positions again that other regions have seen.
-@Suite(.oneCore, .serialized) struct RestoreTests {
+@Suite(.oneCore, .virtualTime) struct RestoreTests {
   @Test func positionsThatAreGivenAgainDoNotLookStored() async throws {
     let topic = try GeoPair.topic("restored")
     try await TemporaryDirectory.with { directory in

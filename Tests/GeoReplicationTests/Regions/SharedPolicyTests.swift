@@ -1,3 +1,4 @@
+import EventLoops
 import Statistics
 import Catalog
 import GeoReplication
@@ -5,16 +6,16 @@ import TestSupport
 import Testing
 
 /// Two whole regions: policies that concern both.
-@Suite(.oneCore, .serialized) struct SharedPolicyTests {
+@Suite(.oneCore, .virtualTime) struct SharedPolicyTests {
   @Test func aReplicatorKeepsToTheRateOfItsPolicy() async throws {
     let rate = DispatchRate(dispatchThrottlingRateInMsg: 20)
     try await GeoPair.with(namespaceInUS: { $0.replicatorDispatchRate["us"] = rate }) { pair in
       let topic = try GeoPair.topic("rate")
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       try await TestProducer("app", to: topic, in: pair.us).send(30)
       await eventually { try await pair.eu.stored(topic).count == 30 }
       // 10 beyond what was saved, at 20 a second.
-      #expect(ContinuousClock.now - start >= .milliseconds(450))
+      #expect(NIODeadline.now() - start >= .milliseconds(450))
       // Without the policy the rest goes at once.
       try await pair.us.policies.updateNamespace(topic.namespace) { $0.replicatorDispatchRate = [:] }
       try await TestProducer("other", to: topic, in: pair.us).send(100)

@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  @Test func aLongPathShowsInTheRoundTripAndNowhereElse() async throws {
+  @Test(.virtualTime) func aLongPathShowsInTheRoundTripAndNowhereElse() async throws {
     try await GeoPair.with(
       delay: .milliseconds(60),
       body: { pair in

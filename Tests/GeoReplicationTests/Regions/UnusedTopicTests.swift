@@ -7,7 +7,7 @@ import Testing
 @testable import Broker
 
 /// A replicated topic that nobody uses in any region.
-@Suite(.oneCore, .serialized) struct UnusedTopicTests {
+@Suite(.oneCore, .virtualTime) struct UnusedTopicTests {
   @Test(arguments: [false, true])
   func itEndsWhereNothingKeepsItAndComesBackWithWhatIsNew(isKeptInUS: Bool) async throws {
     try await GeoPair.with { pair in

@@ -62,7 +62,7 @@ final class GeoRegion: Sendable {
     var bookies: [Bookie] = []
     for index in 1...3 {
       bookies.append(
-        try await Bookie.start(
+        try await Bookie.startInTest(
           configuration: BookieConfiguration(bookieID: "b\(index)", directory: path + "/b\(index)"),
           metadata: store, group: group, logger: logger))
     }

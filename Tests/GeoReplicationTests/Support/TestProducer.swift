@@ -28,13 +28,13 @@ final class TestProducer: Sendable {
     _ change: @escaping @Sendable (inout MessageMetadata) -> Void = { _ in }
   ) async throws {
     let end = progress.withLockedValue { $0.acknowledged + UInt64(count) }
-    let deadline = ContinuousClock.now + limit
+    let deadline = NIODeadline.now() + TimeAmount(limit)
     while acknowledged < end {
-      guard ContinuousClock.now < deadline else { throw TestSupportError("\(name) got no receipt in time") }
+      guard NIODeadline.now() < deadline else { throw TestSupportError("\(name) got no receipt in time") }
       do {
         try await attempt(until: end, schema: schema, padding: padding, change)
       } catch {
-        try await Task.sleep(for: .milliseconds(50))
+        try await pause(for: .milliseconds(50))
       }
     }
   }

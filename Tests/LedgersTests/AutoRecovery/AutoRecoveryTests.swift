@@ -5,7 +5,7 @@ import Testing
 
 @testable import Ledgers
 
-@Suite(.oneCore, .serialized) struct AutoRecoveryTests {
+@Suite(.oneCore, .virtualTime) struct AutoRecoveryTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private func closedLedger(

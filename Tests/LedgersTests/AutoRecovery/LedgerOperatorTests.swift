@@ -3,7 +3,7 @@ import Testing
 
 @testable import Ledgers
 
-@Suite(.oneCore, .serialized) struct LedgerOperatorTests {
+@Suite(.oneCore, .virtualTime) struct LedgerOperatorTests {
   @Test func listsShowsReadsRecoversAndDeletes() async throws {
     try await BookieCluster.with(3) { cluster in
       let client = await cluster.client(.inProcess)

@@ -6,7 +6,7 @@ import Testing
 @testable import Bookie
 @testable import Ledgers
 
-@Suite(.oneCore, .serialized) struct LimboRepairTests {
+@Suite(.oneCore, .virtualTime) struct LimboRepairTests {
   @Test func everyLedgerIsMarkedAndRepairedBeforeTheBookieIsTold() {
     var repair = LimboRepair<Int>()
     repair.found(1, through: 9)

@@ -4,7 +4,7 @@ import Testing
 @testable import Bookie
 @testable import Ledgers
 
-@Suite(.oneCore, .serialized) struct OrphanedLedgerTests {
+@Suite(.oneCore, .virtualTime) struct OrphanedLedgerTests {
   @Test func aLedgerWithoutMetadataIsFoundReadAndGivenBack() async throws {
     try await BookieCluster.with(4) { cluster in
       let client = await cluster.client(.inProcess)

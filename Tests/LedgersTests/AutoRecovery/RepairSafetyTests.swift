@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What repairs must not believe.
-@Suite(.oneCore, .serialized) struct RepairSafetyTests {
+@Suite(.oneCore, .virtualTime) struct RepairSafetyTests {
   private static func closedLedger(
     _ cluster: BookieCluster, _ client: LedgerClient, _ options: LedgerOptions, count: Int
   ) async throws -> LedgerID {
@@ -124,10 +124,10 @@ import Testing
       }
       let suspects = [SuspectCopies(bookie: "bookie-1", first: 3, last: 3)]
       let marks = client.marks
-      let reader = Task {
+      let reader = Task(on: testLoops.next()) {
         while !Task.isCancelled {
           try await marks.mark(id) { $0.add(suspects: suspects) }
-          try await Task.sleep(for: .milliseconds(5))
+          try await pause(for: .milliseconds(5))
         }
       }
       defer { reader.cancel() }

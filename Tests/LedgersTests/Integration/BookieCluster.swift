@@ -54,7 +54,7 @@ actor BookieCluster {
     var configuration = BookieConfiguration(bookieID: id, directory: directory.file(id))
     configuration.journalPreallocation = 1024 * 1024
     adjust(&configuration)
-    let bookie = try await Bookie.start(
+    let bookie = try await Bookie.startInTest(
       configuration: configuration, metadata: metadata, group: group, logger: Logger(label: "bookie"))
     bookies[id] = bookie
     let service = InterposedBookie(bookie)

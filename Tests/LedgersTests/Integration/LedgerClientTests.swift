@@ -253,7 +253,7 @@ import Testing
     }
   }
 
-  @Test func aWriteQuorumOfBookiesIsEnoughForANewLedger() async throws {
+  @Test(.virtualTime) func aWriteQuorumOfBookiesIsEnoughForANewLedger() async throws {
     try await BookieCluster.with(3) { cluster in
       let client = await cluster.client(.network) {
         $0.ensembleChangeRetryDelay = .milliseconds(20)

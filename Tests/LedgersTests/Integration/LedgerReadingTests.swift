@@ -7,7 +7,7 @@ import Testing
 
 @testable import Ledgers
 
-@Suite(.oneCore, .serialized) struct LedgerReadingTests {
+@Suite(.oneCore, .virtualTime) struct LedgerReadingTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private static func read(

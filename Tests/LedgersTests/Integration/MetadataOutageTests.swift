@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What goes on while the metadata store is out of reach, and what is told when it is back.
-@Suite(.oneCore, .serialized) struct MetadataOutageTests {
+@Suite(.oneCore, .virtualTime) struct MetadataOutageTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   @Test(arguments: [3, 4])
@@ -91,7 +91,7 @@ import Testing
         store: UnderReplicationStore(store: metadata), delay: .milliseconds(1), logger: logger)
       queue.report(7, SuspectCopies(bookie: "a", first: 1, last: 2))
       await #expect(throws: LedgerError.self) { try await queue.store(7) }
-      try await Task.sleep(for: .milliseconds(100))
+      try await pause(for: .milliseconds(100))
       metadata.isDown = false
       let marks = UnderReplicationStore(store: cluster.metadata)
       await eventually { try await marks.read(7)?.ledger.suspects.count == 1 }

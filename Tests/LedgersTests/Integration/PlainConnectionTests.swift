@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// Connections to bookies without request ids, whose answers are told apart by ledger and entry alone.
-@Suite(.oneCore, .serialized) struct PlainConnectionTests {
+@Suite(.oneCore, .virtualTime) struct PlainConnectionTests {
   private static func with(
     timeout: TimeAmount, _ body: (OldBookie, LoopBookies) async throws -> Void
   ) async throws {

@@ -6,70 +6,37 @@ import Testing
 @testable import Ledgers
 
 /// One of three bookies stopped, or a hundred times slower, with write quorum 3 and ack quorum 2.
-@Suite(.oneCore, .serialized) struct SlowBookieTests {
+@Suite(.oneCore, .virtualTime) struct SlowBookieTests {
   private static let options = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private enum Trouble: String, CaseIterable { case stopped, slow }
 
-  /// Time from append to acknowledgement, each append after the one before, in microseconds.
-  private static func latencies(_ ledger: WritableLedger, _ count: Int) async throws -> [Double] {
-    let measured = NIOLockedLatencies()
+  /// The longest time from append to acknowledgement, each append after the one before.
+  private static func longestWait(_ ledger: WritableLedger, _ count: Int) async throws -> TimeAmount {
+    var longest = TimeAmount.zero
     for _ in 0..<count {
-      let clock = ContinuousClock()
-      let start = clock.now
-      _ = try await ledger.eventLoop.flatSubmit { () -> EventLoopFuture<EntryID> in
-        let promise = ledger.eventLoop.makePromise(of: EntryID.self)
-        ledger.append(ByteBuffer(integer: 1), ByteBuffer(repeating: 7, count: 100)) { result in
-          measured.add((clock.now - start) / .microseconds(1))
-          promise.completeWith(result.mapError { $0 as any Error })
-        }
-        return promise.futureResult
-      }.get()
+      let start = NIODeadline.now()
+      #expect(try await LedgerLoad.run(ledger, count: 1).acknowledged == 1)
+      longest = max(longest, .now() - start)
     }
-    return measured.values
-  }
-
-  private final class NIOLockedLatencies: @unchecked Sendable {
-    // Appended to on the ledger's loop, read after the last one was awaited.
-    private(set) var values: [Double] = []
-    func add(_ value: Double) { values.append(value) }
-  }
-
-  private static func percentile(_ values: [Double], _ share: Double) -> Double {
-    let sorted = values.sorted()
-    return sorted.isEmpty ? 0 : sorted[min(sorted.count - 1, Int(Double(sorted.count) * share))]
+    return longest
   }
 
   @Test func publishingGoesOnAsFastAsBefore() async throws {
     for trouble in Trouble.allCases {
       try await BookieCluster.with(3) { cluster in
         let client = await cluster.client(.inProcess) { $0.addEntryTimeout = .milliseconds(400) }
-        var healthy: [Double] = []
-        var troubled: [Double] = []
-        var best = Double.infinity
-        // Healthy and troubled rounds take turns, so that what else the machine does hits both alike.
-        for round in 0..<8 where round < 3 || best > 1.2 {
-          var p99: [Double] = []
-          for isTroubled in [false, true] {
-            await cluster.faults(of: "bookie-3") {
-              $0.isSilent = isTroubled && trouble == .stopped
-              $0.delay = isTroubled && trouble == .slow ? .milliseconds(150) : .zero
-            }
-            let ledger = try await client.createLedger(Self.options, on: cluster.loop)
-            _ = try await Self.latencies(ledger, 5)
-            let measured = try await Self.latencies(ledger, 100)
-            if isTroubled { troubled += measured } else { healthy += measured }
-            p99.append(Self.percentile(measured, 0.99))
-          }
-          best = min(best, p99[1] / p99[0])
+        let ledger = try await client.createLedger(Self.options, on: cluster.loop)
+        let healthy = try await Self.longestWait(ledger, 20)
+        await cluster.faults(of: "bookie-3") {
+          $0.isSilent = trouble == .stopped
+          $0.delay = trouble == .slow ? .milliseconds(150) : .zero
         }
-        print(
-          "measured one of three bookies \(trouble.rawValue): p99 \(Int(Self.percentile(troubled, 0.99))) µs, healthy "
-            + "\(Int(Self.percentile(healthy, 0.99))) µs, ratio of the "
-            + "calmest round \((best * 100).rounded() / 100), \(troubled.count) appends each")
-        // A machine that does other things too has its own hiccups in most rounds; a writer that waits for the bookie, or
-        // stands still while it looks for another one, is slow in all of them.
-        #expect(best <= 1.2)
+        // Until well after the bookie's answers are overdue.
+        for _ in 0..<20 {
+          #expect(try await Self.longestWait(ledger, 5) <= healthy)
+          try await pause(for: .milliseconds(50))
+        }
       }
     }
   }
@@ -173,10 +140,10 @@ import Testing
       #expect(try await reader.readAll().count == 200)
       let first = reader.metadata.lastSegment.ensemble[Int(ledger.id % 3)]
       await cluster.faults(of: first) { $0.delay = .seconds(2) }
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       #expect(try await reader.readAll().count == 200)
       // Without speculation, or without learning who is slow, each round trip would take as long as the slow one.
-      #expect(ContinuousClock.now - start < .milliseconds(1_900))
+      #expect(NIODeadline.now() - start < .milliseconds(1_900))
       #expect(try await reader.readAll().count == 200)
       let figures = await client.statistics()
       #expect(figures.speculativeReads > 0 && figures.reads.latency.count >= 3)

@@ -8,7 +8,7 @@ import Testing
 @testable import Ledgers
 
 /// What went wrong in other recoveries, over real bookies.
-@Suite(.oneCore, .serialized) struct RecoveryScenarioTests {
+@Suite(.oneCore, .virtualTime) struct RecoveryScenarioTests {
   private static let three = LedgerOptions(ensembleSize: 3, writeQuorumSize: 3, ackQuorumSize: 2)
 
   private final class Receiver: SingleAddReceiver {
@@ -84,7 +84,7 @@ import Testing
         var clients: [LedgerClient] = []
         for _ in 0..<3 { clients.append(await cluster.client(.inProcess) { $0.recoveryReadBatchSize = 4 }) }
         // The writer knows nothing of it, and goes on.
-        let load = Task { try await LedgerLoad.run(ledger, count: 2_000, window: 50) }
+        let load = Task(on: testLoops.next()) { try await LedgerLoad.run(ledger, count: 2_000, window: 50) }
         await eventually(on: ledger.eventLoop) { ledger.lastAddConfirmed > 50 }
         let ends = try await withThrowingTaskGroup(of: (EntryID, Int64).self) { group in
           for client in clients {
@@ -116,7 +116,7 @@ import Testing
         let other = await cluster.client(.inProcess)
         let ledger = try await writer.createLedger(Self.three, on: cluster.loop)
         let broken = ledger.metadata.lastSegment.ensemble[round % 3]
-        let load = Task { try await LedgerLoad.run(ledger, count: 3_000, window: 50) }
+        let load = Task(on: testLoops.next()) { try await LedgerLoad.run(ledger, count: 3_000, window: 50) }
         await eventually(on: ledger.eventLoop) { ledger.lastAddConfirmed > 50 }
         await cluster.faults(of: broken) { $0.addCode = .ioError }
         // Half of the time the change has begun.

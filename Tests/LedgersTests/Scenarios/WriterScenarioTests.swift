@@ -6,7 +6,7 @@ import Testing
 @testable import Ledgers
 
 /// What went wrong in other writers, without I/O.
-@Suite(.oneCore) struct WriterScenarioTests {
+@Suite(.oneCore, .virtualTime) struct WriterScenarioTests {
   private static let now = NIODeadline.uptimeNanoseconds(1_000_000_000)
 
   private static func make(_ ensembleSize: Int, _ writeQuorum: Int, _ ackQuorum: Int) -> LedgerWriter {

@@ -1,5 +1,6 @@
 import EventLoops
 import MetadataStore
+import TestSupport
 
 /// A metadata store that makes changes to ledgers' metadata, and loses the answers to some of them; or answers nothing but
 /// errors, or nothing at all.
@@ -34,7 +35,7 @@ final class LossyMetadata: MetadataStore {
   func beforeChanges(_ observer: @escaping @Sendable () -> Void) { self.observer.withLockedValue { $0 = observer } }
 
   private func checkIsUp() async throws {
-    while hangs { try await Task.sleep(for: .milliseconds(5)) }
+    while hangs { try await pause(for: .milliseconds(5)) }
     if isDown { throw MetadataError.storage("out of reach") }
   }
 

@@ -56,7 +56,7 @@ import Transport
     #expect(await lag(.ok, nowMs: 12_000, history: history).links.map(\.stoppedSeconds) == [nil])
   }
 
-  @Test(.timeLimit(.minutes(1))) func aRegionThatNeverAnswersHoldsNobody() async {
+  @Test(.virtualTime) func aRegionThatNeverAnswersHoldsNobody() async {
     let collector = LagCollector(
       targets: [.init(name: "us", adminURL: "http://us")], budget: .milliseconds(10)
     ) { _ in

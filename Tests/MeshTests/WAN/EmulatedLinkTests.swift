@@ -7,7 +7,7 @@ import Transport
 
 @testable import Mesh
 
-@Suite(.oneCore) struct EmulatedLinkTests {
+@Suite(.oneCore, .virtualTime) struct EmulatedLinkTests {
   /// Sends everything back, and its end too.
   private final class Echo: ConnectionOwner {
     func opened(_ connection: Connection) {}
@@ -60,9 +60,9 @@ import Transport
       #expect(try await client.read() == ByteBuffer(string: "before"))
       try await path.eventLoop.submit { path.update { $0.isCut = true } }.get()
       try await client.connection.send(ByteBuffer(string: "after"))
-      let answer = Task { (try await client.read(), NIODeadline.now()) }
+      let answer = Task(on: testLoops.next()) { (try await client.read(), NIODeadline.now()) }
       // Long enough for bytes that nothing holds back.
-      try await Task.sleep(for: .milliseconds(30))
+      try await pause(for: .milliseconds(30))
       let healedAt = NIODeadline.now()
       try await path.eventLoop.submit {
         path.update { $0.isCut = false }

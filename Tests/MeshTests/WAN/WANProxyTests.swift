@@ -8,7 +8,7 @@ import Transport
 @testable import Mesh
 
 /// Connections through an emulated path, to a server that echoes.
-@Suite(.oneCore) struct WANProxyTests {
+@Suite(.oneCore, .virtualTime) struct WANProxyTests {
   private struct Bench {
     let forward: WANPath
     let backward: WANPath
@@ -56,7 +56,7 @@ import Transport
 
   @Test func bytesAndEndsTakeTheirTime() async throws {
     try await Bench.with(WANShape(delay: .milliseconds(20))) { bench in
-      let start = ContinuousClock.now
+      let start = NIODeadline.now()
       let client = try await bench.connect()
       let sent = ByteBuffer(repeating: 7, count: 3 << 20)
       client.connection.writeAndFlush(sent)
@@ -65,7 +65,7 @@ import Transport
       for try await bytes in client { count += bytes.readableBytes }
       #expect(count == sent.readableBytes)
       // A round trip to connect, one for the bytes.
-      #expect(ContinuousClock.now - start >= .milliseconds(80))
+      #expect(NIODeadline.now() - start >= .milliseconds(80))
     }
   }
 

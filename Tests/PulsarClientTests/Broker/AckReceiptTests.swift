@@ -3,7 +3,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct AckReceiptTests {
+@Suite(.oneCore, .virtualTime) struct AckReceiptTests {
   @Test func acknowledgementsAreConfirmed() async throws {
     try await ClientRegion.with { region, client in
       var configuration = ConsumerConfiguration()

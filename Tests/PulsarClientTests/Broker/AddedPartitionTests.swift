@@ -4,7 +4,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct AddedPartitionTests {
+@Suite(.oneCore, .virtualTime) struct AddedPartitionTests {
   @Test func partitionsThatAreAddedAreFound() async throws {
     try await ClientRegion.with { region, client in
       let topic = try TopicName("persistent://public/default/grows")

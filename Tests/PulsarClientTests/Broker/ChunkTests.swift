@@ -6,7 +6,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct ChunkTests {
+@Suite(.oneCore, .virtualTime) struct ChunkTests {
   private func configuration(limit: Int) -> ProducerConfiguration {
     var configuration = ProducerConfiguration()
     configuration.chunkingEnabled = true
@@ -93,11 +93,11 @@ import Testing
       let payloads = (0..<12).map { noise(3000 + $0) }
       for payload in payloads { _ = try await producer.send(Message(payload)) }
       let received = NIOLockedValueBox<[ByteBuffer]>([])
-      let deadline = ContinuousClock.now + .seconds(30)
+      let deadline = NIODeadline.now() + .seconds(30)
       try await withThrowingTaskGroup(of: Void.self) { group in
         for consumer in consumers {
           group.addTask {
-            while received.withLockedValue({ $0.count }) < payloads.count, ContinuousClock.now < deadline {
+            while received.withLockedValue({ $0.count }) < payloads.count, NIODeadline.now() < deadline {
               guard let message = try await consumer.receive(timeout: .milliseconds(50)) else { continue }
               received.withLockedValue { $0.append(message.payload) }
               consumer.acknowledge(message)

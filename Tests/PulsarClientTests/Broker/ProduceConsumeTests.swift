@@ -7,7 +7,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct ProduceConsumeTests {
+@Suite(.oneCore, .virtualTime) struct ProduceConsumeTests {
   private func receive(_ count: Int, from consumer: Consumer) async throws -> [ReceivedMessage] {
     var messages: [ReceivedMessage] = []
     while messages.count < count {
@@ -184,8 +184,8 @@ import Testing
   @Test func waitingReceiversEnd() async throws {
     try await ClientRegion.with { _, client in
       let consumer = try await client.consumer(topic: "waiting", subscription: "s")
-      let cancelled = Task { try await consumer.receive() }
-      let closed = Task {
+      let cancelled = Task(on: testLoops.next()) { try await consumer.receive() }
+      let closed = Task(on: testLoops.next()) {
         var count = 0
         for try await _ in consumer.messages { count += 1 }
         return count

@@ -3,7 +3,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct ReaderTests {
+@Suite(.oneCore, .virtualTime) struct ReaderTests {
   @Test func readersBeginWhereTheyAreTold() async throws {
     try await ClientRegion.with { _, client in
       let producer = try await client.producer(topic: "read")

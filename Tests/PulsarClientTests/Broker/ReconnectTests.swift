@@ -4,7 +4,7 @@ import Testing
 
 @testable import PulsarClient
 
-@Suite(.oneCore, .serialized) struct ReconnectTests {
+@Suite(.oneCore, .virtualTime) struct ReconnectTests {
   /// Two restarts of the broker under load: with deduplication every message is stored once, in order.
   @Test func nothingIsLostDoubledOrReorderedOverRestarts() async throws {
     try await ClientRegion.with(deduplicates: true) { region, client in
@@ -17,7 +17,7 @@ import Testing
       let total = 3000
       let acknowledged = NIOLockedValueBox(0)
       let failures = NIOLockedValueBox<[PulsarClientError]>([])
-      let publishing = Task {
+      let publishing = Task(on: testLoops.next()) {
         for number in 0..<total {
           let message = Message("\(number)")
           while !producer.enqueue(
@@ -29,11 +29,11 @@ import Testing
               }
             })
           { await producer.waitForRoom(for: message) }
-          if number % 20 == 0 { try await Task.sleep(for: .milliseconds(5)) }
+          if number % 20 == 0 { try await pause(for: .milliseconds(5)) }
         }
         try await producer.flush()
       }
-      let consuming = Task {
+      let consuming = Task(on: testLoops.next()) {
         var seen: Set<Int> = []
         while seen.count < total {
           guard let message = try await consumer.receive(timeout: .seconds(20)) else { break }

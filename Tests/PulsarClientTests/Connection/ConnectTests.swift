@@ -105,7 +105,7 @@ struct ConnectTests {
     #expect(failure == .broker(.authenticationError, "who are you?"))
   }
 
-  @Test("What is no broker is told apart from one that is silent")
+  @Test("What is no broker is told apart from one that is silent", .virtualTime)
   func noBroker() async throws {
     #expect("\(try await failure(ByteBuffer(string: "SSH-2.0-x\r\n")) as Any)".contains("no frame of the protocol"))
     let admin = try await failure(ByteBuffer(string: "HTTP/1.1 400"))

@@ -53,7 +53,7 @@ final class ClientRegion: Sendable {
     var bookies: [Bookie] = []
     for index in 1...3 {
       bookies.append(
-        try await Bookie.start(
+        try await Bookie.startInTest(
           configuration: BookieConfiguration(bookieID: "b\(index)", directory: directory.file("b\(index)")),
           metadata: store, group: group, logger: Self.logger))
     }
