@@ -57,6 +57,7 @@ final class Flusher: StorageWorker, @unchecked Sendable {
   func turn() -> WorkerTurn {
     guard let commands = mailbox.take() else { return .ended }
     var isClosing = false
+    var needsAll = false
     var finished: [@Sendable () -> Void] = []
     // Commands may keep coming: what is due must not wait for a pause between them.
     var mustFlush = storage.environment.now() >= min(due, retry ?? due)
@@ -64,7 +65,7 @@ final class Flusher: StorageWorker, @unchecked Sendable {
       switch command {
       case .wake: mustFlush = mustFlush || retry == nil
       case .checkpoint(let done):
-        mustFlush = true
+        (mustFlush, needsAll) = (true, true)
         finished.append(done)
       case .delete(let ledgers, let done):
         remove(ledgers)
@@ -73,18 +74,18 @@ final class Flusher: StorageWorker, @unchecked Sendable {
         let isWritten = storage.state.withLockedValue { state in
           state.job == nil && !ledgers.contains { state.cache.contains(ledgerID: $0) }
         }
-        if !isWritten { retry = flush() }
+        if !isWritten { retry = flushAll() }
         done(vacate(ledgers))
       case .move(let moves, let done): done(move(moves))
       case .sweep(let check, let done): done(sweep(check))
       case .note(let record): note(record)
       case .close(let checkpoint):
         isClosing = true
-        mustFlush = checkpoint
+        (mustFlush, needsAll) = (checkpoint, checkpoint)
       }
     }
     if mustFlush {
-      retry = flush()
+      retry = needsAll ? flushAll() : flush()
       due = storage.environment.now() + interval
       // While this half was flushed the other one may have filled up.
       while retry == nil, storage.state.withLockedValue({ $0.cache.isActiveFull }) { retry = flush() }
@@ -99,7 +100,13 @@ final class Flusher: StorageWorker, @unchecked Sendable {
     return .wait(until: [due, retry, removals.retry].compactMap { $0 }.min())
   }
 
-  /// Flushes what there is. Returns when to try again after a failure.
+  /// Flushes all that was added until now: a flush that has been begun holds only the older half.
+  private func flushAll() -> NIODeadline? {
+    if storage.state.withLockedValue({ $0.job != nil }), let retry = flush() { return retry }
+    return flush()
+  }
+
+  /// Flushes one half. Returns when to try again after a failure.
   func flush(synced: [JournalMark]? = nil) -> NIODeadline? {
     let job = storage.state.withLockedValue { state -> BookieStorage.FlushJob? in
       if state.job == nil { _ = storage.beginFlush(&state, synced: synced) }

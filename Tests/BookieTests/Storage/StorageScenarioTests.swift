@@ -46,6 +46,16 @@ struct StorageScenarioTests {
     for entry in entries where rig.addNow(ledger, entry) == .ok { promises.acknowledged.insert([ledger, entry]) }
   }
 
+  @Test func aCheckpointAlsoFlushesWhatCameAfterAFlushWasBegun() throws {
+    let (rig, answers) = (try StorageRig(), Answers())
+    // More than one half of the cache.
+    for entry: Int64 in 0..<70 { rig.add(1, entry, to: answers) }
+    let storage = try #require(rig.storage)
+    #expect(storage.state.withLockedValue { $0.job != nil && !$0.cache.active.isEmpty })
+    rig.checkpoint()
+    #expect(storage.state.withLockedValue { $0.cache.entryCount } == 0 && rig.has(1, 69))
+  }
+
   @Test("Scenario: the bookie restarts between fence reply and journal sync")
   func fence() throws {
     let rig = try StorageRig()
