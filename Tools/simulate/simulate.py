@@ -15,10 +15,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # A process keeps the memory of its seeds, so it gets only a few.
-SEEDS_PER_PROCESS = 10
+SEEDS_PER_PROCESS = 25
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
+# Unoptimized code allocates all the time: with larger caches and pages a seed takes a tenth less.
+HEAP = {"GLIBC_TUNABLES": "glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=16777216:glibc.malloc.hugetlb=1"}
 
 
 @dataclass
@@ -40,7 +42,14 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     with tempfile.TemporaryDirectory() as directory:
         process = subprocess.run(
             ["timeout", "120", binary, *map(str, seeds)],
-            env={**os.environ, **REPEATABLE, **environment, "SWIFT_BACKTRACE": "enable=no", "TMPDIR": directory},
+            env={
+                **os.environ,
+                **REPEATABLE,
+                **HEAP,
+                **environment,
+                "SWIFT_BACKTRACE": "enable=no",
+                "TMPDIR": directory,
+            },
             capture_output=True,
             text=True,
         )
@@ -53,8 +62,10 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
 
 def run_all(binary: Path, seeds: range, environment: dict[str, str], size: int = SEEDS_PER_PROCESS) -> Iterator[Run]:
     """In the order of the seeds. Whoever stops reading stops the work."""
+    cores = len(os.sched_getaffinity(0))
+    size = max(1, min(size, len(seeds) // cores))
     parts = [seeds[start : start + size] for start in range(0, len(seeds), size)]
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(cores) as pool:
         for runs in pool.map(lambda part: run_process(binary, part, environment), parts):
             yield from runs
 
