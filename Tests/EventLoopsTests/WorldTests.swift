@@ -45,11 +45,11 @@ import Testing
     #expect(try run(seed: 2) != first)
   }
 
-  @Test(.virtualTime) func aTestRunsInAWorldAndItsFailuresCount() async throws {
+  @Test(.virtualTime) func aTestInAWorldIsStillTheCurrentTest() async throws {
     let start = NIODeadline.now()
     try await pause(for: .minutes(30))
     #expect(.now() - start == .minutes(30))
-    #expect(Test.current?.name == "aTestRunsInAWorldAndItsFailuresCount()")
+    #expect(Test.current?.name == "aTestInAWorldIsStillTheCurrentTest()")
   }
 
   @Test(.virtualTime) func threadsAreEndedWithoutLeavingTheWorld() async throws {
