@@ -106,6 +106,11 @@ void meridian_start_writing(int descriptor, int64_t offset, int64_t count) {
   sync_file_range(descriptor, offset, count, SYNC_FILE_RANGE_WRITE);
 }
 
+int meridian_write_out(int descriptor, int64_t offset, int64_t count) {
+  unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  return sync_file_range(descriptor, offset, count, flags);
+}
+
 int meridian_allocate(int descriptor, int64_t offset, int64_t count) { return fallocate(descriptor, 0, offset, count); }
 
 void meridian_set_time_slice(uint64_t nanoseconds) {

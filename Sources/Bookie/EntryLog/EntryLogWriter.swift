@@ -74,6 +74,12 @@ final class EntryLogWriter {
     try file.sync()
   }
 
+  /// Returns when the disk has taken every record. Unlike `sync`, it leaves the file system's own journal and the disk's cache alone.
+  func writeOut() throws(BookieError) {
+    try drain()
+    try file.writeOut(committed.offset..<written)
+  }
+
   /// Takes what was synced since the last commit out of the page cache.
   func uncache() { file.uncache(committed.offset..<written) }
 

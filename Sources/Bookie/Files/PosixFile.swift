@@ -98,6 +98,13 @@ final class PosixFile: StorageFile {
     meridian_start_writing(descriptor, Int64(range.lowerBound), Int64(range.count))
   }
 
+  func writeOut(_ range: Range<Int>) throws(BookieError) {
+    if range.isEmpty || meridian_write_out(descriptor, Int64(range.lowerBound), Int64(range.count)) == 0 { return }
+    // Some sandboxes do not have the call.
+    guard errno == ENOSYS || errno == EPERM else { throw .io(action: "Writing out", path: path, errno: errno) }
+    try sync()
+  }
+
   func uncache(_ range: Range<Int>) {
     if !range.isEmpty { posix_fadvise(descriptor, range.lowerBound, range.count, POSIX_FADV_DONTNEED) }
   }

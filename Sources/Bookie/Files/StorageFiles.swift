@@ -37,6 +37,9 @@ package protocol StorageFile: AnyObject, Sendable {
 
   /// Has the disk begin with bytes that were written. It promises nothing.
   func startWriting(_ range: Range<Int>)
+  /// Returns when the disk has taken bytes that were written, which does not make them durable. A failure counts like that
+  /// of `sync`, which would not report it again.
+  func writeOut(_ range: Range<Int>) throws(BookieError)
   /// Lets the system use the memory of bytes that are synced.
   func uncache(_ range: Range<Int>)
   /// Adds space that reads as zeros, without writing them; false if that is not possible.
@@ -55,6 +58,7 @@ extension StorageFile {
   /// A disk without such habits.
   package func readsOn(_ isAllowed: Bool) {}
   package func startWriting(_ range: Range<Int>) {}
+  package func writeOut(_ range: Range<Int>) {}
   package func uncache(_ range: Range<Int>) {}
   package func allocate(_ range: Range<Int>) -> Bool { false }
 }

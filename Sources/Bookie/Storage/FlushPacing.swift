@@ -1,4 +1,4 @@
-/// When a flush syncs what it has written so far.
+/// When a flush waits for the disk to take what it has written so far.
 ///
 /// A journal's sync waits for all that its disk is writing: tens of milliseconds, if that is a whole half of the write cache. So a
 /// flush that has time gives the disk small pieces. That is slower, and ends for good once the other half fills quickly.
@@ -8,15 +8,15 @@ struct FlushPacing {
   private static let lead = 32
 
   private var written = 0
-  private var synced = 0
+  private var given = 0
   private var isHurried = false
 
-  /// Counts bytes in, and says whether to sync now.
+  /// Counts bytes in, and says whether a piece ends here.
   /// - Parameter waiting: bytes that have come since the flush began.
   mutating func wrote(_ bytes: Int, waiting: () -> Int) -> Bool {
     written += bytes
-    guard !isHurried, written - synced >= Self.pieceBytes else { return false }
-    synced = written
+    guard !isHurried, written - given >= Self.pieceBytes else { return false }
+    given = written
     let waiting = waiting()
     isHurried = waiting > max(written / Self.lead, Self.pieceBytes)
     return !isHurried

@@ -43,7 +43,7 @@ struct FlushPass {
       let endsPiece = pacing.wrote(Int(item.location.length)) { [storage] in
         storage.state.withLockedValue { $0.cache.active.byteCount + $0.waiting.byteCount }
       }
-      if endsPiece, storage.isTakingAdds { try writer.sync() }
+      if endsPiece, storage.isTakingAdds { try writer.writeOut() }
       // In place: a copy of the run for each entry would cost more than the entry.
       run?.append(LocationRun.Item(entryID: item.entryID, size: Int(item.location.length)))
       // Alone in its run: it may lie between entries of older runs, which no run may span.

@@ -48,5 +48,8 @@ void meridian_heap_keep(int bytes);
 /// Has the disk begin with a part of a file, and does not wait for it.
 void meridian_start_writing(int descriptor, int64_t offset, int64_t count);
 
+/// Hands a part of a file to the disk, and waits for that; -1 if it fails.
+int meridian_write_out(int descriptor, int64_t offset, int64_t count);
+
 /// Gives a file space that reads as zeros without writing them; -1 if it cannot.
 int meridian_allocate(int descriptor, int64_t offset, int64_t count);

@@ -252,6 +252,10 @@ final class MemoryDisk: StorageFiles, @unchecked Sendable {
       }
     }
 
+    func writeOut(_ range: Range<Int>) throws(BookieError) {
+      try disk.locked { () throws(BookieError) in try disk.change("Writing out", path) }
+    }
+
     func syncAll() throws(BookieError) { try sync() }
   }
 
