@@ -1,7 +1,8 @@
 import Bytes
+import TestSupport
 import Testing
 
-@Suite struct RareTests {
+@Suite(.oneCore) struct RareTests {
   private struct Owner {
     @Rare var text: (first: String, second: String)?
   }
