@@ -92,7 +92,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     eventLoop.assertInEventLoop()
     cursor.isActive = false
     if !cursor.isDurable { cursor.onOvertaken = { [weak self] in self?.overtaken(through: $0) } }
-    listener = log.addAppendListener { [weak self] in self?.dispatch() }
+    listener = log.addAppendListener { self.dispatch() }
   }
 
   /// Whether the position survives a restart.

@@ -244,11 +244,12 @@ public final class TopicLog: @unchecked Sendable {
   // MARK: Listeners
 
   /// Calls `listener` on the loop once for each batch of confirmed appends.
+  /// The log keeps it until it is removed, or the log ends.
   public func addAppendListener(_ listener: @escaping () -> Void) -> ListenerID {
     eventLoop.assertInEventLoop()
     let id = ListenerID(rawValue: nextListenerID)
     nextListenerID += 1
-    listeners.append((id, listener))
+    if endReason == nil { listeners.append((id, listener)) }
     return id
   }
 

@@ -151,7 +151,7 @@ public final class Topic: @unchecked Sendable {
   package func start(replicatorFactory: (any TopicReplicatorFactory)?) {
     eventLoop.assertInEventLoop()
     replicators.factory = replicatorFactory
-    listener = log.addAppendListener { [weak self] in self?.entriesAppended() }
+    listener = log.addAppendListener { self.entriesAppended() }
     log.onFailure = { [weak self] error in
       guard let self, state != .closed else { return }
       onUnusable?(self, BrokerError(.notReady, "\(error)"))
