@@ -1,7 +1,6 @@
 /// A value behind a reference, copied when a second owner changes it.
 ///
 /// A large value stays cheap to pass on this way, and many owners keep it once. A type may also contain itself.
-@propertyWrapper
 public struct Boxed<Value: Sendable>: Sendable {
   @usableFromInline
   final class Storage: @unchecked Sendable {
@@ -25,13 +24,6 @@ public struct Boxed<Value: Sendable>: Sendable {
       if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.value) }
       yield &storage.value
     }
-  }
-
-  /// The value, for a property that is declared `@Boxed`.
-  @inlinable
-  public var wrappedValue: Value {
-    _read { yield value }
-    _modify { yield &value }
   }
 }
 

@@ -1,4 +1,3 @@
-import Catalog
 import Bytes
 import EventLoops
 import Telemetry
@@ -10,9 +9,9 @@ extension Subscription {
   ///   - properties: kept with the subscription when it is created; one that exists keeps its own.
   ///   - isReplicated: whether its state is to be replicated; nil leaves it as it is (false for a new one).
   package static func open(
-    topic: TopicName, name: String, log: TopicLog, initial: InitialPosition,
+    topic: String, name: String, log: TopicLog, initial: InitialPosition, partitionIndex: Int = -1,
     configuration: SubscriptionConfiguration = SubscriptionConfiguration(), properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil, wallClockMs: @escaping @Sendable () -> Int64
+    isReplicated: Bool? = nil, wallClockMs: @escaping @Sendable () -> Int64, logger: Logger
   ) async throws -> Subscription {
     let cursor = try await openCursor(
       name, log: log, initial: initial, properties: properties, isReplicated: isReplicated)
@@ -20,9 +19,9 @@ extension Subscription {
       return try await log.eventLoop.submit {
         if let isReplicated { cursor.properties[replicatedProperty] = isReplicated ? 1 : nil }
         return Subscription(
-          topic: topic, name: name, log: log, cursor: cursor,
+          topic: topic, name: name, log: log, cursor: cursor, partitionIndex: partitionIndex,
           configuration: configuration,
-          isReplicated: cursor.properties[replicatedProperty] == 1, wallClockMs: wallClockMs)
+          isReplicated: cursor.properties[replicatedProperty] == 1, wallClockMs: wallClockMs, logger: logger)
       }.get()
     } catch {
       throw translated(error)
@@ -51,17 +50,17 @@ extension Subscription {
 
   /// Makes a subscription that ends with its consumers: a reader. On the loop.
   package static func makeNonDurable(
-    topic: TopicName, name: String, log: TopicLog, start: InitialPosition, startAckSet: [Int64]? = nil,
-    configuration: SubscriptionConfiguration = SubscriptionConfiguration(),
-    properties: NameMap<String> = [:], wallClockMs: @escaping @Sendable () -> Int64
+    topic: String, name: String, log: TopicLog, start: InitialPosition, startAckSet: [Int64]? = nil,
+    partitionIndex: Int = -1, configuration: SubscriptionConfiguration = SubscriptionConfiguration(),
+    properties: NameMap<String> = [:], wallClockMs: @escaping @Sendable () -> Int64, logger: Logger
   ) -> Subscription {
     let cursor = log.makeNonDurableCursor(name: name, start: start)
     if case .at(let position) = start, let startAckSet, !startAckSet.isEmpty {
       _ = cursor.acknowledge(position, batchAckSet: startAckSet, batchSize: nil)
     }
     return Subscription(
-      topic: topic, name: name, log: log, cursor: cursor,
-      configuration: configuration, properties: properties, wallClockMs: wallClockMs)
+      topic: topic, name: name, log: log, cursor: cursor, partitionIndex: partitionIndex,
+      configuration: configuration, properties: properties, wallClockMs: wallClockMs, logger: logger)
   }
 
   /// Replaces the subscription's properties; durable when it returns.

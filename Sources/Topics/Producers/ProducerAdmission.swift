@@ -7,7 +7,7 @@ import Queues
 ///
 /// Events in, decisions out; the topic carries them out. Replicators never come here: nothing that is meant for
 /// applications may stop a stream between regions.
-package struct ProducerAdmission: Equatable, Sendable {
+package struct ProducerAdmission: Sendable {
   /// What the topic calls a producer; never used twice.
   package typealias ID = UInt64
 
@@ -15,7 +15,7 @@ package struct ProducerAdmission: Equatable, Sendable {
     case shared, exclusive, waitForExclusive, exclusiveWithFencing
   }
 
-  struct Request: Equatable, Sendable {
+  struct Request: Sendable {
     var id: ID
     var name: String
     var mode: AccessMode
@@ -44,7 +44,7 @@ package struct ProducerAdmission: Equatable, Sendable {
     var topicEpoch: Int64
   }
 
-  private struct Admitted: Equatable, Sendable {
+  private struct Admitted: Sendable {
     var id: ID
     var name: String
     var epoch: UInt64

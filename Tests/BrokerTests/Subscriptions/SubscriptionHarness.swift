@@ -1,5 +1,3 @@
-import Catalog
-
 @testable import Subscriptions
 import Bytes
 import EventLoops
@@ -65,16 +63,17 @@ final class SubscriptionHarness: Sendable {
   ) async throws -> Subscription {
     let clock = clockMs
     return try await Subscription.open(
-      topic: TopicName("t"), name: name, log: log, initial: initial, configuration: configuration,
-      properties: properties, isReplicated: isReplicated, wallClockMs: { clock.withLockedValue { $0 } })
+      topic: "persistent://public/default/t", name: name, log: log, initial: initial, configuration: configuration,
+      properties: properties, isReplicated: isReplicated, wallClockMs: { clock.withLockedValue { $0 } },
+      logger: Self.logger)
   }
 
   func reader(_ start: InitialPosition) async throws -> Subscription {
     let clock = clockMs
     return try await on { [log] in
-      try Subscription.makeNonDurable(
-        topic: TopicName("t"), name: "reader", log: log, start: start,
-        wallClockMs: { clock.withLockedValue { $0 } })
+      Subscription.makeNonDurable(
+        topic: "persistent://public/default/t", name: "reader", log: log, start: start,
+        wallClockMs: { clock.withLockedValue { $0 } }, logger: Self.logger)
     }
   }
 
