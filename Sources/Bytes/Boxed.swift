@@ -1,6 +1,7 @@
 /// A value behind a reference, copied when a second owner changes it.
 ///
 /// A large value stays cheap to pass on this way, and many owners keep it once. A type may also contain itself.
+@propertyWrapper
 public struct Boxed<Value: Sendable>: Sendable {
   @usableFromInline
   final class Storage: @unchecked Sendable {
@@ -19,12 +20,23 @@ public struct Boxed<Value: Sendable>: Sendable {
   /// The value.
   @inlinable
   public var value: Value {
-    _read { yield storage.value }
-    _modify {
-      if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.value) }
+    // An accessor that yields and is not inlined allocates its frame on every use.
+    @inline(__always) _read { yield storage.value }
+    @inline(__always) _modify {
+      if !isKnownUniquelyReferenced(&storage) { separate() }
       yield &storage.value
     }
   }
+
+  /// The value, for a property that is declared `@Boxed`.
+  @inlinable
+  public var wrappedValue: Value {
+    @inline(__always) _read { yield value }
+    @inline(__always) _modify { yield &value }
+  }
+
+  @inlinable @inline(never)
+  mutating func separate() { storage = Storage(storage.value) }
 }
 
 extension Boxed: Equatable where Value: Equatable {

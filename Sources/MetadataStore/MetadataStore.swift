@@ -4,7 +4,7 @@
 /// Keys are absolute paths such as `/ledgers/42` (see `MetadataKey`). Every successful change gets a version from one
 /// counter of the whole store: versions of a key only grow, also over its deletion and re-creation.
 /// Every change is durable when the call returns. A read that begins after a change returned sees it.
-public protocol MetadataStore: Sendable {
+public protocol MetadataStore: AnyObject, Sendable {
   /// The record at `key`, or nil when there is none.
   func get(_ key: String) async throws -> MetadataRecord?
 

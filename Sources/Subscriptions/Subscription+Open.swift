@@ -1,3 +1,4 @@
+import Catalog
 import Bytes
 import EventLoops
 import Telemetry
@@ -9,9 +10,9 @@ extension Subscription {
   ///   - properties: kept with the subscription when it is created; one that exists keeps its own.
   ///   - isReplicated: whether its state is to be replicated; nil leaves it as it is (false for a new one).
   package static func open(
-    topic: String, name: String, log: TopicLog, initial: InitialPosition, partitionIndex: Int = -1,
+    topic: TopicName, name: String, log: TopicLog, initial: InitialPosition,
     configuration: SubscriptionConfiguration = SubscriptionConfiguration(), properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil, wallClockMs: @escaping @Sendable () -> Int64, logger: Logger
+    isReplicated: Bool? = nil, wallClockMs: @escaping @Sendable () -> Int64
   ) async throws -> Subscription {
     let cursor = try await openCursor(
       name, log: log, initial: initial, properties: properties, isReplicated: isReplicated)
@@ -19,9 +20,9 @@ extension Subscription {
       return try await log.eventLoop.submit {
         if let isReplicated { cursor.properties[replicatedProperty] = isReplicated ? 1 : nil }
         return Subscription(
-          topic: topic, name: name, log: log, cursor: cursor, partitionIndex: partitionIndex,
+          topic: topic, name: name, log: log, cursor: cursor,
           configuration: configuration,
-          isReplicated: cursor.properties[replicatedProperty] == 1, wallClockMs: wallClockMs, logger: logger)
+          isReplicated: cursor.properties[replicatedProperty] == 1, wallClockMs: wallClockMs)
       }.get()
     } catch {
       throw translated(error)
@@ -50,17 +51,17 @@ extension Subscription {
 
   /// Makes a subscription that ends with its consumers: a reader. On the loop.
   package static func makeNonDurable(
-    topic: String, name: String, log: TopicLog, start: InitialPosition, startAckSet: [Int64]? = nil,
-    partitionIndex: Int = -1, configuration: SubscriptionConfiguration = SubscriptionConfiguration(),
-    properties: NameMap<String> = [:], wallClockMs: @escaping @Sendable () -> Int64, logger: Logger
+    topic: TopicName, name: String, log: TopicLog, start: InitialPosition, startAckSet: [Int64]? = nil,
+    configuration: SubscriptionConfiguration = SubscriptionConfiguration(),
+    properties: NameMap<String> = [:], wallClockMs: @escaping @Sendable () -> Int64
   ) -> Subscription {
     let cursor = log.makeNonDurableCursor(name: name, start: start)
     if case .at(let position) = start, let startAckSet, !startAckSet.isEmpty {
       _ = cursor.acknowledge(position, batchAckSet: startAckSet, batchSize: nil)
     }
     return Subscription(
-      topic: topic, name: name, log: log, cursor: cursor, partitionIndex: partitionIndex,
-      configuration: configuration, properties: properties, wallClockMs: wallClockMs, logger: logger)
+      topic: topic, name: name, log: log, cursor: cursor,
+      configuration: configuration, properties: properties, wallClockMs: wallClockMs)
   }
 
   /// Replaces the subscription's properties; durable when it returns.

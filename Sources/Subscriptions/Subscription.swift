@@ -1,4 +1,5 @@
 import Bytes
+import Catalog
 import EventLoops
 import Telemetry
 import TopicLog
@@ -21,17 +22,15 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// How long a non-durable subscription waits for its reader to come back after a seek.
   static let reconnectGrace = TimeAmount.seconds(60)
 
-  package let topic: String
+  package let topic: TopicName
   package let name: String
   package let log: TopicLog
   package let cursor: TopicCursor
-  package let eventLoop: any EventLoop
-  /// -1 for a topic that is not a partition.
-  let partitionIndex: Int
+  package var eventLoop: any EventLoop { log.eventLoop }
   let wallClockMs: @Sendable () -> Int64
-  package let logger: Logger
+  package var logger: Logger { log.logger }
 
-  package private(set) var configuration: SubscriptionConfiguration
+  @Boxed package private(set) var configuration: SubscriptionConfiguration
   package var properties: NameMap<String>
   package var isReplicated: Bool
   /// Called when the last consumer of the subscription left by its own will, not by a seek: a topic deletes a
@@ -44,11 +43,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   package var consumers: [SubscriptionConsumer] { roster.all }
   private(set) var roster = ConsumerRoster()
 
-  var single = SingleActiveDispatcher(kind: .exclusive)
-  package var shared: SharedDispatcher {
-    get { sharedBox.value }
-    _modify { yield &sharedBox.value }
-  }
+  @Boxed var single: SingleActiveDispatcher
+  @Boxed package var shared: SharedDispatcher
   var readAhead: ReadAhead
   var replays = ReplayReads()
   var isDispatching = false
@@ -56,23 +52,20 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   var needsAnotherRound = false
   var retryDelay = TimeAmount.milliseconds(100)
   var isRetryScheduled = false
-  var delayTimer: (dueMs: Int64, task: Scheduled<Void>)?
+  @Rare var delayTimer: (dueMs: Int64, task: Scheduled<Void>)?
   /// Dispatch rates; while they are used up, nothing is handed out.
   package var limits = DispatchLimits()
-  var limitTimer: Scheduled<Void>?
+  @Rare var limitTimer: Scheduled<Void>?
   package var isTerminated = false
   /// Consumers that the current round has something for.
   var touched: [SubscriptionConsumer] = []
-  package var counters: SubscriptionCounters {
-    get { countersBox.value }
-    _modify { yield &countersBox.value }
-  }
+  @Boxed package var counters: SubscriptionCounters
   private var listener: TopicLog.ListenerID?
 
-  // Both are large: subscriptions that have not changed them have the same.
-  private var sharedBox = Subscription.unused.shared
-  private var countersBox = Subscription.unused.counters
+  // These are large: subscriptions that have not changed them have the same.
+  private static let configurations = LastBox<SubscriptionConfiguration>()
   private static let unused = (
+    single: Boxed(SingleActiveDispatcher(kind: .exclusive)),
     shared: Boxed(SharedDispatcher(kind: .shared, limits: SharedDispatcher.Limits())),
     counters: Boxed(SubscriptionCounters())
   )
@@ -80,28 +73,26 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// Makes the subscription over a cursor that is open. On the loop.
   /// - Parameter properties: if empty, those that are stored with the cursor.
   package init(
-    topic: String, name: String, log: TopicLog, cursor: TopicCursor, partitionIndex: Int = -1,
+    topic: TopicName, name: String, log: TopicLog, cursor: TopicCursor,
     configuration: SubscriptionConfiguration = SubscriptionConfiguration(), properties: NameMap<String> = [:],
-    isReplicated: Bool = false, wallClockMs: @escaping @Sendable () -> Int64, logger: Logger
+    isReplicated: Bool = false, wallClockMs: @escaping @Sendable () -> Int64
   ) {
     self.topic = topic
     self.name = name
     self.log = log
     self.cursor = cursor
-    self.eventLoop = log.eventLoop
-    self.partitionIndex = partitionIndex
-    self.configuration = configuration
+    _configuration = Self.configurations.box(configuration)
+    (_single, _shared, _counters) = Self.unused
     self.properties = properties.isEmpty ? SubscriptionProperties.decode(cursor.attachment ?? []) : properties
     self.isReplicated = isReplicated
     self.wallClockMs = wallClockMs
-    self.logger = logger
     self.readAhead = ReadAhead(
       next: log.position(after: cursor.markDelete), minBatch: configuration.dispatcherMaxReadBatchSize,
       maxBatch: configuration.maxCatchUpReadBatchSize, maxBytes: configuration.dispatcherMaxReadSizeBytes)
     eventLoop.assertInEventLoop()
     cursor.isActive = false
-    cursor.onOvertaken = { [weak self] in self?.overtaken(through: $0) }
-    listener = log.addAppendListener { [weak self] in self?.dispatch() }
+    if !cursor.isDurable { cursor.onOvertaken = { [weak self] in self?.overtaken(through: $0) } }
+    listener = log.addAppendListener { self.dispatch() }
   }
 
   /// Whether the position survives a restart.
@@ -119,7 +110,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// Puts other limits into force, also for the consumers that are there.
   package func apply(_ configuration: SubscriptionConfiguration) {
     eventLoop.assertInEventLoop()
-    self.configuration = configuration
+    _configuration = Self.configurations.box(configuration)
     guard usesShared else { return }
     shared.apply(SharedDispatcher.Limits(configuration))
     scheduleRound()
@@ -259,7 +250,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     case .exclusive:
       single = SingleActiveDispatcher(kind: .exclusive)
     case .failover:
-      let selector = ActiveConsumerSelector(partitionIndex: partitionIndex, topic: topic)
+      let selector = ActiveConsumerSelector(partitionIndex: topic.partition ?? -1, topic: topic.description)
       single = SingleActiveDispatcher(
         kind: .failover(selector, delay: configuration.activeConsumerFailoverDelayTime))
     case .shared, .keyShared:

@@ -1,7 +1,7 @@
 import EventLoops
 
 /// The limits a subscription works under; defaults and names are those of Pulsar's broker configuration.
-public struct SubscriptionConfiguration: Sendable {
+public struct SubscriptionConfiguration: Equatable, Sendable {
   /// The number of entries asked of the log in one read (`dispatcherMaxReadBatchSize`). Doubles while a subscription
   /// catches up, up to `maxCatchUpReadBatchSize`.
   public var dispatcherMaxReadBatchSize = 100

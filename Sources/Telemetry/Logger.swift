@@ -1,3 +1,5 @@
+import Bytes
+
 /// Writes what happens, for people to read, to a `LogHandler`.
 ///
 /// A value: a copy has its own level and metadata. A message whose level is off costs one comparison; neither its text nor its
@@ -6,13 +8,18 @@ public struct Logger: Sendable {
   /// Facts that belong to a message, by name.
   public typealias Metadata = [String: String]
 
-  /// What the messages come from, such as the name of a region.
-  public let label: String
+  private struct Source {
+    let label: String
+    let handler: any LogHandler
+    /// Facts that every message of this logger has.
+    var metadata: Metadata = [:]
+  }
+
+  @Boxed private var source: Source
   /// The lowest level that is written.
   public var logLevel: Level
-  /// Facts that every message of this logger has.
-  @usableFromInline var metadata: Metadata = [:]
-  @usableFromInline let handler: any LogHandler
+  /// What the messages come from, such as the name of a region.
+  public var label: String { source.label }
 
   /// A logger that writes where `LoggingSystem` says.
   public init(label: String) {
@@ -21,15 +28,15 @@ public struct Logger: Sendable {
 
   /// A logger that writes to the handler that `factory` makes for its label.
   public init(label: String, factory: (String) -> any LogHandler) {
-    self.label = label
-    handler = factory(label)
+    let handler = factory(label)
+    _source = Boxed(Source(label: label, handler: handler))
     logLevel = handler.initialLevel
   }
 
   /// A fact that every message of this logger has from now on. A message's own fact of the same name beats it.
   public subscript(metadataKey key: String) -> String? {
-    get { metadata[key] }
-    set { metadata[key] = newValue }
+    get { source.metadata[key] }
+    set { source.metadata[key] = newValue }
   }
 
   /// Writes a message if its level is on.
@@ -45,9 +52,9 @@ public struct Logger: Sendable {
 
   @usableFromInline
   func write(_ level: Level, _ message: String, _ own: Metadata, _ file: String) {
-    handler.log(
+    source.handler.log(
       Entry(
-        level: level, label: label, message: message, metadata: metadata.merging(own) { $1 },
+        level: level, label: label, message: message, metadata: source.metadata.merging(own) { $1 },
         source: String(file.prefix { $0 != "/" })))
   }
 }

@@ -59,6 +59,6 @@ def test_memory_of_an_idle_topic(tmp_path):
 
     try:
         first = kibibytes_with(range(300))
-        assert 0 < (kibibytes_with(range(300, 3300)) - first) / 3000 <= 7
+        assert 0 < (kibibytes_with(range(300, 3300)) - first) / 3000 <= 5
     finally:
         region.stop()

@@ -270,11 +270,11 @@ public final class Broker: Sendable {
       topic.onUnusable = { [weak self] topic, error in
         guard let self else { return }
         logger.warning("a topic is unloaded", metadata: ["topic": "\(topic.name)", "reason": "\(error)"])
-        Task(on: loop) { await self.unload(topic) }
+        Task(on: topic.eventLoop) { await self.unload(topic) }
       }
       topic.onInactive = { [weak self] topic in
         guard let self else { return }
-        Task(on: loop) { await self.deleteInactive(topic) }
+        Task(on: topic.eventLoop) { await self.deleteInactive(topic) }
       }
       topic.start(replicatorFactory: factory)
     }

@@ -8,14 +8,24 @@ public enum TopicDomain: String, Hashable, Sendable, CaseIterable {
 
 /// The full name of a topic: `persistent://tenant/namespace/topic`, or of one partition of it (`…-partition-3`).
 public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible {
+  private struct Parts {
+    let domain: TopicDomain
+    let namespace: NamespaceName
+    let localName: String
+    let partition: Int?
+  }
+
+  /// A name is kept in many places, and passed on often.
+  @Boxed private var parts: Parts
+
   /// Whether messages are stored.
-  public let domain: TopicDomain
+  public var domain: TopicDomain { parts.domain }
   /// The namespace whose policies hold for the topic.
-  public let namespace: NamespaceName
+  public var namespace: NamespaceName { parts.namespace }
   /// The name within its namespace, with the partition suffix if there is one.
-  public let localName: String
+  public var localName: String { parts.localName }
   /// The partition this name stands for, 0 and up; nil for a topic that is not a partition.
-  public let partition: Int?
+  public var partition: Int? { parts.partition }
 
   static let partitionSuffix = "-partition-"
   static let maximumLocalNameBytes = 1024
@@ -68,10 +78,8 @@ public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible
   }
 
   private init(unchecked domain: TopicDomain, _ namespace: NamespaceName, _ localName: String) {
-    self.domain = domain
-    self.namespace = namespace
-    self.localName = localName
-    self.partition = Self.partitionIndex(of: localName)
+    _parts = Boxed(
+      Parts(domain: domain, namespace: namespace, localName: localName, partition: Self.partitionIndex(of: localName)))
   }
 
   /// Whether messages of the topic are stored.
@@ -128,7 +136,10 @@ public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible
 
   /// `tenant/namespace/domain/encoded topic`: the topic's part of every metadata key that concerns it, and the name
   /// its log is kept under.
-  public var storagePath: String { "\(namespace)/\(domain.rawValue)/\(encodedLocalName)" }
+  public var storagePath: String {
+    // Joined, it has no room to spare: each loaded topic keeps it.
+    [namespace.description, domain.rawValue, encodedLocalName].joined(separator: "/")
+  }
 
   /// `domain://tenant/namespace/topic`.
   public var description: String { "\(domain.rawValue)://\(namespace)/\(localName)" }

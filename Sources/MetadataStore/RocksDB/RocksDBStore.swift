@@ -40,7 +40,8 @@ public final class RocksDBStore: MetadataStore {
   ) async throws -> RocksDBStore {
     var options = RocksOptions()
     options.sharedBallast = sharedBallast
-    options.writeBufferSize = 8 << 20
+    // Thousands of records fit. A larger table would keep what idle topics wrote long ago in memory.
+    options.writeBufferSize = 1 << 20
     options.blockCacheSize = 32 << 20
     return try await open(path: path, options: options, logger: logger)
   }

@@ -120,6 +120,8 @@ package struct SharedDispatcher: Sendable {
   }
 
   /// An entry of ``deliverableReplays(max:)`` that was read again.
+  // Not inlined for the same reason as `SingleActiveDispatcher.offer`.
+  @inline(never)
   mutating func offerReplay(_ entry: EntryDescription) -> DispatchDecision {
     guard let item = replay.item(at: entry.position) else { return .drop }
     var entry = entry

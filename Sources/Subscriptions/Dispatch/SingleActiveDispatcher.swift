@@ -89,7 +89,8 @@ struct SingleActiveDispatcher: Sendable {
   }
 
   /// The next entry of the log, with `messages` messages: a batch may take more permits than there are.
-  @inline(__always)
+  // Inlined, each answer would end the access to the subscription's box by itself, and that access would allocate.
+  @inline(never)
   mutating func offer(messages: Int) -> DispatchDecision {
     guard let activeIndex, heldUntil == nil else { return .hold }
     return members.withUnsafeMutableBufferPointer { members in

@@ -1,11 +1,12 @@
+import Bytes
 import Catalog
 import EventLoops
 
 /// A dispatch rate in force, of a topic or of a subscription. Confined to the topic's loop.
 package final class DispatchLimiter {
-  private var rate: DispatchRate?
+  @Rare private var rate: DispatchRate?
   private var published = (messages: 0.0, bytes: 0.0)
-  package private(set) var limit: RateLimit?
+  @Rare package private(set) var limit: RateLimit?
   /// Whether there is a limit, without a copy of it.
   fileprivate private(set) var isActive = false
   /// Looked at for every entry.
@@ -17,10 +18,17 @@ package final class DispatchLimiter {
   /// - Returns: whether it is another one than before.
   @discardableResult
   package func apply(_ rate: DispatchRate?) -> Bool {
+    let rate = rate?.isLimit == true ? rate : nil
     guard rate != self.rate else { return false }
     self.rate = rate
     make()
     return true
+  }
+
+  /// The same for a limiter that is only made when there is something to limit.
+  package static func apply(_ rate: DispatchRate?, to limiter: inout DispatchLimiter?) -> Bool {
+    if limiter == nil, rate?.isLimit == true { limiter = DispatchLimiter() }
+    return limiter?.apply(rate) ?? false
   }
 
   /// Says what is published to the topic in a second: some limits are relative to it.
@@ -36,7 +44,6 @@ package final class DispatchLimiter {
 
   private func make() {
     limit = rate.map { RateLimit($0, publishedPerSecond: published, now: .now()) }
-    if limit?.isUnlimited == true { limit = nil }
     isActive = limit != nil
     isOverdrawn = false
   }
@@ -64,29 +71,40 @@ package struct DispatchLimits {
   }
 
   package var topic: DispatchLimiter?
-  package let own = DispatchLimiter()
-  package private(set) var counters = Counters()
+  /// Made when the subscription gets a rate.
+  package private(set) var own: DispatchLimiter?
+  @Rare private var waits: Counters?
+
+  package private(set) var counters: Counters {
+    get { waits ?? Counters() }
+    set { waits = newValue }
+  }
 
   /// Whether something is limited at all.
-  package var isActive: Bool { own.isActive || topic?.isActive == true }
-  package var isOverdrawn: Bool { own.isOverdrawn || topic?.isOverdrawn == true }
+  package var isActive: Bool { own?.isActive == true || topic?.isActive == true }
+  package var isOverdrawn: Bool { own?.isOverdrawn == true || topic?.isOverdrawn == true }
+
+  /// Puts the subscription's own rate into force; nil for none.
+  /// - Returns: whether it is another one than before.
+  @discardableResult
+  package mutating func apply(own rate: DispatchRate?) -> Bool { DispatchLimiter.apply(rate, to: &own) }
 
   package func take(messages: Int, bytes: Int) {
     let now = NIODeadline.now()
-    own.take(messages: messages, bytes: bytes, now: now)
+    own?.take(messages: messages, bytes: bytes, now: now)
     topic?.take(messages: messages, bytes: bytes, now: now)
   }
 
   /// How long nothing may be delivered; zero if something may. A wait is counted.
   package mutating func wait(now: NIODeadline) -> TimeAmount {
-    let (byTopic, bySubscription) = (topic?.wait(now: now) ?? .zero, own.wait(now: now))
+    let (byTopic, bySubscription) = (topic?.wait(now: now) ?? .zero, own?.wait(now: now) ?? .zero)
     if byTopic > .zero {
       if topic?.limit?.messages?.isOverdrawn == true { counters.messagesByTopic += 1 }
       if topic?.limit?.bytes?.isOverdrawn == true { counters.bytesByTopic += 1 }
     }
     if bySubscription > .zero {
-      if own.limit?.messages?.isOverdrawn == true { counters.messagesBySubscription += 1 }
-      if own.limit?.bytes?.isOverdrawn == true { counters.bytesBySubscription += 1 }
+      if own?.limit?.messages?.isOverdrawn == true { counters.messagesBySubscription += 1 }
+      if own?.limit?.bytes?.isOverdrawn == true { counters.bytesBySubscription += 1 }
     }
     return max(byTopic, bySubscription)
   }

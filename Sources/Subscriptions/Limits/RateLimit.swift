@@ -54,3 +54,13 @@ extension RateLimit {
       bytes: total(Double(rate.dispatchThrottlingRateInByte), published.bytes), period: period, now: now)
   }
 }
+
+extension PublishRate {
+  /// Whether it limits anything.
+  package var isLimit: Bool { publishThrottlingRateInMsg > 0 || publishThrottlingRateInByte > 0 }
+}
+
+extension DispatchRate {
+  /// Whether it limits anything.
+  var isLimit: Bool { dispatchThrottlingRateInMsg > 0 || dispatchThrottlingRateInByte > 0 }
+}

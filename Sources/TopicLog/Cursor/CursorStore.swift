@@ -20,7 +20,7 @@ final class CursorStore: @unchecked Sendable {
   private var writer: SegmentWriter?
   private var openedAt = NIODeadline.now()
   /// The ledger that the record names.
-  private var listedLedger: Int64?
+  @Rare private var listedLedger: Int64?
   private(set) var lastEntry: Int64 = -1
   private(set) var lastSwitchMs: Int64 = 0
 
@@ -28,8 +28,8 @@ final class CursorStore: @unchecked Sendable {
     self.cursor = cursor
     self.log = log
     self.version = version
-    self.listedLedger = ledger
     self.createdAtMs = createdAtMs
+    listedLedger = ledger
   }
 
   /// The ledger that holds the newest state, or -1.

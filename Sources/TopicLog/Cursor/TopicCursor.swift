@@ -8,13 +8,15 @@ public final class TopicCursor: @unchecked Sendable {
   /// The cursor's name.
   public let name: String
   /// Whether the state survives the log.
-  public let isDurable: Bool
+  public var isDurable: Bool { store != nil }
   /// The log.
   public let log: TopicLog
   /// Where the cursor's user reads next, if it says so: entries before it leave the tail cache early.
   public var readPosition = Position.earliest
   /// Whether somebody reads through it. The tail cache does not wait for a cursor that is not active.
   public var isActive = true
+  private var isSaveScheduled = false
+  private var isStopped = false
 
   /// Called with the last entry of what is about to be trimmed, before it counts as acknowledged: only for a cursor that
   /// is not durable, since the others hold back what they need.
@@ -27,15 +29,12 @@ public final class TopicCursor: @unchecked Sendable {
   }
   private var savedGeneration: UInt64
   private var savedMarkDelete: Position
-  private var isSaveScheduled = false
-  private var isStopped = false
 
   init(name: String, log: TopicLog, state: CursorState, store: CursorStore?) {
     self.name = name
     self.log = log
     self.state = state
     self.store = store
-    self.isDurable = store != nil
     self.savedGeneration = state.generation
     self.savedMarkDelete = state.markDelete
   }

@@ -331,7 +331,8 @@ extension TopicLog {
         inFlightBytes = 0
         perform(
           pipeline.failedLedgerClosed(
-            error: .noWritableLedger(topic: name, reason: "one new ledger after the other failed: \(writerFailure)")))
+            error: .noWritableLedger(
+              topic: name, reason: "one new ledger after the other failed: \(writerFailure ?? "")")))
         if pending.isEmpty { resumeDrainWaiters() }
         return
       } catch {

@@ -47,14 +47,10 @@ public final class TopicLog: @unchecked Sendable {
   /// The loop on which the log lives.
   public let eventLoop: any EventLoop
   /// How the log works. Policies that change are set here, on the loop.
-  public var configuration: TopicLogConfiguration {
-    get { sharedConfiguration.value }
-    _modify { yield &sharedConfiguration.value }
-  }
-  private var sharedConfiguration: Boxed<TopicLogConfiguration>
+  @Boxed public var configuration: TopicLogConfiguration
   private static let configurations = LastBox<TopicLogConfiguration>()
   /// Nothing at or behind this position is trimmed, whatever the cursors say; nil: no such limit.
-  public var trimFloor: Position?
+  @Rare public var trimFloor: Position?
   /// Makes the header of the first entry of each ledger out of its own: what tells whose ledger it is.
   public var firstHeader: ((ByteBuffer) -> ByteBuffer)?
   /// Called once, on the loop, when the log ends other than by `close`, `terminate` or `delete`: open it again elsewhere.
@@ -72,7 +68,7 @@ public final class TopicLog: @unchecked Sendable {
   var epoch: Int64 = 0
   var recordVersion: MetadataVersion?
   var createdAtMs: Int64 = 0
-  var terminatedAt: Position?
+  @Rare var terminatedAt: Position?
   var isDeleting = false
   /// Properties of the topic's record.
   public internal(set) var properties: [String: String] = [:]
@@ -91,6 +87,7 @@ public final class TopicLog: @unchecked Sendable {
   var writerCallback: ((Result<Int64, LedgerError>) -> Void)?
   /// Whether the writer has got no entry yet.
   var isWriterNew = false
+  var isNotificationScheduled = false
   var inFlightBytes: Int64 = 0
   /// Full ledgers that are being closed.
   var retiring: [Int64: SegmentWriter] = [:]
@@ -99,7 +96,6 @@ public final class TopicLog: @unchecked Sendable {
   var prepareAgainAt = NIODeadline.uptimeNanoseconds(0)
   var drainWaiters: [CheckedContinuation<Void, Never>] = []
   var batchTime = NIODeadline.uptimeNanoseconds(0)
-  var isNotificationScheduled = false
   var listeners: [(id: ListenerID, call: () -> Void)] = []
   var nextListenerID: UInt64 = 1
 
@@ -132,9 +128,9 @@ public final class TopicLog: @unchecked Sendable {
   var lastLedgerCreatedMs: Int64 = 0
   var lastLedgerFailureMs: Int64 = 0
   /// Why the last attempt to make a ledger failed; nil once one was made. On the loop.
-  public internal(set) var ledgerFailure: String?
+  @Rare public internal(set) var ledgerFailure: String?
   /// What the last ledger failed with that was written to.
-  var writerFailure = ""
+  @Rare var writerFailure: String?
 
   init(
     name: String, provider: any LedgerProvider, metadata: any MetadataStore, configuration: TopicLogConfiguration,
@@ -143,7 +139,7 @@ public final class TopicLog: @unchecked Sendable {
     self.name = name
     self.provider = provider
     self.metadata = metadata
-    self.sharedConfiguration = Self.configurations.box(configuration)
+    _configuration = Self.configurations.box(configuration)
     self.cacheBudget = cache
     self.eventLoop = eventLoop
     self.logger = logger
@@ -248,11 +244,12 @@ public final class TopicLog: @unchecked Sendable {
   // MARK: Listeners
 
   /// Calls `listener` on the loop once for each batch of confirmed appends.
+  /// The log keeps it until it is removed, or the log ends.
   public func addAppendListener(_ listener: @escaping () -> Void) -> ListenerID {
     eventLoop.assertInEventLoop()
     let id = ListenerID(rawValue: nextListenerID)
     nextListenerID += 1
-    listeners.append((id, listener))
+    if endReason == nil { listeners.append((id, listener)) }
     return id
   }
 

@@ -1,5 +1,5 @@
 /// Why an operation on a topic's log or cursor failed.
-public enum TopicLogError: Error, Equatable, Sendable, CustomStringConvertible {
+public indirect enum TopicLogError: Error, Equatable, Sendable, CustomStringConvertible {
   /// Another broker took the topic over. This log is closed for good; clients must look the topic up again.
   case fenced(topic: String)
   /// The log was closed, or is being closed.

@@ -1,3 +1,5 @@
+import Bytes
+
 /// What a cursor has acknowledged: a position up to which everything is, the entries beyond it, and parts of batches.
 ///
 /// Every question that depends on which entries exist takes the log's chain. Acknowledging an entry that does not exist,
@@ -5,8 +7,8 @@
 struct CursorState: Sendable {
   /// Everything up to here is acknowledged.
   private(set) var markDelete: Position
-  private(set) var acknowledged = AcknowledgedEntries()
-  private(set) var partial = PartialBatches()
+  @Boxed private(set) var acknowledged: AcknowledgedEntries
+  @Boxed private(set) var partial: PartialBatches
   /// Properties saved with the position.
   private(set) var properties: [String: Int64]
   /// An opaque snapshot saved with the position.
@@ -16,10 +18,14 @@ struct CursorState: Sendable {
   /// Entries acknowledged since the state was made.
   private(set) var acknowledgedCounter: Int64 = 0
 
+  /// Cursors that were only acknowledged in order share these.
+  private static let noHoles = (Boxed(AcknowledgedEntries()), Boxed(PartialBatches()))
+
   /// A state where everything up to `markDelete` is acknowledged.
   init(markDelete: Position, properties: [String: Int64] = [:]) {
     self.markDelete = markDelete
     self.properties = properties
+    (_acknowledged, _partial) = Self.noHoles
   }
 
   /// A state that starts as asked.

@@ -1,3 +1,4 @@
+import Bytes
 import Subscriptions
 import Catalog
 import EventLoops
@@ -15,11 +16,12 @@ struct SubscribeThrottle: Sendable {
   /// Consumers remembered before those that have not tried lately are forgotten.
   private static let maximumConsumers = 10_000
 
-  private(set) var rate: SubscribeRate?
+  @Rare private(set) var rate: SubscribeRate?
   private var buckets: [Consumer: TokenBucket] = [:]
 
   /// Puts a rate into force; nil for none.
   mutating func apply(_ rate: SubscribeRate?) {
+    let rate = rate.flatMap { $0.subscribeThrottlingRatePerConsumer > 0 ? $0 : nil }
     guard rate != self.rate else { return }
     self.rate = rate
     buckets = [:]
@@ -27,7 +29,7 @@ struct SubscribeThrottle: Sendable {
 
   /// Whether the consumer may subscribe now; counted if it may.
   mutating func admit(_ consumer: Consumer, now: NIODeadline) -> Bool {
-    guard let rate, rate.subscribeThrottlingRatePerConsumer > 0 else { return true }
+    guard let rate else { return true }
     let limit = Double(rate.subscribeThrottlingRatePerConsumer)
     if buckets.count >= Self.maximumConsumers { forgetIdle(now: now) }
     var bucket =

@@ -55,7 +55,7 @@ extension Topic {
     listener = nil
     onInactive = nil
     onUnusable = nil
-    publishThrottle.release()
+    publishThrottle?.release()
     for producer in producers.values { disconnect(producer) }
     for subscription in subscriptions.values { subscription.close(reason) }
     subscriptions = [:]

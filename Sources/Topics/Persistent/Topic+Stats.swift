@@ -41,7 +41,7 @@ extension Topic {
       stats.oldestBacklogMessageAgeSeconds = oldestBacklog.ageSeconds
       stats.oldestBacklogMessageSubscriptionName = oldestBacklog.cursor
     }
-    stats.publishRateLimitedTimes = publishThrottle.times
+    stats.publishRateLimitedTimes = publishThrottle?.times ?? 0
     stats.waitingPublishers = admission.waitingCount
     stats.deduplicationStatus = policies.isDeduplicationEnabled ? "Enabled" : "Disabled"
     stats.topicEpoch = admission.topicEpoch

@@ -153,9 +153,9 @@ extension Topic {
         }
       }
       let subscription = Subscription.makeNonDurable(
-        topic: topic.name.description, name: spec.subscription, log: topic.log, start: start,
-        partitionIndex: topic.name.partition ?? -1, configuration: topic.subscriptionLimits(),
-        properties: spec.properties, wallClockMs: { WallClock.nowMs() }, logger: topic.log.logger)
+        topic: topic.name, name: spec.subscription, log: topic.log, start: start,
+        configuration: topic.subscriptionLimits(),
+        properties: spec.properties, wallClockMs: { WallClock.nowMs() })
       topic.subscriptions[spec.subscription] = subscription
       topic.limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }
@@ -205,9 +205,8 @@ extension Topic {
     let result: Result<Subscription, any Error>
     do {
       let subscription = try await Subscription.open(
-        topic: self.name.description, name: name, log: log, initial: initial,
-        partitionIndex: self.name.partition ?? -1, configuration: limits, properties: properties,
-        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() }, logger: log.logger)
+        topic: self.name, name: name, log: log, initial: initial, configuration: limits, properties: properties,
+        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() })
       result = .success(subscription)
     } catch {
       result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
@@ -230,10 +229,9 @@ extension Topic {
   func restoreSubscription(_ name: String, _ cursor: TopicCursor) {
     eventLoop.assertInEventLoop()
     let subscription = Subscription(
-      topic: self.name.description, name: name, log: log, cursor: cursor, partitionIndex: self.name.partition ?? -1,
+      topic: self.name, name: name, log: log, cursor: cursor,
       configuration: subscriptionLimits(), properties: SubscriptionProperties.decode(cursor.attachment ?? []),
-      isReplicated: cursor.properties[Subscription.replicatedProperty] == 1, wallClockMs: { WallClock.nowMs() },
-      logger: log.logger)
+      isReplicated: cursor.properties[Subscription.replicatedProperty] == 1, wallClockMs: { WallClock.nowMs() })
     subscriptions[name] = subscription
     if lifecycle.isTerminated { subscription.topicTerminated() }
   }
@@ -258,9 +256,12 @@ extension Topic {
 
   /// Puts changed limits into force.
   func applyLimits() {
-    publishThrottle.apply(policies.applied.publishRate)
+    if publishThrottle == nil, policies.applied.publishRate.isLimit {
+      publishThrottle = PublishThrottle(eventLoop: eventLoop)
+    }
+    publishThrottle?.apply(policies.applied.publishRate)
     subscribeThrottle.apply(policies.applied.subscribeRate)
-    let isNewRate = dispatchLimiter.apply(policies.applied.dispatchRate)
+    let isNewRate = DispatchLimiter.apply(policies.applied.dispatchRate, to: &dispatchLimiter)
     for subscription in subscriptions.values {
       subscription.apply(subscriptionLimits())
       limitDispatch(of: subscription)
@@ -273,7 +274,7 @@ extension Topic {
     subscription.limits.topic = dispatchLimiter
     let rate =
       policies.applied.dispatchRateBySubscription[subscription.name] ?? policies.applied.subscriptionDispatchRate
-    if subscription.limits.own.apply(rate) { subscription.limitsChanged() }
+    if subscription.limits.apply(own: rate) { subscription.limitsChanged() }
   }
 
   /// The subscription `name`; throws ``BrokerError`` (`subscriptionNotFound`).

@@ -30,7 +30,7 @@ public final class Topic: @unchecked Sendable {
   /// The region this broker serves.
   public var localCluster: String { configuration.clusterName }
   /// Which life of the region it is.
-  public let incarnation: UInt64
+  public var incarnation: UInt64 { sharedConfiguration.value.incarnation }
   /// What the namespace and the topic set.
   public internal(set) var policies: EffectivePolicies {
     get { sharedPolicies.value }
@@ -65,7 +65,8 @@ public final class Topic: @unchecked Sendable {
   var snapshot = SnapshotSchedule()
 
   var producers: [ProducerAdmission.ID: TopicProducer] = [:] { didSet { wakeMaintenance() } }
-  var admission: ProducerAdmission
+  @Boxed var admission: ProducerAdmission
+  private static let admissions = LastBox<ProducerAdmission>()
   var nextProducerID: ProducerAdmission.ID = 1
   /// The open streams of other regions.
   var streams: [OriginKey: TopicProducer] = [:]
@@ -88,12 +89,13 @@ public final class Topic: @unchecked Sendable {
   package var lastUseMs: Int64
   /// The quotas that the backlog exceeds, and what is to happen.
   var exceededQuotas: [String: BacklogQuota.Policy] = [:]
-  var oldestBacklog: (ageSeconds: Int64, cursor: String)?
-  let publishThrottle: PublishThrottle
-  let dispatchLimiter = DispatchLimiter()
+  @Rare var oldestBacklog: (ageSeconds: Int64, cursor: String)?
+  // Both are made when the topic gets such a rate.
+  var publishThrottle: PublishThrottle?
+  var dispatchLimiter: DispatchLimiter?
   var subscribeThrottle = SubscribeThrottle()
   package var maintenance = MaintenanceSchedule()
-  var maintenanceTask: Scheduled<Void>?
+  @Rare var maintenanceTask: Scheduled<Void>?
   var listener: TopicLog.ListenerID?
   /// Set by the service: the topic cannot go on by itself and must be closed, and loaded again when it is asked for.
   package var onUnusable: ((Topic, BrokerError) -> Void)?
@@ -109,7 +111,6 @@ public final class Topic: @unchecked Sendable {
     self.name = name
     self.eventLoop = log.eventLoop
     self.log = log
-    self.publishThrottle = PublishThrottle(eventLoop: log.eventLoop)
     self.progressCursor = progressCursor
     self.progress = progress
     self.progressPosition = progressPosition
@@ -117,11 +118,10 @@ public final class Topic: @unchecked Sendable {
     self.sharedPolicies = policies
     self.sharedConfiguration = configuration
     self.schemas = schemas
-    self.incarnation = configuration.value.incarnation
     self.createdAtMs = createdAtMs
     self.lastUseMs = WallClock.nowMs()
-    self.admission = ProducerAdmission(
-      maximumProducers: policies.value.applied.maxProducersPerTopic, topicEpoch: topicEpoch)
+    _admission = Self.admissions.box(
+      ProducerAdmission(maximumProducers: policies.value.applied.maxProducersPerTopic, topicEpoch: topicEpoch))
   }
 
   /// Those that promise to keep their place. A reader's is its own business: whatever acts on subscriptions by itself, or
@@ -151,7 +151,7 @@ public final class Topic: @unchecked Sendable {
   package func start(replicatorFactory: (any TopicReplicatorFactory)?) {
     eventLoop.assertInEventLoop()
     replicators.factory = replicatorFactory
-    listener = log.addAppendListener { [weak self] in self?.entriesAppended() }
+    listener = log.addAppendListener { self.entriesAppended() }
     log.onFailure = { [weak self] error in
       guard let self, state != .closed else { return }
       onUnusable?(self, BrokerError(.notReady, "\(error)"))

@@ -7,7 +7,7 @@ import Queues
 ///
 /// Events in, decisions out; the topic carries them out. Replicators never come here: nothing that is meant for
 /// applications may stop a stream between regions.
-package struct ProducerAdmission: Sendable {
+package struct ProducerAdmission: Equatable, Sendable {
   /// What the topic calls a producer; never used twice.
   package typealias ID = UInt64
 
@@ -15,7 +15,7 @@ package struct ProducerAdmission: Sendable {
     case shared, exclusive, waitForExclusive, exclusiveWithFencing
   }
 
-  struct Request: Sendable {
+  struct Request: Equatable, Sendable {
     var id: ID
     var name: String
     var mode: AccessMode
@@ -44,7 +44,7 @@ package struct ProducerAdmission: Sendable {
     var topicEpoch: Int64
   }
 
-  private struct Admitted: Sendable {
+  private struct Admitted: Equatable, Sendable {
     var id: ID
     var name: String
     var epoch: UInt64

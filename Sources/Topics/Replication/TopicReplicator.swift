@@ -4,7 +4,7 @@ import EventLoops
 import TopicLog
 
 /// Makes the replicators that topics host; set on the broker before it starts.
-public protocol TopicReplicatorFactory: Sendable {
+public protocol TopicReplicatorFactory: AnyObject, Sendable {
   /// Properties of a replicator's new cursor, if the topic has no entry that an earlier replicator may have sent.
   var cursorProperties: [String: Int64] { get }
   /// A replicator of `topic` towards `remoteCluster`, reading behind `cursor`. Called on the topic's loop; the topic

@@ -131,9 +131,9 @@ extension Topic {
 
   private func sampleRates(nowMs: Int64) {
     rates.sample(counters, nowMs: nowMs)
-    dispatchLimiter.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
+    dispatchLimiter?.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
     for subscription in subscriptions.values {
-      subscription.limits.own.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
+      subscription.limits.own?.published(messages: rates.messagesPerSecond, bytes: rates.bytesPerSecond)
     }
     for producer in producers.values { producer.rates.sample(producer.counters, nowMs: nowMs) }
     for (cluster, replication) in inbound {

@@ -94,7 +94,7 @@ import TopicLog
         let limiter = DispatchLimiter(shared)
         first.limits.topic = limiter
         second.limits.topic = limiter
-        first.limits.own.apply(DispatchRate(dispatchThrottlingRateInMsg: 200))
+        first.limits.apply(own: DispatchRate(dispatchThrottlingRateInMsg: 200))
       }
       try await harness.append(0..<260)
       let start = NIODeadline.now()

@@ -1,3 +1,5 @@
+import Catalog
+
 @testable import Subscriptions
 import Bytes
 import EventLoops
@@ -63,17 +65,16 @@ final class SubscriptionHarness: Sendable {
   ) async throws -> Subscription {
     let clock = clockMs
     return try await Subscription.open(
-      topic: "persistent://public/default/t", name: name, log: log, initial: initial, configuration: configuration,
-      properties: properties, isReplicated: isReplicated, wallClockMs: { clock.withLockedValue { $0 } },
-      logger: Self.logger)
+      topic: TopicName("t"), name: name, log: log, initial: initial, configuration: configuration,
+      properties: properties, isReplicated: isReplicated, wallClockMs: { clock.withLockedValue { $0 } })
   }
 
   func reader(_ start: InitialPosition) async throws -> Subscription {
     let clock = clockMs
     return try await on { [log] in
-      Subscription.makeNonDurable(
-        topic: "persistent://public/default/t", name: "reader", log: log, start: start,
-        wallClockMs: { clock.withLockedValue { $0 } }, logger: Self.logger)
+      try Subscription.makeNonDurable(
+        topic: TopicName("t"), name: "reader", log: log, start: start,
+        wallClockMs: { clock.withLockedValue { $0 } })
     }
   }
 

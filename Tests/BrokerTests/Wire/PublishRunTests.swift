@@ -36,6 +36,24 @@ import Testing
     }
   }
 
+  @Test func aTopicThatIsUnloadedIsFreedWithItsSubscriptionAndItsLog() async throws {
+    try await TestRegion.with { region in
+      let client = try await region.connect()
+      try await client.subscribe(topic, "s")
+      let name = try TopicName(topic)
+      weak var loaded: Topic?
+      weak var subscription: AnyObject?
+      weak var log: AnyObject?
+      loaded = region.broker.loadedTopic(name)
+      subscription = try await loaded?.existingSubscription("s")
+      log = loaded?.log
+      #expect(subscription != nil && log != nil)
+      try await client.close()
+      try await region.broker.unloadTopic(name)
+      await eventually { loaded == nil && subscription == nil && log == nil }
+    }
+  }
+
   @Test func aTopicWithoutTrafficHasNoTimerAndAMessageWakesIt() async throws {
     try await TestRegion.with { region in
       let client = try await region.connect()

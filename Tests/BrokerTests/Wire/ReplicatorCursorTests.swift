@@ -44,7 +44,7 @@ import TopicLog
 }
 
 /// Replicators that never send anything.
-private struct IdleReplicators: TopicReplicatorFactory {
+private final class IdleReplicators: TopicReplicatorFactory {
   let cursorProperties: [String: Int64] = ["new": 1]
 
   func makeReplicator(topic: Topic, remoteCluster: String, cursor: TopicCursor) -> any TopicReplicator {
