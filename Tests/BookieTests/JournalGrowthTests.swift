@@ -1,3 +1,4 @@
+import Glibc
 import TestSupport
 import Testing
 
@@ -24,5 +25,53 @@ struct JournalGrowthTests {
     #expect(try seen.size() == first)
     try file.reserve(record << 10)
     #expect(try (seen.size() - first) >> 10 == expected)
+  }
+
+  /// One journal whose file is full of records, the last of which was just answered.
+  private func filled() throws -> (rig: StorageRig, size: () -> Int) {
+    let rig = try StorageRig { $0.journalDirectories = ["/j"] }
+    for entry in 0..<4 { #expect(rig.addNow(1, Int64(entry)) == .ok) }
+    return (rig, { rig.disk.bytes("/j/" + JournalFormat.fileName(first: 1)).count - JournalFormat.headerSize })
+  }
+
+  @Test("In a pause, so that the next add costs one write and one sync")
+  func growsInAPause() throws {
+    let (rig, size) = try filled()
+    #expect(size() == 16 << 10)
+    rig.pass(JournalWriter.growthDelay)
+    #expect(size() == 32 << 10)
+    let before = rig.disk.operations
+    #expect(rig.addNow(1, 4) == .ok)
+    #expect(rig.disk.operations - before == 2)
+  }
+
+  @Test("Without a pause, when the room is needed")
+  func growsWhenNeeded() throws {
+    let (rig, size) = try filled()
+    #expect(rig.addNow(1, 4) == .ok)
+    rig.pass(JournalWriter.growthDelay)
+    #expect(size() == 32 << 10)
+  }
+
+  @Test("A full disk in the pause harms nobody, and is not tried again and again")
+  func fullDiskInAPause() throws {
+    let (rig, _) = try filled()
+    rig.disk.fault = { _, _ in ENOSPC }
+    let before = rig.disk.operations
+    for _ in 0..<3 { rig.pass(JournalWriter.growthDelay) }
+    #expect(rig.disk.operations - before == 1)
+    rig.disk.fault = nil
+    #expect(rig.addNow(1, 4) == .ok)
+    #expect(rig.reports.isEmpty)
+  }
+
+  @Test("A sync that fails in the pause ends the journal")
+  func failedSyncInAPause() throws {
+    let (rig, _) = try filled()
+    rig.disk.fault = { action, _ in action == "Syncing" ? EIO : nil }
+    rig.pass(JournalWriter.growthDelay)
+    #expect(rig.reports.count == 1)
+    rig.disk.fault = nil
+    #expect(rig.addNow(1, 4) != .ok)
   }
 }

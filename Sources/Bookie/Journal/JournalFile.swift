@@ -86,9 +86,12 @@ struct JournalFile {
     offset == JournalFormat.headerSize || offset + size <= limit
   }
 
+  /// Whether a record of `size` bytes would have to wait for the file to grow.
+  func lacksRoom(for size: Int) -> Bool { offset + size > allocated }
+
   /// Makes sure that there is space for a record of `size` bytes. Nothing is lost if there is not.
   mutating func reserve(_ size: Int) throws(BookieError) {
-    guard offset + size > allocated else { return }
+    guard lacksRoom(for: size) else { return }
     let step = min(max(Self.recordsAhead * size, growth.lowerBound), growth.upperBound)
     let goal = max(offset + size, allocated + JournalFormat.aligned(step))
     guard size >= Self.largeRecord, file.allocate(allocated..<goal) else { return try extend(to: goal) }

@@ -28,6 +28,8 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   private let markerDelay: TimeAmount
   /// When the last record was synced, if it has no marker behind it and is none.
   private var unmarkedSince: NIODeadline?
+  /// Set while the file has no room for another record like the last one.
+  private var growth: (record: Int, due: NIODeadline)?
 
   init(journal: Journal, file: JournalFile) {
     self.journal = journal
@@ -54,6 +56,11 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
         if unmarkedSince != nil, journal.state.withLockedValue({ $0.endsWithMarker }) { mark() }
         return .ended
       }
+      if let growth {
+        guard growth.due <= environment.now() else { return .wait(until: growth.due) }
+        grow(for: growth.record)
+        break
+      }
       guard let unmarkedSince, markerDelay > .zero else { return .wait(until: nil) }
       let due = unmarkedSince + markerDelay
       guard due <= environment.now() else { return .wait(until: due) }
@@ -69,8 +76,24 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   /// How many times the size that is enough a group may have; a busy journal keeps a buffer for as much.
   private static let mostGroups = 4
 
+  /// Between a sync and the growth of the file: the receipts go out first, also where they need the same processor.
+  static let growthDelay = TimeAmount.microseconds(200)
+
   private static func bufferSize(_ configuration: BookieConfiguration) -> Int {
     JournalFormat.recordSize(payload: configuration.journalMaxGroupBytes) + JournalFormat.alignment
+  }
+
+  /// Uses a pause for what the next record would have to wait for.
+  private func grow(for record: Int) {
+    growth = nil
+    do throws(BookieError) {
+      try file.reserve(record)
+    } catch {
+      // A record that finds no room is refused when it comes.
+      guard !error.isOutOfSpace else { return }
+      hasFailed = true
+      journal.failed(error)
+    }
   }
 
   /// Puts a marker behind the last record. Nobody waits for it.
@@ -172,6 +195,8 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
       return .failed(error)
     }
     sequence += 1
+    let mustGrow = file.lacksRoom(for: size) && file.fits(size, limit: journal.configuration.journalMaxFileSize)
+    growth = mustGrow ? (size, environment.now() + Self.growthDelay) : nil
     // A marker means that the journal is idle.
     if buffer.bytes.count > (isMarker ? 1 : Self.mostGroups) * Self.bufferSize(journal.configuration) {
       buffer = AlignedBuffer(capacity: Self.bufferSize(journal.configuration))
