@@ -9,9 +9,9 @@
 #include <string.h>
 
 #if defined(__x86_64__)
-#include <nmmintrin.h>
-#include <wmmintrin.h>
+#include <immintrin.h>
 #define HARDWARE __attribute__((target("sse4.2,pclmul")))
+#define VECTORS __attribute__((target("sse4.2,pclmul,avx512f,vpclmulqdq")))
 #elif defined(__aarch64__)
 #include <arm_acle.h>
 #if defined(__linux__)
@@ -25,6 +25,8 @@
 #define MAXIMUM_STREAM_WORDS 512
 // Below this, joining three streams costs more than it saves.
 #define MINIMUM_STREAM_WORDS 8
+// Below this many bytes, three streams are as quick as vectors.
+#define MINIMUM_VECTOR_BYTES 1024
 // The product of two reflected registers by carry-less multiplication, fed to the CRC instruction, comes out
 // multiplied by x^33; the constants for that path are divided by it. x has order 2^31 - 1 here.
 #define PRODUCT_EXCESS 33
@@ -142,7 +144,47 @@ HARDWARE static uint32_t checksum_hardware(uint32_t crc, const void *data, size_
 
 #endif
 
+#if defined(VECTORS)
+
+// What moves the first and the second word of every 16 bytes forward by `bytes`.
+VECTORS static inline __m512i distance(size_t bytes) {
+  return _mm512_broadcast_i32x4(_mm_set_epi64x(stream_constants[bytes / 8], stream_constants[bytes / 8 + 1]));
+}
+
+// 64 bytes that leave the same remainder as `earlier`, lying the distance `by` before `later`, and `later` together.
+VECTORS static inline __m512i fold(__m512i earlier, __m512i by, __m512i later) {
+  __m512i first = _mm512_clmulepi64_epi128(earlier, by, 0x00);
+  __m512i second = _mm512_clmulepi64_epi128(earlier, by, 0x11);
+  return _mm512_ternarylogic_epi64(first, second, later, 0x96);  // all three, exclusive-or
+}
+
+// Folds the message into 64 bytes, four vectors side by side, and leaves those and the odd end to the CRC instruction.
+VECTORS static uint32_t checksum_vectors(uint32_t crc, const void *data, size_t length) {
+  if (length < MINIMUM_VECTOR_BYTES) return checksum_hardware(crc, data, length);
+  const uint8_t *bytes = data;
+  __m512i a = _mm512_loadu_si512(bytes), b = _mm512_loadu_si512(bytes + 64);
+  __m512i c = _mm512_loadu_si512(bytes + 128), d = _mm512_loadu_si512(bytes + 192);
+  a = _mm512_xor_si512(a, _mm512_zextsi128_si512(_mm_cvtsi32_si128((int)~crc)));
+  const __m512i round = distance(256), step = distance(64);
+  for (bytes += 256, length -= 256; length >= 256; bytes += 256, length -= 256) {
+    a = fold(a, round, _mm512_loadu_si512(bytes));
+    b = fold(b, round, _mm512_loadu_si512(bytes + 64));
+    c = fold(c, round, _mm512_loadu_si512(bytes + 128));
+    d = fold(d, round, _mm512_loadu_si512(bytes + 192));
+  }
+  a = fold(fold(a, step, b), distance(128), fold(c, step, d));
+  for (; length >= 64; bytes += 64, length -= 64) a = fold(a, step, _mm512_loadu_si512(bytes));
+  uint64_t words[8];
+  _mm512_storeu_si512(words, a);
+  crc = 0;
+  for (int i = 0; i < 8; i++) crc = STEP64(crc, words[i]);
+  return checksum_hardware(~crc, bytes, length);
+}
+
+#endif
+
 static checksum_function chosen_checksum = checksum_software;
+static checksum_function chosen_scalar = checksum_software;
 static shift_function chosen_shift = shift_software;
 static const char *chosen_name = "software";
 
@@ -179,9 +221,13 @@ __attribute__((constructor)) static void prepare(void) {
 #if defined(__x86_64__)
   __builtin_cpu_init();
   if (__builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul")) {
-    chosen_checksum = checksum_hardware;
+    chosen_checksum = chosen_scalar = checksum_hardware;
     chosen_shift = shift_hardware;
     chosen_name = "sse4.2+pclmul";
+    if (__builtin_cpu_supports("avx512f") && __builtin_cpu_supports("vpclmulqdq")) {
+      chosen_checksum = checksum_vectors;
+      chosen_name = "avx512+vpclmul";
+    }
   }
 #elif defined(__aarch64__)
 #if defined(__linux__)
@@ -191,7 +237,7 @@ __attribute__((constructor)) static void prepare(void) {
   int supported = 1;
 #endif
   if (supported) {
-    chosen_checksum = checksum_hardware;
+    chosen_checksum = chosen_scalar = checksum_hardware;
     chosen_name = "arm64+crc";
   }
 #endif
@@ -199,6 +245,10 @@ __attribute__((constructor)) static void prepare(void) {
 
 uint32_t meridian_crc32c(uint32_t crc, const void *bytes, size_t length) {
   return chosen_checksum(crc, bytes, length);
+}
+
+uint32_t meridian_crc32c_scalar(uint32_t crc, const void *bytes, size_t length) {
+  return chosen_scalar(crc, bytes, length);
 }
 
 uint32_t meridian_crc32c_software(uint32_t crc, const void *bytes, size_t length) {

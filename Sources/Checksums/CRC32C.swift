@@ -24,6 +24,6 @@ public enum CRC32C {
     meridian_crc32c_shift(prefix, UInt64(lengthOfSuffix)) ^ whole
   }
 
-  /// Which implementation the processor got: "sse4.2+pclmul", "arm64+crc" or "software".
+  /// Which implementation the processor got: "avx512+vpclmul", "sse4.2+pclmul", "arm64+crc" or "software".
   public static var implementation: String { String(cString: meridian_crc32c_implementation()) }
 }

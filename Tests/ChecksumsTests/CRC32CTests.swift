@@ -21,11 +21,12 @@ struct CRC32CTests {
   @Test("agrees with the bit-by-bit definition at every length around the borders of its loops")
   func lengths() {
     let bytes = randomBytes(3 * 8 * 512 + 600, seed: 1)
-    let lengths = Array(0...400) + [1023, 1024, 1025, 12_287, 12_288, 12_289, 12_480, bytes.count]
+    let lengths = Array(0...400) + Array(1023...1345) + [12_287, 12_288, 12_289, 12_480, bytes.count]
     for length in lengths {
       let slice = Array(bytes[..<length])
       let expected = definition(slice)
       #expect(CRC32C.checksum(slice) == expected, "length \(length)")
+      #expect(meridian_crc32c_scalar(0, slice, length) == expected, "scalar, length \(length)")
       #expect(meridian_crc32c_software(0, slice, length) == expected, "software, length \(length)")
     }
   }
