@@ -16,6 +16,7 @@ from dataclasses import dataclass
 import requests
 
 import wire
+from awake import awake
 from meridian import BINARY, Mesh, Region, eventually
 from processes import run
 
@@ -159,7 +160,7 @@ def batches() -> Figures:
 
 
 def latency() -> Figures:
-    with fresh_region() as (region, _):
+    with awake(), fresh_region() as (region, _):
         measured = region.perf("produce", "t", *STEADY)["publishLatencyMs"]
         yield from ((f"latency {quantile}", measured[quantile]) for quantile in ("p50", "p99"))
 
@@ -179,7 +180,7 @@ def fresh_mesh(rtt: int) -> Iterator[Mesh]:
 
 
 def lag() -> Figures:
-    with fresh_mesh(75) as mesh:
+    with awake(), fresh_mesh(75) as mesh:
         report = perf("replicate", f"{mesh.namespace}/t", "--from=us", "--to=eu", "--data", mesh.data, *STEADY)
         yield from ((f"lag {quantile}", report["endToEndLatencyMs"][quantile] - 75 / 2) for quantile in ("p50", "p99"))
 
@@ -228,9 +229,10 @@ def idle() -> Figures:
 
 
 def starts() -> Figures:
-    for _ in range(5):
-        with fresh_region() as (_, seconds):
-            yield "start", seconds * 1000
+    with awake():
+        for _ in range(5):
+            with fresh_region() as (_, seconds):
+                yield "start", seconds * 1000
 
 
 def size() -> Figures:
