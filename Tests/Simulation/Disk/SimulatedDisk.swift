@@ -243,6 +243,9 @@ private final class SimulatedFile: StorageFile, @unchecked Sendable {
     node.sync()
   }
 
+  /// It can fail, and makes nothing durable.
+  func writeOut(_ range: Range<Int>) throws(BookieError) { try disk.change("Writing out", path) }
+
   func syncAll() throws(BookieError) {
     try disk.change("Syncing", path)
     node.sync()
