@@ -21,11 +21,16 @@ let ground = ["Bytes", "Queues", "EventLoops", "Telemetry"]
 func named(_ names: [String]) -> [Target.Dependency] { names.map { .init(stringLiteral: $0) } }
 
 /// A floor of the house: it may import only what is listed, and only floors below it (see ARCHITECTURE.md).
-func floor(_ name: String, _ dependencies: [String], exclude: [String] = [], _ settings: [SwiftSetting] = []) -> Target
-{
+///
+/// Libraries are named here and not in module maps: from there each object file would name them again, and the linker would
+/// read an archive hundreds of times.
+func floor(
+  _ name: String, _ dependencies: [String], exclude: [String] = [], links: [String] = [],
+  _ settings: [SwiftSetting] = []
+) -> Target {
   .target(
     name: name, dependencies: named(dependencies), exclude: exclude,
-    swiftSettings: strict + unchecked + settings)
+    swiftSettings: strict + unchecked + settings, linkerSettings: links.map { .linkedLibrary($0) })
 }
 
 func tests(_ name: String, _ dependencies: [String]) -> Target {
@@ -61,13 +66,16 @@ let targets: [Target] = [
   floor("JSONCoding", ["Inputs"] + ground, cold),
   floor("Commands", ["Inputs"], cold),
   floor("Transport", ["COpenSSL", "CLinux", "Inputs"] + ground),
-  floor("HTTP", ["CNghttp2", "Transport"] + ground, cold),
+  floor("HTTP", ["CNghttp2", "Transport"] + ground, links: ["nghttp2"], cold),
   floor("Checksums", ["CChecksums", "Bytes"]),
-  floor("Compression", ["CZstd", "CLZ4", "CZlib"] + ground),
-  floor("RocksDB", ["CRocksDB", "CChecksums"] + ground, cold),
+  floor("Compression", ["CZstd", "CLZ4", "CZlib"] + ground, links: ["zstd", "lz4", "z"]),
+  floor(
+    "RocksDB", ["CRocksDB", "CChecksums"] + ground,
+    links: [":librocksdb.a", "stdc++", "snappy", "bz2", "z", "zstd", "lz4"], cold),
 
   // Floor 4
-  floor("Credentials", ["CCrypt", "COpenSSL", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, cold),
+  floor(
+    "Credentials", ["CCrypt", "COpenSSL", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, links: ["crypt"], cold),
   floor("MetadataStore", ["RocksDB", "Transport", "HTTP", "Protobuf", "Inputs"] + ground, exclude: ["Protos"], cold),
   floor("PulsarWire", ["Checksums", "Compression", "Protobuf"] + ground, exclude: ["Protos"]),
   floor("BookieWire", ["Checksums"] + ground),
@@ -81,7 +89,7 @@ let targets: [Target] = [
   // Floor 6
   floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
   floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "PulsarWire"] + ground, cold),
-  floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, cold),
+  floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
   floor("AdminClient", ["Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
   floor("TopicLog", ["Ledgers", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
 
@@ -134,7 +142,7 @@ let targets: [Target] = [
       "GeoReplication", "HTTP", "Inputs",
       "Ledgers", "MetadataStore", "Ownership", "Proxy", "Topics",
       "Transport",
-    ] + ground, cold),
+    ] + ground, links: ["yaml"], cold),
 
   // Floor 13
   floor(

@@ -19,6 +19,9 @@ if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort -C -V; then li
 flags=(-Xswiftc -use-ld=lld -Xlinker "-L$archives")
 for flag in "${linker[@]}"; do flags+=(-Xlinker "$flag"); done
 
+# The compiler spends a tenth of its time on small blocks of memory.
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=65535:glibc.malloc.top_pad=67108864}
+
 # The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
 # faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.
 # Lists of files would get another name in each plan, so that one new source file compiles everything again.
