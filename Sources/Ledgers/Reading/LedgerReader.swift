@@ -40,8 +40,6 @@ struct LedgerReader {
     var stickySlot: Int? = 0
     /// What an entry is expected to weigh until entries were seen.
     var expectedEntrySize = 1_024
-    /// Every bookie that should have an entry below this one must have it by now.
-    var settledBefore = EntryID.max
   }
 
   private struct Unit {
@@ -134,7 +132,7 @@ struct LedgerReader {
       if !isFinished { askMore(now: now, &actions) }
     case .entries, .failed, .absent, .damaged:
       if answer == .absent { units[index].absent += 1 }
-      if answer == .damaged || (answer == .absent && from < parameters.settledBefore) {
+      if answer == .damaged || (answer == .absent && isSettled(from)) {
         units[index].suspects.append(bookie)
       }
       if units[index].asked < units[index].order.count {
@@ -155,6 +153,12 @@ struct LedgerReader {
   }
 
   // MARK: Rules
+
+  /// Whether every bookie that should have the entry must have it by now. In the segment that is being written one may only be
+  /// late, and a repair would put the entry behind a gap that no recovery sees.
+  private func isSettled(_ entry: EntryID) -> Bool {
+    metadata.state == .closed || entry < metadata.lastSegment.firstEntry
+  }
 
   private mutating func askMore(now: NIODeadline, _ actions: inout [Action]) {
     while nextToAsk <= through, inFlight < (usesBatches ? 1 : parameters.maximumInFlight) {

@@ -117,8 +117,6 @@ enum LedgerReads {
     let stickySlot = Int(id.magnitude % UInt64(max(1, metadata.ensembleSize)))
     parameters.stickySlot = bookies.configuration.stickyReadsEnabled ? stickySlot : nil
     parameters.expectedEntrySize = max(1, averageSize)
-    // In the segment that is being written a bookie may only be late.
-    if metadata.state != .closed { parameters.settledBefore = metadata.lastSegment.firstEntry }
     return LedgerReader(
       ledgerID: id, metadata: metadata, from: from, through: through, maxBytes: maxBytes, parameters: parameters,
       ranks: bookies.readRanks(metadata, from, through))

@@ -18,14 +18,26 @@ import Testing
 
   private static func make(
     _ from: EntryID, _ through: EntryID, maxBytes: Int = 1_000, size: Int = 3, writeQuorum: Int = 2,
-    parameters: LedgerReader.Parameters = .init(expectedEntrySize: 10), avoiding: Set<String> = []
+    parameters: LedgerReader.Parameters = .init(expectedEntrySize: 10), avoiding: Set<String> = [],
+    state: LedgerMetadata.State = .closed
   ) -> LedgerReader {
-    let metadata = LedgerMetadata(
+    var metadata = LedgerMetadata(
       options: LedgerOptions(ensembleSize: size, writeQuorumSize: writeQuorum, ackQuorumSize: writeQuorum),
       ensemble: (0..<size).map { "b\($0)" }, createdMs: 0, creatorToken: 0)
+    metadata.state = state
     return LedgerReader(
       ledgerID: 1, metadata: metadata, from: from, through: through, maxBytes: maxBytes, parameters: parameters,
       ranks: Dictionary(uniqueKeysWithValues: avoiding.map { ($0, 2) }))
+  }
+
+  @Test(arguments: [LedgerMetadata.State.open, .inRecovery, .closed])
+  func aBookieThatMayOnlyBeLateIsNotRepaired(state: LedgerMetadata.State) {
+    var (reader, actions) = (Self.make(0, 0, state: state), [LedgerReader.Action]())
+    reader.start(now: Self.at(0), &actions)
+    reader.answered(from: 0, bookie: "b0", .absent, now: Self.at(1), &actions)
+    reader.answered(from: 0, bookie: "b1", .entries([Self.entry(0)]), now: Self.at(2), &actions)
+    let isRepaired = actions.contains { if case .repair(0, "b0") = $0 { true } else { false } }
+    #expect(isRepaired == (state == .closed))
   }
 
   @Test func asksOneReplicaPerEntryAndReturnsThemInOrder() {
