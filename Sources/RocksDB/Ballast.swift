@@ -15,6 +15,8 @@ struct Ballast {
   private static let plenty = 8
   /// What is given back at once, or several times that: systems count whole blocks.
   private static let piece = 64 << 10
+  /// From the opening of the database to the first attempt.
+  static let delaySeconds = 0.25
 
   private let directory: String
   private let size: Int
@@ -53,7 +55,7 @@ struct Ballast {
   /// rest of a start.
   mutating func restoreMeanwhile(free: Int) {
     first = SystemThread(name: "ballast") { [self] in
-      if isAwaited.lock(whenValue: true, timeoutSeconds: 0.25) { isAwaited.unlock() }
+      if isAwaited.lock(whenValue: true, timeoutSeconds: Self.delaySeconds) { isAwaited.unlock() }
       // Of this thread alone.
       nice(10)
       var ballast = self
@@ -63,9 +65,10 @@ struct Ballast {
 
   /// Waits for ``restoreMeanwhile(free:)``.
   mutating func settle() {
+    guard let first = first.take() else { return }
     isAwaited.lock()
     isAwaited.unlock(withValue: true)
-    first.take()?.join()
+    first.join()
   }
 
   /// Sets the space aside if it is not, and if the disk has plenty.

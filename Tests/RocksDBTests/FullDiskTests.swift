@@ -138,17 +138,19 @@ struct FullDiskTests {
     }
   }
 
-  @Test("Space is set aside by a database that nobody writes to or closes")
+  @Test("Space is set aside by a database that nobody writes to or closes, and not during its start")
   func ballastUnasked() async throws {
     let directory = try TemporaryDirectory()
     defer { directory.remove() }
     var options = RocksOptions()
     options.ballast = 1 << 20
+    let begun = ContinuousClock.now
     let database = try RocksDatabase(path: directory.file("db"), options: options)
     defer { database.close() }
     await eventually {
       try FileManager.default.attributesOfItem(atPath: directory.file("db/ballast"))[.size] as? Int == 1 << 20
     }
+    #expect(begun.duration(to: .now) >= .seconds(Ballast.delaySeconds))
   }
 
   @Test("A database whose own is used up opens with what others have set aside, however often the disk fills up again")

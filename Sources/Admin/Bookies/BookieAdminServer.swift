@@ -48,7 +48,8 @@ public final class BookieAdminServer: Sendable {
     }
     routes.get("/metrics", needs: .scrape, scrape)
     let responder = AdminResponder(
-      routes: group.next().makeSucceededFuture(routes.table), doorkeeper: configuration.doorkeeper,
+      routes: LazyRoutes { [table = routes.table] in group.next().makeSucceededFuture(table) },
+      doorkeeper: configuration.doorkeeper,
       maximumBodySize: configuration.maximumBodySize,
       logger: logger)
     var listeners: [AdminListener] = []

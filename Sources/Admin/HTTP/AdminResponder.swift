@@ -14,7 +14,7 @@ struct AdminResponder: Sendable {
   typealias Handler = @Sendable (AdminRequest) async throws -> AdminResponse
 
   /// Requests that come before these are there wait.
-  var routes: EventLoopFuture<RouteTable<Route>>
+  var routes: LazyRoutes
   var doorkeeper: Doorkeeper
   /// Nil in a process without a broker.
   var policies: PolicyStore?

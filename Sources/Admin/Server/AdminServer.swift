@@ -9,7 +9,7 @@ public final class AdminServer: Sendable {
   private let listeners: [AdminListener]
   private let tlsContext: TLSContext?
   private let logger: Logger
-  let routes: EventLoopFuture<RouteTable<Route>>
+  let routes: LazyRoutes
 
   /// The port it listens on.
   public let port: Int
@@ -17,7 +17,7 @@ public final class AdminServer: Sendable {
   public let tlsPort: Int?
 
   private init(
-    routes: EventLoopFuture<RouteTable<Route>>, listeners: [AdminListener], tlsContext: TLSContext?, logger: Logger
+    routes: LazyRoutes, listeners: [AdminListener], tlsContext: TLSContext?, logger: Logger
   ) {
     self.listeners = listeners
     self.tlsContext = tlsContext
@@ -39,9 +39,10 @@ public final class AdminServer: Sendable {
     let services = AdminServices(
       broker: broker, policies: policies, metadata: metadata, sources: sources, configuration: configuration,
       startedAtMs: WallClock.nowMs(), loop: group.next(), brokerID: { brokerID.withLockedValue { $0 } })
-    // Hundreds of routes take their time, and the first client of the broker need not wait for them.
-    let routes = (opening ?? services.loop.makeSucceededFuture(())).flatMap {
-      NIOThreadPool.singleton.runIfActive(eventLoop: services.loop) { AdminRoutes.table(services, logger: logger) }
+    let routes = LazyRoutes {
+      (opening ?? services.loop.makeSucceededFuture(())).flatMap {
+        NIOThreadPool.singleton.runIfActive(eventLoop: services.loop) { AdminRoutes.table(services, logger: logger) }
+      }
     }
     let responder = AdminResponder(
       routes: routes, doorkeeper: configuration.doorkeeper, policies: policies,

@@ -2,17 +2,19 @@ import Inputs
 import Transport
 
 extension Setting {
-  static func tlsVersions(_ name: String, _ path: Path<TLSRules>, _ meaning: String) -> Setting {
+  static func tlsVersions(_ name: String, _ path: @autoclosure @escaping Path<TLSRules>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { $0[keyPath: path].minimumVersion == .tlsv12 ? "TLSv1.3,TLSv1.2" : "TLSv1.3" },
-      read: { $0[keyPath: path].minimumVersion = try max($0[keyPath: path].minimumVersion, TLSRules.oldestVersion($1)) }
+      name, meaning, show: { $0[keyPath: path()].minimumVersion == .tlsv12 ? "TLSv1.3,TLSv1.2" : "TLSv1.3" },
+      read: {
+        $0[keyPath: path()].minimumVersion = try max($0[keyPath: path()].minimumVersion, TLSRules.oldestVersion($1))
+      }
     )
   }
 
-  static func ciphers(_ name: String, _ path: Path<[String]>, _ meaning: String) -> Setting {
+  static func ciphers(_ name: String, _ path: @autoclosure @escaping Path<[String]>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { $0[keyPath: path].joined(separator: ",") },
-      read: { $0[keyPath: path] = try TLSRules.readCiphers($1) })
+      name, meaning, show: { $0[keyPath: path()].joined(separator: ",") },
+      read: { $0[keyPath: path()] = try TLSRules.readCiphers($1) })
   }
 }
 

@@ -3,7 +3,8 @@ import Inputs
 
 /// One setting of a role: what it does, and how its text in a configuration file is read and shown.
 struct Setting<Target>: Sendable {
-  typealias Path<Value> = WritableKeyPath<Target, Value> & Sendable
+  /// A key path is made when it is used: making those of all settings takes milliseconds of each start.
+  typealias Path<Value> = @Sendable () -> WritableKeyPath<Target, Value>
 
   /// The key in configuration files: Pulsar's or BookKeeper's where it means the same.
   let name: String
@@ -34,100 +35,103 @@ struct Setting<Target>: Sendable {
 
   // MARK: - Kinds
 
-  static func text(_ name: String, _ path: Path<String>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { $0[keyPath: path] }, read: { $0[keyPath: path] = $1 })
+  static func text(_ name: String, _ path: @autoclosure @escaping Path<String>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { $0[keyPath: path()] }, read: { $0[keyPath: path()] = $1 })
   }
 
-  static func list(_ name: String, _ path: Path<[String]>, _ meaning: String) -> Setting {
+  static func list(_ name: String, _ path: @autoclosure @escaping Path<[String]>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { $0[keyPath: path].joined(separator: ",") }, read: { $0[keyPath: path] = ListText.read($1) }
+      name, meaning, show: { $0[keyPath: path()].joined(separator: ",") },
+      read: { $0[keyPath: path()] = ListText.read($1) }
     )
   }
 
   /// It is shown only if it names files.
-  static func secret(_ name: String, _ path: Path<String>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { SecretSource.shown($0[keyPath: path]) }, read: { $0[keyPath: path] = $1 })
+  static func secret(_ name: String, _ path: @autoclosure @escaping Path<String>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { SecretSource.shown($0[keyPath: path()]) }, read: { $0[keyPath: path()] = $1 })
   }
 
   /// A machine's name or address.
-  static func host(_ name: String, _ path: Path<String>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { $0[keyPath: path] }, read: { $0[keyPath: path] = try HostText.readName($1) })
+  static func host(_ name: String, _ path: @autoclosure @escaping Path<String>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { $0[keyPath: path()] }, read: { $0[keyPath: path()] = try HostText.readName($1) })
   }
 
-  static func path(_ name: String, _ path: Path<String>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { $0[keyPath: path] }, read: { $0[keyPath: path] = try PathText.read($1) })
+  static func path(_ name: String, _ path: @autoclosure @escaping Path<String>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { $0[keyPath: path()] }, read: { $0[keyPath: path()] = try PathText.read($1) })
   }
 
   /// A file that there may be.
-  static func file(_ name: String, _ path: Path<String?>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { $0[keyPath: path] ?? "" }, read: { $0[keyPath: path] = try PathText.read($1) })
+  static func file(_ name: String, _ path: @autoclosure @escaping Path<String?>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { $0[keyPath: path()] ?? "" }, read: { $0[keyPath: path()] = try PathText.read($1) })
   }
 
-  static func directories(_ name: String, _ path: Path<[String]>, _ meaning: String) -> Setting {
+  static func directories(_ name: String, _ path: @autoclosure @escaping Path<[String]>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { $0[keyPath: path].joined(separator: ",") },
+      name, meaning, show: { $0[keyPath: path()].joined(separator: ",") },
       read: {
         let directories = try ListText.read($1).map { try PathText.read($0) }
         guard !directories.isEmpty else { throw InputError("\($1.shown) names no directory", write: "/disk1,/disk2") }
-        $0[keyPath: path] = directories
+        $0[keyPath: path()] = directories
       })
   }
 
-  static func flag(_ name: String, _ path: Path<Bool>, _ meaning: String) -> Setting {
-    Setting(name, meaning, show: { "\($0[keyPath: path])" }, read: { $0[keyPath: path] = try BooleanText.read($1) })
+  static func flag(_ name: String, _ path: @autoclosure @escaping Path<Bool>, _ meaning: String) -> Setting {
+    Setting(name, meaning, show: { "\($0[keyPath: path()])" }, read: { $0[keyPath: path()] = try BooleanText.read($1) })
   }
 
   static func integer<Number: FixedWidthInteger & Sendable>(
-    _ name: String, _ path: Path<Number>, _ range: ClosedRange<Int>, _ meaning: String
+    _ name: String, _ path: @autoclosure @escaping Path<Number>, _ range: ClosedRange<Int>, _ meaning: String
   ) -> Setting {
     Setting(
-      name, meaning, show: { "\($0[keyPath: path])" },
-      read: { $0[keyPath: path] = Number(try SettingNumber.read($1, range)) })
+      name, meaning, show: { "\($0[keyPath: path()])" },
+      read: { $0[keyPath: path()] = Number(try SettingNumber.read($1, range)) })
   }
 
   /// What there may be at most; 0, and anything below it, is no limit.
-  static func limit(_ name: String, _ path: Path<Int>, _ meaning: String) -> Setting {
+  static func limit(_ name: String, _ path: @autoclosure @escaping Path<Int>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { "\($0[keyPath: path])" },
-      read: { $0[keyPath: path] = max(0, try SettingNumber.read($1, Int.min...Int.max)) })
+      name, meaning, show: { "\($0[keyPath: path()])" },
+      read: { $0[keyPath: path()] = max(0, try SettingNumber.read($1, Int.min...Int.max)) })
   }
 
   /// As `limit`, for what is counted in bytes.
-  static func byteLimit(_ name: String, _ path: Path<Int64>, _ meaning: String) -> Setting {
+  static func byteLimit(_ name: String, _ path: @autoclosure @escaping Path<Int64>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { "\($0[keyPath: path])" },
-      read: { $0[keyPath: path] = Int64(max(0, try SettingNumber.read($1, Int.min...Int.max))) })
+      name, meaning, show: { "\($0[keyPath: path()])" },
+      read: { $0[keyPath: path()] = Int64(max(0, try SettingNumber.read($1, Int.min...Int.max))) })
   }
 
   /// What is counted in MiB in a file, and in bytes here.
-  static func megabytes(_ name: String, _ path: Path<Int>, _ meaning: String) -> Setting {
+  static func megabytes(_ name: String, _ path: @autoclosure @escaping Path<Int>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { "\($0[keyPath: path] >> 20)" },
-      read: { $0[keyPath: path] = try SettingNumber.read($1, 1...(1 << 20)) << 20 })
+      name, meaning, show: { "\($0[keyPath: path()] >> 20)" },
+      read: { $0[keyPath: path()] = try SettingNumber.read($1, 1...(1 << 20)) << 20 })
   }
 
   /// A number from 0 to 1.
-  static func share(_ name: String, _ path: Path<Double>, _ meaning: String) -> Setting {
+  static func share(_ name: String, _ path: @autoclosure @escaping Path<Double>, _ meaning: String) -> Setting {
     Setting(
-      name, meaning, show: { "\($0[keyPath: path])" },
-      read: { $0[keyPath: path] = try SettingNumber.readFraction($1, 0...1) })
+      name, meaning, show: { "\($0[keyPath: path()])" },
+      read: { $0[keyPath: path()] = try SettingNumber.readFraction($1, 0...1) })
   }
 
-  static func milliseconds(_ name: String, _ path: Path<Duration>, _ meaning: String) -> Setting {
-    duration(name, path, .milliseconds(1), 0, meaning)
+  static func milliseconds(_ name: String, _ path: @autoclosure @escaping Path<Duration>, _ meaning: String) -> Setting
+  {
+    duration(name, path(), .milliseconds(1), 0, meaning)
   }
 
-  static func seconds(_ name: String, _ path: Path<Duration>, _ meaning: String) -> Setting {
-    duration(name, path, .seconds(1), 0, meaning)
+  static func seconds(_ name: String, _ path: @autoclosure @escaping Path<Duration>, _ meaning: String) -> Setting {
+    duration(name, path(), .seconds(1), 0, meaning)
   }
 
   /// A time in whole or broken units, and at least `minimum` of them.
   static func duration(
-    _ name: String, _ path: Path<Duration>, _ unit: Duration, _ minimum: Double, _ meaning: String
+    _ name: String, _ path: @autoclosure @escaping Path<Duration>, _ unit: Duration, _ minimum: Double,
+    _ meaning: String
   ) -> Setting {
     Setting(
-      name, meaning, show: { SettingNumber.text($0[keyPath: path], in: unit) },
-      read: { $0[keyPath: path] = SettingNumber.time(try SettingNumber.readFraction($1, minimum...1e12), in: unit) })
+      name, meaning, show: { SettingNumber.text($0[keyPath: path()], in: unit) },
+      read: { $0[keyPath: path()] = SettingNumber.time(try SettingNumber.readFraction($1, minimum...1e12), in: unit) })
   }
 
   /// What Pulsar or BookKeeper has a choice of, and Meridian does not.

@@ -44,7 +44,8 @@ public struct BrokerProcess: Sendable {
       var sources = AdminSources()
       sources.storage = BookieAdminSources(bookies: [], ledgers: ledgers)
       let role = try await BrokerRole.start(
-        configuration, metadata: metadata, ledgers: ledgers, sources: sources, in: parts, group: group,
+        configuration, metadata: metadata, ledgers: ledgers, own: BrokerRole.ownCertificate(configuration),
+        sources: sources, in: parts, group: group,
         logger: logger)
       return BrokerProcess(metadata: metadata, role: role, parts: parts)
     }

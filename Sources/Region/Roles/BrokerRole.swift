@@ -21,11 +21,11 @@ struct BrokerRole: Sendable {
   /// Starts everything, in the order in which the parts need each other; returns when clients are served.
   /// - Parameters:
   ///   - ledgers: reaches the bookies; its owner shuts it down, after this.
+  ///   - own: what ``ownCertificate(_:)`` gave.
   ///   - sources: what the admin API shows besides the broker.
   static func start(
     _ configuration: StandaloneConfiguration, metadata: any MetadataStore, ledgers: LedgerClient,
-
-    sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
+    own: RegionCertificate?, sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerRole {
     let doorkeeper = try configuration.accessSettings.start(in: parts, logger: logger)
     for line in StartNotice.warnings(configuration) { logger.warning("\(line)") }
@@ -41,8 +41,9 @@ struct BrokerRole: Sendable {
         name: name, sessionTimeout: configuration.metadataStoreSessionTimeout, balance: configuration.balance,
         peers: peers)
     }
+    let tls = try tlsConfiguration(configuration, own)
     let core = try await BrokerCore(
-      brokerConfiguration(configuration, doorkeeper), links: links, cluster: clusterData(configuration),
+      brokerConfiguration(configuration, doorkeeper, tls), links: links, cluster: clusterData(configuration),
       namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member, in: parts,
       group: group,
       logger: logger)
@@ -51,7 +52,7 @@ struct BrokerRole: Sendable {
     adminConfiguration.host = configuration.bindAddress
     adminConfiguration.port = configuration.webServicePort
     adminConfiguration.tlsPort = configuration.webServicePortTls
-    adminConfiguration.tls = try configuration.webServicePortTls.map { _ in try tlsConfiguration(configuration) }
+    adminConfiguration.tls = configuration.webServicePortTls.map { _ in tls }
     if !configuration.webServiceTlsCiphers.isEmpty {
       adminConfiguration.tls?.rules.ciphers = configuration.webServiceTlsCiphers
     }
@@ -109,7 +110,6 @@ struct BrokerRole: Sendable {
       opening.fail(error)
       throw error
     }
-    let own = ownCertificate(configuration)
     let watch = [
       CertificateWatch("the TLS port", logger: logger, ends: certificates) {
         try own?.renewIfDue(nowMs: WallClock.nowMs())
@@ -132,8 +132,8 @@ struct BrokerRole: Sendable {
   }
 
   private static func brokerConfiguration(
-    _ configuration: StandaloneConfiguration, _ doorkeeper: Doorkeeper
-  ) throws -> BrokerConfiguration {
+    _ configuration: StandaloneConfiguration, _ doorkeeper: Doorkeeper, _ tls: TLSConfiguration
+  ) -> BrokerConfiguration {
     var broker = configuration.broker
     broker.doorkeeper = doorkeeper
     broker.clusterName = configuration.clusterName
@@ -141,7 +141,7 @@ struct BrokerRole: Sendable {
     broker.advertisedAddress = configuration.advertisedAddress
     broker.brokerServicePort = configuration.brokerServicePort
     broker.brokerServicePortTLS = configuration.brokerServicePortTls
-    broker.tls = try tlsConfiguration(configuration)
+    broker.tls = tls
     broker.webServiceURL = "http://\(configuration.advertised(configuration.webServicePort))"
     if let port = configuration.webServicePortTls {
       broker.webServiceURLTLS = "https://\(configuration.advertised(port))"
@@ -160,19 +160,21 @@ struct BrokerRole: Sendable {
   }
 
   /// The certificates of the TLS port: the given ones, or those of an authority made for this region alone.
-  private static func tlsConfiguration(_ configuration: StandaloneConfiguration) throws -> TLSConfiguration {
+  private static func tlsConfiguration(_ configuration: StandaloneConfiguration, _ own: RegionCertificate?) throws
+    -> TLSConfiguration
+  {
     var tls = TLSConfiguration()
     tls.verification = .none
     tls.rules = configuration.tlsRules
     tls.clientAuth = configuration.tlsRequireTrustedClientCertOnConnect ? .required : .optional
-    guard let own = ownCertificate(configuration) else {
+    guard let own else {
       tls.certificateChainFile = configuration.tlsCertificateFilePath
       tls.privateKeyFile = configuration.tlsKeyFilePath
       tls.trustRootsFile = configuration.tlsTrustCertsFilePath
       if tls.trustRootsFile == nil, tls.clientAuth == .optional { tls.clientAuth = .none }
       return tls
     }
-    try own.renew()
+    try own.renewIfDue(nowMs: WallClock.nowMs())
     tls.certificateChainFile = own.certificateFile
     tls.privateKeyFile = own.keyFile
     tls.trustRootsFile = configuration.tlsTrustCertsFilePath ?? own.authorityFile

@@ -54,7 +54,8 @@ public struct Standalone: Sendable {
     let lock = try DataDirectoryLock(directory: data)
     parts.add("the lock") { withExtendedLifetime(lock) {} }
     // Keys take as long to make as the storage takes to open. The broker makes what is missing then, and tells why it cannot.
-    let keys = SystemThread(name: "certificate") { try? BrokerRole.ownCertificate(configuration)?.renew() }
+    let own = BrokerRole.ownCertificate(configuration)
+    let keys = SystemThread(name: "certificate") { _ = try? own?.renewIfDue(nowMs: WallClock.nowMs()) }
     parts.add("the certificate") { try await NIOThreadPool.singleton.runIfActive { keys.join() } }
     let bookieConfigurations = (1...configuration.numberOfBookies).map { configuration.bookie($0) }
     // They are on one disk: whichever needs it first when that is full has what is left.
@@ -95,7 +96,8 @@ public struct Standalone: Sendable {
       bookies: bookies.withLockedValue { $0 }, ledgers: ledgers, autoRecovery: autoRecovery)
     if !keys.hasEnded { try await NIOThreadPool.singleton.runIfActive { keys.join() } }
     return try await BrokerRole.start(
-      configuration, metadata: metadata, ledgers: ledgers, sources: sources, in: parts, group: group, logger: logger)
+      configuration, metadata: metadata, ledgers: ledgers, own: own, sources: sources, in: parts, group: group,
+      logger: logger)
   }
 
   /// Stops everything: clients are told, cursors saved, bookies flushed.

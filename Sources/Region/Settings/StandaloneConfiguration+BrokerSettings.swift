@@ -82,17 +82,20 @@ extension StandaloneConfiguration {
       }),
   ]
 
-  private static func number(_ name: String, _ path: RegionSetting.Path<Double>, _ meaning: String) -> RegionSetting {
+  private static func number(
+    _ name: String, _ path: @autoclosure @escaping RegionSetting.Path<Double>, _ meaning: String
+  ) -> RegionSetting {
     RegionSetting(
-      name, meaning, show: { SettingNumber.text($0[keyPath: path]) },
-      read: { $0[keyPath: path] = try SettingNumber.readFraction($1, 0...1e6) })
+      name, meaning, show: { SettingNumber.text($0[keyPath: path()]) },
+      read: { $0[keyPath: path()] = try SettingNumber.readFraction($1, 0...1e6) })
   }
 
   private static func listeners(
-    _ name: String, _ path: RegionSetting.Path<[ListenerAddress]>, _ schemes: [ServiceURLText.Scheme], _ meaning: String
+    _ name: String, _ path: @autoclosure @escaping RegionSetting.Path<[ListenerAddress]>,
+    _ schemes: [ServiceURLText.Scheme], _ meaning: String
   ) -> RegionSetting {
     RegionSetting(
-      name, meaning, show: { $0[keyPath: path].map(\.description).joined(separator: ",") },
-      read: { $0[keyPath: path] = try ListText.read($1).map { try ListenerAddress($0, schemes: schemes) } })
+      name, meaning, show: { $0[keyPath: path()].map(\.description).joined(separator: ",") },
+      read: { $0[keyPath: path()] = try ListText.read($1).map { try ListenerAddress($0, schemes: schemes) } })
   }
 }

@@ -25,21 +25,27 @@ struct RegionCertificate: Sendable {
   @discardableResult
   func renewIfDue(nowMs: Int64) throws -> Bool {
     let hour = nowMs / 3_600_000
-    let files = [certificateFile, keyFile, authorityFile, "\(directory)/\(CertificateAuthority.privateKeyFileName)"]
-      .map(FileManager.default.contents)
-    if let last = checked.withLockedValue({ $0 }), last == (hour, files) { return false }
-    try renew()
+    let before = contents()
+    if let last = checked.withLockedValue({ $0 }), last == (hour, before) { return false }
+    let files = try renew() ? contents() : before
     checked.withLockedValue { $0 = (hour, files) }
     return true
   }
 
+  private func contents() -> [Data?] {
+    [certificateFile, keyFile, authorityFile, "\(directory)/\(CertificateAuthority.privateKeyFileName)"]
+      .map(FileManager.default.contents)
+  }
+
   /// Makes the certificate, or makes it anew when it is about to expire or is for another address. Blocks.
-  func renew() throws {
+  /// - Returns: whether it has made one.
+  @discardableResult
+  func renew() throws -> Bool {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     let authority = try CertificateAuthority.loadOrCreate(
       directory: directory, commonName: "Meridian region \(cluster)")
     let isAddress = (try? SocketAddress(ipAddress: address, port: 0)) != nil
-    try authority.renewFiles(
+    return try authority.renewFiles(
       name: "broker", directory: directory, commonName: cluster,
       dnsNames: isAddress || address == "localhost" ? ["localhost"] : ["localhost", address],
       ipAddresses: isAddress && address != "127.0.0.1" ? ["127.0.0.1", address] : ["127.0.0.1"])

@@ -21,7 +21,6 @@ import Testing
   @Test func isLookedIntoOnceAnHourOrWhenItsFilesChange() throws {
     try TemporaryDirectory.with { directory in
       let certificate = RegionCertificate(cluster: "us", directory: directory.file("certs"), address: "localhost")
-      try certificate.renew()
       let looks = try [0, 3_000, 3_599_999, 3_600_000, 3_603_000].map(certificate.renewIfDue)
       #expect(looks == [true, false, false, true, false])
       try FileManager.default.removeItem(atPath: certificate.certificateFile)
