@@ -11,16 +11,18 @@ public final class MultiThreadedEventLoopGroup: EventLoopGroup {
   public static let singleton = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
 
   /// Starts `numberOfThreads` loops.
-  public init(numberOfThreads: Int) {
+  /// - Parameter standIn: whether a loop with time to spare takes the turn of one that sleeps, instead of waking it. Only where
+  ///   nothing ever blocks on a loop, and nothing depends on the thread.
+  public init(numberOfThreads: Int, standIn: Bool = false) {
     precondition(numberOfThreads > 0, "a group needs an event loop")
     signal(SIGPIPE, SIG_IGN)  // writing to a peer that has gone is an error, not the end of the process
-    loops = (0..<numberOfThreads).map { _ in Loop() }
+    loops = (0..<numberOfThreads).map { _ in Loop(standsIn: standIn) }
     for (number, loop) in loops.enumerated() { loop.start(name: "loop-\(number)") }
   }
 
   /// Starts `count` loops, or the recommended number.
-  public static func sized(_ count: Int? = nil) -> MultiThreadedEventLoopGroup {
-    MultiThreadedEventLoopGroup(numberOfThreads: max(1, count ?? recommendedCount()))
+  public static func sized(_ count: Int? = nil, standIn: Bool = false) -> MultiThreadedEventLoopGroup {
+    MultiThreadedEventLoopGroup(numberOfThreads: max(1, count ?? recommendedCount()), standIn: standIn)
   }
 
   /// The number of event loops for a machine with the given cores: all of them up to 4, then three quarters, so that
@@ -39,8 +41,8 @@ public final class MultiThreadedEventLoopGroup: EventLoopGroup {
   /// The loop that the caller is on, if it is one of these; else the next one.
   public func any() -> any EventLoop { loops.first { $0.isCurrent } ?? next() }
 
-  /// All loops.
-  public func makeIterator() -> EventLoopIterator { EventLoopIterator(loops) }
+  /// All loops that ``next()`` gives.
+  public func makeIterator() -> EventLoopIterator { VirtualProcess.current?.makeIterator() ?? EventLoopIterator(loops) }
 
   /// Ends the loops. What was handed over before still runs; timers and pauses are given up.
   public func shutdownGracefully() async throws {

@@ -56,7 +56,8 @@ struct BookieRunCommand: AsyncParsableCommand {
     let settings = try settings()
     let name = settings.bookie.bookieID
     let logger = try ServerLog.start(name, level: settings.logLevel)
-    let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
+    let group = MultiThreadedEventLoopGroup.sized(
+      settings.numIOThreads > 0 ? settings.numIOThreads : nil, standIn: true)
     let process: BookieProcess
     do {
       process = try await BookieProcess.start(settings, group: group, logger: logger)

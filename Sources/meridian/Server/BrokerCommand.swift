@@ -30,7 +30,8 @@ struct BrokerCommand: AsyncParsableCommand {
     var settings = try options.settings(.broker)
     if let metadataStoreURL { settings.metadataStoreUrl = metadataStoreURL }
     let logger = try ServerLog.start(settings.clusterName, level: settings.logLevel)
-    let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
+    let group = MultiThreadedEventLoopGroup.sized(
+      settings.numIOThreads > 0 ? settings.numIOThreads : nil, standIn: true)
     let broker: BrokerProcess
     do {
       broker = try await BrokerProcess.start(settings, group: group, logger: logger)
