@@ -54,6 +54,7 @@ public final class Broker: Sendable {
   private let state = NIOLockedValueBox(State())
   let sessionNumber = ManagedAtomic<UInt64>(1)
   private let producerNumber = ManagedAtomic<UInt64>(0)
+  private let topicNumber = ManagedAtomic<Int>(0)
 
   /// A broker that keeps its topics in `ledgers` and what it knows about them in `metadata`. It serves after `start`.
   package init(
@@ -237,6 +238,12 @@ public final class Broker: Sendable {
     return topic
   }
 
+  /// Topics take turns among themselves: the group's own turn also moves for each task and connection, and skips loops in step.
+  private func nextTopicLoop() -> any EventLoop {
+    let loops = Array(group.makeIterator())
+    return loops[topicNumber.wrappingIncrementThenLoad(ordering: .relaxed) % loops.count]
+  }
+
   func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
     let revision = policies.revision
     let namespace = try await namespacePolicies(name.namespace)
@@ -244,7 +251,7 @@ public final class Broker: Sendable {
     let record = try await requireExistence(
       name, namespace, createIfMissing: createIfMissing, isReplicator: isReplicator)
     let effective = try await effectivePolicies(name, namespace)
-    let loop = group.next()
+    let loop = nextTopicLoop()
     guard name.isPersistent else {
       let topic = NonPersistentTopic(
         name: name, policies: effective, configuration: configuration, schemas: schemas,
