@@ -59,6 +59,7 @@ ROWS = {
     "single backlog server": Row("reading their backlog: CPU of the server", "µs", at_most=0.8),
     "single backlog rate": Row("the same", "a second", at_least=800_000),
     "batched server": Row("1 KiB in batches: CPU of the server", "s/GB", at_most=1.5),
+    "bare write": Row("beside it: nothing but one `write` of the bytes into a new file", "s/GB"),
     "batched backlog rate": Row("reading their backlog", "a second", at_least=600_000),
     "latency p50": Row("to the receipt at 1,000/s: p50", "ms"),
     "latency p99": Row("the same: p99", "ms"),
@@ -152,11 +153,22 @@ def single_messages() -> Figures:
         yield "single backlog rate", report["received"]["messagesPerSecond"]
 
 
+def bare_write() -> float:
+    """CPU seconds for a GB: the least that keeping the bytes can cost on this machine."""
+    piece = os.urandom(128 << 10)
+    with tempfile.TemporaryFile(dir="/dev/shm", buffering=0) as file:
+        begun = time.process_time()
+        for _ in range(10**9 // len(piece)):
+            file.write(piece)
+        return time.process_time() - begun
+
+
 def batches() -> Figures:
     with fresh_region("t") as (region, _):
         report = region.perf("produce", "t", *BATCHED, "--warmup=1s", "--duration=4s")
         yield "batched server", cpu_seconds(report)[1] / report["published"]["bytes"] * 1e9
         yield "batched backlog rate", region.read_backlog("t", "1s")["received"]["messagesPerSecond"]
+        yield "bare write", bare_write()
 
 
 def latency() -> Figures:
