@@ -244,7 +244,7 @@ final class Link: @unchecked Sendable {
       shared.isUp = state.phase == .up
       shared.status = LinkStatus(
         isUp: state.phase == .up, wasUp: state.wasUp, reason: state.reason, roundTrip: state.roundTrip,
-        clockSkewMs: state.clockSkewMs)
+        pathRoundTrip: state.pathRoundTrip, clockSkewMs: state.clockSkewMs)
     }
   }
 
@@ -395,6 +395,8 @@ struct LinkStatus: Sendable {
   var wasUp = false
   var reason = ""
   var roundTrip: TimeAmount?
+  /// The shortest one, also of an earlier connection.
+  var pathRoundTrip = TimeAmount.zero
   var clockSkewMs: Double?
 }
 

@@ -55,7 +55,7 @@ public struct LinkState: Sendable {
   private var attempts: Set<UInt64> = []
   private var connectedAttempt: UInt64 = 0
   /// The shortest round trip of the last connection that was answered.
-  private var pathRoundTrip = TimeAmount.zero
+  private(set) var pathRoundTrip = TimeAmount.zero
   /// Since the remote last answered.
   private var failures = 0
   private var heardAt = NIODeadline.uptimeNanoseconds(0)

@@ -86,7 +86,7 @@ extension Replicator {
       state.opened(
         epoch: stream.epoch, watermark: watermark, firstAvailable: topic.log.firstPosition,
         trimmed: topic.log.trimmedThrough, head: topic.log.lastConfirmed, keepsWatermark: stream.mode == .watermark,
-        owed: owed, now: .now()))
+        owed: owed, roundTrip: link.status.pathRoundTrip, now: .now()))
     saveProperties()
     if state.isStuck {
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])

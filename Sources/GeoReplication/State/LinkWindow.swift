@@ -5,11 +5,11 @@ import EventLoops
 /// The window is twice the bandwidth-delay product, from the best delivery rate and the shortest round trip seen of
 /// late, within fixed bounds. While the path is not full, the rate that is measured is the window divided by the round
 /// trip. So as long as round trips show no queue, the window is 32 times the product: it fills a long path after one round trip.
-/// The socket, not the window, keeps a slow path from being flooded.
+/// Before that, a new stream takes the path for a fast one. The socket, not the window, keeps a slow path from being flooded.
 public struct LinkWindow: Sendable {
   /// Smallest and largest window, in bytes.
   public struct Bounds: Sendable, Equatable {
-    /// The window before anything was measured.
+    /// The window on a short path before anything was measured.
     public var minimum: Int
     /// The memory that one stream may hold on to.
     public var maximum: Int
@@ -26,7 +26,12 @@ public struct LinkWindow: Sendable {
   /// Time over which the shortest round trip counts.
   static let roundTripMemory = TimeAmount.seconds(60)
 
+  /// Bytes a second that a new stream may send until its first acknowledgement.
+  static let assumedRate = 400e6
+
   private let bounds: Bounds
+  /// Of a new stream, until its first acknowledgement.
+  private var firstSize = 0
   private var delivered: Int = 0
   private var lastRoundTrip: Int64 = 0
   private var rate = WindowedExtreme<Double>(memory: rateMemory, isBetter: { $0 > $1 })
@@ -41,7 +46,9 @@ public struct LinkWindow: Sendable {
   public var deliveredBytes: Int { delivered }
 
   /// Bytes that may be under way now.
-  public var size: Int {
+  public var size: Int { max(firstSize, measuredSize) }
+
+  private var measuredSize: Int {
     guard let rate = rate.value, let roundTrip = roundTrip.value else { return bounds.minimum }
     let product = rate * Double(roundTrip) / 1e9
     guard product.isFinite else { return bounds.minimum }
@@ -52,6 +59,11 @@ public struct LinkWindow: Sendable {
   /// The shortest round trip of late, from sending an entry to the word that it is stored.
   public var minimumRoundTrip: TimeAmount? { roundTrip.value.map { .nanoseconds($0) } }
 
+  /// A stream begins on a path with this round trip. Its first round trip would otherwise be nearly idle.
+  public mutating func begin(roundTrip: TimeAmount) {
+    firstSize = Int(min(Self.assumedRate * Double(roundTrip.nanoseconds) / 1e9, Double(bounds.maximum)))
+  }
+
   /// Takes note of an acknowledgement.
   ///
   /// - Parameters:
@@ -61,6 +73,7 @@ public struct LinkWindow: Sendable {
   ///   - now: the time of the acknowledgement.
   public mutating func acknowledged(bytes: Int, sentAt: NIODeadline, deliveredWhenSent: Int, now: NIODeadline) {
     delivered += bytes
+    firstSize = 0
     let elapsed = (now - sentAt).nanoseconds
     guard elapsed > 0 else { return }
     lastRoundTrip = elapsed

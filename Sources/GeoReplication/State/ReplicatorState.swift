@@ -132,9 +132,10 @@ public struct ReplicatorState: Sendable {
   ///   - head: the last entry that the local log ever held; `.earliest` if there never was one.
   ///   - keepsWatermark: whether the remote would say one if it had it; a Pulsar cluster does not.
   ///   - owed: what it gets if it has nothing, but had something.
+  ///   - roundTrip: of the link.
   public mutating func opened(
     epoch: UInt64, watermark: Position?, firstAvailable: Position?, trimmed: Position = .earliest, head: Position,
-    keepsWatermark: Bool = true, owed: Owed = .backlog(.deleted), now: NIODeadline
+    keepsWatermark: Bool = true, owed: Owed = .backlog(.deleted), roundTrip: TimeAmount = .zero, now: NIODeadline
   ) -> [Action] {
     guard phase == .connecting, epoch == self.epoch else { return [] }
     if let watermark, watermark > head, head > .earliest {
@@ -146,6 +147,7 @@ public struct ReplicatorState: Sendable {
     isStuck = false
     lastProgress = now
     rewind()
+    window.begin(roundTrip: roundTrip)
     var actions: [Action] = []
     lastSent = watermark ?? .earliest
     if let watermark {
