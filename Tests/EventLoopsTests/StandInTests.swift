@@ -26,6 +26,12 @@ import Testing
     return try await done.futureResult.get()
   }
 
+  /// Stands for a long task: it keeps its loop for five times the 200 µs that a loop may spare.
+  private static func useUpSpareTime() {
+    let end = NIODeadline.now() + .milliseconds(1)
+    while .now() < end {}
+  }
+
   /// A thread that loses its processor has no time to spare.
   private func standIn(_ loops: [any EventLoop], _ work: @escaping @Sendable () -> Void = {}) async throws {
     while try await !handOver(loops, work) {}
@@ -59,7 +65,7 @@ import Testing
       try await standIn(loops) {
         begun.wrappingIncrement(ordering: .relaxed)
         loops[1].executeInNextTurn { ended.wrappingIncrement(ordering: .relaxed) }
-        usleep(1000)
+        Self.useUpSpareTime()
       }
       await eventually { ended.load(ordering: .relaxed) == begun.load(ordering: .relaxed) }
     }
@@ -70,7 +76,7 @@ import Testing
       let (hasRun, done) = (ManagedAtomic(false), loops[0].makePromise(of: Bool.self))
       loops[0].scheduleTask(in: .milliseconds(2)) {
         loops[1].execute { hasRun.store(true, ordering: .relaxed) }
-        usleep(1000)
+        Self.useUpSpareTime()
         loops[0].execute {
           let limit = NIODeadline.now() + .seconds(20)
           while !hasRun.load(ordering: .relaxed), .now() < limit { sched_yield() }
