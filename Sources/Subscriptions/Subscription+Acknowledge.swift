@@ -17,6 +17,7 @@ extension Subscription {
       }
       start = run.upperBound
     }
+    replica?.acknowledged(markDeleteBefore: before, isCumulative: false)
     guard messages > 0 else { return nil }
     countAcknowledged(messages, by: consumer, markDeleteBefore: before)
     // A dispatch costs more than an acknowledgement: only when something may have been waiting for it.
@@ -34,6 +35,8 @@ extension Subscription {
     let before = cursor.markDelete
     cursor.acknowledgeCumulative(id.position, batchAckSet: id.effectiveAckSet, batchSize: id.batchSize)
     let after = cursor.markDelete
+    if id.position > after { replica?.reporter.changed(blockOf: id.position) }
+    replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
     guard after != before else { return nil }
     let messages = before.ledgerID == after.ledgerID ? max(1, Int(after.entryID - before.entryID)) : 1
     countAcknowledged(messages, by: consumer, markDeleteBefore: before)
@@ -48,6 +51,9 @@ extension Subscription {
   /// - Returns: the messages that were acknowledged by this.
   private func acknowledgeOne(_ id: Acknowledgement) -> Int {
     let ackSet = id.effectiveAckSet
+    if let replica, id.position > cursor.markDelete, log.contains(id.position) {
+      replica.reporter.changed(blockOf: id.position)
+    }
     switch cursor.acknowledge(id.position, batchAckSet: ackSet, batchSize: id.batchSize) {
     case .entryComplete: return completed(id.position, messages: ackSet == nil ? id.batchSize : nil)
     case .partial:

@@ -39,7 +39,11 @@ extension Subscription {
 
   private func finishReset(to position: Position, ackSet: [Int64]?) async throws {
     do {
-      try await cursor.reset(to: position)
+      await eventLoop.perform {
+        self.cursor.rewind(to: position)
+        self.replica?.wasReset(nowMs: self.wallClockMs())
+      }
+      try await cursor.flush()
       try await eventLoop.submit {
         if let ackSet, !ackSet.isEmpty { _ = self.cursor.acknowledge(position, batchAckSet: ackSet, batchSize: nil) }
         self.endReset()
@@ -77,6 +81,7 @@ extension Subscription {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(self.log.lastConfirmed)
+      self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
       self.cursorAdvanced(from: before)
     }.get()
     try await flushCursor()
@@ -88,8 +93,13 @@ extension Subscription {
   package func skip(_ count: Int) async throws -> Int {
     let (position, skipped) = try await unacknowledged(number: count)
     guard let position else { return 0 }
-    try await advance(to: position)
+    try await advance(to: position, isEviction: false)
     return skipped
+  }
+
+  /// As ``skip(_:)``, for a backlog quota. Other regions keep their copies of the entries.
+  package func evict(_ count: Int) async throws {
+    if let position = try await unacknowledged(number: count).0 { try await advance(to: position, isEviction: true) }
   }
 
   /// Acknowledges messages stored before `cutoffMs`.
@@ -130,6 +140,7 @@ extension Subscription {
       guard let border, border > self.cursor.markDelete else { return 0 }
       let before = (position: self.cursor.markDelete, backlog: self.cursor.backlogEntries)
       self.cursor.acknowledgeCumulative(border)
+      self.replica?.expired(after: before.position, through: min(border, self.cursor.markDelete))
       let expired = max(0, before.backlog - self.cursor.backlogEntries)
       self.counters.expired.record(messages: Int(expired), bytes: 0, now: .now())
       self.cursorAdvanced(from: before.position)
@@ -180,11 +191,16 @@ extension Subscription {
     return (last, found)
   }
 
-  private func advance(to position: Position) async throws {
+  private func advance(to position: Position, isEviction: Bool) async throws {
     try await eventLoop.submit {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(position)
+      if isEviction {
+        self.replica?.expired(after: before, through: position)
+      } else {
+        self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
+      }
       self.cursorAdvanced(from: before)
     }.get()
     try await flushCursor()
@@ -199,7 +215,9 @@ extension Subscription {
 
   /// Deletes the subscription at the request of its only consumer, whose session answers it.
   /// - Throws: `notAllowed` if there are other consumers, or the consumer is not one of this subscription.
-  package func unsubscribe(_ consumer: SubscriptionConsumer) async throws {
+  package func unsubscribe(_ consumer: SubscriptionConsumer, record: @Sendable () async throws -> Void = {})
+    async throws
+  {
     try await eventLoop.submit {
       guard self.roster[consumer.key] === consumer else {
         throw SubscriptionError.notAllowed("The consumer is not connected to subscription \(self.name).")
@@ -210,28 +228,31 @@ extension Subscription {
       }
       try self.requireOpen()
       _ = self.detach(consumer)
+      self.state = .resetting
     }.get()
-    try await deleteCursor()
+    try await deleteCursor(after: record)
   }
 
   /// Deletes the subscription.
   /// - Parameter force: disconnects consumers; without it they are a reason to refuse.
   /// - Throws: `consumerBusy`, or `storage` if the cursor could not be deleted: then nothing changed, except that
   ///   consumers are gone.
-  package func delete(force: Bool) async throws {
+  package func delete(force: Bool, record: @Sendable () async throws -> Void = {}) async throws {
     try await eventLoop.submit {
       guard self.consumers.isEmpty || force else {
         throw SubscriptionError.consumerBusy("Subscription \(self.name) has connected consumers.")
       }
       guard self.state != .closed else { throw SubscriptionError.closed(self.name) }
+      self.state = .resetting
       self.disconnectAll(.subscriptionDeleted)
     }.get()
-    try await deleteCursor()
+    try await deleteCursor(after: record)
   }
 
-  private func deleteCursor() async throws {
-    try await eventLoop.submit { self.state = .resetting }.get()
+  /// - Parameter record: saves the deletion for other regions.
+  private func deleteCursor(after record: @Sendable () async throws -> Void) async throws {
     do {
+      try await record()
       try await log.deleteCursor(cursor)
     } catch TopicLogError.noSuchCursor {
       // Deleted before, perhaps by an attempt whose answer was lost.

@@ -146,6 +146,7 @@ extension Subscription {
   @inline(__always)
   private func wanted(_ index: Int, of entries: LogEntries, needsKey: Bool) -> Offer? {
     let position = entries.label(at: index).position
+    if let replica, replica.hasEarlyAcknowledgements { replica.applyEarly(to: entries[index]) }
     if cursor.isAcknowledged(position) { return nil }
     let facts = EntryFacts(index, of: entries, needsKey: needsKey)
     if facts.isMarker {

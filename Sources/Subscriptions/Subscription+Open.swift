@@ -12,10 +12,10 @@ extension Subscription {
   package static func open(
     topic: TopicName, name: String, log: TopicLog, initial: InitialPosition,
     configuration: SubscriptionConfiguration = SubscriptionConfiguration(), properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil, wallClockMs: @escaping @Sendable () -> Int64
+    isReplicated: Bool? = nil, replication: CursorReplication? = nil, wallClockMs: @escaping @Sendable () -> Int64
   ) async throws -> Subscription {
     let cursor = try await openCursor(
-      name, log: log, initial: initial, properties: properties, isReplicated: isReplicated)
+      name, log: log, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication)
     do {
       return try await log.eventLoop.submit {
         if let isReplicated { cursor.properties[replicatedProperty] = isReplicated ? 1 : nil }
@@ -32,11 +32,12 @@ extension Subscription {
   /// Opens the cursor of a durable subscription, or creates it with what is to be kept with it.
   package static func openCursor(
     _ name: String, log: TopicLog, initial: InitialPosition, properties: NameMap<String> = [:],
-    isReplicated: Bool? = nil
+    isReplicated: Bool? = nil, replication: CursorReplication? = nil
   ) async throws -> TopicCursor {
     do {
       let cursor = try await log.openCursor(
-        name, initial: initial, properties: isReplicated == true ? [replicatedProperty: 1] : [:])
+        name, initial: initial, properties: isReplicated == true ? [replicatedProperty: 1] : [:],
+        replication: replication)
       guard !properties.isEmpty else { return cursor }
       let place = try await log.eventLoop.submit { (cursor.markDelete, cursor.attachment) }.get()
       // One that existed keeps the properties it was made with.

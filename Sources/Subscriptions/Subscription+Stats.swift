@@ -49,8 +49,7 @@ extension Subscription {
     stats.isDurable = isDurable
     stats.trimmedUnreadEntries = counters.trimmedUnread
     stats.entriesRepeatedAfterRestart = cursor.unsavedEntries
-    // The wish is stored; nothing carries it out.
-    stats.isReplicated = false
+    stats.isReplicated = isReplicated
     stats.subscriptionProperties = properties
     stats.nonContiguousDeletedMessagesRanges = cursor.individuallyAcknowledgedRanges
     if type == .keyShared {

@@ -32,7 +32,10 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
 
   @Boxed package private(set) var configuration: SubscriptionConfiguration
   package var properties: NameMap<String>
+  /// By its own flag, or by the namespace policy.
   package var isReplicated: Bool
+  /// Set once the subscription has been replicated to or from another region.
+  package var replica: SubscriptionReplica?
   /// Called when the last consumer of the subscription left by its own will, not by a seek: a topic deletes a
   /// non-durable subscription then.
   package var onLastConsumerLeft: ((Subscription) -> Void)?

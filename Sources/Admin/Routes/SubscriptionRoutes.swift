@@ -163,8 +163,9 @@ struct SubscriptionRoutes {
       return try .json(answer)
     }
     routes.post("\(one)/replicatedSubscriptionStatus", needs: .consume) { request in
-      guard try request.json(Bool.self, "true or false") == false else {
-        throw AdminFailure(405, "Meridian does not support replicated subscriptions yet")
+      let (name, isOn) = (try request.parameter("subscription"), try request.json(Bool.self, "true or false"))
+      try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
+        try await services.broker.setReplicated(isOn, subscription: name, on: part)
       }
       return .noContent
     }

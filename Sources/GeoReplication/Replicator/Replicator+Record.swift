@@ -1,6 +1,7 @@
 import Statistics
 import EventLoops
 import LinkWire
+import PulsarWire
 import Protobuf
 import Telemetry
 import TopicLog
@@ -27,7 +28,7 @@ enum CursorProperty {
     return Position(ledgerID: ledger, entryID: entry)
   }
 
-  fileprivate static func write(_ position: Position?, as name: String, to properties: inout [String: Int64]) {
+  static func write(_ position: Position?, as name: String, to properties: inout [String: Int64]) {
     properties["\(name).ledger"] = position?.ledgerID
     properties["\(name).entry"] = position?.entryID
   }
@@ -66,6 +67,17 @@ extension Replicator {
     }
   }
 
+  /// Notes a local entry that is only for other regions. A rebuilt origin is owed all of its own entries.
+  func noteSkipped(_ entry: LogEntry, _ facts: ReplicatorState.EntryFacts) {
+    chain.skip(facts, lastSent: state.lastSent) { [topic] in
+      guard let header = try? EntryHeader.parse(entry.payload), header.brokerEntryMetadata?.origin == nil,
+        let metadata = try? MessageMetadataView(header.metadata), !metadata.isReplicated,
+        let named = metadata.replicateTo
+      else { return [] }
+      return topic.policies.plan.remoteClusters.intersection(named).sorted() + [topic.localCluster]
+    }
+  }
+
   func saveProperties() {
     var properties: [String: Int64] = [:]
     CursorProperty.write(state.lastStored, as: CursorProperty.stored, to: &properties)
@@ -74,6 +86,7 @@ extension Replicator {
     properties[CursorProperty.begun] = state.remote.hasBegun ? 1 : 0
     if state.remote.wasIdle { properties[CursorProperty.rested] = 1 }
     state.remote.gaps.write(into: &properties, region: link.remote)
+    chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
     if cursor.properties != properties { cursor.properties = properties }
   }
 

@@ -19,6 +19,11 @@ public struct OriginStamp: Hashable, Sendable {
   /// When the origin stored the entry, in milliseconds since 1970: tells it from another one that has its position, after
   /// the origin was restored from an older copy. 0 if it is not known.
   public var storedAtMs: Int64
+  /// Whether the previous position and ``missing`` account for every entry of the origin between the two. Without a chain, any
+  /// earlier entry may be missing.
+  public var hasChain: Bool = false
+  /// What the origin left out since the previous entry; nearly always nil.
+  public var missing: [MissingEntries]?
 
   /// Creates a stamp; without a previous position it is the first of its stream.
   public init(
@@ -41,6 +46,15 @@ public struct OriginStamp: Hashable, Sendable {
       ledgerID: proto.hasLedgerID ? proto.ledgerID : -1, entryID: proto.hasEntryID ? proto.entryID : -1,
       previousLedgerID: proto.hasPreviousLedgerID ? proto.previousLedgerID : -1,
       previousEntryID: proto.hasPreviousEntryID ? proto.previousEntryID : -1, storedAtMs: proto.storedAtMs)
+    hasChain = proto.hasChain
+    guard !proto.missing.isEmpty else { return }
+    missing = proto.missing.map { MissingEntries(region: $0.region, ledgerID: $0.ledgerID, entryID: $0.entryID) }
+  }
+
+  /// Removes the previous position and the notes unless they are a chain that may be stored.
+  package mutating func dropUnlessChain() {
+    if let missing, MissingEntries.encodedSize(of: missing) > MissingEntries.maximumBytes { hasChain = false }
+    if !hasChain { (previousLedgerID, previousEntryID, missing) = (-1, -1, nil) }
   }
 
   /// The generated type's value, for cold commands. A previous position of -1 is left unset.
@@ -53,6 +67,10 @@ public struct OriginStamp: Hashable, Sendable {
     if previousLedgerID != -1 { proto.previousLedgerID = previousLedgerID }
     if previousEntryID != -1 { proto.previousEntryID = previousEntryID }
     if storedAtMs != 0 { proto.storedAtMs = storedAtMs }
+    if hasChain { proto.hasChain = true }
+    proto.missing = (missing ?? []).map { note in
+      .with { ($0.region, $0.ledgerID, $0.entryID) = (note.region, note.ledgerID, note.entryID) }
+    }
     return proto
   }
 }
@@ -71,6 +89,12 @@ extension OriginStamp {
       case 40: stamp.previousLedgerID = try reader.int64()
       case 48: stamp.previousEntryID = try reader.int64()
       case 56: stamp.storedAtMs = try reader.int64()
+      case 64: stamp.hasChain = try reader.varint() != 0
+      case 74:
+        var nested = try reader.nested()
+        let note = try MissingEntries(decoding: &nested)
+        // So many notes exceed the size limit already, which discards the chain.
+        if stamp.missing?.count ?? 0 < 32 { stamp.missing = (stamp.missing ?? []) + [note] }
       default: try reader.skip(tag)
       }
     }
@@ -84,6 +108,8 @@ extension OriginStamp {
     if previousLedgerID != -1 { size += ProtobufSize.field(40, previousLedgerID) }
     if previousEntryID != -1 { size += ProtobufSize.field(48, previousEntryID) }
     if storedAtMs != 0 { size += ProtobufSize.field(56, storedAtMs) }
+    if hasChain { size += ProtobufSize.field(64, true) }
+    if let missing { size += MissingEntries.encodedSize(of: missing) }
     return size
   }
 
@@ -95,5 +121,7 @@ extension OriginStamp {
     if previousLedgerID != -1 { writer.field(40, previousLedgerID) }
     if previousEntryID != -1 { writer.field(48, previousEntryID) }
     if storedAtMs != 0 { writer.field(56, storedAtMs) }
+    if hasChain { writer.field(64, true) }
+    if let missing { for note in missing { note.write(to: &writer) } }
   }
 }

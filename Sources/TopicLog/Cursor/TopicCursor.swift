@@ -36,7 +36,7 @@ public final class TopicCursor: @unchecked Sendable {
     self.state = state
     self.store = store
     self.savedGeneration = state.generation
-    self.savedMarkDelete = state.markDelete
+    self.savedMarkDelete = state.released
   }
 
   // MARK: Questions
@@ -47,10 +47,10 @@ public final class TopicCursor: @unchecked Sendable {
     return state.markDelete
   }
 
-  /// The mark-delete position as it would be after a crash, at worst.
+  /// No entry up to here is needed, even after a crash: the saved mark-delete position, or the replication pin if that is earlier.
   public var safeMarkDelete: Position {
     log.eventLoop.assertInEventLoop()
-    return isDurable ? min(savedMarkDelete, state.markDelete) : state.markDelete
+    return isDurable ? min(savedMarkDelete, state.released) : state.markDelete
   }
 
   /// Entries that are not acknowledged.
@@ -99,6 +99,34 @@ public final class TopicCursor: @unchecked Sendable {
   public var attachment: [UInt8]? {
     log.eventLoop.assertInEventLoop()
     return state.attachment
+  }
+
+  /// Saved atomically with the acknowledgements, within `markDeleteInterval`.
+  package var replication: CursorReplication? {
+    get {
+      log.eventLoop.assertInEventLoop()
+      return state.replication
+    }
+    set {
+      log.eventLoop.assertInEventLoop()
+      state.setReplication(newValue)
+      saveSoon()
+    }
+  }
+
+  /// The first entry at or after `position` that is acknowledged, wholly or in part, beyond the mark-delete position.
+  package func firstIndividualAcknowledgement(atOrAfter position: Position) -> Position? {
+    log.eventLoop.assertInEventLoop()
+    return [state.acknowledged.first(atOrAfter: position), state.partial.first(atOrAfter: position)]
+      .compactMap { $0 }.min()
+  }
+
+  /// The last of the acknowledged entries that directly follow `position`; `position` itself if there is none.
+  package func endOfAcknowledged(after position: Position) -> Position {
+    log.eventLoop.assertInEventLoop()
+    var end = max(position, state.markDelete)
+    while let next = log.chain.first(after: end), let last = state.acknowledged.endOfRange(at: next) { end = last }
+    return end
   }
 
   /// Whether the entry is acknowledged as a whole.
@@ -252,7 +280,7 @@ public final class TopicCursor: @unchecked Sendable {
     guard !isStopped else { throw log.endReason ?? .closed(topic: log.name) }
     let generation = state.generation
     guard generation != savedGeneration else { return }
-    let mark = state.markDelete
+    let mark = state.released
     let (acknowledged, partial) = (state.acknowledged.count, state.partial.count)
     let snapshot = snapshot()
     let isWhole: Bool

@@ -167,10 +167,19 @@ struct CursorSnapshot: Message {
   var bitmaps: [CursorSnapshot.Bitmap] = []
   /// All batches acknowledged in part, if they are more than are written above.
   var packedPartial: [CursorSnapshot.PackedPartial] = []
+  /// See CursorReplication.
+  var replication: Data { get { _replication ?? Data() } set { _replication = newValue } }
+  var hasReplication: Bool { _replication != nil }
+  mutating func clearReplication() { _replication = nil }
+  var replicationPin: PositionRecord { get { _replicationPin?.value ?? PositionRecord() } set { _replicationPin = Boxed(newValue) } }
+  var hasReplicationPin: Bool { _replicationPin != nil }
+  mutating func clearReplicationPin() { _replicationPin = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _markDelete: Boxed<PositionRecord>?
   private var _attachment: Data?
+  private var _replication: Data?
+  private var _replicationPin: Boxed<PositionRecord>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -193,6 +202,8 @@ struct CursorSnapshot: Message {
       case 42: _attachment = try reader.bytes()
       case 50: try reader.message(&self.bitmaps)
       case 58: try reader.message(&self.packedPartial)
+      case 66: _replication = try reader.bytes()
+      case 74: try reader.message(&_replicationPin)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -201,6 +212,8 @@ struct CursorSnapshot: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(74, _replicationPin)
+    writer.bytes(66, _replication)
     for value in self.packedPartial.reversed() { writer.message(58, value) }
     for value in self.bitmaps.reversed() { writer.message(50, value) }
     writer.bytes(42, _attachment)

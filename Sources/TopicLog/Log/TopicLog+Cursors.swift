@@ -9,6 +9,13 @@ extension TopicLog {
   public func openCursor(
     _ name: String, initial: InitialPosition, properties: [String: Int64] = [:]
   ) async throws -> TopicCursor {
+    try await openCursor(name, initial: initial, properties: properties, replication: nil)
+  }
+
+  /// - Parameter replication: saved with a cursor that is created.
+  package func openCursor(
+    _ name: String, initial: InitialPosition, properties: [String: Int64], replication: CursorReplication?
+  ) async throws -> TopicCursor {
     try await eventLoop.run {
       try requireOpen()
       // One that is going is no cursor to work with: it would save nothing. If it stays after all, it is good again.
@@ -21,7 +28,8 @@ extension TopicLog {
       if let task = cursorsBeingMade[name] { return try await task.value }
       let task = Task(on: eventLoop) {
         defer { self.cursorsBeingMade.removeValue(forKey: name) }
-        let state = CursorState(initial, properties: properties, in: self.chain)
+        var state = CursorState(initial, properties: properties, in: self.chain)
+        state.setReplication(replication)
         let cursor = self.makeDurableCursor(name, state: state, record: nil)
         try await cursor.create()
         try self.requireOpen()

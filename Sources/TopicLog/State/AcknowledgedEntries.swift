@@ -97,6 +97,15 @@ struct AcknowledgedEntries: Sendable {
     return ranges
   }
 
+  /// The first entry of the set at or after `position`.
+  func first(atOrAfter position: Position) -> Position? {
+    for ledger in ledgers[floorIndex(position.ledgerID).index...] {
+      let from = ledger.ledgerID == position.ledgerID ? max(0, position.entryID) : 0
+      if let entry = ledger.firstSet(from: from) { return Position(ledgerID: ledger.ledgerID, entryID: entry) }
+    }
+    return nil
+  }
+
   // MARK: Saving
 
   /// Everything in few bytes, without what would make more than so many ranges or bytes; and how many entries that has.

@@ -13,6 +13,7 @@ struct CursorState: Sendable {
   private(set) var properties: [String: Int64]
   /// An opaque snapshot saved with the position.
   private(set) var attachment: [UInt8]?
+  @Rare private(set) var replication: CursorReplication?
   /// Raised by every change: tells whether something is to be saved.
   private(set) var generation: UInt64 = 0
   /// Entries acknowledged since the state was made.
@@ -51,6 +52,9 @@ struct CursorState: Sendable {
   }
 
   // MARK: Questions
+
+  /// The cursor needs no entry up to here.
+  var released: Position { min(markDelete, replication?.pin ?? .latest) }
 
   func isAcknowledged(_ position: Position) -> Bool {
     position <= markDelete || acknowledged.contains(position)
@@ -147,6 +151,12 @@ struct CursorState: Sendable {
     generation += 1
   }
 
+  mutating func setReplication(_ replication: CursorReplication?) {
+    guard self.replication != replication else { return }
+    self.replication = replication
+    generation += 1
+  }
+
   mutating func setProperties(_ properties: [String: Int64]) {
     guard self.properties != properties else { return }
     self.properties = properties
@@ -202,6 +212,9 @@ extension CursorState {
     }
     snapshot.properties = properties
     if let attachment { snapshot.attachment = .init(attachment) }
+    if let replication {
+      (snapshot.replication, snapshot.replicationPin) = (.init(replication.record), PositionRecord(replication.pin))
+    }
     return (snapshot, acknowledged.count - saved + Int64(partial.count - savedPartial))
   }
 
@@ -210,6 +223,9 @@ extension CursorState {
     self.init(
       markDelete: snapshot.hasMarkDelete ? snapshot.markDelete.position : .earliest, properties: snapshot.properties)
     attachment = snapshot.hasAttachment ? Array(snapshot.attachment) : nil
+    if snapshot.hasReplication {
+      replication = CursorReplication(record: Array(snapshot.replication), pin: snapshot.replicationPin.position)
+    }
     for bitmap in snapshot.bitmaps {
       acknowledged.insert(bitmap, entries: chain.segment(bitmap.ledgerID)?.entries ?? 0)
     }

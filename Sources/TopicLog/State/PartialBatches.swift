@@ -58,6 +58,12 @@ struct PartialBatches: Sendable {
     if remaining.updateValue(words, forKey: position) == nil { insertKey(position) }
   }
 
+  /// The first partly acknowledged entry at or after `position`.
+  func first(atOrAfter position: Position) -> Position? {
+    let index = lowerBound(position)
+    return index < order.count ? order[index] : nil
+  }
+
   private func lowerBound(_ position: Position) -> Int {
     if let last = order.last, last < position { return order.count }
     var low = 0

@@ -67,10 +67,14 @@ extension Topic {
     _ spec: SubscribeSpec, _ policies: EffectivePolicies, _ sink: any ConsumerSink & Sendable
   ) async throws -> SubscriptionConsumer {
     let subscription = try await subscription(for: spec, policies)
-    return try await onLoop { _ in
+    return try await onLoop { topic in
       do {
         let consumer = try subscription.addConsumer(spec.options, type: spec.type, sink: sink)
         subscription.noteUse()
+        if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {
+          subscription.setReplicationFlag(true)
+          topic.applyReplication(to: subscription)
+        }
         return consumer
       } catch let error as SubscriptionError {
         throw BrokerError(error)
@@ -138,7 +142,8 @@ extension Topic {
 
   /// The durable subscription `name`, which is made if there is none. Throws ``BrokerError``.
   package func openSubscription(
-    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false
+    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false,
+    replication: CursorReplication? = nil
   ) async throws -> Subscription {
     try requireSubscriptionName(name)
     let future = try await onLoop { topic -> EventLoopFuture<Subscription> in
@@ -151,8 +156,10 @@ extension Topic {
         of: topic.name, count: topic.subscriptions.values.count(where: \.isDurable), topic.policies)
       let promise = topic.eventLoop.makePromise(of: Subscription.self)
       topic.openingSubscriptions[name] = promise.futureResult
+      let replication = replication ?? topic.initialReplication(of: name, isFlagged: isReplicated)
       promise.completeWithTask {
-        try await topic.open(name, initial: initial, properties: properties, isReplicated: isReplicated)
+        try await topic.open(
+          name, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication)
       }
       return promise.futureResult
     }
@@ -160,14 +167,15 @@ extension Topic {
   }
 
   private func open(
-    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool
+    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool,
+    replication: CursorReplication?
   ) async throws -> Subscription {
     let limits = try await onLoop { $0.subscriptionLimits() }
     let result: Result<Subscription, any Error>
     do {
       let subscription = try await Subscription.open(
         topic: self.name, name: name, log: log, initial: initial, configuration: limits, properties: properties,
-        isReplicated: isReplicated ? true : nil, wallClockMs: { WallClock.nowMs() })
+        isReplicated: isReplicated ? true : nil, replication: replication, wallClockMs: { WallClock.nowMs() })
       result = .success(subscription)
     } catch {
       result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
@@ -180,6 +188,7 @@ extension Topic {
         throw BrokerError.notReady("Topic \(topic.name) is being unloaded: look it up again")
       }
       topic.subscriptions[name] = subscription
+      topic.applyReplication(to: subscription)
       topic.limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }
       return subscription
@@ -224,6 +233,7 @@ extension Topic {
     let isNewRate = DispatchLimiter.apply(policies.applied.dispatchRate, to: &dispatchLimiter)
     for subscription in subscriptions.values {
       subscription.apply(subscriptionLimits())
+      applyReplication(to: subscription)
       limitDispatch(of: subscription)
       if isNewRate { subscription.limitsChanged() }
     }
@@ -263,7 +273,7 @@ extension Topic {
     }
     let subscription = try await existingSubscription(name)
     do {
-      try await subscription.delete(force: force)
+      try await recordingDeletion(of: subscription) { try await subscription.delete(force: force, record: $0) }
     } catch let error as SubscriptionError {
       if case .consumerBusy(let reason) = error { throw BrokerError.inUse(reason) }
       throw BrokerError(error)
@@ -275,14 +285,14 @@ extension Topic {
   package func unsubscribe(_ consumer: SubscriptionConsumer, from name: String) async throws {
     let subscription = try await existingSubscription(name)
     do {
-      try await subscription.unsubscribe(consumer)
+      try await recordingDeletion(of: subscription) { try await subscription.unsubscribe(consumer, record: $0) }
     } catch let error as SubscriptionError {
       throw BrokerError(error)
     }
     try await forgetSubscription(subscription)
   }
 
-  private func forgetSubscription(_ subscription: Subscription) async throws {
+  func forgetSubscription(_ subscription: Subscription) async throws {
     try await onLoop { topic in
       guard topic.subscriptions[subscription.name] === subscription else { return }
       topic.subscriptions[subscription.name] = nil

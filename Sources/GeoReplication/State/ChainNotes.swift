@@ -1,0 +1,89 @@
+import PulsarWire
+import Queues
+import Statistics
+import TopicLog
+
+/// What a stream leaves out between the entries that it sends. The receiver stores the notes with the next entry, and so knows
+/// exactly which of the origin's entries it lacks.
+struct ChainNotes: Sendable {
+  private static let startProperty: String = "meridian.chain"
+  private static let notePrefix: String = "meridian.missing."
+
+  /// Nothing is known about the entries up to here, because this cursor has not read them. Nil before its first read.
+  private(set) var start: Position?
+  /// In log order: for each region, the last entry for it that was skipped between two sent entries.
+  private var skipped: Deque<(region: String, position: Position)> = []
+  private var lastLocalMessages: UInt64?
+
+  init(properties: [String: Int64]) {
+    start = CursorProperty.read(Self.startProperty, from: properties)
+    let names = properties.keys.filter { $0.hasPrefix(Self.notePrefix) && $0.hasSuffix(".entry") }.map {
+      $0.dropLast(6)
+    }
+    let saved = names.compactMap { name in
+      CursorProperty.read(String(name), from: properties).map { (String(name.dropFirst(Self.notePrefix.count)), $0) }
+    }
+    for note in saved.sorted(by: { ($0.1, $0.0) < ($1.1, $1.0) }) { skipped.append(note) }
+  }
+
+  /// Saves the notes of the entries that the cursor has passed, unless the receiver has stored them.
+  mutating func write(to properties: inout [String: Int64], cursor: Position, lastStored: Position?) {
+    while let first = skipped.first, first.position <= lastStored ?? .earliest { skipped.removeFirst() }
+    CursorProperty.write(start, as: Self.startProperty, to: &properties)
+    for note in skipped {
+      guard note.position <= cursor else { break }
+      CursorProperty.write(note.position, as: Self.notePrefix + note.region, to: &properties)
+    }
+  }
+
+  /// Entries are read from `first` on. Any that an earlier stream has read come again.
+  mutating func reading(from first: Position) {
+    start = start ?? Self.before(first)
+    if let last = skipped.last, last.position >= first { skipped.removeAll { $0.position >= first } }
+    lastLocalMessages = nil
+  }
+
+  /// - Parameter regions: those that the entry is for. It is not asked for most entries of other origins.
+  mutating func skip(_ facts: ReplicatorState.EntryFacts, lastSent: Position, regions: () -> [String]) {
+    guard facts.localMessages != lastLocalMessages else { return }
+    lastLocalMessages = facts.localMessages
+    for region in regions() {
+      if let index = (firstIndex(after: lastSent)..<skipped.count).first(where: { skipped[$0].region == region }) {
+        skipped.remove(at: index)
+      }
+      skipped.append((region, facts.position))
+    }
+  }
+
+  /// The notes for the entry at `position`, which follows `previous` on the stream; nil if nothing is missing in between.
+  func missing(between previous: Position, and position: Position, gaps: ReplicationGaps) -> [MissingEntries]? {
+    let end = Self.before(position)
+    guard previous != end else { return nil }
+    // A receiver without a watermark may have deleted earlier entries with its topic.
+    var unknown = previous == .earliest ? end : start.flatMap { $0 <= end ? $0 : nil } ?? .earliest
+    for gap in gaps.records where Position(ledgerID: gap.fromLedgerId, entryID: gap.fromEntryId) < end {
+      unknown = max(unknown, min(end, Position(ledgerID: gap.throughLedgerId, entryID: gap.throughEntryId)))
+    }
+    var notes = unknown > previous ? [Self.note(MissingEntries.everyRegion, unknown)] : []
+    for index in firstIndex(after: max(previous, unknown))..<skipped.count {
+      notes.append(Self.note(skipped[index].region, skipped[index].position))
+    }
+    guard !notes.isEmpty else { return nil }
+    let fits = MissingEntries.encodedSize(of: notes) <= MissingEntries.maximumBytes
+    return fits ? notes : [Self.note(MissingEntries.everyRegion, end)]
+  }
+
+  private func firstIndex(after position: Position) -> Int {
+    var index = skipped.count
+    while index > 0, skipped[index - 1].position > position { index -= 1 }
+    return index
+  }
+
+  private static func before(_ position: Position) -> Position {
+    Position(ledgerID: position.ledgerID, entryID: position.entryID - 1)
+  }
+
+  private static func note(_ region: String, _ position: Position) -> MissingEntries {
+    MissingEntries(region: region, ledgerID: position.ledgerID, entryID: position.entryID)
+  }
+}

@@ -1,0 +1,419 @@
+// Written by Tools/protogen from replication.proto: change that, then run scripts/protos.sh.
+// swift-format-ignore-file
+
+import Bytes
+import FoundationEssentials
+import Protobuf
+
+struct CodedPosition: Message {
+  var ledgerID: Int64 = 0
+  var entryID: Int64 = 0
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: self.ledgerID = try reader.int64()
+      case 16: self.entryID = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if self.entryID != 0 { writer.int64(16, self.entryID) }
+    if self.ledgerID != 0 { writer.int64(8, self.ledgerID) }
+  }
+}
+
+/// A set of messages, named by their positions in the logs of their origins.
+struct CodedMessages: Message {
+  var origins: [CodedMessages.Origin] = []
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.origins)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.origins.reversed() { writer.message(10, value) }
+  }
+
+  struct Batch: Message {
+    var position: CodedPosition { get { _position?.value ?? CodedPosition() } set { _position = Boxed(newValue) } }
+    var hasPosition: Bool { _position != nil }
+    mutating func clearPosition() { _position = nil }
+    /// Bit i is set while message i of the batch is not acknowledged.
+    var remaining: [UInt64] = []
+    var unknownFields = UnknownFields()
+    init() {}
+    private var _position: Boxed<CodedPosition>?
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: try reader.message(&_position)
+        case 17: self.remaining.append(try reader.fixed64())
+        case 18:
+          var list = try reader.nested()
+          while !list.isAtEnd { self.remaining.append(try list.fixed64()) }
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if !self.remaining.isEmpty {
+        let end = writer.count
+        for value in self.remaining.reversed() { writer.fixed64(value) }
+        writer.delimit(18, end)
+      }
+      writer.message(10, _position)
+    }
+  }
+
+  struct Origin: Message {
+    var region: String = ""
+    /// 0 for Apache Pulsar.
+    var incarnation: UInt64 = 0
+    /// Ascending positions, two for each span: the one before the span, and its last. A position is two numbers: the increase of
+    /// the ledger id, and the increase of the entry id. The first position counts from -1:-1, and in a new ledger entry ids count from -1.
+    var bounds: [UInt64] = []
+    var batches: [CodedMessages.Batch] = []
+    var unknownFields = UnknownFields()
+    init() {}
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: self.region = try reader.string("Origin.region")
+        case 16: self.incarnation = try reader.uint64()
+        case 24: self.bounds.append(try reader.uint64())
+        case 26:
+          var list = try reader.nested()
+          while !list.isAtEnd { self.bounds.append(try list.uint64()) }
+        case 34: try reader.message(&self.batches)
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      for value in self.batches.reversed() { writer.message(34, value) }
+      if !self.bounds.isEmpty {
+        let end = writer.count
+        for value in self.bounds.reversed() { writer.uint64(value) }
+        writer.delimit(26, end)
+      }
+      if self.incarnation != 0 { writer.uint64(16, self.incarnation) }
+      if !self.region.isEmpty { writer.string(10, self.region) }
+    }
+  }
+}
+
+struct CodedGeneration: Message {
+  /// 0, or the time of the last reset in milliseconds since 1970. It always exceeds the epoch that it replaces.
+  var epoch: Int64 = 0
+  /// When the start was chosen; 0 for a subscription that existed before it was replicated.
+  var startedAtMs: Int64 = 0
+  /// Where the start was chosen.
+  var region: String = ""
+  /// The epoch comes from a reset. Otherwise it is 0, or one more than the epoch of a deletion.
+  var isReset: Bool = false
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: self.epoch = try reader.int64()
+      case 16: self.startedAtMs = try reader.int64()
+      case 26: self.region = try reader.string("Generation.region")
+      case 32: self.isReset = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if self.isReset { writer.bool(32, self.isReset) }
+    if !self.region.isEmpty { writer.string(26, self.region) }
+    if self.startedAtMs != 0 { writer.int64(16, self.startedAtMs) }
+    if self.epoch != 0 { writer.int64(8, self.epoch) }
+  }
+}
+
+struct CodedReport: Message {
+  var subscription: String = ""
+  /// Not 0: the subscription was deleted at this epoch, and no other field is set.
+  var deletedEpoch: Int64 = 0
+  var generation: CodedGeneration { get { _generation?.value ?? CodedGeneration() } set { _generation = Boxed(newValue) } }
+  var hasGeneration: Bool { _generation != nil }
+  mutating func clearGeneration() { _generation = nil }
+  /// The messages before the subscription's start. They do not count as acknowledged.
+  var start: CodedMessages { get { _start?.value ?? CodedMessages() } set { _start = Boxed(newValue) } }
+  var hasStart: Bool { _start != nil }
+  mutating func clearStart() { _start = nil }
+  var acknowledged: CodedMessages { get { _acknowledged?.value ?? CodedMessages() } set { _acknowledged = Boxed(newValue) } }
+  var hasAcknowledged: Bool { _acknowledged != nil }
+  mutating func clearAcknowledged() { _acknowledged = nil }
+  /// The subscription itself is marked as replicated, regardless of the namespace policy.
+  var isFlagged: Bool = false
+  /// This report and the following ones repeat every acknowledgement.
+  var isResync: Bool = false
+  /// The subscription's properties, as in a cursor's attachment. Only with is_resync.
+  var properties: Data = Data()
+  /// The receiver saves its cursor before it replies.
+  var wantsSave: Bool = false
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _generation: Boxed<CodedGeneration>?
+  private var _start: Boxed<CodedMessages>?
+  private var _acknowledged: Boxed<CodedMessages>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: self.subscription = try reader.string("Report.subscription")
+      case 16: self.deletedEpoch = try reader.int64()
+      case 26: try reader.message(&_generation)
+      case 34: try reader.message(&_start)
+      case 42: try reader.message(&_acknowledged)
+      case 48: self.isFlagged = try reader.bool()
+      case 56: self.isResync = try reader.bool()
+      case 66: self.properties = try reader.bytes()
+      case 72: self.wantsSave = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if self.wantsSave { writer.bool(72, self.wantsSave) }
+    if !self.properties.isEmpty { writer.bytes(66, self.properties) }
+    if self.isResync { writer.bool(56, self.isResync) }
+    if self.isFlagged { writer.bool(48, self.isFlagged) }
+    writer.message(42, _acknowledged)
+    writer.message(34, _start)
+    writer.message(26, _generation)
+    if self.deletedEpoch != 0 { writer.int64(16, self.deletedEpoch) }
+    if !self.subscription.isEmpty { writer.string(10, self.subscription) }
+  }
+}
+
+struct CodedReply: Message {
+  var outcome: CodedReply.Outcome = .refused
+  var reason: String = ""
+  var backlogEntries: Int64 = 0
+  /// The messages before the position at which the copy's cursor started.
+  var excluded: CodedMessages { get { _excluded?.value ?? CodedMessages() } set { _excluded = Boxed(newValue) } }
+  var hasExcluded: Bool { _excluded != nil }
+  mutating func clearExcluded() { _excluded = nil }
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _excluded: Boxed<CodedMessages>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: if let value: CodedReply.Outcome = try reader.enumeration(tag, &unknownFields) { self.outcome = value }
+      case 18: self.reason = try reader.string("Reply.reason")
+      case 24: self.backlogEntries = try reader.int64()
+      case 34: try reader.message(&_excluded)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.message(34, _excluded)
+    if self.backlogEntries != 0 { writer.int64(24, self.backlogEntries) }
+    if !self.reason.isEmpty { writer.string(18, self.reason) }
+    if self.outcome.rawValue != 0 { writer.enumeration(8, self.outcome) }
+  }
+
+  enum Outcome: RawRepresentable, Hashable, CaseIterable, Sendable {
+    case refused
+    case applied
+    /// Not everything was applied yet. The sender repeats the report.
+    case busy
+    /// The copy was created or rewound. The sender repeats every acknowledgement.
+    case resync
+    /// A value that is not in this version of the protocol.
+    case UNRECOGNIZED(Int)
+
+    static let allCases: [Self] = [.refused, .applied, .busy, .resync]
+    init(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .refused
+      case 1: self = .applied
+      case 2: self = .busy
+      case 3: self = .resync
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+    var rawValue: Int {
+      switch self {
+      case .refused: 0
+      case .applied: 1
+      case .busy: 2
+      case .resync: 3
+      case .UNRECOGNIZED(let value): value
+      }
+    }
+  }
+}
+
+/// Saved with a subscription's cursor. See ReplicaRecord.
+struct CodedRecord: Message {
+  var generation: CodedGeneration { get { _generation?.value ?? CodedGeneration() } set { _generation = Boxed(newValue) } }
+  var hasGeneration: Bool { _generation != nil }
+  mutating func clearGeneration() { _generation = nil }
+  var start: CodedMessages { get { _start?.value ?? CodedMessages() } set { _start = Boxed(newValue) } }
+  var hasStart: Bool { _start != nil }
+  mutating func clearStart() { _start = nil }
+  var anchor: CodedPosition { get { _anchor?.value ?? CodedPosition() } set { _anchor = Boxed(newValue) } }
+  var hasAnchor: Bool { _anchor != nil }
+  mutating func clearAnchor() { _anchor = nil }
+  var excluded: CodedMessages { get { _excluded?.value ?? CodedMessages() } set { _excluded = Boxed(newValue) } }
+  var hasExcluded: Bool { _excluded != nil }
+  mutating func clearExcluded() { _excluded = nil }
+  var translated: CodedPosition { get { _translated?.value ?? CodedPosition() } set { _translated = Boxed(newValue) } }
+  var hasTranslated: Bool { _translated != nil }
+  mutating func clearTranslated() { _translated = nil }
+  var lastLocal: CodedPosition { get { _lastLocal?.value ?? CodedPosition() } set { _lastLocal = Boxed(newValue) } }
+  var hasLastLocal: Bool { _lastLocal != nil }
+  mutating func clearLastLocal() { _lastLocal = nil }
+  /// As in Messages.Origin.bounds.
+  var expired: [UInt64] = []
+  var acknowledged: CodedMessages { get { _acknowledged?.value ?? CodedMessages() } set { _acknowledged = Boxed(newValue) } }
+  var hasAcknowledged: Bool { _acknowledged != nil }
+  mutating func clearAcknowledged() { _acknowledged = nil }
+  var early: [CodedRecord.Early] = []
+  var startLimit: CodedMessages { get { _startLimit?.value ?? CodedMessages() } set { _startLimit = Boxed(newValue) } }
+  var hasStartLimit: Bool { _startLimit != nil }
+  mutating func clearStartLimit() { _startLimit = nil }
+  var hasPassedUnacknowledged: Bool = false
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _generation: Boxed<CodedGeneration>?
+  private var _start: Boxed<CodedMessages>?
+  private var _anchor: Boxed<CodedPosition>?
+  private var _excluded: Boxed<CodedMessages>?
+  private var _translated: Boxed<CodedPosition>?
+  private var _lastLocal: Boxed<CodedPosition>?
+  private var _acknowledged: Boxed<CodedMessages>?
+  private var _startLimit: Boxed<CodedMessages>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&_generation)
+      case 18: try reader.message(&_start)
+      case 26: try reader.message(&_anchor)
+      case 34: try reader.message(&_excluded)
+      case 42: try reader.message(&_translated)
+      case 50: try reader.message(&_lastLocal)
+      case 56: self.expired.append(try reader.uint64())
+      case 58:
+        var list = try reader.nested()
+        while !list.isAtEnd { self.expired.append(try list.uint64()) }
+      case 66: try reader.message(&_acknowledged)
+      case 74: try reader.message(&self.early)
+      case 82: try reader.message(&_startLimit)
+      case 88: self.hasPassedUnacknowledged = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if self.hasPassedUnacknowledged { writer.bool(88, self.hasPassedUnacknowledged) }
+    writer.message(82, _startLimit)
+    for value in self.early.reversed() { writer.message(74, value) }
+    writer.message(66, _acknowledged)
+    if !self.expired.isEmpty {
+      let end = writer.count
+      for value in self.expired.reversed() { writer.uint64(value) }
+      writer.delimit(58, end)
+    }
+    writer.message(50, _lastLocal)
+    writer.message(42, _translated)
+    writer.message(34, _excluded)
+    writer.message(26, _anchor)
+    writer.message(18, _start)
+    writer.message(10, _generation)
+  }
+
+  struct Early: Message {
+    var reporter: String = ""
+    var messages: CodedMessages { get { _messages?.value ?? CodedMessages() } set { _messages = Boxed(newValue) } }
+    var hasMessages: Bool { _messages != nil }
+    mutating func clearMessages() { _messages = nil }
+    var unknownFields = UnknownFields()
+    init() {}
+    private var _messages: Boxed<CodedMessages>?
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: self.reporter = try reader.string("Early.reporter")
+        case 18: try reader.message(&_messages)
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      writer.message(18, _messages)
+      if !self.reporter.isEmpty { writer.string(10, self.reporter) }
+    }
+  }
+}
+
+/// Saved with the cursor pulsar.dedup: the deletions that other regions may not know yet.
+struct CodedDeletions: Message {
+  var deletions: [CodedReport] = []
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.deletions)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.deletions.reversed() { writer.message(10, value) }
+  }
+}

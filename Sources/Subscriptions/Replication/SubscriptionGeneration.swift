@@ -1,0 +1,68 @@
+/// Tells the history of a subscription before a reset or a deletion from the history after it.
+package struct SubscriptionGeneration: Hashable, Sendable {
+  /// How another region's generation relates to this one.
+  enum Relation: Hashable, Sendable {
+    /// The report was made before a reset that this region knows. It is ignored.
+    case outdated
+    /// The acknowledgements apply.
+    case current
+    /// The acknowledgements apply, and the other region had the subscription before this one created its own.
+    case startedEarlier
+    /// The subscription was reset. This region moves to the new start.
+    case newer
+    /// It was created after a deletion that does not apply to this copy. This region takes the epoch and keeps its position.
+    case concurrent
+  }
+
+  /// Leaves room to count on from any time that a peer names.
+  static let validTimes: ClosedRange<Int64> = 0...1 << 60
+
+  /// 0, or the time of the last reset. It always exceeds the epoch that it replaces, whatever the clocks say.
+  var epoch: Int64
+  /// When the start was chosen; 0 for a subscription that existed before it was replicated.
+  var startedAtMs: Int64
+  /// Where the start was chosen.
+  var region: String
+  /// Whether the epoch comes from a reset, and not from a creation after a deletion.
+  var isReset: Bool = false
+
+  /// The first generation of a subscription.
+  /// - Parameter deletion: the epoch at which an earlier subscription of the same name was deleted.
+  package init(in region: String, startedAtMs: Int64, after deletion: Int64? = nil) {
+    (self.region, self.startedAtMs, epoch) = (region, startedAtMs, deletion.map { $0 + 1 } ?? 0)
+  }
+
+  /// The epoch of a reset or deletion at this time.
+  package func nextEpoch(nowMs: Int64) -> Int64 { max(nowMs, epoch + 1, startedAtMs + 1) }
+
+  func reset(in region: String, nowMs: Int64) -> SubscriptionGeneration {
+    var next = SubscriptionGeneration(in: region, startedAtMs: nowMs)
+    (next.epoch, next.isReset) = (nextEpoch(nowMs: nowMs), true)
+    return next
+  }
+
+  /// A deletion does not apply to a subscription that was created or reset after it.
+  package func isDeleted(by deletion: Int64) -> Bool { deletion > max(epoch, startedAtMs) }
+
+  /// - Parameter isInUse: whether this copy has consumers, which protects it from a deletion.
+  func relation(of other: SubscriptionGeneration, isInUse: Bool = false) -> Relation {
+    guard other.epoch >= epoch else { return .outdated }
+    if other.epoch > epoch { return other.isReset || isDeleted(by: other.epoch - 1) && !isInUse ? .newer : .concurrent }
+    let isEarlier = (other.startedAtMs, other.region) < (startedAtMs, region)
+    return startedAtMs > 0 && isEarlier ? .startedEarlier : .current
+  }
+}
+
+extension SubscriptionGeneration {
+  var coded: CodedGeneration {
+    var coded = CodedGeneration()
+    (coded.epoch, coded.startedAtMs, coded.region) = (epoch, startedAtMs, region)
+    coded.isReset = isReset
+    return coded
+  }
+
+  init(_ coded: CodedGeneration) throws(InvalidReport) {
+    isReset = coded.isReset
+    (epoch, startedAtMs, region) = (coded.epoch, coded.startedAtMs, try InvalidReport.checked(region: coded.region))
+  }
+}

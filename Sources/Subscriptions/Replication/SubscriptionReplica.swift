@@ -1,0 +1,275 @@
+import Access
+import EventLoops
+import TopicLog
+
+/// This region's copy of a replicated subscription. It translates between the cursor and origin positions, in both directions.
+///
+/// Confined to the topic's loop; `async` members must run in a task on that loop. They wait for the log, and throw if the
+/// subscription was reset or closed meanwhile.
+package final class SubscriptionReplica: @unchecked Sendable {
+  /// The mark-delete position as acknowledgements last moved it. Expiry and resets do not count.
+  package private(set) var acknowledgedThrough: Position?
+  /// What each other region has not been told.
+  package let reporter: SubscriptionReporter
+
+  private(set) var record: ReplicaRecord
+  /// Increases whenever the record is replaced.
+  private(set) var revision: UInt64 = 0
+  let index: OriginIndex
+  private weak var subscription: Subscription?
+  private let cursor: TopicCursor
+  private var savedRevision: UInt64?
+  private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
+
+  /// Continues from the cursor's record. Without one, the subscription starts at the cursor's position in `generation`.
+  /// - Parameter onChange: called when there is something to translate or report.
+  package init(
+    _ subscription: Subscription, index: OriginIndex, generation: SubscriptionGeneration, onChange: @escaping () -> Void
+  ) {
+    (self.subscription, self.index, cursor) = (subscription, index, subscription.cursor)
+    reporter = SubscriptionReporter(onChange: onChange)
+    record = ReplicaRecord(generation, anchor: cursor.markDelete)
+    do {
+      if let saved = cursor.replication { record = try ReplicaRecord(saved, markDelete: cursor.markDelete) }
+    } catch {
+      subscription.logger.error(
+        "failed to read the replication state of a subscription; replicating it from its current position",
+        metadata: ["topic": "\(subscription.topic)", "subscription": "\(subscription.name)", "reason": "\(error)"])
+    }
+    save()
+  }
+
+  /// What to create a cursor with: for a subscription that starts in this region, or for the copy of a reported one.
+  package static func initial(_ generation: SubscriptionGeneration) -> CursorReplication {
+    ReplicaRecord.initial(generation, start: nil)
+  }
+
+  package static func initial(for progress: SubscriptionReport.Progress, in index: OriginIndex) async throws -> (
+    InitialPosition, CursorReplication
+  ) {
+    let last = try await index.lastPosition(within: progress.start)
+    return (.at(last.advanced(by: 1)), ReplicaRecord.initial(progress.generation, start: progress.start))
+  }
+
+  package var generation: SubscriptionGeneration { record.generation }
+  /// The index is not needed up to here.
+  package var translated: Position { record.translated }
+  package var hasEarlyAcknowledgements: Bool { !record.early.isEmpty }
+
+  // MARK: From the subscription
+
+  func acknowledged(markDeleteBefore: Position, isCumulative: Bool) {
+    if isCumulative { acknowledgementStyle.cumulative = true } else { acknowledgementStyle.individual = true }
+    if cursor.markDelete != markDeleteBefore { acknowledgedThrough = cursor.markDelete }
+    reporter.changed()
+  }
+
+  func expired(after: Position, through last: Position) {
+    record.expire(after: after, through: last)
+    save()
+    reporter.changed()
+  }
+
+  /// The cursor was just reset. Both changes are saved in one record.
+  func wasReset(nowMs: Int64) {
+    let isEarliest = index.log.position(before: cursor.markDelete.advanced(by: 1)) == nil
+    replace(record.reset(to: cursor.markDelete, isEarliest: isEarliest, local: index.local, nowMs: nowMs))
+  }
+
+  /// Keeps the subscription although another region has deleted it. That region then creates it again.
+  package func outlive(deletion: Int64) {
+    (record.generation.epoch, record.generation.isReset) = (deletion + 1, false)
+    savedRevision = nil
+    save()
+    reporter.resync()
+  }
+
+  /// Applies what was reported of an entry before it arrived, so that it is not delivered first.
+  func applyEarly(to entry: LogEntry) {
+    let run = OriginRun.read(entry, local: index.local).run
+    for (region, set) in record.early { acknowledge([run], in: set, of: region) }
+  }
+
+  // MARK: Translating
+
+  /// Does what is due whether or not any region can be reached. Returns true if there is more to do.
+  package func maintain() async throws -> Bool {
+    for region in record.early.keys.sorted() {
+      guard let set = record.early[region] else { continue }
+      let watermarks = try await apply(set, of: region)
+      if record.early[region] == set { record.removeEarly(of: region, through: watermarks) }
+    }
+    return try await !translate()
+  }
+
+  /// Resolves the start, and saves it before it is reported: after a crash, the generation must not get another start.
+  func prepare() async throws {
+    let revision = revision
+    if record.excluded == nil {
+      let vector = try await index.vector(at: record.anchor)
+      try require(revision)
+      if record.excluded == nil { record.resolve(anchor: vector) }
+      save()
+    }
+    record.forgetReused(index.head.watermarks)
+    guard savedRevision != revision else { return }
+    try await cursor.flush()
+    try require(revision)
+    savedRevision = revision
+  }
+
+  /// Translates a limited number of blocks. Returns whether it reached the mark-delete position of the time of the call.
+  func translate() async throws -> Bool {
+    let (revision, target) = (revision, cursor.markDelete)
+    try await prepare()
+    defer { save() }
+    for _ in 0..<256 {
+      while record.skipExpired() {}
+      guard record.translated < target else { return true }
+      let block = try await index.block(after: record.translated)
+      try require(revision)
+      let last = min(block?.last ?? target, target)
+      guard
+        index.log.require(
+          .noSilentSkip, last <= cursor.markDelete,
+          "subscription \(cursor.name) would report \(last), but has acknowledged only \(cursor.markDelete)")
+      else { throw SubscriptionError.closed(cursor.name) }
+      reporter.add(record.translate(block?.runs ?? [], through: last, local: index.local))
+    }
+    return record.translated >= target
+  }
+
+  // MARK: From other regions
+
+  package func receive(_ progress: SubscriptionReport.Progress, from region: String) async throws -> SubscriptionReply {
+    var isRestarted = false
+    switch generation.relation(of: progress.generation, isInUse: subscription?.consumers.isEmpty == false) {
+    case .concurrent:
+      outlive(deletion: progress.generation.epoch - 1)
+      return .resync
+    case .outdated: return .refused("the subscription was reset more recently in \(generation.region)")
+    case .current: break
+    case .startedEarlier: isRestarted = try await extendStart(to: progress)
+    case .newer:
+      let revision = revision
+      let last = try await index.lastPosition(within: progress.start)
+      try restart(progress.generation, start: progress.start, after: last, revision: revision)
+      isRestarted = true
+    }
+    let revision = revision
+    var rest = progress.acknowledged
+    rest.remove(through: try await apply(rest, of: region))
+    let isKept = record.addEarly(rest, from: region)
+    if !rest.isEmpty {
+      save()
+      reporter.wake()
+    }
+    try await prepare()
+    if progress.wantsSave { try await cursor.flush() }
+    try require(revision)
+    if isRestarted, !progress.isResync { return .resync }
+    return isKept ? .applied(backlogEntries: cursor.backlogEntries, excluded: record.excluded ?? [:]) : .busy
+  }
+
+  /// Acknowledges, up to a local position, the entries for an Apache Pulsar cluster that came from here or from `origins`.
+  /// - Parameter unsent: local entries that the cluster was never sent.
+  package func acknowledge(
+    through last: Position, reportedBy cluster: String, origins: Set<String>, unsent: [ClosedRange<Position>]
+  ) async throws {
+    let revision = revision
+    let holes = unsent.sorted { $0.lowerBound < $1.lowerBound }
+    var done = cursor.markDelete
+    while done < last, let block = try await index.block(after: done) {
+      try require(revision)
+      var set = MessageSet()
+      let runs = block.runs.compactMap { $0.clipped(after: done, through: last) }
+      for run in runs where run.origin == index.local || origins.contains(run.origin.region) {
+        var after = run.originFirst.preceding
+        for range in holes where run.origin == index.local {
+          set.insert(run.origin, after: after, through: min(run.last, range.lowerBound.preceding))
+          after = max(after, range.upperBound)
+        }
+        set.insert(run.origin, after: after, through: run.originLast)
+      }
+      acknowledge(runs, in: set, of: cluster)
+      subscription?.resumeAfterRemoteAcknowledgements()
+      done = cursor.endOfAcknowledged(after: block.last)
+    }
+  }
+
+  /// Returns the watermarks up to which the set was applied.
+  private func apply(_ set: MessageSet, of region: String) async throws -> OriginVector {
+    let revision = revision
+    var wanted = set
+    wanted.remove(through: record.acknowledged.ends)
+    let watermarks = try await index.search(for: wanted, inBacklogOf: cursor) { runs in
+      try require(revision)
+      acknowledge(runs, in: wanted, of: region)
+      subscription?.resumeAfterRemoteAcknowledgements()
+    }
+    try require(revision)
+    return watermarks
+  }
+
+  private func acknowledge(_ runs: [OriginRun], in set: MessageSet, of region: String) {
+    guard let subscription, let block = runs.first?.first else { return }
+    let before = cursor.markDelete
+    var isChanged = false
+    for run in runs {
+      run.match(set, of: region) { if subscription.acknowledgeRemotely($0, remaining: $1) { isChanged = true } }
+    }
+    if cursor.markDelete != before { acknowledgedThrough = cursor.markDelete }
+    if isChanged { reporter.relay(blockOf: block, from: region) }
+  }
+
+  /// A consumer created the subscription here before the older one of another region arrived. Takes over that one's backlog.
+  private func extendStart(to progress: SubscriptionReport.Progress) async throws -> Bool {
+    let revision = revision
+    try await prepare()
+    let own = record.start ?? [:]
+    let start = own.lowered(to: progress.start)
+    guard start != own, mayRewind else { return false }
+    let last = try await index.lastPosition(within: start)
+    guard try await translate(), mayRewind else { return false }
+    let acknowledged = record.acknowledged
+    try restart(progress.generation, start: start, after: last, revision: revision)
+    record.addEarly(acknowledged, from: index.local.region)
+    save()
+    return true
+  }
+
+  /// A consumer that acknowledges cumulatively would discard the older messages, and then acknowledge them in every region.
+  private var mayRewind: Bool {
+    guard let subscription, !acknowledgementStyle.cumulative else { return false }
+    let isUnused = subscription.counters.out.totalMessages == 0 && cursor.markDelete == record.anchor
+    return subscription.usesShared || acknowledgementStyle.individual || isUnused
+  }
+
+  private func restart(
+    _ generation: SubscriptionGeneration, start: OriginVector, after last: Position, revision: UInt64
+  )
+    throws
+  {
+    let subscription = try require(revision)
+    // The cursor never jumps forward: an entry that the other region was not meant to have stays unacknowledged.
+    cursor.rewind(to: min(last, cursor.markDelete).advanced(by: 1))
+    replace(ReplicaRecord(generation, start: start, anchor: cursor.markDelete))
+    subscription.disconnectAll(.seek)
+  }
+
+  private func replace(_ new: ReplicaRecord) {
+    (record, acknowledgedThrough) = (new.following(record), nil)
+    revision += 1
+    save()
+    reporter.restart()
+  }
+
+  private func save() { cursor.replication = record.saved }
+
+  @discardableResult
+  func require(_ revision: UInt64) throws(SubscriptionError) -> Subscription {
+    guard let subscription, !subscription.isClosed else { throw .closed(cursor.name) }
+    guard revision == self.revision, subscription.state == .open else { throw .fenced(cursor.name) }
+    return subscription
+  }
+}

@@ -1,0 +1,110 @@
+import Bytes
+import Catalog
+import Protobuf
+
+/// Bytes that are not a valid report, reply or record.
+package struct InvalidReport: Error, CustomStringConvertible {
+  package let description: String
+
+  init(_ reason: String) { description = "invalid subscription state: \(reason)" }
+
+  static func checked(region: String) throws(InvalidReport) -> String {
+    guard region.utf8.count <= 255 else { throw InvalidReport("a region's name is longer than 255 bytes") }
+    return region
+  }
+}
+
+extension Message {
+  /// Encoding fails only for a missing required field, and `replication.proto` has none.
+  var encoded: [UInt8] { (try? serializedBytes()) ?? [] }
+}
+
+/// What one region tells another about a subscription.
+package struct SubscriptionReport: Hashable, Sendable {
+  /// See `Report` in `replication.proto`.
+  package struct Progress: Hashable, Sendable {
+    package var generation: SubscriptionGeneration
+    var start: OriginVector
+    var acknowledged: MessageSet = MessageSet()
+    package var isFlagged: Bool = false
+    package var isResync: Bool = false
+    package var properties: [UInt8] = []
+    var wantsSave: Bool = false
+  }
+
+  package enum Content: Hashable, Sendable {
+    case progress(Progress)
+    case deleted(epoch: Int64)
+  }
+
+  package var subscription: String
+  package var content: Content
+
+  package init(_ subscription: String, _ content: Content) {
+    (self.subscription, self.content) = (subscription, content)
+  }
+
+  package init(decoding bytes: some Collection<UInt8>) throws {
+    let coded = try CodedReport(serializedBytes: bytes)
+    try TextLimits.check(coded.subscription, "subscription name")
+    try TextLimits.check(SubscriptionProperties.decode(Array(coded.properties)), "subscription properties")
+    let times = [coded.deletedEpoch, coded.generation.epoch, coded.generation.startedAtMs]
+    guard times.allSatisfy({ SubscriptionGeneration.validTimes.contains($0) }) else {
+      throw InvalidReport("an epoch is out of range")
+    }
+    subscription = coded.subscription
+    content =
+      coded.deletedEpoch > 0
+      ? .deleted(epoch: coded.deletedEpoch)
+      : .progress(
+        Progress(
+          generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
+          acknowledged: try MessageSet(coded.acknowledged), isFlagged: coded.isFlagged, isResync: coded.isResync,
+          properties: Array(coded.properties), wantsSave: coded.wantsSave))
+  }
+
+  package var encoded: [UInt8] { coded.encoded }
+
+  var coded: CodedReport {
+    var coded = CodedReport()
+    coded.subscription = subscription
+    switch content {
+    case .deleted(let epoch): coded.deletedEpoch = epoch
+    case .progress(let progress):
+      (coded.generation, coded.start) = (progress.generation.coded, MessageSet(through: progress.start).coded)
+      (coded.acknowledged, coded.properties) = (progress.acknowledged.coded, .init(progress.properties))
+      (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
+    }
+    return coded
+  }
+}
+
+/// The answer to a ``SubscriptionReport``. See `Reply` in `replication.proto`.
+package enum SubscriptionReply: Hashable, Sendable {
+  case applied(backlogEntries: Int64, excluded: OriginVector)
+  case busy
+  case resync
+  case refused(String)
+
+  package init(decoding bytes: some Collection<UInt8>) throws {
+    let coded = try CodedReply(serializedBytes: bytes)
+    switch coded.outcome {
+    case .applied: self = .applied(backlogEntries: coded.backlogEntries, excluded: try MessageSet(coded.excluded).ends)
+    case .busy: self = .busy
+    case .resync: self = .resync
+    default: self = .refused(String(decoding: coded.reason.utf8.prefix(500), as: UTF8.self))
+    }
+  }
+
+  package var encoded: [UInt8] {
+    var coded = CodedReply()
+    switch self {
+    case .applied(let backlog, let excluded):
+      (coded.outcome, coded.backlogEntries, coded.excluded) = (.applied, backlog, MessageSet(through: excluded).coded)
+    case .busy: coded.outcome = .busy
+    case .resync: coded.outcome = .resync
+    case .refused(let reason): (coded.outcome, coded.reason) = (.refused, reason)
+    }
+    return coded.encoded
+  }
+}

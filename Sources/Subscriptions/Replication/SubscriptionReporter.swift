@@ -1,0 +1,228 @@
+import EventLoops
+import Statistics
+import TopicLog
+
+/// Builds the reports of one subscription for each other region, and knows how stale their copies are.
+///
+/// Confined to the topic's loop; `async` members must run in a task on that loop.
+package final class SubscriptionReporter: @unchecked Sendable {
+  private struct Peer {
+    var outbox: ReportOutbox = ReportOutbox(now: .now())
+    var isReportComplete: Bool = false
+    var backlogEntries: Int64?
+    /// What the copy excludes, and the last entry that was unacknowledged here when that became known.
+    var excluded: (vector: OriginVector, lastUnacknowledged: Position?)?
+  }
+
+  private var peers: [String: Peer] = [:]
+  /// Consumers' changes are collected here, and copied to the outboxes only when one is read.
+  private var changedAt: NIODeadline?
+  private var changedBlocks: Set<Position> = []
+  private var lastBlock: Position?
+  let wake: () -> Void
+
+  init(onChange: @escaping () -> Void) { wake = onChange }
+
+  // MARK: Changes
+
+  func changed() {
+    guard changedAt == nil else { return }
+    changedAt = .now()
+    wake()
+  }
+
+  /// An entry after the mark-delete position was acknowledged, wholly or in part.
+  @inline(__always)
+  func changed(blockOf position: Position) {
+    let block = OriginBlock.start(of: position)
+    guard block != lastBlock else { return }
+    lastBlock = block
+    changedBlocks.insert(block)
+  }
+
+  /// The acknowledgements of one region are passed on to the others.
+  func relay(blockOf position: Position, from reporter: String) {
+    for region in peers.keys where region != reporter {
+      peers[region]?.outbox.changed(blocks: [OriginBlock.start(of: position)], at: .now())
+    }
+    wake()
+  }
+
+  func add(_ acknowledged: MessageSet) { updateAll { $0.outbox.add(acknowledged) } }
+
+  func restart() {
+    updateAll {
+      $0.outbox.restart(now: .now())
+      $0.excluded = nil
+    }
+    wake()
+  }
+
+  /// Reports everything again, to one region or to all.
+  package func resync(_ only: String? = nil) {
+    for region in peers.keys where region == only ?? region { peers[region]?.outbox.resync(now: .now()) }
+    wake()
+  }
+
+  package func setRegions(_ regions: Set<String>) {
+    guard regions != Set(peers.keys) else { return }
+    peers = peers.filter { regions.contains($0.key) }
+    for region in regions where peers[region] == nil { peers[region] = Peer() }
+    wake()
+  }
+
+  package func suspend(_ region: String) { peers[region]?.outbox.suspend() }
+
+  package func requestSave(in region: String) { peers[region]?.outbox.requestSave(now: .now()) }
+
+  package func awaitsSave(in region: String) -> Bool { peers[region]?.outbox.wantsSave == true }
+
+  /// Hands consumers' changes to the outboxes. The next change calls `onChange` again.
+  package func collect() {
+    guard let time = changedAt.take() else { return }
+    updateAll { [changedBlocks] in $0.outbox.changed(blocks: changedBlocks, at: time) }
+    (changedBlocks, lastBlock) = ([], nil)
+  }
+
+  private func updateAll(_ change: (inout Peer) -> Void) {
+    for index in peers.values.indices { change(&peers.values[index]) }
+  }
+
+  // MARK: Reports
+
+  /// When the next report for a region is due; nil if it has everything.
+  package func dueAt(for region: String) -> NIODeadline? {
+    collect()
+    return peers[region]?.outbox.dueAt
+  }
+
+  /// The next report, with about `bytes` of acknowledgements. ``finish(_:from:of:)`` must follow, even if this throws.
+  package func report(of replica: SubscriptionReplica, for region: String, bytes: Int) async throws
+    -> SubscriptionReport
+  {
+    let revision = replica.revision
+    try await replica.prepare()
+    let subscription = try replica.require(revision)
+    var progress = SubscriptionReport.Progress(generation: replica.generation, start: replica.record.start ?? [:])
+    collect()
+    var blocks =
+      peers[region]?.outbox.begin {
+        progress.isResync = true
+        return (replica.record.acknowledged, Self.blocksWithHoles(subscription.cursor))
+      }[...] ?? []
+    if progress.isResync || peers[region]?.outbox.needsResync == true, !subscription.properties.isEmpty {
+      progress.properties = SubscriptionProperties.encode(subscription.properties)
+    }
+    (progress.isFlagged, progress.wantsSave) = (subscription.isFlaggedReplicated, awaitsSave(in: region))
+    // Blocks come first: an entry that the mark-delete position passes meanwhile is translated below.
+    var room = bytes
+    while room > bytes / 2, let block = blocks.popFirst() {
+      peers[region]?.outbox.take(block: block)
+      try await addHoles(in: block, of: replica, revision: revision, to: &progress.acknowledged, room: &room)
+    }
+    progress.acknowledged.remove(through: progress.start)
+    let isTranslated = try await replica.translate()
+    try replica.require(revision)
+    let taken = peers[region]?.outbox.takeSpans(bytes: room)
+    progress.acknowledged.formUnion(taken?.spans ?? MessageSet())
+    peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
+    return SubscriptionReport(subscription.name, .progress(progress))
+  }
+
+  /// Takes the reply to the report in flight. Returns whether the next report should follow at once.
+  @discardableResult
+  package func finish(_ reply: SubscriptionReply, from region: String, of replica: SubscriptionReplica) async -> Bool {
+    var reply = reply
+    if case .applied(let backlog, let excluded) = reply {
+      peers[region]?.backlogEntries = backlog
+      do { try await compare(excluded, of: region, with: replica) } catch { reply = .busy }
+    }
+    let isComplete = peers[region]?.isReportComplete == true
+    peers[region]?.outbox.finish(reply, isComplete: isComplete, now: .now())
+    guard case .applied = reply else { return false }
+    return !isComplete || awaitsSave(in: region)
+  }
+
+  package func stats(of subscription: Subscription, in region: String) -> SubscriptionCopyStats? {
+    collect()
+    guard let peer = peers[region] else { return nil }
+    var stats = SubscriptionCopyStats(
+      subscription: subscription.name, region: region, backlogEntries: peer.backlogEntries, problem: peer.outbox.problem
+    )
+    if peer.outbox.wasCurrent {
+      stats.staleSeconds = peer.outbox.staleSince.map { max(0.001, Double((.now() - $0).nanoseconds) / 1e9) } ?? 0
+    }
+    if let last = peer.excluded?.lastUnacknowledged, subscription.markDelete < last {
+      stats.wouldSkip = true
+      stats.problem = "the copy in \(region) starts after messages that are still unacknowledged here, up to \(last)"
+    }
+    return stats
+  }
+
+  private static func blocksWithHoles(_ cursor: TopicCursor) -> Set<Position> {
+    var (blocks, from) = (Set<Position>(), cursor.markDelete)
+    while let next = cursor.firstIndividualAcknowledgement(atOrAfter: from) {
+      blocks.insert(OriginBlock.start(of: next))
+      from = OriginBlock.start(of: next).advanced(by: OriginBlock.size)
+    }
+    return blocks
+  }
+
+  /// Adds the acknowledgements of one block that lie after the mark-delete position.
+  private func addHoles(
+    in start: Position, of replica: SubscriptionReplica, revision: UInt64, to set: inout MessageSet, room: inout Int
+  ) async throws {
+    let cursor = try replica.require(revision).cursor
+    var done = start.preceding
+    while let next = cursor.firstIndividualAcknowledgement(atOrAfter: done.advanced(by: 1)),
+      OriginBlock.start(of: next) == start, let block = try await replica.index.block(after: next.preceding)
+    {
+      try replica.require(revision)
+      for run in block.runs.compactMap({ $0.clipped(after: max(done, cursor.markDelete)) }) {
+        var spanStart: Position?
+        for offset in 0...run.count {
+          let (position, original) = (run.first.advanced(by: offset), run.originFirst.advanced(by: offset))
+          if offset < run.count, cursor.isAcknowledged(position) {
+            spanStart = spanStart ?? (offset == 0 ? run.spanStart : original.preceding)
+            continue
+          }
+          if let after = spanStart.take() {
+            set.insert(run.origin, after: after, through: original.preceding)
+            room -= MessageSet.spanBytes
+          }
+          // A batch that does not fit is reported once it is acknowledged as a whole.
+          if offset < run.count, let remaining = cursor.remainingBatchBits(position),
+            MessageSet.batchBytes(words: remaining.count) <= room
+          {
+            set.insert(run.origin, batch: original, remaining: remaining)
+            room -= MessageSet.batchBytes(words: remaining.count)
+          }
+        }
+      }
+      done = block.last
+    }
+  }
+
+  /// Finds out whether the copy has started after entries that are unacknowledged here.
+  private func compare(_ excluded: OriginVector, of region: String, with replica: SubscriptionReplica) async throws {
+    guard peers[region]?.excluded?.vector != excluded else { return }
+    let revision = replica.revision
+    let cursor = try replica.require(revision).cursor
+    var set = MessageSet(through: excluded)
+    for done in [replica.record.start, replica.record.excluded, replica.record.acknowledged.ends] {
+      set.remove(through: done ?? [:])
+    }
+    var last: Position?
+    try await replica.index.search(for: set, inBacklogOf: cursor) { runs in
+      for run in runs {
+        run.match(set, of: region) { range, _ in
+          var position = range.upperBound
+          while position >= range.lowerBound, cursor.isAcknowledged(position) { position = position.preceding }
+          if position >= range.lowerBound { last = position }
+        }
+      }
+    }
+    try replica.require(revision)
+    peers[region]?.excluded = (excluded, last)
+  }
+}

@@ -1,0 +1,62 @@
+import Bytes
+import Protobuf
+
+/// The replicated subscriptions of one topic that were deleted. A tombstone carries the deletion to other regions, and keeps
+/// their earlier reports from reviving the subscription.
+package struct SubscriptionTombstones: Sendable {
+  /// How long a tombstone outlives the deletion at least, for reports that are in flight.
+  package static let lifetimeMs: Int64 = 3_600_000
+  /// Beyond this size the oldest are dropped. Such a subscription comes back from a region that missed its deletion.
+  static let maximumBytes: Int = 64 << 10
+
+  private var tombstones: NameMap<(epoch: Int64, confirmedBy: Set<String>)> = [:]
+
+  package init() {}
+
+  package init(decoding bytes: [UInt8]) throws {
+    for deletion in try CodedDeletions(serializedBytes: bytes).deletions {
+      tombstones[deletion.subscription] = (deletion.deletedEpoch, [])
+    }
+  }
+
+  package var encoded: [UInt8] {
+    var coded = CodedDeletions()
+    coded.deletions = oldestFirst.map { SubscriptionReport($0.name, .deleted(epoch: $0.epoch)).coded }
+    return coded.encoded
+  }
+
+  package var isEmpty: Bool { tombstones.isEmpty }
+
+  /// The epoch of the subscription's deletion.
+  package subscript(name: String) -> Int64? { tombstones[name]?.epoch }
+
+  package mutating func add(_ name: String, epoch: Int64) {
+    guard epoch > self[name] ?? 0 else { return }
+    tombstones[name] = (epoch, [])
+    var size = 0
+    for (name, _) in oldestFirst.reversed() {
+      size += name.utf8.count + 16
+      if size > Self.maximumBytes { tombstones[name] = nil }
+    }
+  }
+
+  package mutating func confirm(_ name: String, epoch: Int64, by region: String) {
+    if self[name] == epoch { tombstones[name]?.confirmedBy.insert(region) }
+  }
+
+  package func unconfirmed(by region: String) -> [(name: String, epoch: Int64)] {
+    oldestFirst.filter { tombstones[$0.name]?.confirmedBy.contains(region) == false }
+  }
+
+  /// Drops the old tombstones that all of `regions` have confirmed.
+  package mutating func prune(regions: Set<String>, nowMs: Int64) {
+    for (name, tombstone) in tombstones
+    where tombstone.epoch < nowMs - Self.lifetimeMs && tombstone.confirmedBy.isSuperset(of: regions) {
+      tombstones[name] = nil
+    }
+  }
+
+  private var oldestFirst: [(name: String, epoch: Int64)] {
+    tombstones.map { (name: $0.key, epoch: $0.value.epoch) }.sorted { ($0.epoch, $0.name) < ($1.epoch, $1.name) }
+  }
+}

@@ -1,0 +1,155 @@
+import Access
+import Bytes
+import Catalog
+import EventLoops
+import Subscriptions
+import TopicLog
+
+/// The replicated subscriptions of one topic: their shared index, their tombstones, and the timer that drives their work.
+///
+/// A topic creates it on first use. No timer runs while nothing changes. Confined to the topic's loop.
+final class ReplicatedSubscriptions: @unchecked Sendable {
+  /// How long changes are collected before they are reported.
+  static let interval: TimeAmount = .milliseconds(250)
+
+  let index: OriginIndex
+  let inbox: ReportInbox = ReportInbox()
+  private(set) var tombstones: SubscriptionTombstones = SubscriptionTombstones()
+  private weak var topic: Topic?
+  private var senders: [String: ReportSender] = [:]
+  private var timer: (task: Scheduled<Void>, at: NIODeadline)?
+  /// The subscriptions that have changed, and those whose changes are being translated.
+  private var changed: Set<Name> = []
+  private var maintained: Set<Name> = []
+  private var hasReplicas: Bool = false
+  private var hasNewEntries: Bool = false
+
+  init(_ topic: Topic) {
+    self.topic = topic
+    index = OriginIndex(log: topic.log, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation)) {
+      [weak topic] in
+      guard let progress = topic?.progress else { return ([:], 0) }
+      return (
+        progress.judge.origins.persisted.mapValues { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) },
+        Int64(bitPattern: progress.counters.nextIndex &- progress.counters.localMessages)
+      )
+    }
+    do {
+      if let saved = topic.progressCursor.replication {
+        tombstones = try SubscriptionTombstones(decoding: saved.record)
+      }
+    } catch {
+      topic.logger.error("failed to read the records of deleted subscriptions", metadata: ["reason": "\(error)"])
+    }
+  }
+
+  /// In the order of their names.
+  var replicas: [(subscription: Subscription, replica: SubscriptionReplica)] {
+    guard let topic else { return [] }
+    return topic.subscriptions.values.filter { !$0.isClosed }.sorted { Name($0.name) < Name($1.name) }
+      .compactMap { subscription in subscription.replica.map { (subscription, $0) } }
+  }
+
+  /// Begins to translate a subscription's acknowledgements. That continues while its replication is turned off, so that nothing is
+  /// missing when it is turned on again.
+  func track(_ subscription: Subscription) {
+    guard let topic, subscription.replica == nil else { return }
+    let name = subscription.name
+    let generation = SubscriptionGeneration(in: topic.localCluster, startedAtMs: 0, after: tombstones[name])
+    let replica = SubscriptionReplica(subscription, index: index, generation: generation) { [weak self] in
+      self?.changed.insert(Name(name))
+      self?.schedule()
+    }
+    subscription.replica = replica
+    revokeDeletion(of: subscription)
+    hasReplicas = true
+    changed.insert(Name(name))
+    schedule(in: .zero)
+  }
+
+  func entriesAppended() {
+    guard hasReplicas else { return }
+    index.followTail()
+    guard !hasNewEntries else { return }
+    hasNewEntries = true
+    schedule()
+  }
+
+  /// The region's broker may have restarted, and lost acknowledgements that it had not saved.
+  func streamOpened(to region: String) {
+    for (_, replica) in replicas { replica.reporter.resync(region) }
+    schedule(in: .zero)
+  }
+
+  // MARK: Tombstones
+
+  /// Durable when it returns.
+  func recordDeletion(of name: String, epoch: Int64, knownBy region: String? = nil) async throws {
+    updateTombstones {
+      $0.add(name, epoch: epoch)
+      if let region { $0.confirm(name, epoch: epoch, by: region) }
+    }
+    schedule()
+    try await topic?.progressCursor.flush()
+  }
+
+  /// A subscription whose deletion failed after its tombstone was saved continues in every region.
+  func revokeDeletion(of subscription: Subscription) {
+    guard subscription.state == .open, let deletion = tombstones[subscription.name], let replica = subscription.replica,
+      replica.generation.isDeleted(by: deletion)
+    else { return }
+    replica.outlive(deletion: deletion)
+  }
+
+  func updateTombstones(_ change: (inout SubscriptionTombstones) -> Void) {
+    guard let topic else { return }
+    change(&tombstones)
+    tombstones.prune(regions: topic.reportRegions, nowMs: WallClock.nowMs())
+    topic.progressCursor.replication = tombstones.isEmpty ? nil : CursorReplication(record: tombstones.encoded)
+  }
+
+  // MARK: Work
+
+  func schedule(in delay: TimeAmount = interval) {
+    let at = NIODeadline.now() + delay
+    guard let topic, topic.state != .closed, timer.map({ at < $0.at }) ?? true else { return }
+    timer?.task.cancel()
+    timer = (topic.eventLoop.scheduleTask(deadline: at) { [weak self] () -> Void in self?.run() }, at)
+  }
+
+  private func run() {
+    timer = nil
+    guard let topic, topic.state != .closed else { return }
+    let all = replicas
+    for (subscription, replica) in all {
+      let name = Name(subscription.name)
+      replica.reporter.collect()
+      if hasNewEntries, replica.hasEarlyAcknowledgements { changed.insert(name) }
+      if changed.contains(name), maintained.insert(name).inserted { maintain(replica, name, of: topic) }
+    }
+    changed.formIntersection(maintained)
+    (hasReplicas, hasNewEntries) = (!all.isEmpty, false)
+    index.forget(before: all.map(\.replica.translated).min() ?? .latest)
+    for region in topic.policies.plan.remoteClusters.sorted() {
+      let sender = senders[region] ?? ReportSender(to: region)
+      senders[region] = sender
+      sender.send(all, of: topic, self)
+    }
+  }
+
+  private func maintain(_ replica: SubscriptionReplica, _ name: Name, of topic: Topic) {
+    changed.remove(name)
+    Task(on: topic.eventLoop) { [self] in
+      do {
+        while try await replica.maintain() {}
+      } catch {
+        topic.logger.debug(
+          "failed to translate acknowledgements; retrying",
+          metadata: ["subscription": "\(name.text)", "reason": "\(error)"])
+        changed.insert(name)
+      }
+      maintained.remove(name)
+      if changed.contains(name) { schedule() }
+    }
+  }
+}

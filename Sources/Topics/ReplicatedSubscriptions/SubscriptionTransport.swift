@@ -1,0 +1,20 @@
+import EventLoops
+
+/// Whether subscription reports can reach a region.
+package enum ReportRoute: Hashable, Sendable {
+  /// The topic's stream is open. One message may carry this many bytes.
+  case open(maxBytes: Int)
+  /// There is no stream; the reason is nil unless something has failed.
+  case closed(reason: String?)
+  /// The region runs an earlier release.
+  case unsupported
+  /// Apache Pulsar uses markers instead.
+  case pulsar
+}
+
+/// A replicator that also carries subscription reports. Used on the topic's loop.
+package protocol SubscriptionTransport: TopicReplicator {
+  var reportRoute: ReportRoute { get }
+  /// Sends encoded reports on the stream's connection, and returns the encoded replies.
+  func send(reports: [[UInt8]]) -> EventLoopFuture<[[UInt8]]>
+}

@@ -1,0 +1,245 @@
+import Catalog
+import EventLoops
+import PulsarWire
+import Statistics
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Broker
+@testable import Subscriptions
+@testable import Topics
+
+private final class SilentSink: ConsumerSink, Sendable {
+  let isWritable = true
+  let probe: @Sendable () async -> Bool = { true }
+  func sharesConnection(with other: any ConsumerSink) -> Bool { false }
+  func deliver(_ batch: Deliveries) {}
+  func activeConsumerChanged(isActive: Bool) {}
+  func reachedEndOfTopic() {}
+  func close(_ reason: ConsumerCloseReason) {}
+}
+
+/// The subscription `s` in one region. Messages are named `<region>-<number>`.
+private struct Copy: Sendable {
+  let region: GeoRegion
+  let name: TopicName
+  let producer: TestProducer
+
+  init(_ region: GeoRegion) throws {
+    (self.region, name) = (region, try GeoPair.topic("t"))
+    producer = TestProducer(region.name, to: name, in: region)
+  }
+
+  var topic: Topic { get async throws { try await region.broker.existingTopic(name) } }
+  var subscription: Subscription { get async throws { try await topic.existingSubscription("s") } }
+
+  func subscribe(at initial: InitialPosition = .earliest, isReplicated: Bool = true) async throws {
+    try await region.broker.createSubscription("s", on: name, at: initial, isReplicated: isReplicated)
+  }
+
+  func entries() async throws -> [(text: String, position: Position)] {
+    var all: [(text: String, position: Position)] = []
+    while case let read = try await topic.read(from: all.last?.position.advanced(by: 1) ?? .earliest, maxEntries: 5000),
+      !read.isEmpty
+    {
+      all += try read.map { (String(buffer: try EntryHeader.parse($0.payload).payload), $0.position) }
+    }
+    return all
+  }
+
+  func position(_ text: String) async throws -> Position {
+    let found = try await entries().first { $0.text == text }
+    return try #require(found).position
+  }
+
+  func connect() async throws -> SubscriptionConsumer {
+    let subscription = try await subscription
+    return try await topic.onLoop { _ in
+      try subscription.addConsumer(ConsumerOptions(consumerID: 1, name: "c"), type: .shared, sink: SilentSink())
+    }
+  }
+
+  func acknowledge(_ texts: Set<String>, ackSet: [Int64]? = nil) async throws {
+    let ids = try await entries().filter { texts.contains($0.text) }.map {
+      Acknowledgement($0.position, ackSet: ackSet)
+    }
+    #expect(ids.count == texts.count)
+    let consumer = try await connect()
+    try await topic.onLoop { _ in
+      _ = consumer.acknowledge(ids)
+      consumer.close()
+    }
+  }
+
+  func backlog() async throws -> [String] {
+    let (all, subscription) = (try await entries(), try await subscription)
+    return try await topic.onLoop { _ in
+      all.filter { !subscription.cursor.isAcknowledged($0.position) }.map(\.text).sorted()
+    }
+  }
+
+  func wait(entries count: Int) async { await eventually { try await entries().count == count } }
+  func flush() async throws { try await topic.flushSubscriptions(to: other) }
+  func stats() async throws -> SubscriptionCopyStats? {
+    try await topic.onLoop { $0.subscriptionCopies(in: other).first }
+  }
+  private var other: String { region.name == "us" ? "eu" : "us" }
+}
+
+private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws {
+  try await GeoPair.with { pair in try await body(Copy(pair.us), Copy(pair.eu)) }
+}
+
+@Suite(.oneCore, .serialized) struct ReplicatedSubscriptionTests {
+  @Test(.virtualTime) func holesAndBatchesOfBothOriginsFollowInBothDirections() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      for _ in 0..<3 { for copy in [us, eu] { try await copy.producer.send(1) } }
+      for copy in [us, eu] { await copy.wait(entries: 6) }
+      try await us.acknowledge(["us-0", "eu-0", "eu-2"])
+      try await us.acknowledge(["us-2"], ackSet: [0b10])
+      await eventually { try await eu.backlog() == ["eu-1", "us-1", "us-2"] }
+      try await eu.acknowledge(["us-1"])
+      try await eu.acknowledge(["us-2"], ackSet: [0b01])
+      for copy in [us, eu] {
+        await eventually { try await copy.backlog() == ["eu-1"] }
+        await eventually { try await copy.stats()?.staleSeconds == 0 }
+        #expect(try await copy.stats()?.problem == nil)
+      }
+    }
+  }
+
+  @Test(.virtualTime) func aLocalMessageIsNotSkippedByAcknowledgementsOrAReset() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(3) { if $0.sequenceID == 1 { $0.replicateTo = ["__local__"] } }
+      await eventually { try await eu.backlog() == ["us-0", "us-2"] }
+      try await eu.acknowledge(["us-0", "us-2"])
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-1"])
+      try await eu.subscription.seek(to: .latest)
+      try await eu.flush()
+      await eventually { try await us.backlog() == ["us-1"] }
+    }
+  }
+
+  @Test(.virtualTime) func aSubscriberAtLatestInTheStandbyGetsTheBacklogAndWipesNothing() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe(isReplicated: false)
+      try await us.producer.send(3)
+      await eu.wait(entries: 3)
+      try await us.acknowledge(["us-0"])
+      try await eu.subscribe(at: .latest)
+      await eventually { try await eu.backlog() == ["us-1", "us-2"] }
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-1", "us-2"])
+    }
+  }
+
+  @Test(.virtualTime) func existingSubscriptionsKeepTheirPositionsAndADifferenceIsReported() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe(isReplicated: false)
+      try await us.producer.send(2)
+      await eu.wait(entries: 2)
+      try await eu.subscribe(at: .latest, isReplicated: false)
+      try await us.region.broker.setReplicated(true, subscription: "s", on: us.name)
+      for copy in [us, eu] { try await copy.flush() }
+      #expect(try await us.backlog() == ["us-0", "us-1"])
+      #expect(try await us.stats()?.wouldSkip == true)
+      try await us.acknowledge(["us-0", "us-1"])
+      #expect(try await us.stats()?.wouldSkip == false)
+    }
+  }
+
+  @Test(.virtualTime) func aSkipTravelsButExpiryAndEvictionDoNot() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(4)
+      await eu.wait(entries: 4)
+      try await us.subscription.expireMessages(through: us.position("us-0"), isExcluded: false)
+      try await us.subscription.evict(1)
+      try await us.subscription.skip(1)
+      try await us.flush()
+      #expect(try await eu.backlog() == ["us-0", "us-1", "us-3"])
+    }
+  }
+
+  @Test(.virtualTime) func aSeekAndADeletionDuringAnOutageAreNotUndone() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(3)
+      await eventually { try await eu.backlog().count == 3 }
+      try await eu.acknowledge(["us-0", "us-1", "us-2"])
+      try await eu.flush()
+      try await eu.region.stop()
+      try await us.subscription.seek(to: us.position("us-1"))
+      try await eu.region.start()
+      await eventually { try await eu.backlog() == ["us-1", "us-2"] }
+      try await eu.flush()
+      #expect(try await us.backlog() == ["us-1", "us-2"])
+
+      try await eu.region.stop()
+      try await us.topic.deleteSubscription("s", force: false)
+      try await us.region.stop()
+      for copy in [eu, us] { try await copy.region.start() }
+      await eventually { try await eu.topic.onLoop { $0.subscriptions.isEmpty } }
+      try await us.subscribe(at: .latest)
+      try await us.producer.send(1)
+      await eventually { try await eu.backlog() == ["us-3"] }
+    }
+  }
+
+  @Test(.virtualTime) func aSubscriptionWithAConsumerOutlivesItsDeletionElsewhere() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(2)
+      try await us.acknowledge(["us-0"])
+      try await us.flush()
+      _ = try await us.connect()
+      try await eu.topic.deleteSubscription("s", force: false)
+      await eventually { try await eu.backlog() == ["us-1"] }
+      #expect(try await us.backlog() == ["us-1"])
+    }
+  }
+
+  @Test(.virtualTime) func anAcknowledgementThatOvertakesItsMessageIsKept() async throws {
+    try await withCopies { us, eu in
+      try await us.subscribe()
+      try await us.producer.send(1)
+      await eventually { try await eu.backlog() == ["us-0"] }
+      let (first, subscription) = (try await us.position("us-0"), try await us.subscription)
+      let report = try await us.topic.onLoop { _ in
+        let replica = try #require(subscription.replica)
+        var progress = SubscriptionReport.Progress(generation: replica.generation, start: [:])
+        progress.acknowledged.insert(replica.index.local, after: first, through: first.advanced(by: 1))
+        return SubscriptionReport("s", .progress(progress))
+      }
+      _ = try await eu.topic.receive([report], from: "ap")
+      try await eu.region.stop()
+      try await eu.region.start()
+      try await us.producer.send(2)
+      for copy in [eu, us] { await eventually { try await copy.backlog() == ["us-0", "us-2"] } }
+    }
+  }
+
+  @Test(.virtualTime) func holesMadeWhileReplicationIsOffArriveInSeveralReports() async throws {
+    try await GeoPair.with(
+      configureEU: { $0.maxMessageSize = 8192 },
+      body: { pair in
+        let (us, eu) = (try Copy(pair.us), try Copy(pair.eu))
+        try await us.subscribe()
+        try await us.flush()
+        try await eu.region.broker.setReplicated(false, subscription: "s", on: eu.name)
+        try await us.producer.send(8000)
+        try await us.acknowledge(Set(stride(from: 0, to: 8000, by: 2).map { "us-\($0)" }))
+        await eventually { try await us.stats()?.problem?.contains("turned off in eu") == true }
+        await eu.wait(entries: 8000)
+        #expect(try await eu.backlog().count == 8000)
+        try await eu.region.broker.setReplicated(true, subscription: "s", on: eu.name)
+        try await us.flush()
+        let backlogs = [try await us.backlog(), try await eu.backlog()]
+        #expect(backlogs[0].count == 4000 && backlogs[0] == backlogs[1])
+      })
+  }
+}
