@@ -20,8 +20,8 @@ struct Meridian: AsyncParsableCommand {
     version: Version.line,
     subcommands: [
       ContextCommand.self,
-      MeshCommand.self, JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, StandaloneCommand.self,
-      BrokerCommand.self,
+      MeshCommand.self, JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, FailoverCommand.self,
+      StandaloneCommand.self, BrokerCommand.self,
       ProxyCommand.self,
       BrokersCommand.self, BundlesCommand.self, LagCommand.self, AcceptLossCommand.self,
       ClustersCommand.self, TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self,

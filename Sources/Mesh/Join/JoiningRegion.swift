@@ -82,9 +82,9 @@ struct JoiningRegion: Sendable {
       }
       record.brokerServiceUrlTls = "pulsar+ssl://" + hosts.joined(separator: ",")
       record.listenerName = listener
-    } else if let seen = adminURL.endpoints.first, !isThisMachine(seen.host),
+    } else if let seen = adminURL.endpoints.first, !Self.isThisMachine(seen.host),
       let told = try? ServiceURLText.read(address, schemes: [.init("pulsar+ssl", port: 6651)]).endpoints.first,
-      isThisMachine(told.host)
+      Self.isThisMachine(told.host)
     {
       // It advertises `localhost`, as in a container. Other regions reach it at the host of its admin API.
       let admin = "\(adminURL.scheme)://\(HostText(host: seen.host, port: seen.port))"
@@ -103,7 +103,7 @@ struct JoiningRegion: Sendable {
     url.flatMap { try? ServiceURLText.read($0, schemes: ListenerAddress.allSchemes) }?.endpoints.first?.host
   }
 
-  private func isThisMachine(_ host: String) -> Bool {
+  static func isThisMachine(_ host: String) -> Bool {
     host.lowercased() == "localhost" || host == "::1" || IPAddressText.isVersion4(host) && host.hasPrefix("127.")
   }
 }

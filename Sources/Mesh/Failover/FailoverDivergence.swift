@@ -1,0 +1,70 @@
+import Catalog
+import EventLoops
+import Failover
+import TopicLog
+
+/// What the last forced failover of a namespace left behind: what `meridian failover divergence --json` prints.
+package struct FailoverDivergence: Encodable, Sendable {
+  package struct Region: Encodable, Sendable {
+    package let name: String
+    package var topics: [TopicDivergence]?
+    /// Why its topics are unknown.
+    package var problem: String?
+  }
+
+  package let namespace: NamespaceName
+  package let active: String?
+  /// Nil if the last failover left nothing behind.
+  package var lateMessages: NamespaceHome.LateMessages?
+  package private(set) var regions: [Region] = []
+
+  package init(of namespace: NamespaceName, in mesh: FailoverMesh) async throws {
+    let survey = try await mesh.survey(of: namespace)
+    let home = survey.home
+    (self.namespace, active, lateMessages) = (namespace, home.region, home.takeover?.lateMessages)
+    guard let active, let takeover = home.takeover else {
+      // A region that does not answer may have taken over.
+      regions = survey.unreachable.sorted { $0.key < $1.key }.map { Region(name: $0.key, problem: $0.value) }
+      return
+    }
+    let cuts: [FailoverCut] = try await mesh.region(active).get(FailoverRegion.path(namespace, "cuts"))
+    for name in takeover.regions {
+      do {
+        let region = try mesh.region(name)
+        try await fence(region, home)
+        let topics: [TopicDivergence] = try await region.post(FailoverRegion.path(namespace, "divergence"), cuts)
+        let listed = topics.filter { $0.messages > 0 || $0.isTrimmed }.sorted { $0.topic < $1.topic }
+        regions.append(Region(name: name, topics: listed))
+      } catch {
+        regions.append(Region(name: name, problem: "\(error)"))
+      }
+    }
+  }
+
+  /// Reads the entries page by page, in the order in which each topic stored them.
+  package func read(
+    in mesh: FailoverMesh, _ take: (_ region: String, _ topic: String, [DivergencePage.Entry]) throws -> Void
+  ) async throws {
+    for region in regions {
+      for topic in region.topics ?? [] {
+        var next: Position? = topic.cut
+        while let after = next {
+          let page: DivergencePage = try await mesh.region(region.name).get(
+            FailoverRegion.path(namespace, "divergence", "entries"), query: ["topic": topic.topic, "after": "\(after)"])
+          try take(region.name, topic.topic, page.entries)
+          next = page.next
+          if let next, next <= after { throw MeshError("\(region.name) repeated a page of \(topic.topic)") }
+        }
+      }
+    }
+  }
+
+  /// A region that is still cut off from the others has not heard of the failover, and its divergence would keep growing.
+  private func fence(_ region: FailoverRegion, _ home: NamespaceHome) async throws {
+    let deadline = NIODeadline.now() + .seconds(10)
+    while let reason = try await region.settle(home, of: namespace).pending.first {
+      guard .now() < deadline else { throw MeshError("\(region.name) is not fenced yet: \(reason)") }
+      try await pause(for: .milliseconds(100))
+    }
+  }
+}

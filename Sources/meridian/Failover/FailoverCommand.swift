@@ -1,0 +1,65 @@
+import Catalog
+import Commands
+import Failover
+import Mesh
+
+/// `meridian failover`: moves the clients of a namespace between regions.
+struct FailoverCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "failover", abstract: "Move the producers and consumers of a namespace to another region.",
+    discussion: """
+      The commands find regions as `meridian lag` does. All but `status` need a
+      superuser credential for each region. See docs/guides/failover.md.
+
+      Example: meridian failover run acme/orders --to eu
+      """,
+    subcommands: [
+      FailoverPlanCommand.self, FailoverStatusCommand.self, FailoverRunCommand.self, Cancel.self, Release.self,
+      FailoverDivergenceCommand.self,
+    ])
+
+  struct Cancel: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "cancel", abstract: "Abandon a failover that was interrupted.",
+      discussion: """
+        The regions that were active before serve clients again. The target must be
+        reachable. If it is lost, use `failover run --force` with a surviving region.
+
+        Example: meridian failover cancel acme/orders
+        """)
+
+    @OptionGroup var scope: FailoverScope
+    @OptionGroup var options: FailoverOptions
+
+    func run() async throws { try await change(scope, options) { try await $0.cancel() } }
+  }
+
+  struct Release: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "release", abstract: "Make all regions of a namespace active again.",
+      discussion: """
+        Every region accepts producers and consumers again. Clients stay in the region
+        that they are connected to.
+
+        Example: meridian failover release acme/orders
+        """)
+
+    @OptionGroup var scope: FailoverScope
+    @OptionGroup var options: FailoverOptions
+
+    func run() async throws { try await change(scope, options) { try await $0.release() } }
+  }
+
+  private static func change(
+    _ scope: FailoverScope, _ options: FailoverOptions,
+    _ action: @escaping @Sendable (FailoverCoordinator) async throws -> FailoverCoordinator.Outcome
+  ) async throws {
+    let mesh = try await options.connect()
+    let namespaces = try scope.namespaces(in: mesh)
+    let results = await namespaces.results { namespace in
+      _ = try await mesh.survey(of: namespace)
+      return FailoverResult(namespace, try await action(mesh.coordinator(of: namespace)))
+    }
+    try FailoverResult.report(results, of: namespaces, scope, json: options.json)
+  }
+}

@@ -1,0 +1,110 @@
+import Catalog
+import Commands
+import Failover
+import Glibc
+import Mesh
+import MeshHealth
+import Statistics
+
+/// `meridian failover divergence`.
+struct FailoverDivergenceCommand: AsyncParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "divergence", abstract: "List and export the messages that a forced failover left behind.",
+    discussion: """
+      These are the messages that the old region had accepted, and the active region
+      lacked at the failover. The old region must be reachable; the command fences it if
+      it has not heard of the failover. The list is available until the next failover or
+      release. After `failover run --hold`, end the hold with --deliver or --discard.
+
+      Example: meridian failover divergence acme/orders --export late.jsonl
+      """)
+
+  @OptionGroup var scope: FailoverScope
+  @Option(help: ArgumentHelp("Write the messages to a new file, as one JSON object per line.", valueName: "file"))
+  var export: PathArgument?
+  @Flag(help: "End the hold, and replicate the held messages.") var deliver: Bool = false
+  @Flag(help: "End the hold, and never replicate the held messages.") var discard: Bool = false
+  @Flag(help: "Do not ask for confirmation of --discard.") var yes: Bool = false
+  @OptionGroup var options: FailoverOptions
+
+  func validate() throws {
+    guard !deliver || !discard else { throw ValidationError("specify either --deliver or --discard") }
+  }
+
+  func run() async throws {
+    let mesh = try await options.connect()
+    let results = try await scope.namespaces(in: mesh).results { try await FailoverDivergence(of: $0, in: mesh) }
+    var all = try results.map { try $0.get() }
+    say(Array(all.map(Self.lines).joined(separator: [""])))
+    // The hold on a region that never returns must be able to end.
+    if all.flatMap(\.regions).contains(where: { $0.problem != nil }), !deliver || export != nil {
+      if options.json { try scope.printJSON(all) }
+      throw CommandFailure("the divergence is unknown until all of these regions answer")
+    }
+    if let export {
+      let count = try await write(all, to: export.path, mesh)
+      say(["Exported \(count) message\(count == 1 ? "" : "s") to \(export.path)."])
+    }
+    if discard, !yes, all.contains(where: { $0.lateMessages == .hold }) {
+      try Confirmation.ask(for: "discard", "The held messages will never be replicated", or: "--yes")
+    }
+    for index in all.indices where (deliver || discard) && (!scope.all || all[index].lateMessages == .hold) {
+      let outcome = try await mesh.coordinator(of: all[index].namespace).endHold(discarding: discard)
+      all[index].lateMessages = outcome.home.takeover?.lateMessages
+      if let late = all[index].lateMessages { say(["\(all[index].namespace): the held messages \(late.fate)."]) }
+    }
+    if options.json { try scope.printJSON(all) }
+  }
+
+  private func say(_ lines: [String]) {
+    if !options.json { print(lines) }
+    fflush(nil)
+  }
+
+  /// Returns the number of lines. The file is complete and synced, or else removed: a discard may follow.
+  private func write(_ all: [FailoverDivergence], to path: String, _ mesh: FailoverMesh) async throws -> Int {
+    func failure() -> CommandFailure { CommandFailure("cannot write \(path): \(String(cString: strerror(errno)))") }
+    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+    guard descriptor >= 0 else { throw failure() }
+    defer { close(descriptor) }
+    var count = 0
+    do {
+      for divergence in all {
+        try await divergence.read(in: mesh) { region, topic, entries in
+          for entry in entries {
+            let messages = try ExportedMessage.all(in: entry, of: topic, region: region)
+            let bytes: [UInt8] = try messages.flatMap { try JSONOutput.line($0) + [UInt8(ascii: "\n")] }
+            guard Output.write(bytes, to: descriptor) else { throw failure() }
+            count += messages.count
+          }
+        }
+      }
+      guard fsync(descriptor) == 0 else { throw failure() }
+    } catch {
+      unlink(path)
+      throw error
+    }
+    return count
+  }
+
+  private static func lines(of divergence: FailoverDivergence) -> [String] {
+    func time(_ ms: Int64?) -> String { ms.flatMap { ISO8601.string(ms: $0) } ?? "-" }
+    var notes: [String] = divergence.regions.compactMap { one in one.problem.map { "Unknown for \(one.name): \($0)" } }
+    guard let late = divergence.lateMessages, let active = divergence.active else {
+      return ["\(divergence.namespace): no forced failover is recorded."] + notes
+    }
+    var table = Table("REGION", "TOPIC", "MESSAGES", "BYTES", "PENDING", "FIRST", "LAST")
+    for region in divergence.regions {
+      if region.topics?.isEmpty == true { notes.append("No messages were left in \(region.name).") }
+      for topic in region.topics ?? [] {
+        table.add(
+          region.name, topic.topic, "\(topic.messages)", Humanize.bytes(Double(topic.bytes)),
+          "\(topic.pendingMessages)", time(topic.firstStoredAtMs), time(topic.lastStoredAtMs))
+        guard topic.isTrimmed else { continue }
+        notes.append("\(topic.topic) was trimmed in \(region.name): messages that are not pending may be missing.")
+      }
+    }
+    let head = "\(divergence.namespace): messages that the forced failover to \(active) left behind \(late.fate)."
+    return [head] + (table.lines.count > 1 ? table.lines : []) + notes
+  }
+}

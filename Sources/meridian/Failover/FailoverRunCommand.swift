@@ -1,0 +1,148 @@
+import Catalog
+import Commands
+import EventLoops
+import Failover
+import Glibc
+import Mesh
+
+/// `meridian failover run`.
+struct FailoverRunCommand: AsyncParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "run", abstract: "Make one region the active region of a namespace, and send clients there.",
+    discussion: """
+      Prints the plan, fences the other regions, drains their replication backlog,
+      moves the subscriptions and redirects the clients. Every step is recorded first,
+      so an interrupted command can be repeated. To fail back, run it with the other
+      region. Nothing is truncated.
+
+      Examples:
+        meridian failover run acme/orders --to eu
+        meridian failover run --all --to eu --force --yes
+      """)
+
+  @OptionGroup var scope: FailoverScope
+  @OptionGroup var target: FailoverTarget
+  @Flag(help: "With --force: hold back the messages that were left behind, instead of delivering them late.")
+  var hold: Bool = false
+  @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
+  @Flag(help: "Show the plan and the steps without changing anything.") var dryRun: Bool = false
+  @Flag(help: "Continue even if the plan reports problems, such as consumers that would skip messages.")
+  var ignoreProblems: Bool = false
+  @Option(help: ArgumentHelp("How long a step may take before a planned failover is cancelled.", valueName: "duration"))
+  var maxWait: String = "30s"
+  @OptionGroup var options: FailoverOptions
+
+  func validate() throws {
+    guard target.force || !hold else { throw ValidationError("--hold needs --force") }
+  }
+
+  func run() async throws {
+    let run = FailoverRun(
+      stepTimeout: try RegionTimeout.positive("--max-wait", maxWait), mesh: try await options.connect(),
+      isForced: target.force, holds: hold, ignoresProblems: ignoreProblems, isJSON: options.json)
+    let plans = try await target.plans(scope, in: run.mesh)
+    run.say(plans.flatMap { $0.lines + [""] })
+    let obstacles = plans.flatMap(obstacles)
+    if options.json, dryRun || !obstacles.isEmpty { try scope.printJSON(plans) }
+    guard obstacles.isEmpty else { throw CommandFailure(lines: obstacles + ["Nothing was changed."]) }
+    guard !dryRun else {
+      return run.say(plans.flatMap(FailoverRun.steps) + ["This was a dry run; nothing was changed."])
+    }
+    if !yes {
+      let what = plans.count == 1 ? "\(plans[0].namespace)" : "\(plans.count) namespaces"
+      let risk = target.force ? ", without the messages that are at risk" : ""
+      try Confirmation.ask(for: plans[0].to, "All clients of \(what) will move to \(plans[0].to)\(risk)", or: "--yes")
+    }
+    let interrupt = LastWord(grace: .zero) { "Interrupted. \(FailoverRun.unfinished)" }
+    let results = await plans.results { try await run.carryOut($0) }
+    interrupt.leaveToCommand()
+    try FailoverResult.report(results, of: plans.map(\.namespace), scope, json: options.json)
+  }
+
+  private func obstacles(to plan: FailoverPlan) -> [String] {
+    var reason = plan.refusal
+    if reason == nil, plan.hasProblems, !ignoreProblems {
+      reason = "the plan reports problems. Correct them, or add --ignore-problems."
+    }
+    if hold, plan.home.region == plan.to, let late = plan.home.takeover?.lateMessages, late != .hold, !scope.all {
+      reason = "--hold cannot be added after the failover: the messages \(late.fate)."
+    }
+    guard let reason else { return [] }
+    return ["\(plan.namespace): \(reason)"] + (plan.home.transition == nil ? [] : [FailoverRun.unfinished])
+  }
+}
+
+/// Carries out confirmed plans, and reports their progress.
+private struct FailoverRun: Sendable {
+  static let unfinished: String =
+    "Clients wait while a failover is in progress: repeat the command, or run `meridian failover cancel`."
+
+  let stepTimeout: Duration
+  let mesh: FailoverMesh
+  let isForced: Bool
+  let holds: Bool
+  let ignoresProblems: Bool
+  let isJSON: Bool
+
+  static func steps(of plan: FailoverPlan) -> [String] {
+    var events: [FailoverCoordinator.Event] = [.draining, .movingSubscriptions, .activating, .redirecting]
+    if plan.home.region == plan.to { events = plan.home.transition == nil ? [] : [.cancelling] }
+    return events.map { text(of: $0, plan) }
+  }
+
+  func say(_ lines: [String]) {
+    for line in lines { isJSON ? Output.note(line + "\n") : print(line) }
+    fflush(nil)
+  }
+
+  func carryOut(_ plan: FailoverPlan) async throws -> FailoverResult {
+    var coordinator = mesh.coordinator(of: plan.namespace, around: plan.to)
+    coordinator.stepTimeout = stepTimeout
+    let lastLine = NIOLockedValueBox(NIODeadline.now())
+    coordinator.onEvent = { event in
+      if case .waiting = event, NIODeadline.now() < lastLine.withLockedValue({ $0 }) + .seconds(1) { return }
+      lastLine.withLockedValue { $0 = .now() }
+      if event == .activating { try await recheck(plan) }
+      say([Self.text(of: event, plan)])
+    }
+    var options = FailoverCoordinator.Options()
+    (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
+    let outcome: FailoverCoordinator.Outcome
+    do {
+      outcome = try await coordinator.run(to: plan.to, options)
+    } catch let error as FailoverError where [.refused, .held, .superseded].contains(error.kind) {
+      throw CommandFailure(FailoverPlan.explain(error, plan.namespace))
+    } catch {
+      guard let restored = try? await coordinator.cancel() else { throw CommandFailure("\(error). \(Self.unfinished)") }
+      // The activation can have been stored although its answer was lost.
+      guard restored.home.region == plan.to, restored.home.epoch > plan.home.epoch else {
+        throw CommandFailure("\(error). The failover was cancelled, and \(restored.home.summary).")
+      }
+      outcome = restored
+    }
+    var result = FailoverResult(plan.namespace, outcome)
+    (result.loss, result.findings) = (try await plan.loss(after: outcome, in: mesh), plan.findings)
+    return result
+  }
+
+  /// Whether a copy would skip messages is known only once the target has confirmed it.
+  private func recheck(_ plan: FailoverPlan) async throws {
+    guard !isForced, !ignoresProblems, plan.findings.contains(where: { $0.code == .staleSubscription }) else { return }
+    let skipping = try await plan.skippingSubscriptions(in: mesh)
+    say(skipping.flatMap(\.lines))
+    guard skipping.isEmpty else { throw CommandFailure("consumers would skip messages") }
+  }
+
+  private static func text(of event: FailoverCoordinator.Event, _ plan: FailoverPlan) -> String {
+    let action: String =
+      switch event {
+      case .draining: "step 1 of 4: fence producers and drain the replication backlog"
+      case .movingSubscriptions: "step 2 of 4: close consumers and move subscriptions"
+      case .activating: "step 3 of 4: activate \(plan.to)"
+      case .redirecting: "step 4 of 4: send clients to \(plan.to)"
+      case .cancelling: "cancel the failover in progress"
+      case .waiting(let region, let reason): "waiting for \(region): \(reason)"
+      }
+    return "\(plan.namespace): \(action)"
+  }
+}
