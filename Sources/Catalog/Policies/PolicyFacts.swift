@@ -37,7 +37,7 @@ public struct PolicyVerb: Sendable {
     /// `--enable` or `--disable`: the value itself, or this field of it.
     case toggle(field: String? = nil)
     case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
-    case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes
+    case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes, replicationQuorum
   }
 
   /// Behind `get-`, `set-` and `remove-` of `meridian namespaces`.

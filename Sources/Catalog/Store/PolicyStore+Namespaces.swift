@@ -64,6 +64,7 @@ extension PolicyStore {
       var policies = present
       try change(&policies)
       try policies.check(insteadOf: present)
+      try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)
       return policies.stamped(after: present, edit, in: localCluster, nowMs: syncClock.nowMs)
     }
     return changed ?? NamespacePolicies()

@@ -54,7 +54,7 @@ public struct MessageFacts: Hashable, Sendable {
   private(set) var orderingKeyPlace = Place()
   @usableFromInline private(set) var schemaVersionPlace = Place()
   private(set) var uuidPlace = Place()
-  private(set) var hasReplicateTo = false
+  package private(set) var hasReplicateTo = false
   /// Whether the message has at least one property.
   public private(set) var hasProperties = false
 

@@ -11,6 +11,10 @@ extension Topic {
   package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
     eventLoop.assertInEventLoop()
     let (kind, name, isOfClient) = (producer.kind, producer.name, producer.kind == .client)
+    if isOfClient, let quorum {
+      quorum.watch(producer)
+      if quorum.refusal != nil { disconnect(producer) }
+    }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
@@ -38,17 +42,20 @@ extension Topic {
         }
         stamp(&pending, &header, isLocal: isOfClient)
         entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+        pending.indexInRun = Int32(truncatingIfNeeded: index)
         accepted.append(pending)
         producer.appendStarted()
         lifecycle.appendStarted()
       case .refuse(let error): refuse(producer, send, of: run, error)
-      case .answer(let outcome): producer.answer(outcome, bytes: pending.bytes)
+      case .answer(let outcome):
+        producer.answer(outcome, bytes: pending.bytes)
+        if send.isMarker { receiveMarker(send, of: run, from: producer) }
       case .repeated(let cluster, let position, let publishTimeMs):
         noteDuplicate(of: cluster, position, publishedAtMs: publishTimeMs, messages: pending.messages)
         producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
       }
     }
-    if !accepted.isEmpty { append(entries, accepted, marks, of: producer, nowMs: nowMs) }
+    if !accepted.isEmpty { append(entries, accepted, marks, of: producer, in: run, nowMs: nowMs) }
   }
 
   /// Answers with an error. A replicator's stream ends here: what it sends behind a refused entry must not be stored.
@@ -73,7 +80,7 @@ extension Topic {
   /// - Parameter marks: one for each entry, or none at all.
   private func append(
     _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark], of producer: TopicProducer,
-    nowMs: Int64
+    in run: PublishRun, nowMs: Int64
   ) {
     let sum = PublishCounters(accepted[...])
     if sum.chunks > 0 { chunksPublished = true }
@@ -92,7 +99,7 @@ extension Topic {
         var rest = accepted[indices]
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
-          self.stored(producer, part, marks.isEmpty ? [] : marks[part.indices], from: position)
+          self.stored(producer, part, marks.isEmpty ? [] : marks[part.indices], in: run, from: position)
           position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
           rest = rest.dropFirst(part.count)
         }
@@ -119,7 +126,7 @@ extension Topic {
 
   private func stored(
     _ producer: TopicProducer, _ part: ArraySlice<PendingPublish>, _ marks: ArraySlice<PublishJudge.Mark>,
-    from first: Position
+    in run: PublishRun, from first: Position
   ) {
     guard let last = part.last else { return }
     func position(_ index: Int) -> Position {
@@ -152,6 +159,10 @@ extension Topic {
     let receipts = part.indices.map {
       PublishReply.Receipt(
         sequenceID: part[$0].sequenceID, highestSequenceID: part[$0].highestSequenceID, position: position($0))
+    }
+    if let quorum, producer.kind == .client {
+      quorum.hold(receipts, for: part, in: run, of: producer)
+      return producer.appendCompleted(.silent, count: part.count, bytes: Int(sum.bytes))
     }
     producer.appendCompleted(.receipts(receipts), count: part.count, bytes: Int(sum.bytes))
   }

@@ -5,6 +5,8 @@ struct PendingPublish {
   var bytes: Int
   var messages: Int
   var isChunk: Bool
+  /// Which SEND of its run it is.
+  var indexInRun: Int32 = 0
   var counters = TopicCounters()
   /// What its receipt says.
   var sequenceID: UInt64

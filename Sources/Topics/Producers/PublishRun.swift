@@ -29,6 +29,7 @@ package struct PublishRun: Sendable {
     fileprivate(set) var isClaimPossible: Bool = true
     fileprivate(set) var sequence = ProducerDeduplication.Sequence(0, through: 0, chunk: nil)
     fileprivate(set) var isEncrypted = false
+    fileprivate(set) var hasReplicateTo: Bool = false
     /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
     fileprivate(set) var isPlain = true
     fileprivate var metadata = 0..<0
@@ -99,6 +100,7 @@ package struct PublishRun: Sendable {
         let facts = try layout.facts(of: entry)
         send.sequence = .init(facts, highest: send.highestSequenceID)
         send.isEncrypted = facts.isEncrypted
+        send.hasReplicateTo = facts.hasReplicateTo
         send.isPlain =
           !facts.isReplicated && facts.markerType == nil && facts.deliverAtTimeMs == nil && !facts.hasSchemaVersion
         send.messages = facts.messageCount(inBytes: send.body.count)

@@ -122,6 +122,8 @@ package final class TopicProducer: @unchecked Sendable {
   var inFlight: Int { Int(pushed - completed) }
   var counters = PublishCounters()
   var rates = SampledRates()
+  /// Present once it has published under a replication quorum.
+  var held: HeldAnswers?
 
   @Rare private var rejectedChunks: (sequenceID: UInt64, error: BrokerError)?
   private var pushed: UInt64 = 0
@@ -209,5 +211,11 @@ package final class TopicProducer: @unchecked Sendable {
       settledBytes: bytes)
   }
 
-  private func emit(_ reply: PublishReply) { port.send(reply) }
+  /// Sends an answer that the replication quorum has held. Its bytes were settled before.
+  func sendHeld(_ outcome: PublishReply.Outcome) { port.send(reply(outcome, settled: 0, bytes: 0)) }
+
+  private func emit(_ reply: PublishReply) {
+    guard let held, held.intercepts(reply.outcome, of: self) else { return port.send(reply) }
+    port.send(self.reply(.silent, settled: reply.settled, bytes: reply.settledBytes))
+  }
 }

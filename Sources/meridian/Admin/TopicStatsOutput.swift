@@ -16,6 +16,12 @@ enum TopicStatsOutput {
       totals.add(key, stats[key].text)
     }
     totals.add("producers", String(stats["publishers"].array.count))
+    if case let quorum = stats["replicationQuorum"], quorum != .null {
+      let state = quorum["isInForce"] == .bool(true) ? "in force" : "not in force yet"
+      totals.add("replicationQuorum", "\(quorum["regions"].text) regions, \(state)")
+      totals.add("heldReceipts", quorum["heldReceipts"].text)
+      if quorum["reason"] != .null { totals.add("quorumReason", quorum["reason"].text) }
+    }
     totals.print()
 
     if !stats["subscriptions"].object.isEmpty {

@@ -34,6 +34,7 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .topicCreation: set(AutoTopicCreationOptions())
       case .schemaCompatibility: set(SchemaCompatibilityOptions())
       case .subscriptionTypes: set(SubscriptionTypesOptions())
+      case .replicationQuorum: set(ReplicationQuorumOptions())
       }
     return [
       Verb(help("get", "Show \(policy.summary).")) { Get(path: path) }, setter,

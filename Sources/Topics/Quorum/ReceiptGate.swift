@@ -1,0 +1,202 @@
+import Catalog
+import EventLoops
+import Queues
+import TopicLog
+
+/// Decides when the receipts of a topic with a replication quorum may be sent.
+///
+/// An entry is safe when enough regions store it. A receipt is released if its entry lies before the oldest entry that
+/// is not safe, or was stored less than the maximum lag after it. Verdicts come in the order of ``hold(_:now:)``.
+/// The value has no clock, I/O or payload.
+struct ReceiptGate: Sendable {
+  /// A hash of a producer's name that is the same in every process (FNV-1a).
+  struct Sender: Hashable, Sendable {
+    private let hash: UInt64
+
+    init(_ name: String) { hash = name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } }
+
+    /// Bounds the saved failures. A collision can only turn the receipt of a duplicate into an error.
+    var bucket: Int { Int(hash % 4093) }
+  }
+
+  struct Entry: Sendable {
+    enum Kind: Sendable {
+      case message, chunk, lastChunk
+      /// A message that was sent again. Its first copy is somewhere before it.
+      case duplicate
+      /// An error that must not overtake the receipts of its producer.
+      case answer
+    }
+
+    var kind: Kind = .message
+    var position: Position = .earliest
+    var sender: Sender
+    var sequence: Int64 = 0
+    /// The remote regions that it goes to; nil for all.
+    var audience: [String]?
+    var since: NIODeadline = .distantPast
+  }
+
+  enum Verdict: Sendable { case release, fail }
+
+  /// How many entries of an earlier owner are in memory at a time.
+  static let inheritanceBatch: Int = 1000
+  /// Beyond this many records of acknowledged entries that are not safe, receipts are held even within the maximum lag.
+  private static let maximumAtRisk: Int = 100_000
+
+  private(set) var activation: QuorumActivation
+  private(set) var copies: RegionCopies
+  /// Entries of an earlier owner that are not known to be safe, and the part of its log that is still to be read.
+  private var inherited: Deque<Entry> = []
+  private var unread: (after: Position, through: Position)?
+  /// Acknowledged within the maximum lag, and not safe yet.
+  private var atRisk: Deque<Entry> = []
+  private var held: Deque<Entry> = []
+  private var settled: Position
+  private var failures: [Int: Int64]
+  /// The message of each producer of which a chunk has failed.
+  private var brokenMessages: [Sender: Int64] = [:]
+  private let createdAt: NIODeadline
+
+  /// - Parameter hasLocalEntries: false if no client has ever published here, so that there is nothing to catch up on.
+  init(
+    _ quorum: ReplicationQuorum, regions: Set<String>, saved: QuorumRecord?, head: Position, hasLocalEntries: Bool,
+    now: NIODeadline
+  ) {
+    activation = QuorumActivation(quorum, established: hasLocalEntries ? saved?.quorum : quorum, head: head, now: now)
+    copies = RegionCopies(starts: saved?.starts ?? [:])
+    copies.setRegions(regions)
+    failures = saved?.failures ?? [:]
+    settled = hasLocalEntries ? saved?.settled ?? head : head
+    createdAt = now
+    if settled < head { unread = (settled, head) }
+  }
+
+  var heldCount: Int { held.count }
+  var hasTooFewRegions: Bool { copies.count < activation.wanted.regions - 1 }
+  /// Since when receipts are held; nil if none are.
+  var holdingSince: NIODeadline? { isInheriting ? createdAt : held.first?.since }
+  private var isInheriting: Bool { unread != nil || !inherited.isEmpty }
+
+  /// What to save; nil until a quorum is in force.
+  var record: QuorumRecord? {
+    activation.established.map { QuorumRecord(quorum: $0, settled: settled, starts: copies.starts, failures: failures) }
+  }
+
+  /// The regions that keep receipts held, or the quorum from taking effect.
+  var awaitedRegions: [String] {
+    if holdingSince != nil, let oldest = inherited.first ?? atRisk.first ?? held.first {
+      return copies.awaited(for: oldest.position, audience: oldest.audience)
+    }
+    return activation.target.map { copies.awaited(for: $0, audience: nil) } ?? []
+  }
+
+  /// Whether a producer may have stored messages whose receipts cannot be released yet.
+  func holdsMessages(of sender: Sender) -> Bool { isInheriting || held.contains { $0.sender == sender } }
+
+  // MARK: Events
+
+  mutating func apply(_ quorum: ReplicationQuorum, regions: Set<String>, head: Position, now: NIODeadline) {
+    copies.setRegions(regions)
+    if quorum != activation.wanted { activation.want(quorum, head: head, now: now) }
+  }
+
+  /// - Parameter head: the end of the log. Every local entry up to it has been passed to ``hold(_:now:)``.
+  mutating func update(_ progress: ReplicatorProgress, head: Position, now: NIODeadline) {
+    if !isInheriting, atRisk.isEmpty, held.isEmpty { settled = head }
+    copies.update(progress, settled: settled)
+    activation.advance(copies, head: head, now: now)
+  }
+
+  mutating func hold(_ entry: consuming Entry, now: NIODeadline) {
+    entry.since = now
+    held.append(entry)
+  }
+
+  /// The position after which the log must be read for ``inherit(_:through:)``; nil if nothing is needed now.
+  var nextInheritance: Position? { inherited.isEmpty ? unread?.after : nil }
+
+  /// Takes the local entries among those that were read up to `last`; nil at the end of the log.
+  mutating func inherit(_ entries: [Entry], through last: Position?) {
+    guard let end = unread?.through else { return }
+    for entry in entries where entry.position <= end { inherited.append(entry) }
+    unread = last.flatMap { $0 < end ? ($0, end) : nil }
+  }
+
+  /// Frees the memory of a burst.
+  mutating func compact() {
+    if held.isEmpty { held = [] }
+    if atRisk.isEmpty { atRisk = [] }
+    if inherited.isEmpty { inherited = [] }
+  }
+
+  // MARK: Verdicts
+
+  /// The verdict on the oldest held entry; nil if it must wait. After each event, call it until it returns nil.
+  mutating func next() -> Verdict? {
+    guard let quorum = activation.enforced else { return held.popFirst().map { _ in .release } }
+    settle(quorum)
+    // How long ago another broker stored an entry is not known for certain, so the maximum lag does not apply to it.
+    guard !isInheriting, let entry = held.first, let verdict = judge(entry, quorum) else { return nil }
+    held.removeFirst()
+    return conclude(entry, verdict)
+  }
+
+  private mutating func settle(_ quorum: ReplicationQuorum) {
+    while let entry = inherited.first ?? atRisk.first {
+      let fate = copies.fate(of: entry.position, audience: entry.audience, regions: quorum.regions)
+      guard fate != .waiting else { return }
+      settled = entry.position
+      if inherited.popFirst() == nil {
+        atRisk.removeFirst()
+      } else {
+        _ = conclude(entry, fate == .safe ? .release : .fail)
+      }
+    }
+  }
+
+  private mutating func judge(_ entry: Entry, _ quorum: ReplicationQuorum) -> Verdict? {
+    if entry.kind == .answer { return .release }
+    if entry.kind == .duplicate {
+      return failures[entry.sender.bucket].map { entry.sequence <= $0 } == true ? .fail : .release
+    }
+    let fate = copies.fate(of: entry.position, audience: entry.audience, regions: quorum.regions)
+    if fate != .waiting, atRisk.isEmpty {
+      settled = entry.position
+      return fate == .safe ? .release : .fail
+    }
+    let maxLag = TimeAmount.milliseconds(quorum.maxLagMs)
+    guard entry.since - (atRisk.first ?? entry).since < maxLag, atRisk.count < Self.maximumAtRisk else { return nil }
+    if fate == .waiting {
+      // Neighbors share a record with the earlier time, so memory does not grow with the publish rate.
+      if let last = atRisk.last, last.audience == entry.audience,
+        (entry.since - last.since).nanoseconds < maxLag.nanoseconds / 100
+      {
+        atRisk[atRisk.count - 1].position = entry.position
+      } else {
+        atRisk.append(entry)
+      }
+    }
+    return fate == .lost ? .fail : .release
+  }
+
+  /// Remembers a failure for resends, and for later chunks: clients report the result of the last chunk only.
+  private mutating func conclude(_ entry: Entry, _ verdict: Verdict) -> Verdict {
+    var verdict = verdict
+    if entry.kind == .chunk || entry.kind == .lastChunk {
+      if brokenMessages[entry.sender] == entry.sequence { verdict = .fail }
+      brokenMessages[entry.sender] = verdict == .fail && entry.kind == .chunk ? entry.sequence : nil
+    }
+    if verdict == .fail { failures[entry.sender.bucket] = max(failures[entry.sender.bucket] ?? .min, entry.sequence) }
+    return verdict
+  }
+}
+
+extension ReceiptGate.Entry {
+  /// A stored entry.
+  init(at position: Position, of sender: ReceiptGate.Sender, _ ids: ProducerDeduplication.Sequence, audience: [String]?)
+  {
+    let kind: Kind = ids.chunk.map { Int($0.index) + 1 >= Int($0.count) ? .lastChunk : .chunk } ?? .message
+    self.init(kind: kind, position: position, sender: sender, sequence: ids.last, audience: audience)
+  }
+}

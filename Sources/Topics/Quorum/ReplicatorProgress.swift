@@ -1,0 +1,22 @@
+import Statistics
+import TopicLog
+
+/// How far one remote region has got in a topic's log.
+public struct ReplicatorProgress: Sendable {
+  /// The remote region.
+  public var region: String
+  /// The replicator's cursor. It also passes skipped entries and those for other regions.
+  public var passed: Position
+  /// The last entry that the region is known to store.
+  public var watermark: Position?
+  /// The latest ranges of entries that the region will never get.
+  public var gaps: [ReplicationGap]
+  /// Why the stream is not working; empty while it works.
+  public var reason: String
+
+  /// A report of its parts.
+  public init(region: String, passed: Position, watermark: Position?, gaps: [ReplicationGap] = [], reason: String = "")
+  {
+    (self.region, self.passed, self.watermark, self.gaps, self.reason) = (region, passed, watermark, gaps, reason)
+  }
+}

@@ -1,0 +1,58 @@
+import Catalog
+import EventLoops
+import Statistics
+import TopicLog
+
+extension Topic {
+  /// The state of the replication quorum; nil if the namespace has none. On the topic's loop.
+  package var quorumStats: ReplicationQuorumStats? { quorum?.stats }
+
+  /// A replicator's ``TopicReplicator/progress`` may have changed. On the topic's loop.
+  package func replicatorAdvanced() { quorum?.advance() }
+
+  /// Starts, changes or ends the quorum as the policies say.
+  func applyQuorum() {
+    guard let wanted = policies.replicationQuorum else {
+      quorum.take()?.remove()
+      if QuorumRecord(properties: progressCursor.properties) != nil {
+        QuorumRecord.write(nil, into: &progressCursor.properties)
+      }
+      return
+    }
+    if quorum == nil { quorum = TopicQuorum(wanted, of: self) }
+    quorum?.apply(wanted)
+  }
+
+  /// Saves that the quorum is in force before the first message, which the next owner would otherwise take for an old
+  /// backlog. Throws ``BrokerError``.
+  func startQuorum() async throws {
+    let started = await perform { topic in
+      topic.applyQuorum()
+      return topic.quorum
+    }
+    do {
+      try await started?.save(self)
+    } catch {
+      throw BrokerError.notReady("Failed to save the replication quorum of topic \(name): \(error)")
+    }
+  }
+
+  /// Gives the replicators of a closing topic a moment to release the held receipts.
+  func closeQuorum() async {
+    let deadline = NIODeadline.now() + HeldAnswers.closingTimeout
+    while await perform({ $0.keepsQuorumOpen(until: deadline) }) { await pauseUnlessCancelled(for: .milliseconds(10)) }
+  }
+
+  private func keepsQuorumOpen(until deadline: NIODeadline) -> Bool {
+    guard let quorum else { return false }
+    guard quorum.expectsRelease || lifecycle.pendingAppends > 0, NIODeadline.now() < deadline, !lifecycle.isDeleted,
+      !log.isTakenOver
+    else {
+      quorum.close()
+      return false
+    }
+    // A closing topic no longer listens to its log.
+    for replicator in replicators.all { replicator.entriesAppended() }
+    return true
+  }
+}
