@@ -5,6 +5,9 @@ package enum LinkPeer: Hashable, Sendable {
   /// An Apache Pulsar cluster, or a link that is configured to use Pulsar's protocol only.
   case pulsar
   case meridian(LinkCapabilities)
+
+  /// The reason while the link's first attempt has neither succeeded nor failed.
+  package static let connecting: String = "the link is connecting"
 }
 
 /// Sends link messages on behalf of modules that do not own the links. Thread-safe.

@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import Bytes
 
@@ -26,6 +27,10 @@ struct NamespacePolicyRoutes {
         case "persistence/bookieAffinity":
           let persistence = try await policies.policies(for: try request.namespace).persistence
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
+        case "migration":
+          guard let broker = services.sources.member else { break }
+          try await Migration(broker: broker).setMigrated(request.value(Bool.self, endpoint.path), request.namespace)
+          return .noContent
         default: break
         }
         try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
@@ -37,6 +42,9 @@ struct NamespacePolicyRoutes {
       }
       routes.delete("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) {
         request in
+        if endpoint.path == "migration", let broker = services.sources.member {
+          try await Migration(broker: broker).setMigrated(false, request.namespace)
+        }
         try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
           endpoint.clear(&$0, cluster)
         }

@@ -1,3 +1,4 @@
+import Broker
 import Credentials
 import Catalog
 
@@ -55,6 +56,11 @@ struct ClusterRoutes {
     routes.post("\(base)/:cluster/migrate", needs: .operate) { request in
       let migrated = try request.flag("migrated")
       let url = request.isBodyEmpty ? nil : try request.json(ClusterUrl.self, "cluster addresses")
+      if let broker = services.sources.member, try request.parameter("cluster") == services.localCluster {
+        let staying = try await Migration(broker: broker).setClusterMigrated(migrated, to: url)
+        return .noContent(
+          warning: staying == 0 ? nil : "Namespaces that are not replicated to the new cluster stay here: \(staying)")
+      }
       try await policies.updateCluster(try request.parameter("cluster")) { data in
         data.migrated = migrated
         data.migratedClusterUrl = url

@@ -16,6 +16,7 @@ struct MeridianRoutes {
           uptimeSeconds: Double(max(0, now - services.startedAtMs)) / 1000, clockMs: now))
     }
     MeshRoutes(services: services).register(&routes)
+    FailoverRoutes(services: services).register(&routes)
     let sources = services.sources
     for (path, source) in [("lag", sources.lag), ("links", sources.links)] {
       routes.get("/meridian/v1/\(path)", needs: .observe) { _ in

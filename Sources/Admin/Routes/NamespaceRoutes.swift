@@ -22,11 +22,14 @@ struct NamespaceRoutes {
     routes.get(one, needs: .administer) { request in
       var shown = try await policies.policies(for: try request.namespace).hidingSecrets
       shown.policySync = nil
+      shown.home = nil
       return try .json(shown)
     }
     routes.put(one, needs: .administer) { request in
       var body =
         request.isBodyEmpty ? NamespacePolicies() : try request.json(NamespacePolicies.self, "namespace policies")
+      // Only a superuser may fail over, and a tenant admin can create namespaces.
+      body.home = nil
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {
         guard (1...65_536).contains(bundles) else {
           throw PolicyError(.badRequest, "Invalid number of bundles \(bundles): must be between 1 and 65536")

@@ -38,7 +38,7 @@ extension PolicyStore {
 
   private static func requireNoMigration(_ data: ClusterData) throws(PolicyError) {
     guard data.migrated == true else { return }
-    throw PolicyError(.preconditionFailed, "Cluster migration is not supported")
+    throw PolicyError(.preconditionFailed, "Only the local cluster can be migrated, through its migrate endpoint")
   }
 
   /// Replaces the peers of a cluster; throws `preconditionFailed` for an unknown peer or itself.

@@ -11,7 +11,7 @@ package final class ChangeSignal: Sendable {
   private let state = NIOLockedValueBox(State())
   private let loop: any EventLoop
 
-  init(on loop: any EventLoop) { self.loop = loop }
+  package init(on loop: any EventLoop) { self.loop = loop }
 
   package var count: Int { state.withLockedValue { $0.count } }
 

@@ -73,6 +73,9 @@ extension TopicProgress {
       if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }
       if let origin = broker.origin {
         judge.origins.replay(origin)
+        if origin.region == judge.mirror.source, let metadata = try? MessageMetadataView(header.metadata) {
+          judge.deduplication.follow(metadata.producerName, .init(metadata.facts, highest: nil))
+        }
         return
       }
     }

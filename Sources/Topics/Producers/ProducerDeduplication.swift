@@ -136,6 +136,17 @@ struct ProducerDeduplication: Sendable {
     persist(producer, sequence)
   }
 
+  /// The active region stored this message last. It replaces what is known of the producer, even a higher sequence ID.
+  mutating func follow(_ producer: String, _ sequence: Sequence) {
+    var mark = Mark(sequence: max(0, sequence.first) - 1)
+    mark.advance(sequence)
+    uses += 1
+    if producers.updateValue(Producer(pushed: mark, persisted: mark, lastUse: uses), forKey: producer) == nil {
+      bytes += Self.size(producer)
+      dropExcess()
+    }
+  }
+
   /// Nothing is in flight any more and something failed: what is not stored has not been sent.
   mutating func forgetUnpersisted() {
     for name in producers.keys {

@@ -1,0 +1,89 @@
+import Broker
+import Catalog
+import Failover
+import Inputs
+import TopicLog
+
+/// `/meridian/v1/namespaces/{tenant}/{namespace}/failover`: this region's side of a failover.
+struct FailoverRoutes {
+  var services: AdminServices
+
+  private var broker: Broker {
+    get throws {
+      guard let broker = services.sources.member else {
+        throw AdminFailure(503, "Region \(services.localCluster) is not running the replication service")
+      }
+      return broker
+    }
+  }
+
+  func register(_ routes: inout RouteBuilder) {
+    let one = "/meridian/v1/namespaces/:tenant/:namespace/failover"
+    routes.get("/meridian/v1/failover", needs: .observe) { _ in try .json(broker.failover.states) }
+    routes.get(one, needs: .observe) { try .json(await broker.failover.state(of: $0.namespace)) }
+    routes.post("\(one)/decide", needs: .operate) { request in
+      let decision = try request.json(FailoverDecision.self, "failover decision")
+      return try audited(await broker.failover.decide(decision, of: request.namespace))
+    }
+    routes.post("\(one)/settle", needs: .operate) { request in
+      let home = try request.json(NamespaceHome.self, "failover record")
+      return try audited(await broker.failover.settle(home, of: request.namespace))
+    }
+    routes.post("\(one)/discard", needs: .operate) { try audited(await broker.failover.discardHeld(of: $0.namespace)) }
+    routes.get("\(one)/facts", needs: .administer) { request in
+      try .json(await broker.failover.facts(of: request.namespace, to: query("to", request)))
+    }
+    routes.get("\(one)/cuts", needs: .administer) { try .json(await broker.failover.cuts(of: $0.namespace)) }
+    routes.post("\(one)/divergence", needs: .administer) { request in
+      let cuts = try request.json([FailoverCut].self, "list of cuts")
+      return try .json(await broker.failover.divergence(of: request.namespace, cuts: cuts))
+    }
+    routes.get("\(one)/divergence/entries", needs: .administer) { try .json(await entries($0)) }
+    routes.get("\(one)/service-url", needs: .lookUp) { try .json(["serviceUrl": await serviceURL($0)]) }
+  }
+
+  private func audited(_ state: FailoverState) throws -> AdminResponse {
+    var response = try AdminResponse.json(state)
+    response.audited = state.home.summary
+    return response
+  }
+
+  private func query(_ name: String, _ request: AdminRequest) throws -> String {
+    guard let value = request.query[name], !value.isEmpty else {
+      throw PolicyError(.badRequest, "The query parameter \(name) is missing")
+    }
+    return value
+  }
+
+  private func entries(_ request: AdminRequest) async throws -> DivergencePage {
+    let (topic, namespace) = (try TopicName(query("topic", request)), try request.namespace)
+    guard topic.namespace == namespace else {
+      throw PolicyError(.badRequest, "Topic \(topic) is not in namespace \(namespace)")
+    }
+    let after = try query("after", request)
+    let parts = after.split(separator: ":", omittingEmptySubsequences: false)
+    guard parts.count == 2, let ledger = Int64(parts[0]), let entry = Int64(parts[1]) else {
+      throw PolicyError(.badRequest, "\(after.shown) is not a position: expected LEDGER:ENTRY (after)")
+    }
+    return try await broker.failover.divergentEntries(of: topic, after: Position(ledgerID: ledger, entryID: entry))
+  }
+
+  /// What Java's `ControlledClusterFailover` polls: the active region, or this one if all are active.
+  private func serviceURL(_ request: AdminRequest) async throws -> String {
+    let namespace = try request.namespace
+    // A region that has just returned must not call the clients back before it has heard from the others.
+    if try broker.home(of: namespace).transition == nil {
+      _ = try await broker.awaitClientAccess(to: namespace, for: .producer)
+    }
+    let state = try await broker.failover.state(of: namespace)
+    let (address, isTLS) = (state.home.address ?? state.address, try request.flag("tls", default: request.isTLS))
+    let url = isTLS ? address.serviceURLTLS : address.serviceURL
+    guard !url.isEmpty else {
+      throw PolicyError(
+        .preconditionFailed,
+        "Region \(state.home.region ?? state.region) has no \(isTLS ? "TLS" : "plaintext") service URL: use tls=\(!isTLS)"
+      )
+    }
+    return url
+  }
+}

@@ -1,0 +1,114 @@
+import Access
+import Bytes
+import Catalog
+import EventLoops
+import Failover
+import TopicLog
+import Topics
+
+/// What every broker of a region does with its own topics of a namespace. The names are on the wire: keep them.
+package enum FailoverOrder: Codable, Sendable {
+  case settle, cuts, discard
+  case facts(target: String)
+  /// Counts the messages after each topic's cut.
+  case divergence(cuts: NameMap<Position>)
+}
+
+/// The result of a ``FailoverOrder`` for some topics.
+struct FailoverPart: Codable, Sendable {
+  /// The topics that the result covers, including those that failed.
+  var covered: [TopicName] = []
+  var pending: [String] = []
+  var topics: [FailoverFacts.Topic] = []
+  var clients: [FailoverFacts.Client] = []
+  var cuts: [FailoverCut] = []
+  var divergence: [TopicDivergence] = []
+
+  mutating func add(_ other: FailoverPart) {
+    covered += other.covered
+    pending += other.pending
+    topics += other.topics
+    clients += other.clients
+    cuts += other.cuts
+    divergence += other.divergence
+  }
+}
+
+extension FailoverOrder {
+  /// How many topics work at a time. Most of them only wait for the network, but a count reads the log.
+  private var width: Int { if case .divergence = self { 8 } else { 1024 } }
+
+  func carryOut(in namespace: NamespaceName, by broker: Broker) async throws -> FailoverPart {
+    // From the store: another broker may have written it a moment ago.
+    let home = try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
+    await broker.policiesChanged(namespace)
+    // A topic that is being created has no record yet.
+    let names = Set(broker.directory.names(in: namespace)).union(try await broker.storedTopics(in: namespace))
+      .filter { $0.isPersistent && broker.owns($0) && !broker.policies.isBeingDeleted($0) }.sorted()
+    let deadline = NIODeadline.now() + .seconds(1)
+    var all = await withTaskGroup(of: FailoverPart.self) { group in
+      var all = FailoverPart(covered: names)
+      for (index, name) in names.enumerated() {
+        if index >= width, let part = await group.next() { all.add(part) }
+        group.addTask {
+          do {
+            return try await carryOut(on: broker.existingTopic(name), home, until: deadline)
+          } catch let error as BrokerError where error.kind == .topicNotFound {
+            return FailoverPart()
+          } catch {
+            return FailoverPart(pending: ["\(name): \(error)"])
+          }
+        }
+      }
+      for await part in group { all.add(part) }
+      return all
+    }
+    if case .facts = self {
+      for session in broker.openSessions {
+        all.clients += await session.eventLoop.perform { session.failoverClients(in: namespace) }
+      }
+    }
+    return all
+  }
+
+  private func carryOut(on topic: Topic, _ home: NamespaceHome, until deadline: NIODeadline) async throws
+    -> FailoverPart
+  {
+    // Only `settle` waits for a failover in progress.
+    var epoch = home
+    epoch.transition = nil
+    var part = FailoverPart()
+    switch self {
+    case .settle: try await topic.settle(home, until: deadline)
+    case .facts(let target): part.topics = [await topic.perform { $0.failoverFacts(to: target) }]
+    case .cuts:
+      try await topic.settle(epoch, until: deadline)
+      part.cuts = await topic.perform { $0.failoverCuts }
+    case .discard:
+      guard home.heldRegions.contains(topic.localCluster) else { throw BrokerError.notReady("the hold has ended") }
+      try await topic.settle(epoch, until: deadline)
+      try await topic.discardReplicationBacklog()
+    case .divergence(let cuts):
+      try await topic.settle(epoch, until: deadline)
+      let cut = cuts[topic.name.description] ?? .earliest
+      if let active = home.region, let found = try await topic.divergence(from: active, after: cut) {
+        part.divergence = [found]
+      }
+    }
+    return part
+  }
+}
+
+extension ClientSession {
+  fileprivate func failoverClients(in namespace: NamespaceName) -> [FailoverFacts.Client] {
+    guard let role = identity.principal.role?.text else { return [] }
+    var uses: [(topic: TopicName, action: String)] = []
+    for case .open(_, let topic, let producer, _) in producers.values where !producer.kind.isReplicator {
+      uses.append((topic.name, "produce"))
+    }
+    for case .open(let topic, _, _, _, _) in consumers.values { uses.append((topic.name, "consume")) }
+    return uses.filter { $0.topic.namespace == namespace }.map {
+      FailoverFacts.Client(role: role, topic: $0.topic.partitionedTopic.description, action: $0.action)
+    }
+  }
+}

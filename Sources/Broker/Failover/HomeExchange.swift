@@ -1,0 +1,180 @@
+import Access
+import Catalog
+import EventLoops
+import Failover
+import FoundationEssentials
+import LinkWire
+import Ownership
+import Telemetry
+import Topics
+
+/// Fetches failover records from the regions that this one replicates to, and answers their requests. Thread-safe.
+final class HomeExchange: Sendable {
+  private struct State {
+    var start: StartupWait = StartupWait(peers: [], at: .now(), limit: .zero)
+    var peers: (revision: UInt64, names: Set<String>)?
+    var followed: Set<String> = []
+    var isPulsar: [String: Bool] = [:]
+  }
+
+  private static let pageSize: Int = 200
+
+  /// Signalled when ``Broker/clientAccess(to:for:)`` may answer differently.
+  let changes: ChangeSignal
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+  /// Tells this process's policy revisions from those of other brokers.
+  private let versionBase: UInt64 = Chance.number(in: UInt64(1)...(1 << 62))
+
+  init(on loop: any EventLoop) { changes = ChangeSignal(on: loop) }
+
+  var startupWait: StartupWait { state.withLockedValue { $0.start } }
+
+  /// Before the broker listens.
+  func prepare(_ broker: Broker) {
+    let wait = StartupWait(peers: peers(of: broker), at: .now(), limit: broker.configuration.failoverPeerWait)
+    state.withLockedValue { $0.start = wait }
+    broker.linkInbox.register(LinkHomes.self) { try self.answer($0, from: $1, broker) }
+    broker.linkInbox.register(LinkHome.self) { try await Migration(broker: broker).receive($0, from: $1) }
+  }
+
+  /// Runs until it is cancelled.
+  func run(_ broker: Broker) async {
+    let events = broker.policies.changes()
+    await withTaskGroup(of: Void.self) { group in
+      for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }
+      for await event in events {
+        switch event {
+        case .namespace, .tenant: changes.signal()
+        case .cluster, .topicPolicies, .partitionedTopic: continue
+        }
+        for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }
+      }
+      group.cancelAll()
+    }
+  }
+
+  /// Whether a destination runs Apache Pulsar, as far as this broker has ever reached it.
+  func isPulsar(_ region: String, _ messenger: (any LinkMessenger)?) -> Bool {
+    if let messenger { _ = peer(region, messenger) }
+    return state.withLockedValue { $0.isPulsar[region] == true }
+  }
+
+  // MARK: Asking
+
+  private func peer(_ region: String, _ messenger: any LinkMessenger) -> LinkPeer {
+    let peer = messenger.peer(region)
+    if case .unreachable = peer { return peer }
+    state.withLockedValue { $0.isPulsar[region] = peer == .pulsar }
+    return peer
+  }
+
+  private func peers(of broker: Broker) -> Set<String> {
+    let (policies, revision) = (broker.policies, broker.policies.revision)
+    if let known = state.withLockedValue({ $0.peers }), known.revision == revision { return known.names }
+    guard broker.messenger != nil else { return [] }
+    var names: Set<String> = []
+    for namespace in policies.namespaces() {
+      guard let clusters = policies.cachedPolicies(for: namespace)?.replicationClusters, clusters.count > 1,
+        clusters.contains(policies.localCluster)
+      else { continue }
+      names.formUnion(broker.destinations(of: namespace))
+    }
+    state.withLockedValue { $0.peers = (revision, names) }
+    return names
+  }
+
+  private func newPeers(of broker: Broker) -> [String] {
+    let all = peers(of: broker).sorted()
+    return state.withLockedValue { state in all.filter { state.followed.insert($0).inserted } }
+  }
+
+  private func follow(_ region: String, _ broker: Broker) async {
+    var known: (version: UInt64, ownRevision: UInt64, until: NIODeadline)?
+    while !Task.isCancelled, let messenger = broker.messenger {
+      var isConnected = true
+      switch peers(of: broker).contains(region) ? peer(region, messenger) : nil {
+      case .unreachable(let reason)?:
+        isConnected = false
+        if reason != LinkPeer.connecting { note { $0.failed(region) } }
+      case .meridian(let capabilities)? where capabilities.supports(.homes):
+        // A change here, or of the permissions there, can make a record acceptable that was left out before.
+        let revision = broker.policies.revision
+        if let last = known, last.ownRevision != revision || last.until < .now() { known = nil }
+        do {
+          let version = try await fetch(from: region, known: known?.version, messenger, broker)
+          known = (version, revision, known?.until ?? .now() + .seconds(60))
+          note { $0.heard(region) }
+        } catch {
+          broker.logger.debug("failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
+          note { $0.failed(region) }
+        }
+      case .meridian?, .pulsar?, nil: note { $0.heard(region) }
+      }
+      let isUrgent = !isConnected && startupWait.isRunning(at: .now())
+      await pauseUnlessCancelled(for: isUrgent ? .milliseconds(25) : .seconds(1))
+    }
+  }
+
+  private func note(_ event: (inout StartupWait) -> Bool) {
+    if state.withLockedValue({ event(&$0.start) }) { changes.signal() }
+  }
+
+  /// Returns the version of the first page, so that a change between two pages is fetched next time.
+  private func fetch(from region: String, known: UInt64?, _ messenger: any LinkMessenger, _ broker: Broker)
+    async throws -> UInt64
+  {
+    var request = LinkHomes()
+    request.knownVersion = known ?? 0
+    var reply = try await messenger.request(request, to: region)
+    let version = reply.version
+    while true {
+      for message in reply.homes {
+        do {
+          let (namespace, home) = try message.decoded()
+          guard home > broker.home(of: namespace), broker.destinations(of: namespace).contains(region) else { continue }
+          try await broker.failover.store(home, of: namespace, learnedFrom: region)
+        } catch let error as PolicyError where error.kind != .internalError {
+          broker.logger.warning("rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
+        }
+      }
+      guard reply.more, let last = reply.homes.last?.namespace, last > request.after else { return version }
+      request.after = last
+      reply = try await messenger.request(request, to: region)
+    }
+  }
+
+  // MARK: Answering
+
+  private func answer(_ request: LinkHomes, from sender: LinkSender, _ broker: Broker) throws -> LinkHomesReply {
+    var reply = LinkHomesReply()
+    reply.version = versionBase &+ broker.policies.revision
+    guard reply.version != request.knownVersion else { return reply }
+    let names = broker.policies.namespaces().map { (text: $0.description, name: $0) }.sorted { $0.text < $1.text }
+    for (text, namespace) in names where text > request.after {
+      guard let policies = broker.policies.cachedPolicies(for: namespace), let home = policies.home else { continue }
+      // The source of one-way replication is not among the replication clusters.
+      let named = [home.region, home.previous].compactMap { $0 } + (home.takeover?.regions ?? [])
+      guard (policies.replicationClusters + named).contains(sender.region),
+        (try? broker.requireReplicator(sender, into: namespace)) != nil
+      else { continue }
+      reply.more = reply.homes.count == Self.pageSize
+      if reply.more { break }
+      reply.homes.append(try LinkHome(home, of: namespace))
+    }
+    return reply
+  }
+}
+
+extension LinkHome {
+  init(_ home: NamespaceHome, of name: NamespaceName) throws {
+    self.init()
+    (namespace, record) = (name.description, Data(try PolicyJSON.encode(home)))
+  }
+
+  func decoded() throws(PolicyError) -> (namespace: NamespaceName, home: NamespaceHome) {
+    guard let name = try? NamespaceName(namespace), record.count <= 16 << 10 else {
+      throw PolicyError(.badRequest, "Invalid failover record: expected a namespace name and at most 16 KiB")
+    }
+    return (name, try PolicyJSON.decode(NamespaceHome.self, from: Array(record), what: "failover record"))
+  }
+}

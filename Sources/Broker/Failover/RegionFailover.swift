@@ -1,0 +1,176 @@
+import Bytes
+import Catalog
+import Failover
+import LinkWire
+import Ownership
+import Telemetry
+import TopicLog
+import Topics
+
+/// A region's side of a failover. Any broker answers for the region, by asking all the others.
+package struct RegionFailover: FailoverSite {
+  private static let reasonsShown: Int = 3
+
+  let broker: Broker
+
+  private var local: String { broker.policies.localCluster }
+
+  /// The namespaces that are replicated or have failed over.
+  package var states: [FailoverState] {
+    broker.policies.namespaces().map { state(of: $0, broker.home(of: $0)) }
+      .filter { !$0.destinations.isEmpty || $0.home != NamespaceHome() }
+  }
+
+  package func state(of namespace: NamespaceName) async throws -> FailoverState {
+    state(of: namespace, try await storedHome(of: namespace))
+  }
+
+  package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
+    state(of: namespace, try await store(decision.home, of: namespace, basedOn: decision.basedOn))
+  }
+
+  package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
+    let stored = try await store(home, of: namespace)
+    // Without the link, nothing says that the target still has what it once confirmed.
+    if let target = stored.transition?.to, stored.isActive(local), broker.destinations(of: namespace).contains(target),
+      case .unreachable(let reason)? = broker.messenger?.peer(target)
+    {
+      return state(of: namespace, stored, pending: ["the link to \(target) is down: \(reason)"])
+    }
+    return try await state(of: namespace, after: .settle)
+  }
+
+  package func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {
+    guard try await storedHome(of: namespace).heldRegions.contains(local) else {
+      throw BrokerError(.preconditionFailed, "Region \(local) has no held messages in namespace \(namespace)")
+    }
+    return try await state(of: namespace, after: .discard)
+  }
+
+  package func facts(of namespace: NamespaceName, to target: String) async throws -> FailoverFacts {
+    let part = try await askAllBrokers(.facts(target: target), in: namespace)
+    return FailoverFacts(
+      topics: part.topics.sorted { $0.name < $1.name },
+      clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
+      problems: part.pending)
+  }
+
+  // MARK: Divergence
+
+  /// In the region that took over. A topic without a cut had nothing from the lost region.
+  package func cuts(of namespace: NamespaceName) async throws -> [FailoverCut] {
+    let home = try await storedHome(of: namespace)
+    guard home.region == local, home.takeover != nil else {
+      throw BrokerError(.preconditionFailed, "Region \(local) has not taken over namespace \(namespace) by force")
+    }
+    return try await requireAllBrokers(.cuts, in: namespace).cuts.sorted { $0.topic < $1.topic }
+  }
+
+  /// In a region that was lost.
+  package func divergence(of namespace: NamespaceName, cuts: [FailoverCut]) async throws -> [TopicDivergence] {
+    _ = try await successor(in: namespace)
+    var own: NameMap<Position> = [:]
+    let incarnation = "\(broker.configuration.incarnation)"
+    for cut in cuts where cut.region == local && cut.incarnation == incarnation {
+      own[cut.topic] = try Self.checked(cut.position)
+    }
+    return try await requireAllBrokers(.divergence(cuts: own), in: namespace).divergence.sorted { $0.topic < $1.topic }
+  }
+
+  package func divergentEntries(of topic: TopicName, after position: Position) async throws -> DivergencePage {
+    let (active, position) = (try await successor(in: topic.namespace), try Self.checked(position))
+    if let page: DivergencePage = try await broker.askOwner(of: topic, .divergentEntries(after: position)) {
+      return page
+    }
+    return try await broker.existingTopic(topic).divergencePage(from: active, after: position)
+  }
+
+  private static func checked(_ position: Position) throws -> Position {
+    guard position.ledgerID >= -1, position.entryID >= -1 else {
+      throw BrokerError.badRequest("Invalid position \(position): expected IDs of -1 or more")
+    }
+    return position
+  }
+
+  private func successor(in namespace: NamespaceName) async throws -> String {
+    let home = try await storedHome(of: namespace)
+    guard let active = home.region, home.takeover?.regions.contains(local) == true else {
+      throw BrokerError(.preconditionFailed, "No region has taken over namespace \(namespace) from \(local) by force")
+    }
+    return active
+  }
+
+  // MARK: The record
+
+  private func storedHome(of namespace: NamespaceName) async throws -> NamespaceHome {
+    try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
+  }
+
+  /// Returns the record that holds afterwards.
+  @discardableResult
+  func store(
+    _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil,
+    learnedFrom peer: String? = nil
+  ) async throws -> NamespaceHome {
+    let (home, isChanged) = try await broker.policies.advanceHome(of: namespace, to: next, basedOn: base)
+    guard isChanged else { return home }
+    broker.logger.info(
+      "failover state changed",
+      metadata: ["namespace": "\(namespace)", "state": home.summary, "source": peer ?? "admin API"])
+    return home
+  }
+
+  private func state(of namespace: NamespaceName, after order: FailoverOrder) async throws -> FailoverState {
+    let pending = try await askAllBrokers(order, in: namespace).pending
+    // Read afterwards: if the record has changed meanwhile, the brokers may have confirmed the other one.
+    return state(of: namespace, try await storedHome(of: namespace), pending: pending)
+  }
+
+  private func state(of namespace: NamespaceName, _ home: NamespaceHome, pending: [String] = []) -> FailoverState {
+    var state = FailoverState(
+      namespace: namespace.description, region: local, home: home,
+      address: BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData()),
+      destinations: broker.destinations(of: namespace).sorted())
+    state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.messenger) }
+    state.pending = pending
+    return state
+  }
+
+  // MARK: Brokers
+
+  private func requireAllBrokers(_ order: FailoverOrder, in namespace: NamespaceName) async throws -> FailoverPart {
+    let part = try await askAllBrokers(order, in: namespace)
+    guard part.pending.isEmpty else { throw BrokerError.notReady(part.pending.joined(separator: "; ")) }
+    return part
+  }
+
+  /// A broker that does not answer stays pending until it loses its session, and its topics until they have a new owner.
+  private func askAllBrokers(_ order: FailoverOrder, in namespace: NamespaceName) async throws -> FailoverPart {
+    var all = try await withThrowingTaskGroup(of: FailoverPart.self) { group in
+      group.addTask { try await order.carryOut(in: namespace, by: broker) }
+      for other in broker.ownership?.others ?? [] {
+        group.addTask {
+          do {
+            return try await broker.ask(other, .failover(namespace: namespace, order: order))
+          } catch {
+            return FailoverPart(pending: ["broker \(other.broker) has not confirmed: \(error)"])
+          }
+        }
+      }
+      var all = FailoverPart()
+      for try await part in group { all.add(part) }
+      return all
+    }
+    try broker.ownership?.requireSession()
+    let covered = Set(all.covered)
+    for name in try await broker.storedTopics(in: namespace, where: { !covered.contains($0) })
+    where !broker.policies.isBeingDeleted(name) {
+      // The lookup assigns an owner.
+      _ = try await broker.ownership?.remoteOwner(of: name)
+      all.pending.append("\(name): no broker has answered for the topic")
+    }
+    let more = all.pending.count - Self.reasonsShown
+    all.pending = all.pending.sorted().prefix(Self.reasonsShown) + (more > 0 ? ["and \(more) more"] : [])
+    return all
+  }
+}

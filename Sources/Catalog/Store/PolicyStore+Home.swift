@@ -1,0 +1,27 @@
+extension PolicyStore {
+  /// Stores a failover record if it is greater than the stored one. Returns the record that holds afterwards.
+  ///
+  /// - Parameter base: if given, nothing changes when the stored record is greater than this one.
+  package func advanceHome(of namespace: NamespaceName, to next: NamespaceHome, basedOn base: NamespaceHome? = nil)
+    async throws -> (home: NamespaceHome, isChanged: Bool)
+  {
+    try next.validate()
+    let known = try await policies(for: namespace)
+    guard next > known.home ?? NamespaceHome() else { return (known.home ?? NamespaceHome(), false) }
+    // A redirected producer would take its messages there.
+    if let target = next.transition?.to ?? next.region, target != known.home?.region,
+      cachedLimits(for: namespace).denied.union(known.residencyDeny).contains(target)
+    {
+      throw PolicyError(.preconditionFailed, "A residency rule keeps namespace \(namespace) out of region \(target)")
+    }
+    var isChanged = false
+    let stored = try await updateNamespace(namespace) { policies in
+      let present = policies.home ?? NamespaceHome()
+      isChanged = present < next && present <= base ?? present
+      guard isChanged else { return }
+      policies.home = next
+      if next.isActive(localCluster) { policies.migrated = false }
+    }
+    return (stored.home ?? NamespaceHome(), isChanged)
+  }
+}

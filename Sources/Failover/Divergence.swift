@@ -1,0 +1,50 @@
+import TopicLog
+
+/// The last entry of a lost region that one topic of the active region had at a forced failover.
+package struct FailoverCut: Codable, Hashable, Sendable {
+  package var topic: String
+  package var region: String
+  /// In decimal, because JSON numbers are not exact in this range.
+  package var incarnation: String
+  /// In the lost region's log.
+  package var position: Position
+
+  package init(topic: String, region: String, incarnation: UInt64, position: Position) {
+    (self.topic, self.region, self.incarnation, self.position) = (topic, region, "\(incarnation)", position)
+  }
+}
+
+/// The messages of one topic that a lost region had accepted, and the active region lacked at a forced failover.
+package struct TopicDivergence: Codable, Hashable, Sendable {
+  package var topic: String
+  /// The messages come after this position.
+  package var cut: Position
+  package var messages: Int = 0
+  package var bytes: Int = 0
+  /// Those that have been neither delivered nor discarded since.
+  package var pendingMessages: Int = 0
+  package var firstStoredAtMs: Int64?
+  package var lastStoredAtMs: Int64?
+  /// Whether the log was trimmed beyond the cut, so that delivered or discarded messages may be missing from the counts.
+  package var isTrimmed: Bool = false
+
+  package init(topic: String, cut: Position) { (self.topic, self.cut) = (topic, cut) }
+}
+
+/// Some entries of a ``TopicDivergence``.
+package struct DivergencePage: Codable, Hashable, Sendable {
+  package struct Entry: Codable, Hashable, Sendable {
+    package var position: Position
+    /// The stored entry in Base64, with its broker metadata.
+    package var data: String
+
+    package init(position: Position, data: String) { (self.position, self.data) = (position, data) }
+  }
+
+  /// May be empty although more follow.
+  package var entries: [Entry]
+  /// The position after which the next page starts; nil on the last page.
+  package var next: Position?
+
+  package init(entries: [Entry], next: Position?) { (self.entries, self.next) = (entries, next) }
+}

@@ -1,0 +1,230 @@
+import Catalog
+import EventLoops
+
+/// Takes the regions of one namespace through a failover. It keeps no state, so any call can be interrupted and repeated.
+///
+/// The target of a failover in progress stores the decision that ends it before any other region does. An activation and
+/// a cancellation can therefore never both succeed.
+package struct FailoverCoordinator: Sendable {
+  package struct Options: Sendable {
+    /// Whether to go on without the regions that cannot be reached or drained.
+    package var isForced: Bool = false
+    /// Whether to hold back the messages that those regions have not delivered.
+    package var holds: Bool = false
+    /// Where clients reach the target; nil for the URLs in its own cluster record.
+    package var address: BrokerAddress?
+
+    package init() {}
+  }
+
+  /// Reported before the action that it names.
+  package enum Event: Hashable, Sendable {
+    case draining, movingSubscriptions, activating, redirecting, cancelling
+    /// A region has not finished the current step, and is asked again.
+    case waiting(region: String, reason: String)
+  }
+
+  package struct Outcome: Sendable {
+    package let home: NamespaceHome
+    /// The regions that have not confirmed the record, with the reasons. They learn it over their links.
+    package let unconfirmed: [String: String]
+  }
+
+  /// How long a step of a planned failover may take.
+  package var stepTimeout: Duration = .seconds(30)
+  /// How long to wait for a region that the command can do without.
+  package var patience: Duration = .seconds(3)
+  /// An error that it throws stops the command.
+  package var onEvent: @Sendable (Event) async throws -> Void = { _ in }
+
+  private let namespace: NamespaceName
+  private let sites: [String: any FailoverSite]
+
+  /// - Parameter sites: the Meridian regions that have the namespace, by name, including those that are down.
+  package init(_ namespace: NamespaceName, sites: [String: any FailoverSite]) {
+    (self.namespace, self.sites) = (namespace, sites)
+  }
+
+  /// Asks every region for its state. Changes nothing.
+  package func survey() async -> FailoverSurvey {
+    var survey = await ask(Set(sites.keys)) { try await $0.state(of: namespace) }
+    let named = [survey.home.region, survey.home.transition?.to].compactMap { $0 }
+    for region in survey.states.values.flatMap(\.destinations) + named where sites[region] == nil {
+      survey.unreachable[region] = "its admin API was not found"
+    }
+    for cluster in survey.states.values.flatMap(\.pulsarClusters) { survey.unreachable[cluster] = nil }
+    return survey
+  }
+
+  /// Makes `target` the active region. If it is already, cancels any failover away from it.
+  package func run(to target: String, _ options: Options = Options()) async throws -> Outcome {
+    let survey = await survey()
+    let state = try survey.check(to: target, isForced: options.isForced)
+    var (home, lost) = (survey.home, Set(survey.unreachable.keys))
+    let isUndecided = home.mayHaveEnded(in: lost)
+    if home.region == target, !isUndecided {
+      if home.transition != nil { try await onEvent(.cancelling) }
+      let next = home.cancelling()
+      return try await conclude(options.address.map(next.changingAddress) ?? next, survey)
+    }
+    let address = options.address ?? (home.region == target ? home.address : nil) ?? state.address
+    // Before any client is stopped.
+    try home.activating(target, at: address, lost: lost, nowMs: 0).validate()
+
+    try await onEvent(.draining)
+    if isUndecided {
+      // The record must keep naming the lost target until the activation, which skips the epoch that it may have used.
+      // The other regions are fenced by that record, but not drained.
+      lost.formUnion(survey.states.keys.filter { $0 != target })
+    } else {
+      let next = home.beginning(to: target, nowMs: WallClock.nowMs())
+      home = try await decide(next, basedOn: home, in: home.transition?.to ?? target)
+      lost.formUnion(try await step(home, without: lost, options).filter { $0 != target })
+      try await onEvent(.movingSubscriptions)
+      home = home.movingSubscriptions()
+      // A forced failover accepts that consumers repeat what was not reported.
+      _ = try await step(home, without: lost, options)
+    }
+    try await onEvent(.activating)
+    let active = home.activating(target, at: address, lost: lost, holds: options.holds, nowMs: WallClock.nowMs())
+    home = try await decide(active, basedOn: home, in: target)
+    try await onEvent(.redirecting)
+    return try await announce(home, survey)
+  }
+
+  /// Gives up the failover in progress: the regions that served before it serve again. Its target must be reachable.
+  package func cancel() async throws -> Outcome {
+    let survey = await survey()
+    if let target = survey.home.transition?.to {
+      try survey.require(target)
+      try await onEvent(.cancelling)
+    }
+    return try await conclude(survey.home.cancelling(), survey)
+  }
+
+  /// Makes all regions active.
+  package func release() async throws -> Outcome {
+    let survey = await survey()
+    try survey.requireNoHold()
+    let next = survey.home.releasing(unreachable: Set(survey.unreachable.keys), nowMs: WallClock.nowMs())
+    return try await conclude(next, survey)
+  }
+
+  /// Ends the hold of a forced failover. To discard the messages, the regions that hold them must be reachable.
+  package func endHold(discarding: Bool) async throws -> Outcome {
+    let survey = await survey()
+    let (home, outcome) = (survey.home, discarding ? NamespaceHome.LateMessages.discarded : .deliver)
+    guard !home.heldRegions.isEmpty || home.takeover?.lateMessages == outcome else {
+      throw FailoverError(.refused, "no messages of namespace \(namespace) are held")
+    }
+    if discarding {
+      for region in home.heldRegions { try survey.require(region) }
+      let failures = try await repeating(in: Set(home.heldRegions), expecting: home, for: stepTimeout) { site in
+        let state = try await site.settle(home, of: namespace)
+        return state.pending.isEmpty && state.home == home ? try await site.discardHeld(of: namespace) : state
+      }
+      try Self.requireNone(failures)
+    }
+    return try await conclude(home.endingHold(outcome), survey)
+  }
+
+  // MARK: Steps
+
+  private func decide(_ next: NamespaceHome, basedOn home: NamespaceHome, in region: String) async throws
+    -> NamespaceHome
+  {
+    guard next != home else { return home }
+    let answers = await ask([region]) { try await $0.decide(FailoverDecision(next, basedOn: home), of: namespace) }
+    guard try answers.require(region).home == next else { throw superseded(in: region) }
+    return next
+  }
+
+  /// Returns the regions that a forced failover leaves behind.
+  private func step(_ home: NamespaceHome, without lost: Set<String>, _ options: Options) async throws -> Set<String> {
+    let failures = try await repeating(
+      in: Set(sites.keys).subtracting(lost), expecting: home, for: options.isForced ? patience : stepTimeout
+    ) { try await $0.settle(home, of: namespace) }
+    if !options.isForced { try Self.requireNone(failures) }
+    return Set(failures.keys)
+  }
+
+  /// Stores and announces a decision that needs no draining.
+  private func conclude(_ next: NamespaceHome, _ survey: FailoverSurvey) async throws -> Outcome {
+    try next.validate()
+    let candidates = [survey.home.transition?.to, survey.home.region].compactMap { $0 } + survey.states.keys.sorted()
+    guard let region = candidates.first(where: { survey.states[$0] != nil }) else {
+      throw FailoverError(.unreachable, "no region is reachable: \(Self.describe(survey.unreachable))")
+    }
+    return try await announce(decide(next, basedOn: survey.home, in: region), survey)
+  }
+
+  private func announce(_ home: NamespaceHome, _ survey: FailoverSurvey) async throws -> Outcome {
+    let failures = try await repeating(in: Set(survey.states.keys), expecting: home, for: patience) {
+      try await $0.settle(home, of: namespace)
+    }
+    return Outcome(home: home, unconfirmed: survey.unreachable.merging(failures) { $1 })
+  }
+
+  // MARK: Asking
+
+  private typealias Call = @Sendable (any FailoverSite) async throws -> FailoverState
+
+  /// Calls each region until nothing is pending there. Returns the reasons of those that did not finish in time.
+  private func repeating(
+    in regions: Set<String>, expecting home: NamespaceHome, for limit: Duration, _ call: @escaping Call
+  ) async throws -> [String: String] {
+    let deadline = NIODeadline.now() + TimeAmount(limit)
+    var regions = regions
+    while true {
+      let answers = await ask(regions, call)
+      var failures = answers.unreachable
+      for (region, state) in answers.states.sorted(by: { $0.key < $1.key }) {
+        // An interrupted command may have got one step further, and that step includes this one.
+        guard state.home == home || state.home == home.movingSubscriptions() else { throw superseded(in: region) }
+        if !state.pending.isEmpty { failures[region] = state.pending.joined(separator: "; ") }
+      }
+      try Task.checkCancellation()
+      guard !failures.isEmpty, .now() < deadline else { return failures }
+      for (region, reason) in failures.sorted(by: { $0.key < $1.key }) {
+        try await onEvent(.waiting(region: region, reason: reason))
+      }
+      regions = Set(failures.keys)
+      try await pause(for: .milliseconds(100))
+    }
+  }
+
+  private func ask(_ regions: Set<String>, _ call: @escaping Call) async -> FailoverSurvey {
+    await withTaskGroup(of: (String, FailoverState?, String?).self) { group in
+      for region in regions.sorted() {
+        guard let site = sites[region] else { continue }
+        group.addTask {
+          do {
+            let state = try await call(site)
+            try state.home.validate()
+            return state.region == region ? (region, state, nil) : (region, nil, "region \(state.region) answered")
+          } catch {
+            return (region, nil, "\(error)")
+          }
+        }
+      }
+      var survey = FailoverSurvey()
+      for await (region, state, failure) in group {
+        survey.states[region] = state
+        survey.unreachable[region] = failure
+      }
+      return survey
+    }
+  }
+
+  private func superseded(in region: String) -> FailoverError {
+    FailoverError(.superseded, "another command has changed the failover of \(namespace) in region \(region)")
+  }
+
+  private static func requireNone(_ failures: [String: String]) throws(FailoverError) {
+    if !failures.isEmpty { throw FailoverError(.timedOut, "timed out waiting for \(describe(failures))") }
+  }
+
+  private static func describe(_ failures: [String: String]) -> String {
+    failures.map { "region \($0): \($1)" }.sorted().joined(separator: "; ")
+  }
+}

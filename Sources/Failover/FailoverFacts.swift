@@ -1,0 +1,64 @@
+import Statistics
+
+/// What a failover from one region to another would have to move.
+package struct FailoverFacts: Codable, Hashable, Sendable {
+  /// What the target has not confirmed. The figures are upper bounds.
+  package struct Backlog: Codable, Hashable, Sendable {
+    package var messages: UInt64
+    package var bytes: UInt64
+    package var seconds: Double
+
+    package init(messages: UInt64, bytes: UInt64, seconds: Double) {
+      (self.messages, self.bytes, self.seconds) = (messages, bytes, seconds)
+    }
+  }
+
+  /// A durable subscription.
+  package struct Subscription: Codable, Hashable, Sendable {
+    package var name: String
+    package var isReplicated: Bool
+    /// Its copy in the target.
+    package var copy: SubscriptionCopyStats?
+
+    package init(name: String, isReplicated: Bool, copy: SubscriptionCopyStats?) {
+      (self.name, self.isReplicated, self.copy) = (name, isReplicated, copy)
+    }
+  }
+
+  /// A persistent topic or partition.
+  package struct Topic: Codable, Hashable, Sendable {
+    package var name: String
+    /// Whether it is replicated to the target.
+    package var isReplicated: Bool = false
+    /// Nil if it is unknown, or the topic is not replicated to the target.
+    package var backlog: Backlog?
+    package var hasRetention: Bool = false
+    package var subscriptions: [Subscription] = []
+    /// The number of non-durable subscriptions.
+    package var readers: Int = 0
+
+    package init(name: String) { self.name = name }
+  }
+
+  /// A role that is connected to a topic.
+  package struct Client: Codable, Hashable, Sendable {
+    package var role: String
+    package var topic: String
+    /// `produce` or `consume`.
+    package var action: String
+
+    package init(role: String, topic: String, action: String) {
+      (self.role, self.topic, self.action) = (role, topic, action)
+    }
+  }
+
+  package var topics: [Topic]
+  /// Empty without authentication.
+  package var clients: [Client]
+  /// Why the lists are incomplete; empty if they are complete.
+  package var problems: [String]
+
+  package init(topics: [Topic], clients: [Client], problems: [String]) {
+    (self.topics, self.clients, self.problems) = (topics, clients, problems)
+  }
+}

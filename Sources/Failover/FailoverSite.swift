@@ -1,0 +1,42 @@
+import Catalog
+
+/// One region, as a ``FailoverCoordinator`` sees it. Every call can be repeated.
+package protocol FailoverSite: Sendable {
+  /// The region's stored record.
+  func state(of namespace: NamespaceName) async throws -> FailoverState
+  /// Stores a decision, unless the region has a greater record than the one that the decision is based on.
+  func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState
+  /// Stores `home` unless the region has a greater record, and waits a short time for every broker to carry it out.
+  func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState
+  /// Skips the replication backlog of a region whose messages are held.
+  func discardHeld(of namespace: NamespaceName) async throws -> FailoverState
+}
+
+/// A new record, and the one that it follows from.
+package struct FailoverDecision: Codable, Hashable, Sendable {
+  package var home: NamespaceHome
+  package var basedOn: NamespaceHome
+
+  package init(_ home: NamespaceHome, basedOn: NamespaceHome) { (self.home, self.basedOn) = (home, basedOn) }
+}
+
+/// What one region knows about the failover of a namespace.
+package struct FailoverState: Codable, Hashable, Sendable {
+  package var namespace: String
+  /// The region that answers.
+  package var region: String
+  package var home: NamespaceHome
+  /// Where clients reach the answering region, by its own cluster record.
+  package var address: BrokerAddress
+  /// The regions that it replicates the namespace to.
+  package var destinations: [String]
+  /// The destinations that run Apache Pulsar, and so cannot be fenced.
+  package var pulsarClusters: [String] = []
+  /// Why the request is not carried out yet, in a few sentences; empty when it is.
+  package var pending: [String] = []
+
+  package init(namespace: String, region: String, home: NamespaceHome, address: BrokerAddress, destinations: [String]) {
+    (self.namespace, self.region, self.home) = (namespace, region, home)
+    (self.address, self.destinations) = (address, destinations)
+  }
+}

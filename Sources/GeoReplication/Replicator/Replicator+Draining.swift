@@ -1,0 +1,11 @@
+import EventLoops
+import Failover
+import Topics
+
+extension Replicator: DrainableReplicator {
+  var unconfirmedBacklog: FailoverFacts.Backlog? {
+    lag(now: .now()).map { FailoverFacts.Backlog(messages: $0.messages, bytes: $0.bytes, seconds: $0.seconds) }
+  }
+
+  var stallReason: String? { state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil }
+}

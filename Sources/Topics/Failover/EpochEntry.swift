@@ -1,0 +1,46 @@
+import Access
+import Catalog
+import TopicLog
+
+/// What a topic saves once in each failover epoch, in the properties of its progress cursor: the epoch, and its cuts.
+enum EpochEntry {
+  private static let prefix: String = "meridian.home/"
+
+  static func isSaved(for home: NamespaceHome, in properties: [String: Int64]) -> Bool {
+    properties[prefix + "epoch"] == Int64(home.epoch) && properties[prefix + "since"] == home.sinceMs
+  }
+
+  /// Whether the topic missed an epoch, which may have been a takeover from its region.
+  static func hasMissedEpoch(before home: NamespaceHome, in properties: [String: Int64]) -> Bool {
+    properties[prefix + "epoch", default: 0] < Int64(home.epoch) - 1
+  }
+
+  /// Replaces the entry of an earlier epoch.
+  static func write(_ home: NamespaceHome, cuts: [OriginKey: OriginPosition], into properties: inout [String: Int64]) {
+    properties = properties.filter { !$0.key.hasPrefix(prefix) }
+    properties[prefix + "epoch"] = Int64(home.epoch)
+    properties[prefix + "since"] = home.sinceMs
+    for (origin, position) in cuts {
+      properties[key(origin, "ledger")] = position.ledgerID
+      properties[key(origin, "entry")] = position.entryID
+    }
+  }
+
+  static func cut(of origin: OriginKey, in properties: [String: Int64]) -> Position? {
+    guard let ledger = properties[key(origin, "ledger")], let entry = properties[key(origin, "entry")] else {
+      return nil
+    }
+    return Position(ledgerID: ledger, entryID: entry)
+  }
+
+  /// The region whose entries after the last snapshot were mirrored. Entering an epoch takes a snapshot.
+  static func mirroredRegion(_ policies: EffectivePolicies, local: String, _ properties: [String: Int64]) -> String? {
+    guard let home = policies.applied[PolicyTable.shared.home] else { return nil }
+    guard home.region == local else { return home.region }
+    return isSaved(for: home, in: properties) ? nil : home.previous
+  }
+
+  private static func key(_ origin: OriginKey, _ part: String) -> String {
+    "\(prefix)\(origin.region)/\(origin.incarnation)/\(part)"
+  }
+}

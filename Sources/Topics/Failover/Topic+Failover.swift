@@ -1,0 +1,94 @@
+import Access
+import Catalog
+import EventLoops
+import Failover
+import Statistics
+import Subscriptions
+import TopicLog
+
+/// What a failover needs from a replicator. On the topic's loop.
+package protocol DrainableReplicator: AnyObject {
+  /// The local messages that the destination has not confirmed; nil while that is unknown.
+  var unconfirmedBacklog: FailoverFacts.Backlog? { get }
+  /// Why the stream is closed, if it has failed.
+  var stallReason: String? { get }
+  /// Ends the pause after a failure.
+  func retryNow()
+}
+
+/// A topic's part in the steps of a failover.
+extension Topic {
+  /// Waits for what must happen before a producer attaches.
+  func awaitFence(isClient: Bool) async throws {
+    guard let fence = await eventLoop.perform({ self.fence }) else { return }
+    // Sessions learn of an activation a moment before topics do, and an error would make the client back off.
+    for _ in 0..<100 where isClient {
+      guard case .wait = await perform({ fence.home.access(for: .producer, in: $0.localCluster) }) else { break }
+      try await pause(for: .milliseconds(20))
+    }
+    try await perform { fence.entry(of: $0) }?.value
+  }
+
+  /// Returns when the topic has done what `home` asks of this region. Throws what is missing at the deadline.
+  package func settle(_ home: NamespaceHome, until deadline: NIODeadline) async throws {
+    try await awaitFence(isClient: false)
+    let target = home.transition.flatMap { $0.to == localCluster ? nil : $0.to }
+    if let target { await perform { $0.drainable(to: target)?.retryNow() } }
+    while let obstacle = try await onLoop({ try $0.obstacle(to: home, drainingTo: target) }) {
+      guard .now() < deadline else { throw BrokerError.notReady(obstacle) }
+      try await pause(for: .milliseconds(15))
+    }
+    guard let target, home.transition?.step == .movingSubscriptions, home.isActive(localCluster) else { return }
+    await perform { for subscription in $0.durableSubscriptions { subscription.disconnectConsumers() } }
+    try await flushSubscriptions(to: target)
+  }
+
+  private func obstacle(to home: NamespaceHome, drainingTo target: String?) throws -> String? {
+    try requireOpen()
+    guard fence?.home ?? NamespaceHome() >= home else { return "the step has not reached the topic" }
+    guard home.access(for: .producer, in: localCluster) != .serve else { return nil }
+    guard pushedCounters.localMessages == progress.counters.localMessages else { return "messages are being stored" }
+    guard let target, sharedPolicies.value.plan.remoteClusters.contains(target) else { return nil }
+    guard let replicator = drainable(to: target) else { return "replication to \(target) has not started" }
+    let reason = replicator.stallReason.map { " (\($0))" } ?? ""
+    guard let backlog = replicator.unconfirmedBacklog else { return "the backlog to \(target) is unknown\(reason)" }
+    return backlog.messages == 0 ? nil : "\(backlog.messages) messages have not reached \(target)\(reason)"
+  }
+
+  private func drainable(to region: String) -> (any DrainableReplicator)? {
+    runningReplicators[region] as? any DrainableReplicator
+  }
+
+  /// On the loop.
+  package func failoverFacts(to target: String) -> FailoverFacts.Topic {
+    var facts = FailoverFacts.Topic(name: name.description)
+    facts.isReplicated = sharedPolicies.value.plan.remoteClusters.contains(target)
+    facts.backlog = drainable(to: target)?.unconfirmedBacklog
+    facts.hasRetention = sharedPolicies.value.retentionTimeMinutes != 0
+    let copies = facts.isReplicated ? subscriptionCopies(in: target) : []
+    facts.subscriptions = durableSubscriptions.sorted { $0.name < $1.name }.map { subscription in
+      FailoverFacts.Subscription(
+        name: subscription.name, isReplicated: subscription.isReplicated,
+        copy: copies.first { $0.subscription.utf8.elementsEqual(subscription.name.utf8) })
+    }
+    facts.readers = subscriptions.count - facts.subscriptions.count
+    return facts
+  }
+
+  /// The cuts of the current epoch, once the topic has settled. On the loop.
+  package var failoverCuts: [FailoverCut] {
+    watermarks.keys.sorted { $0.description < $1.description }.compactMap { origin in
+      EpochEntry.cut(of: origin, in: progressCursor.properties).map {
+        FailoverCut(topic: name.description, region: origin.region, incarnation: origin.incarnation, position: $0)
+      }
+    }
+  }
+
+  /// Skips every message that some destination has not confirmed.
+  package func discardReplicationBacklog() async throws {
+    let owed = await perform { topic in
+      topic.policies.plan.remoteClusters.sorted().filter { topic.drainable(to: $0)?.unconfirmedBacklog?.messages != 0 }
+    }
+    for region in owed { try await skipReplication(before: nil, to: region) }
+  }
+}

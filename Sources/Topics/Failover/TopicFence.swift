@@ -1,0 +1,122 @@
+import Access
+import Catalog
+import EventLoops
+import PulsarWire
+import Telemetry
+import TopicLog
+
+/// Enforces a namespace's failover record in one topic. Confined to the topic's loop.
+final class TopicFence: @unchecked Sendable {
+  private(set) var home: NamespaceHome = NamespaceHome()
+  /// Whether the ``EpochEntry`` of the current epoch is durable.
+  private var hasEntered: Bool = false
+  private var entering: Task<Void, any Error>?
+  /// The regions whose entries are rejected: while they are held, and until their cut is durable.
+  private var rejected: [String] = []
+
+  /// Follows the topic's policies.
+  static func update(_ topic: Topic) {
+    guard let home = topic.sharedPolicies.value.applied[PolicyTable.shared.home] else { return }
+    if topic.fence == nil { topic.fence = TopicFence() }
+    topic.fence?.apply(home, to: topic)
+  }
+
+  private func apply(_ next: NamespaceHome, to topic: Topic) {
+    // Two changes of policies can overtake each other, and the older one must not lift the fence.
+    guard next >= home else { return }
+    if (next.epoch, next.sinceMs) != (home.epoch, home.sinceMs) {
+      hasEntered = EpochEntry.isSaved(for: next, in: topic.progressCursor.properties)
+    }
+    let isNew = next != home
+    home = next
+    let local = topic.localCluster
+    topic.progress.judge.mirror.source = home.region == local ? nil : home.region
+    updateRejected(local)
+    if home.access(for: .producer, in: local) != .serve { closeProducers(of: topic) }
+    if isNew { for case let replicator as any DrainableReplicator in topic.replicators.all { replicator.retryNow() } }
+    _ = entry(of: topic)
+  }
+
+  private func updateRejected(_ local: String) {
+    rejected = !hasEntered && home.region == local ? home.takeover?.regions ?? [] : home.heldRegions
+  }
+
+  private func closeProducers(of topic: Topic) {
+    // Those that wait for exclusive access go first, so that none is promoted, and with an error that they retry.
+    for producer in topic.producers.values where producer.isWaiting {
+      producer.announce(.refused(requestID: producer.spec.requestID, .serviceNotReady, "The namespace is failing over"))
+      topic.close(producer, requestID: nil)
+    }
+    for producer in topic.producers.values where producer.kind == .client { topic.disconnect(producer) }
+  }
+
+  // MARK: Admission
+
+  /// Throws unless this region accepts the messages of clients.
+  func requireActive(_ topic: Topic) throws(BrokerError) {
+    switch home.access(for: .producer, in: topic.localCluster) {
+    case .serve: return
+    case .wait(let reason): throw .notReady("Namespace \(topic.name.namespace) is not available: \(reason)")
+    case .redirect(let region, _): throw .notReady("Namespace \(topic.name.namespace) is active in region \(region)")
+    }
+  }
+
+  /// Rejects entries and not their stream, because the origin needs a stream to discard them.
+  func refusal(ofReplicated send: PublishRun.Send, in run: PublishRun) -> BrokerError? {
+    guard !rejected.isEmpty, let origin = run.metadata(of: send).replicatedFrom, rejected.contains(origin) else {
+      return nil
+    }
+    guard home.heldRegions.contains(origin) else { return .notReady("The topic is recording a forced failover") }
+    return .notReady(
+      "Messages from region \(origin) are held after a forced failover: see `meridian failover divergence`")
+  }
+
+  // MARK: Entering an epoch
+
+  /// Starts to save the ``EpochEntry`` unless that is under way; nil if there is nothing to save.
+  func entry(of topic: Topic) -> Task<Void, any Error>? {
+    guard !hasEntered, home.epoch > 0, home.takeover != nil || topic.sharedPolicies.value.isDeduplicationEnabled
+    else { return nil }
+    if let entering { return entering }
+    entering = Task(on: topic.eventLoop) { [self] in
+      defer { entering = nil }
+      do {
+        while !hasEntered { try await enter(topic) }
+      } catch {
+        throw BrokerError.notReady("Topic \(topic.name) could not record the failover: \(error)")
+      }
+    }
+    return entering
+  }
+
+  private func enter(_ topic: Topic) async throws {
+    topic.eventLoop.assertInEventLoop()
+    let (entered, pushed, local) = (home, topic.pushedCounters.nextIndex, topic.localCluster)
+    // The entries in flight belong to the epoch before.
+    while topic.snapshot.isRunning || topic.lifecycle.pendingAppends > 0 && topic.progress.counters.nextIndex < pushed {
+      try topic.requireOpen()
+      try await pause(for: .milliseconds(5))
+    }
+    try topic.requireOpen()
+    guard entered == home else { return }
+    let lost = home.takeover?.regions ?? []
+    topic.progress.judge.mirror.forgetEarlierSources()
+    let wasAway = home.region != local && EpochEntry.hasMissedEpoch(before: home, in: topic.progressCursor.properties)
+    if wasAway || lost.contains(local) {
+      // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
+      let limit = topic.progress.judge.deduplication.maximumProducers
+      topic.progress.judge.deduplication = ProducerDeduplication(maximumProducers: limit)
+    }
+    let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
+    EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
+    topic.snapshot.isRunning = true
+    defer { topic.snapshot.isRunning = false }
+    if topic.progressPosition > .earliest {
+      try await topic.progressCursor.setMarkDelete(topic.progressPosition, attachment: topic.progress.encode())
+    } else {
+      try await topic.progressCursor.flush()
+    }
+    hasEntered = (entered.epoch, entered.sinceMs) == (home.epoch, home.sinceMs)
+    updateRejected(local)
+  }
+}
