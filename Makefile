@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults order package bench test-release test-install scorecard figures figures-cluster bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster bench-quorum bench-subscriptions bench-io-uring reference chart recording format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -64,6 +64,10 @@ mutants: setup ## Check that the mesh simulation finds bugs injected into the re
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a run)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests
 
+drills: build ## Run the failover drills with standalone regions and with a cluster; PULSAR_HOME adds the Java client
+	@scripts/venv.sh
+	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
+
 order: build ## Same as build; kept for scripts that call it
 
 package: build ## Make a tarball, a .deb, symbols and checksums in .build/package
@@ -83,6 +87,14 @@ figures: build ## Measure regions and bookies on the disk of DIRECTORY (five min
 figures-cluster: build ## Measure a multi-process region (ten minutes)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/cluster.py
+
+bench-quorum: build ## Measure receipt latency and throughput with a replication quorum at a 75 ms round trip
+	@MERIDIAN_BIN=$${MERIDIAN_BIN:-$(MERIDIAN)} Benchmarks/quorum.py
+
+bench-subscriptions: build ## Measure the staleness, traffic and memory of a replicated subscription with a million holes
+	@scripts/setup.sh iproute2
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/subscriptions.py
 
 bench-io-uring: ## Measure COUNT synced writes of SIZE bytes in DIRECTORY, with and without io_uring (needs liburing-dev and a C compiler)
 	@mkdir -p .build && $(CC) -O2 -Wall -Wextra -o .build/io-uring Benchmarks/io_uring.c -luring && .build/io-uring $(DIRECTORY) $(SIZE) $(COUNT)

@@ -109,13 +109,18 @@ let targets: [Target] = [
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
 
   // Floor 8
-  floor("Subscriptions", ["Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, early),
+  floor("Failover", ["Catalog", "Statistics", "TopicLog"] + ground, cold),
+  floor(
+    "Subscriptions", ["Access", "Catalog", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
+    exclude: ["Protos"], early),
 
   // Floor 9
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Inputs", "Ledgers", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "Access", "Catalog", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire", "Schemas",
+      "Statistics",
+      "Subscriptions",
       "TopicLog", "Transport",
     ] + ground, early),
 
@@ -123,14 +128,16 @@ let targets: [Target] = [
   floor(
     "Broker",
     [
-      "Access", "Catalog", "Credentials", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "MetadataStore", "Ownership",
+      "Access", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "MetadataStore",
+      "Ownership",
       "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
     ] + ground, cold),
 
   floor(
     "GeoReplication",
     [
-      "Catalog", "Credentials", "LinkWire", "MetadataStore", "Protobuf", "PulsarClient", "PulsarWire", "Schemas",
+      "Catalog", "Credentials", "Failover", "LinkWire", "MetadataStore", "Protobuf", "PulsarClient", "PulsarWire",
+      "Schemas",
       "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, early),
 
@@ -146,7 +153,8 @@ let targets: [Target] = [
   floor(
     "Admin",
     [
-      "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "GeoReplication", "HTTP",
+      "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "Failover", "GeoReplication",
+      "HTTP",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
       "Statistics", "TopicLog", "Transport",
     ] + ground, cold),
@@ -157,6 +165,7 @@ let targets: [Target] = [
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Credentials",
       "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth", "MetadataStore", "Ownership", "Proxy",
+      "Statistics",
       "Topics", "Transport",
     ] + ground, links: ["yaml"], cold),
 
@@ -164,8 +173,8 @@ let targets: [Target] = [
   floor(
     "Mesh",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Credentials", "GeoReplication", "HTTP", "Inputs", "JSONCoding",
-      "MeshHealth", "Region", "Statistics", "Transport",
+      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
+      "JSONCoding", "MeshHealth", "Region", "Statistics", "TopicLog", "Transport",
     ] + ground, cold),
 
   // Floor 15
@@ -174,8 +183,8 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
-        "Compression", "Credentials", "GeoReplication", "Inputs", "JSONCoding", "Ledgers", "Mesh", "MeshHealth",
-        "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Topics", "Transport",
+        "Compression", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers", "Mesh",
+        "MeshHealth", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Topics", "Transport",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests
@@ -218,7 +227,8 @@ let targets: [Target] = [
   tests(
     "GeoReplication",
     [
-      "Bookie", "Broker", "Catalog", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire", "Statistics", "TopicLog",
+      "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire", "Statistics",
+      "Subscriptions", "TopicLog",
       "Topics", "Transport",
     ] + ground),
   tests(
@@ -230,7 +240,8 @@ let targets: [Target] = [
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
-  tests("Mesh", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
+  tests(
+    "Mesh", ["AdminClient", "Catalog", "Failover", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
   .testTarget(
     name: "FaultTests",
     dependencies: [
@@ -243,7 +254,7 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "PulsarClient",
-        "PulsarWire", "Region", "TopicLog", "Topics", "Transport",
+        "Failover", "PulsarWire", "Region", "Statistics", "TopicLog", "Topics", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),

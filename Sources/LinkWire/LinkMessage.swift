@@ -9,6 +9,12 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case trust = 4
   case topicUse = 5
   case topicDeletion = 6
+  case subscriptions = 7
+  case homes = 8
+  case migration = 9
+  case streamBarrier = 10
+  case readPosition = 11
+  case topicOwner = 12
 }
 
 /// A request that one region sends to another over a link.
@@ -31,4 +37,32 @@ extension LinkPolicySync: LinkMessage {
   public typealias Reply = LinkPolicySyncReply
   /// Identifies the message on the wire.
   public static var kind: LinkMessageKind { .policySync }
+}
+
+extension LinkSubscriptions: LinkMessage {
+  /// What the receiver answers on success.
+  public typealias Reply = LinkSubscriptionsReply
+  /// Identifies the message on the wire.
+  public static var kind: LinkMessageKind { .subscriptions }
+}
+
+extension LinkStreamBarrier: LinkMessage {
+  /// What the receiver answers on success.
+  public typealias Reply = LinkDone
+  /// Identifies the message on the wire.
+  public static var kind: LinkMessageKind { .streamBarrier }
+}
+
+extension LinkHomes: LinkMessage {
+  /// What the receiver answers on success.
+  public typealias Reply = LinkHomesReply
+  /// Identifies the message on the wire.
+  public static var kind: LinkMessageKind { .homes }
+}
+
+extension LinkHome: LinkMessage {
+  /// What the receiver answers on success.
+  public typealias Reply = LinkHome
+  /// Identifies the message on the wire.
+  public static var kind: LinkMessageKind { .migration }
 }

@@ -79,6 +79,7 @@ extension TopicStats {
       oldestBacklogMessageSubscriptionName = other.oldestBacklogMessageSubscriptionName
     }
     storageFailure = storageFailure ?? other.storageFailure
+    if let theirs = other.replicationQuorum { replicationQuorum = replicationQuorum?.adding(theirs) ?? theirs }
     for publisher in other.publishers { add(publisher) }
     subscriptions.merge(other.subscriptions) { mine, theirs in mine.adding(theirs) }
     replication.merge(other.replication) { mine, theirs in mine.adding(theirs) }

@@ -68,6 +68,8 @@ public struct SubscriptionStats: Codable, Hashable, Sendable {
   @Defaulted public var isReplicated: Bool = false {
     didSet { replicated = isReplicated }
   }
+  /// The copies of a replicated subscription in other regions.
+  public var copies: [SubscriptionCopyStats]?
   /// Whether keys may be delivered out of order (Key_Shared).
   @Defaulted public var allowOutOfOrderDelivery: Bool = false
   /// `AUTO_SPLIT` or `STICKY` (Key_Shared).

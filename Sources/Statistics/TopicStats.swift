@@ -65,6 +65,8 @@ public struct TopicStats: Codable, Hashable, Sendable {
   @Defaulted public var subscriptions: NameMap<SubscriptionStats> = [:]
   /// Replicators by remote cluster.
   @Defaulted public var replication: [String: ReplicatorStats] = [:]
+  /// The state of the replication quorum; absent if the namespace has none.
+  public var replicationQuorum: ReplicationQuorumStats?
   /// `Enabled` or `Disabled`.
   public var deduplicationStatus: String?
   /// Epoch of exclusive producers.

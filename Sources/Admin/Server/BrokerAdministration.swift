@@ -63,6 +63,8 @@ public protocol BrokerAdministration: Sendable {
   func resetCursor(_ subscription: String, on name: TopicName, to position: Position, isExcluded: Bool) async throws
   /// Skips the next `count` entries.
   func skip(_ count: Int, of subscription: String, on name: TopicName) async throws
+  /// Turns the replication of a subscription on or off.
+  func setReplicated(_ isOn: Bool, subscription: String, on name: TopicName) async throws
   /// Skips everything.
   func skipAll(of subscription: String, on name: TopicName) async throws
   /// Skips what is older than `seconds`, for one subscription or, if it is nil, for all.
@@ -99,6 +101,13 @@ public protocol BrokerAdministration: Sendable {
   func schemaObjection(
     to schema: SchemaDefinition, of name: TopicName
   ) async throws -> (reason: String?, strategy: SchemaCompatibilityStrategy)
+}
+
+extension BrokerAdministration {
+  /// An implementation without replicated subscriptions can only leave them off.
+  public func setReplicated(_ isOn: Bool, subscription: String, on name: TopicName) async throws {
+    if isOn { throw BrokerError(.notAllowed, "This broker does not support replicated subscriptions") }
+  }
 }
 
 extension Broker: BrokerAdministration {}

@@ -76,6 +76,7 @@ extension Broker {
       _ = try await policies.read(.namespace(namespace), NamespacePolicies.self)
       return directory.names(in: namespace)
     case .stats: return await allTopicStats()
+    case .failover(let namespace, let order): return try await order.carryOut(in: namespace, by: self)
     case .finish(let deletion):
       try await finish(deletion)
       return true
@@ -86,7 +87,8 @@ extension Broker {
   }
 
   package func allTopicStats() async -> [TopicName: TopicStats] {
-    await idleTopicStats().merging(loadedTopicStats(.metrics)) { $1 }
+    await measureBacklogAges()
+    return await idleTopicStats().merging(loadedTopicStats(.metrics)) { $1 }
   }
 
   private func carryOut(_ order: BrokerRequest.Order, _ name: TopicName) async throws -> any Codable {
@@ -96,10 +98,12 @@ extension Broker {
     case .stats(let options): return try await topicStats(name, options)
     case .internalStats: return try await topicInternalStats(name)
     case .subscriptions(let onlyDurable): return try await subscriptions(of: name, onlyDurable: onlyDurable)
+    case .divergentEntries(let position): return try await failover.divergentEntries(of: name, after: position)
     case .open: try await open(name)
     case .unload: try await unloadTopic(name)
     case .trim: try await trimTopic(name)
     case .use(let region, let isRelease): return try await use(of: name, askedBy: region, isRelease: isRelease)
+    case .readPosition(let position): return try await readPosition(at: position, of: name)
     case .sendingRegions: return try await sendingRegions(of: name)
     case .removeCopy: try await removeCopy(of: name)
     case .reserve, .reserveIgnoringReplication:
@@ -120,6 +124,7 @@ extension Broker {
     case .resetToTime(let subscription, let ms): try await resetCursor(subscription, on: name, toTimestampMs: ms)
     case .reset(let subscription, let position, let isExcluded):
       try await resetCursor(subscription, on: name, to: position, isExcluded: isExcluded)
+    case .setReplicated(let subscription, let isOn): try await setReplicated(isOn, subscription: subscription, on: name)
     case .skipAll(let subscription): try await skipAll(of: subscription, on: name)
     case .expireByAge(let subscription, let seconds):
       try await expireMessages(olderThanSeconds: seconds, of: subscription, on: name)

@@ -12,9 +12,12 @@ package enum BrokerRequest: Codable, Sendable {
     case exists, open, unload, terminate, trim, internalStats, reserve, release, remove
     case reserveIgnoringReplication, removeCopy, sendingRegions
     case use(region: String, isRelease: Bool)
+    case divergentEntries(after: Position)
+    case readPosition(at: Position)
     case delete(force: Bool)
     case stats(options: StatsOptions)
     case subscriptions(onlyDurable: Bool)
+    case setReplicated(name: String, isOn: Bool)
     case subscribe(name: String, at: InitialPosition, isReplicated: Bool, properties: NameMap<String>)
     case unsubscribe(name: String, force: Bool)
     case resetToTime(name: String, ms: Int64)
@@ -27,6 +30,8 @@ package enum BrokerRequest: Codable, Sendable {
   case topic(name: TopicName, order: Order)
   /// The loaded topics of a namespace.
   case names(namespace: NamespaceName)
+  /// For its own topics of a namespace.
+  case failover(namespace: NamespaceName, order: FailoverOrder)
   /// Of all its topics that are loaded or looked after.
   case stats
   /// For the leader.

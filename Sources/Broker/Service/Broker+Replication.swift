@@ -18,6 +18,7 @@ extension Broker {
   /// Prepares for the link messages about topics. Deletions must be known before the first stream is accepted.
   func prepareReplication() async throws {
     try await loader.deletions.load()
+    linkInbox.register(LinkStreamBarrier.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkGaps.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkTopicUse.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkTopicDeletion.self) { try await self.receive($0, from: $1) }

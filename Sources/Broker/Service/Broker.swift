@@ -25,6 +25,7 @@ public final class Broker: Sendable {
   package let directory: TopicDirectory
   /// Handlers for the link messages of other regions.
   package let linkInbox = LinkInbox()
+  let homeExchange: HomeExchange
   let deletions = Deletions()
   let idleTopics = IdleTopics()
   /// What all clients have published and bookies have not stored.
@@ -69,6 +70,7 @@ public final class Broker: Sendable {
     self.metadata = metadata
     self.group = group
     directory = TopicDirectory(group: group)
+    homeExchange = HomeExchange(on: group.next())
     self.ownership = ownership
     self.peers = peers
     self.logger = logger
@@ -99,6 +101,10 @@ public final class Broker: Sendable {
     let life = try await metadata.nextSequence("producer-names")
     state.withLockedValue { $0.producerNamePrefix = "\(configuration.clusterName)-\(life)" }
     try await prepareReplication()
+    homeExchange.prepare(self)
+    linkInbox.register(LinkSubscriptions.self) { try await self.receive($0, from: $1) }
+    linkInbox.register(LinkReadPosition.self) { try await self.receive($0, from: $1) }
+    linkInbox.register(LinkTopicOwner.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkGlobalPolicies.self) { try await self.receive($0, from: $1) }
     do {
       try await startListening()
@@ -123,6 +129,10 @@ public final class Broker: Sendable {
       guard let self else { return }
       await keepIdleTopics()
     }
+    let exchanger = Task(on: group.next()) { [weak self] in
+      guard let self else { return }
+      await homeExchange.run(self)
+    }
     let follower = Task(on: group.next()) { [schemas, logger, ownership] in
       while ownership != nil, !Task.isCancelled {
         await logger.attempt("watch schema changes", level: .debug) { try await schemas.follow() }
@@ -131,7 +141,7 @@ public final class Broker: Sendable {
     }
     state.withLockedValue {
       $0.changes = task
-      $0.keepers = [keeper, deleter, caretaker, follower]
+      $0.keepers = [keeper, deleter, exchanger, caretaker, follower]
     }
     logger.info(
       "broker started",
@@ -192,6 +202,8 @@ public final class Broker: Sendable {
 
   /// Connections of clients that are open.
   public var connectionCount: Int { state.withLockedValue { $0.sessions.count } }
+
+  var openSessions: [ClientSession] { state.withLockedValue { Array($0.sessions.values) } }
 
   package func dismissClients() {
     for session in state.withLockedValue({ Array($0.sessions.values) }) { session.connection.close() }
@@ -335,6 +347,9 @@ public final class Broker: Sendable {
     switch change {
     case .namespace, .tenant: if configuration.doorkeeper.settings.authorizes { forEachSession { $0.rightsChanged() } }
     default: break
+    }
+    if case .namespace(let namespace) = change, homeEpoch(of: namespace) > 0 {
+      forEachSession { $0.failoverChanged(in: namespace) }
     }
     // A new namespace needs owners, and a replicated one is searched for topics.
     switch change {

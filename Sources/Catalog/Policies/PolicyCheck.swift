@@ -52,7 +52,7 @@ enum PolicyCheck {
   static func notMigrated(_ isMigrated: Bool) throws(PolicyError) {
     guard isMigrated else { return }
     throw PolicyError(
-      .preconditionFailed, "Namespace migration is not supported: clients are not redirected to another cluster")
+      .preconditionFailed, "A namespace can be migrated only through its migration endpoint")
   }
 
   static func subscriptionTypes(_ types: [String]) throws(PolicyError) {

@@ -35,9 +35,25 @@ public final class PolicyTable: Sendable {
     .namespace("replicationStartAt")
     .byDefault(.earliest).shown(ifUnset: .earliest)
 
+  package let replicateSubscriptions: Policy<Bool> = Policy("whether all durable subscriptions are replicated")
+    .namespace("replicateSubscriptions")
+    .byDefault(false).shown(ifUnset: false)
+    .verb("replicate-subscriptions", .toggle(), example: "--enable")
+
   package let migrated = StandingPolicy<Bool>("whether clients are redirected to another cluster", .startingAs(false))
     .namespace("migrated", path: "migration").forSuperusers()
     .checked(PolicyCheck.notMigrated)
+    .regional()
+
+  package let replicationQuorum = Policy<ReplicationQuorum>(
+    "how many regions must store a message before its receipt"
+  )
+  .namespace("replicationQuorum")
+  .checked(PolicyCheck.itself)
+  .verb("replication-quorum", .replicationQuorum, example: "--regions 2 --max-lag 5s")
+
+  package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
+    .namespace("meridian_home", path: nil)
     .regional()
 
   package let policySync = Policy<PolicySyncState>("the state of policy sync (internal)")

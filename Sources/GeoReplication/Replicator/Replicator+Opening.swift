@@ -86,6 +86,7 @@ extension Replicator {
         owed: owed, roundTrip: link.status.pathRoundTrip, incarnation: stream.connection.peer?.incarnation,
         gapDelivery: stream.gapDelivery, now: .now(), nowMs: WallClock.nowMs()))
     saveProperties()
+    if state.stage.flow != nil { topic.replicationStreamOpened(to: link.remote) }
     if state.isStuck {
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])
     } else if state.stage.isBackingOff {

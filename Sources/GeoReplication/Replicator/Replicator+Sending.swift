@@ -21,6 +21,7 @@ extension Replicator {
     eventLoop.assertInEventLoop()
     guard let stream else { return }
     if !startRead(on: stream) { stream.share.withdraw() }
+    if stream.mode != .watermark { topic.advanceMarkers(stored: state.acknowledged, in: link.remote) }
   }
 
   /// A replicator is stopped a moment after its region was removed from the policy, and sends nothing in between (R3).
@@ -90,10 +91,12 @@ extension Replicator {
     var outcome = Outcome.done
     // The cursor moves once over all of them, not at every one.
     var skipped: Position?
+    if let first = entries.first { chain.reading(from: first.position) }
     for entry in entries {
       switch decide(filter.judge(entry), entry) {
       case .skip(let facts):
         audit.filtered(facts.position)
+        noteSkipped(entry, facts)
         if state.skip(facts) { skipped = facts.position }
       case .blocked(let reason): outcome = .blocked(reason)
       case .send(let facts, let header, let metadata): outcome = send(facts, header, metadata, on: stream, now: now)
@@ -107,6 +110,7 @@ extension Replicator {
     if let last = entries.last { cursor.readPosition = max(cursor.readPosition, last.position) }
     if case .blocked(let reason) = outcome { return fail(stream.epoch, reason) }
     finishSkipping(isAtEnd: false)
+    if skipped != nil { topic.replicatorAdvanced() }
   }
 
   private func send(
@@ -141,6 +145,8 @@ extension Replicator {
       origin = OriginStamp(
         region: "", incarnation: 0, ledgerID: position.ledgerID, entryID: position.entryID,
         previousLedgerID: previous.ledgerID, previousEntryID: previous.entryID, storedAtMs: facts.storedAtMs)
+      origin?.hasChain = true
+      origin?.missing = chain.missing(between: previous, and: position, gaps: state.remote.gaps)
     }
     stream.writer.write(
       parts, sequenceID: metadata.sequenceID, messages: facts.messages, isChunk: metadata.isChunk, origin: origin)

@@ -24,6 +24,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
 
   var state: ReplicatorState
   var audit: ReplicationAudit
+  var chain: ChainNotes
   var stream: ReplicatorStream?
   /// What the remote calls the versions of the topic's schemas.
   var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
@@ -49,6 +50,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     self.logger = logger
     audit = ReplicationAudit(cursor: cursor.markDelete)
     let properties = cursor.properties
+    chain = ChainNotes(properties: properties)
     let nowMs = WallClock.nowMs()
     state = ReplicatorState(
       markDelete: cursor.markDelete, lastStored: CursorProperty.read(CursorProperty.stored, from: properties),
@@ -122,6 +124,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     }
     perform(state.tick(now: now, queueProgress: queueProgress))
     repeatIdleReport(now: now)
+    if isToPulsar { topic.tickMarkers() }
     lookAtOldest()
     pump()
   }
@@ -145,6 +148,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
       case .reportGaps(let epoch): reportGaps(epoch)
       }
     }
+    topic.replicatorAdvanced()
   }
 
   private func retry(after pause: TimeAmount) {
@@ -256,7 +260,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   }
 
   func received(_ receipt: SendReceiptCommand, on stream: ReplicatorStream) {
-    guard self.stream === stream else { return }
+    guard self.stream === stream, !takeMarkerReceipt(receipt, on: stream) else { return }
     let position: Position
     switch stream.mode {
     case .watermark:

@@ -15,6 +15,7 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
   let openedAtMs: Int64
   /// How the remote acknowledges.
   let mode: Mode
+  var markers: MarkersInFlight = MarkersInFlight()
   private weak var replicator: Replicator?
 
   enum Mode: Sendable {

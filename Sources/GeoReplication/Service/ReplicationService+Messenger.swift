@@ -15,6 +15,6 @@ extension ReplicationService: LinkMessenger {
 
   private static func downReason(_ link: Link) -> String {
     let reason = link.status.reason
-    return reason.isEmpty ? "the link is connecting" : reason
+    return reason.isEmpty ? LinkPeer.connecting : reason
   }
 }

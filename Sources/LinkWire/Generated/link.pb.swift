@@ -696,3 +696,414 @@ public struct LinkTopicDeletionReply: Message {
     case recreated = 2
   }
 }
+
+/// Changes of a topic's replicated subscriptions. Sent on the connection of the topic's stream. Reply: SubscriptionsReply.
+public struct LinkSubscriptions: Message {
+  /// A topic or one partition.
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  /// Each is a Report of replication.proto in the Subscriptions module.
+  public var reports: [Data] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "Subscriptions.topic" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("Subscriptions.topic")
+      case 18: self.reports.append(try reader.bytes())
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.reports.reversed() { writer.bytes(18, value) }
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkSubscriptionsReply: Message {
+  /// One Reply for each report, in the same order.
+  public var replies: [Data] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: self.replies.append(try reader.bytes())
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.replies.reversed() { writer.bytes(10, value) }
+  }
+}
+
+/// The receiver replies once the sender has stored every entry that the receiver had for it when this message arrived.
+/// Sent on the connection of the topic's stream. Reply: Done.
+public struct LinkStreamBarrier: Message {
+  /// A topic or one partition.
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "StreamBarrier.topic" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("StreamBarrier.topic")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(10, _topic)
+  }
+}
+
+/// Kind 8. Asks for the failover records of the namespaces that the sender may replicate into. Reply: HomesReply.
+public struct LinkHomes: Message {
+  /// The version of the last reply. If it is still current, the reply has no records.
+  public var knownVersion: UInt64 { get { _knownVersion ?? 0 } set { _knownVersion = newValue } }
+  public var hasKnownVersion: Bool { _knownVersion != nil }
+  public mutating func clearKnownVersion() { _knownVersion = nil }
+  /// Asks for the namespaces after this one.
+  public var after: String { get { _after ?? "" } set { _after = newValue } }
+  public var hasAfter: Bool { _after != nil }
+  public mutating func clearAfter() { _after = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _knownVersion: UInt64?
+  private var _after: String?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _knownVersion = try reader.uint64()
+      case 18: _after = try reader.string("Homes.after")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(18, _after)
+    writer.uint64(8, _knownVersion)
+  }
+}
+
+public struct LinkHomesReply: Message {
+  public var version: UInt64 { get { _version ?? 0 } set { _version = newValue } }
+  public var hasVersion: Bool { _version != nil }
+  public mutating func clearVersion() { _version = nil }
+  /// Ordered by namespace.
+  public var homes: [LinkHome] = []
+  public var more: Bool { get { _more ?? false } set { _more = newValue } }
+  public var hasMore: Bool { _more != nil }
+  public mutating func clearMore() { _more = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _version: UInt64?
+  private var _more: Bool?
+
+  public var missingField: String? {
+    if _version == nil { return "HomesReply.version" }
+    for value in self.homes { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _version = try reader.uint64()
+      case 18: try reader.message(&self.homes)
+      case 24: _more = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bool(24, _more)
+    for value in self.homes.reversed() { writer.message(18, value) }
+    writer.uint64(8, _version)
+  }
+}
+
+/// Kind 9, when sent by itself: the sender migrates a namespace to the receiver, or ends that. Reply: the receiver's Home.
+public struct LinkHome: Message {
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  /// The failover record, as JSON.
+  public var record: Data { get { _record ?? Data() } set { _record = newValue } }
+  public var hasRecord: Bool { _record != nil }
+  public mutating func clearRecord() { _record = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _record: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Home.namespace" }
+    if _record == nil { return "Home.record" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Home.namespace")
+      case 18: _record = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _record)
+    writer.string(10, _namespace)
+  }
+}
+
+/// Asks which entries precede a position in the receiver's log. A reader or a seek has brought that position to the sender.
+/// Reply: ReadPositionReply.
+public struct LinkReadPosition: Message {
+  /// A topic or one partition.
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var ledgerID: Int64 { get { _ledgerID ?? 0 } set { _ledgerID = newValue } }
+  public var hasLedgerID: Bool { _ledgerID != nil }
+  public mutating func clearLedgerID() { _ledgerID = nil }
+  public var entryID: Int64 { get { _entryID ?? 0 } set { _entryID = newValue } }
+  public var hasEntryID: Bool { _entryID != nil }
+  public mutating func clearEntryID() { _entryID = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _ledgerID: Int64?
+  private var _entryID: Int64?
+
+  public var missingField: String? {
+    if _topic == nil { return "ReadPosition.topic" }
+    if _ledgerID == nil { return "ReadPosition.ledger_id" }
+    if _entryID == nil { return "ReadPosition.entry_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("ReadPosition.topic")
+      case 16: _ledgerID = try reader.int64()
+      case 24: _entryID = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.int64(24, _entryID)
+    writer.int64(16, _ledgerID)
+    writer.string(10, _topic)
+  }
+}
+
+/// A position in the log of the region where an entry was published.
+public struct LinkOriginMark: Message {
+  public var region: String { get { _region ?? "" } set { _region = newValue } }
+  public var hasRegion: Bool { _region != nil }
+  public mutating func clearRegion() { _region = nil }
+  public var incarnation: UInt64 { get { _incarnation ?? 0 } set { _incarnation = newValue } }
+  public var hasIncarnation: Bool { _incarnation != nil }
+  public mutating func clearIncarnation() { _incarnation = nil }
+  public var ledgerID: Int64 { get { _ledgerID ?? 0 } set { _ledgerID = newValue } }
+  public var hasLedgerID: Bool { _ledgerID != nil }
+  public mutating func clearLedgerID() { _ledgerID = nil }
+  public var entryID: Int64 { get { _entryID ?? 0 } set { _entryID = newValue } }
+  public var hasEntryID: Bool { _entryID != nil }
+  public mutating func clearEntryID() { _entryID = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _region: String?
+  private var _incarnation: UInt64?
+  private var _ledgerID: Int64?
+  private var _entryID: Int64?
+
+  public var missingField: String? {
+    if _region == nil { return "OriginMark.region" }
+    if _incarnation == nil { return "OriginMark.incarnation" }
+    if _ledgerID == nil { return "OriginMark.ledger_id" }
+    if _entryID == nil { return "OriginMark.entry_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _region = try reader.string("OriginMark.region")
+      case 16: _incarnation = try reader.uint64()
+      case 24: _ledgerID = try reader.int64()
+      case 32: _entryID = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.int64(32, _entryID)
+    writer.int64(24, _ledgerID)
+    writer.uint64(16, _incarnation)
+    writer.string(10, _region)
+  }
+}
+
+public struct LinkReadPositionReply: Message {
+  /// An origin's entries before its mark precede the position. Empty if the receiver's log does not have that ledger.
+  public var unread: [LinkOriginMark] = []
+  /// The entry at the position.
+  public var entry: LinkOriginMark { get { _entry?.value ?? LinkOriginMark() } set { _entry = Boxed(newValue) } }
+  public var hasEntry: Bool { _entry != nil }
+  public mutating func clearEntry() { _entry = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _entry: Boxed<LinkOriginMark>?
+
+  public var missingField: String? {
+    for value in self.unread { if let missing = value.missingField { return missing } }
+    if let value = _entry?.value, let missing = value.missingField { return missing }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.unread)
+      case 18: try reader.message(&_entry)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.message(18, _entry)
+    for value in self.unread.reversed() { writer.message(10, value) }
+  }
+}
+
+/// A standby looks a topic up in the active region, on behalf of a client's HTTP lookup. Reply: TopicOwnerReply.
+public struct LinkTopicOwner: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var listener: String { get { _listener ?? "" } set { _listener = newValue } }
+  public var hasListener: Bool { _listener != nil }
+  public mutating func clearListener() { _listener = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _listener: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "TopicOwner.topic" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("TopicOwner.topic")
+      case 18: _listener = try reader.string("TopicOwner.listener")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(18, _listener)
+    writer.string(10, _topic)
+  }
+}
+
+/// The URLs of the broker that owns the topic.
+public struct LinkTopicOwnerReply: Message {
+  public var service: String { get { _service ?? "" } set { _service = newValue } }
+  public var hasService: Bool { _service != nil }
+  public mutating func clearService() { _service = nil }
+  public var secureService: String { get { _secureService ?? "" } set { _secureService = newValue } }
+  public var hasSecureService: Bool { _secureService != nil }
+  public mutating func clearSecureService() { _secureService = nil }
+  public var admin: String { get { _admin ?? "" } set { _admin = newValue } }
+  public var hasAdmin: Bool { _admin != nil }
+  public mutating func clearAdmin() { _admin = nil }
+  public var secureAdmin: String { get { _secureAdmin ?? "" } set { _secureAdmin = newValue } }
+  public var hasSecureAdmin: Bool { _secureAdmin != nil }
+  public mutating func clearSecureAdmin() { _secureAdmin = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _service: String?
+  private var _secureService: String?
+  private var _admin: String?
+  private var _secureAdmin: String?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _service = try reader.string("TopicOwnerReply.service")
+      case 18: _secureService = try reader.string("TopicOwnerReply.secure_service")
+      case 26: _admin = try reader.string("TopicOwnerReply.admin")
+      case 34: _secureAdmin = try reader.string("TopicOwnerReply.secure_admin")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(34, _secureAdmin)
+    writer.string(26, _admin)
+    writer.string(18, _secureService)
+    writer.string(10, _service)
+  }
+}

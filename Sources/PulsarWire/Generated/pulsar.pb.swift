@@ -724,6 +724,11 @@ public struct ProtoMeridianOrigin: Message {
   public var storedAtMs: Int64 { get { _storedAtMs ?? 0 } set { _storedAtMs = newValue } }
   public var hasStoredAtMs: Bool { _storedAtMs != nil }
   public mutating func clearStoredAtMs() { _storedAtMs = nil }
+  /// The previous position and `missing` describe everything between the two entries. The receiver stores them only then.
+  public var hasChain: Bool { get { _hasChain ?? false } set { _hasChain = newValue } }
+  public var hasHasChain: Bool { _hasChain != nil }
+  public mutating func clearHasChain() { _hasChain = nil }
+  public var missing: [ProtoMeridianMissing] = []
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
@@ -733,6 +738,7 @@ public struct ProtoMeridianOrigin: Message {
   private var _previousLedgerID: Int64?
   private var _previousEntryID: Int64?
   private var _storedAtMs: Int64?
+  private var _hasChain: Bool?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -744,6 +750,8 @@ public struct ProtoMeridianOrigin: Message {
       case 40: _previousLedgerID = try reader.int64()
       case 48: _previousEntryID = try reader.int64()
       case 56: _storedAtMs = try reader.int64()
+      case 64: _hasChain = try reader.bool()
+      case 74: try reader.message(&self.missing)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -752,12 +760,51 @@ public struct ProtoMeridianOrigin: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.missing.reversed() { writer.message(74, value) }
+    writer.bool(64, _hasChain)
     writer.int64(56, _storedAtMs)
     writer.int64(48, _previousEntryID)
     writer.int64(40, _previousLedgerID)
     writer.int64(32, _entryID)
     writer.int64(24, _ledgerID)
     writer.uint64(16, _incarnation)
+    writer.string(10, _region)
+  }
+}
+
+/// The last entry for a region ("*" for any region) that the origin did not send since the previous entry.
+public struct ProtoMeridianMissing: Message {
+  public var region: String { get { _region ?? "" } set { _region = newValue } }
+  public var hasRegion: Bool { _region != nil }
+  public mutating func clearRegion() { _region = nil }
+  public var ledgerID: Int64 { get { _ledgerID ?? 0 } set { _ledgerID = newValue } }
+  public var hasLedgerID: Bool { _ledgerID != nil }
+  public mutating func clearLedgerID() { _ledgerID = nil }
+  public var entryID: Int64 { get { _entryID ?? 0 } set { _entryID = newValue } }
+  public var hasEntryID: Bool { _entryID != nil }
+  public mutating func clearEntryID() { _entryID = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _region: String?
+  private var _ledgerID: Int64?
+  private var _entryID: Int64?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _region = try reader.byteString().text
+      case 16: _ledgerID = try reader.int64()
+      case 24: _entryID = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.int64(24, _entryID)
+    writer.int64(16, _ledgerID)
     writer.string(10, _region)
   }
 }

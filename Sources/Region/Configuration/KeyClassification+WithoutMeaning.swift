@@ -277,13 +277,23 @@ extension KeyClassification {
       """
     ),
     (
-      "Replicated subscriptions and cluster migration are not supported; other replication internals are not configurable.",
+      "Replicated subscriptions cannot be disabled for a whole broker; turn them on or off per subscription or namespace.",
+      "enableReplicatedSubscriptions"
+    ),
+    (
+      "Subscription snapshots are used only with Apache Pulsar peers, and their timing and number are fixed.",
       """
-      enableReplicatedSubscriptions replicatedSubscriptionsSnapshotFrequencyMillis
+      replicatedSubscriptionsSnapshotFrequencyMillis
       replicatedSubscriptionsSnapshotTimeoutSeconds replicatedSubscriptionsSnapshotMaxCachedPerSubscription
-      replicatorPrefix replicationPolicyCheckDurationSeconds createTopicToRemoteClusterForReplication
-      clusterMigrationCheckDurationSeconds clusterMigrationAutoResourceCreation
       """
+    ),
+    (
+      "A migration starts immediately, and moves only namespaces that are already replicated to the target.",
+      "clusterMigrationCheckDurationSeconds clusterMigrationAutoResourceCreation"
+    ),
+    (
+      "This part of replication is not configurable.",
+      "replicatorPrefix replicationPolicyCheckDurationSeconds createTopicToRemoteClusterForReplication"
     ),
     (
       "This dispatch setting has no equivalent in Meridian.",

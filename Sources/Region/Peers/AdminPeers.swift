@@ -32,7 +32,8 @@ struct AdminPeers: BrokerPeers {
       switch request {
       case .names, .stats: .seconds(5)
       case .topic: .seconds(30)
-      case .finish, .finishGlobalDeletions: .seconds(600)
+      case .failover(_, .settle), .failover(_, .facts): .seconds(15)
+      case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }
     return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }
   }

@@ -141,6 +141,7 @@ final class MeshReporter: MeshReporting {
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
+    status.addSafeguards(of: surveys)
     for holding in surveys.flatMap(\.origins) {
       if let index = status.origins.firstIndex(where: { $0.origin == holding.origin }) {
         status.origins[index].add(holding)

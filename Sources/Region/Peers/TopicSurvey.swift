@@ -18,6 +18,9 @@ final class TopicSurvey: Sendable {
     var namespaces: [String: Count] = [:]
     var origins: [OriginHolding] = []
     var unservedCursors: [UnservedCursor] = []
+    /// These two are absent if the broker runs an earlier release.
+    var subscriptions: [SubscriptionLag]?
+    var quorums: [NamespaceQuorum]?
   }
 
   /// What is known about the other regions at the time of a survey.
@@ -65,6 +68,7 @@ final class TopicSurvey: Sendable {
   func run(_ context: Context) async -> Result {
     let loaded = await broker.loadedInventory()
     var result = Result()
+    result.addSafeguards(of: loaded.map(\.inventory))
     let names = Set(loaded.map(\.inventory.name))
     for topic in loaded.map(\.inventory) + idleTopics().filter({ !names.contains($0.name) }) {
       let namespace = topic.name.namespace.description

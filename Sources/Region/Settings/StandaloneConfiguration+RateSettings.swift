@@ -10,6 +10,9 @@ extension StandaloneConfiguration {
       "maxMessageSize", \.broker.maxMessageSize, 1024...62_914_560, "Maximum message size in bytes, including metadata."
     ),
     .integer(
+      "maxHeldReceiptsPerTopic", \.broker.maxHeldReceiptsPerTopic, 1...10_000_000,
+      "Maximum receipts that a topic holds for its replication quorum; at the limit, it closes and refuses producers."),
+    .integer(
       "maxPendingPublishRequestsPerConnection", \.broker.maxPendingPublishRequestsPerConnection, 1...10_000_000,
       "Maximum in-flight publish requests per connection; at the limit, the broker pauses reading from that "
         + "connection."),

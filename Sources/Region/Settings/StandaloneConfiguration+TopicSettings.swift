@@ -93,5 +93,9 @@ extension StandaloneConfiguration {
     .duration(
       "brokerShutdownTimeoutMs", \.broker.shutdownTimeout, .milliseconds(1), 0,
       "Maximum time, in milliseconds, to wait for topics to close during shutdown."),
+    .duration(
+      "failoverPeerWaitSeconds", \.broker.failoverPeerWait, .seconds(1), 0,
+      "Maximum time, in seconds, that a starting broker of a namespace's active region keeps clients waiting while it "
+        + "asks the other regions whether one has taken over."),
   ]
 }

@@ -19,6 +19,7 @@ extension Topic {
   package func close(_ leave: @Sendable (StoredLog?) -> Void = { _ in }) async {
     let isFirst = await perform { $0.beginClosing(.topicClosed) }
     guard isFirst else { return }
+    await closeQuorum()
     await replicators.stopAll(of: self)
     await drain()
     do {
@@ -35,6 +36,7 @@ extension Topic {
     _ = try await onLoop { topic in
       topic.lifecycle.isDeleted = true
       topic.beginClosing(.subscriptionDeleted)
+      topic.quorum?.close()
     }
     await replicators.stopAll(of: self)
     await drain()

@@ -11,6 +11,7 @@ extension Topic {
   package func addProducer(_ spec: ProducerSpec, port: SessionPort) async throws -> ProducerGrant {
     try await requireReady(for: spec)
     let kind = TopicProducer.Kind(spec)
+    try await awaitFence(isClient: kind == .client)
     if kind == .client { try await requireStorage() }
     let schemaVersion = try await SchemaAdmission(topic: name, schemas: schemas, policies: onLoop { $0.policies })
       .admit(spec)
@@ -81,6 +82,7 @@ extension Topic {
     var grant = ProducerGrant(producer: producer, name: spec.name, schemaVersion: schemaVersion)
     switch kind {
     case .client:
+      try fence?.requireActive(self)
       try admit(&grant)
     case .stream(let key, let epoch):
       try takeOver(producer, key, epoch: epoch)
@@ -101,6 +103,7 @@ extension Topic {
         policy == .producerRequestHold ? .quotaExceededHold : .quotaExceeded,
         "Cannot create producer on topic \(name) with backlog quota exceeded")
     }
+    try quorum?.admit(grant.name, to: self)
     for id in try admission.admit(&grant) {
       if let old = producers[id] { disconnect(old) }
     }

@@ -15,7 +15,8 @@ extension Topic {
       return BrokerError(.notReady, "Topic \(name) is temporarily not accepting messages: reconnect")
     }
     if let refusal = EntryRules(sharedPolicies).refusal(of: send, in: run, isOfClient: isOfClient) { return refusal }
-    return isOfClient && !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
+    if !isOfClient { return fence?.refusal(ofReplicated: send, in: run) }
+    return !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
   }
 
   /// Checks the delivery delay and the schema version of a client's message.

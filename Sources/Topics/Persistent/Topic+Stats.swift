@@ -55,6 +55,7 @@ extension Topic {
       let of = subscription.stats(
         backlogSize: options.subscriptionBacklogSize, excludeConsumers: options.excludeConsumers)
       stats.subscriptions[name] = of
+      stats.subscriptions[name]?.copies = copies(of: subscription)
       stats.msgRateOut += of.msgRateOut
       stats.msgThroughputOut += of.msgThroughputOut
       stats.bytesOutCounter += of.bytesOutCounter
@@ -62,6 +63,7 @@ extension Topic {
       stats.nonContiguousDeletedMessagesRanges += of.nonContiguousDeletedMessagesRanges
     }
     stats.replication = replicationStats()
+    stats.replicationQuorum = quorumStats
     return stats
   }
 

@@ -73,8 +73,14 @@ public final class Topic: @unchecked Sendable {
 
   package var subscriptions: NameMap<Subscription> = [:] { didSet { wakeMaintenance() } }
   var openingSubscriptions: NameMap<EventLoopFuture<Subscription>> = [:]
+  var replicatedSubscriptions: ReplicatedSubscriptions?
+  /// Nil unless the namespace has a failover record.
+  var fence: TopicFence?
+  var markers: MarkerExchange?
   let replicators = ReplicatorHost()
   let policyApplier = TopicPolicyApplier()
+  /// Present while the namespace has a replication quorum.
+  var quorum: TopicQuorum?
 
   var counters = PublishCounters()
   var publishTimes: NIOLockedValueBox<LatencyHistogram>?
@@ -87,7 +93,7 @@ public final class Topic: @unchecked Sendable {
   package var lastUseMs: Int64
   /// The quotas that the backlog exceeds, and what is to happen.
   var exceededQuotas: [String: BacklogQuota.Policy] = [:]
-  @Rare var oldestBacklog: (ageSeconds: Int64, cursor: String)?
+  @Rare var backlogAge: BacklogAge?
   // Both are made when the topic gets such a rate.
   var publishThrottle: PublishThrottle?
   var dispatchLimiter: DispatchLimiter?
@@ -153,10 +159,12 @@ public final class Topic: @unchecked Sendable {
       onUnusable?(self, BrokerError(.notReady, "\(error)"))
     }
     applyLimits()
+    TopicFence.update(self)
     startMaintenance()
   }
 
   private func entriesAppended() {
+    replicatedSubscriptions?.entriesAppended()
     for replicator in replicators.all {
       replicator.wake()
       replicator.entriesAppended()

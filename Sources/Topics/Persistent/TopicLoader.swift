@@ -155,6 +155,10 @@ package struct TopicLoader: Sendable {
       }
       progress = saved
     }
+    if policies.isDeduplicationEnabled {
+      let properties = await log.eventLoop.perform { cursor.properties }
+      progress.judge.mirror.source = EpochEntry.mirroredRegion(policies, local: configuration.clusterName, properties)
+    }
     while true {
       let from = position
       let batch = try await log.eventLoop.flatSubmit {

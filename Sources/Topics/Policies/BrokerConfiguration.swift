@@ -49,6 +49,8 @@ public struct BrokerConfiguration: Sendable {
   public var maxPendingPublishRequestsPerConnection: Int = 10_000
   /// The same in bytes.
   public var maxPendingPublishBytesPerConnection: Int = 64 * 1024 * 1024
+  /// Receipts that a topic holds for its replication quorum before it closes and refuses producers.
+  public var maxHeldReceiptsPerTopic: Int = 100_000
   /// Bytes of publishes of all connections that may be in flight before those that publish are no longer read, 0 for no
   /// limit (`maxMessagePublishBufferSizeInMB`). Connections share half of it. Whoever publishes waits behind all that is in
   /// flight.
@@ -144,6 +146,9 @@ public struct BrokerConfiguration: Sendable {
   /// How long a client that has what another one wants for itself may take to show that it lives
   /// (`connectionLivenessCheckTimeoutMillis`).
   public var connectionLivenessCheckTimeout: Duration = .seconds(5)
+  /// How long after its start a broker of an active region waits to hear whether another region has taken over
+  /// (`failoverPeerWaitSeconds`).
+  public var failoverPeerWait: Duration = .seconds(10)
   /// How long a graceful stop waits for topics to close.
   public var shutdownTimeout: Duration = .seconds(5)
 

@@ -12,6 +12,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public let applied: AppliedPolicies
   /// Which regions.
   public var plan: ReplicationPlan
+  /// How many regions must store a message before its receipt; nil for asynchronous replication.
+  public var replicationQuorum: ReplicationQuorum?
   /// What the plan was limited by.
   let limits: RegionLimits
   /// Whether client producers are deduplicated. Replicated entries always are.
@@ -70,6 +72,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     applied = AppliedPolicies(topic: topic, namespace: namespace, defaults: configuration.defaults, cluster: local)
     plan = ReplicationPlan(namespace: namespace, topic: topic, limits: limits, local: local)
     self.limits = limits
+    replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled
     let (defaults, delay) = (configuration.defaults, applied.delayedDeliveryPolicies)
     let snapshot = applied.deduplicationSnapshotIntervalSeconds

@@ -53,6 +53,8 @@ final class TopicPolicyApplier: @unchecked Sendable {
     if !new.isDeduplicationEnabled { topic.progress.judge.origins.forgetPulsarClusters() }
     topic.admission.apply(new)
     topic.applyLimits()
+    TopicFence.update(topic)
+    topic.applyQuorum()
     TopicLoader.apply(new, to: &topic.log.configuration)
     for replicator in topic.replicators.all { replicator.policyChanged() }
     for producer in topic.producers.values {

@@ -27,6 +27,7 @@ struct PublishJudge: Sendable {
 
   var deduplication: ProducerDeduplication
   var origins = OriginWatermarks()
+  var mirror: DeduplicationMirror = DeduplicationMirror()
 
   /// Judges a message without a fault.
   mutating func decide(
@@ -37,12 +38,17 @@ struct PublishJudge: Sendable {
     case .client:
       return deduplicates ? deduplicate(name, send, &pending, &mark) : .store
     case .stream(let key, _):
-      return decide(send, run, ofStream: key, &pending, &mark)
+      let verdict = decide(send, run, ofStream: key, &pending, &mark)
+      if deduplicates, case .store = verdict, key.region == mirror.source, let origin = mark.origin {
+        mirror.push(OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), of: key, run.metadata(of: send))
+      }
+      return verdict
     case .pulsarReplicator(let cluster, let hasPositionReceipts):
-      // Markers are the conversation of replicated subscriptions; nothing here takes part in it.
+      // Markers are never stored. The topic hands them to its MarkerExchange.
       guard !send.isMarker else {
-        pending.highestSequenceID = UInt64(bitPattern: Int64.min)
-        return .answer(pending.receiptOfDuplicate)
+        // Pulsar logs a warning for every receipt with the position of a duplicate, -1:-1.
+        let (highest, nowhere) = (UInt64(bitPattern: Int64.min), Position(ledgerID: 0, entryID: -1))
+        return .answer(.receipt(sequenceID: pending.sequenceID, highestSequenceID: highest, position: nowhere))
       }
       let metadata = run.metadata(of: send)
       let key = OriginKey(region: cluster, incarnation: 0)
@@ -56,6 +62,7 @@ struct PublishJudge: Sendable {
   mutating func persist(_ mark: Mark) {
     if let (name, sequence) = mark.deduplication { deduplication.persist(name, sequence) }
     guard let origin = mark.origin else { return }
+    mirror.persist(through: origin, into: &deduplication)
     origins.persist(
       OriginKey(region: origin.region, incarnation: origin.incarnation),
       OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), storedAtMs: origin.storedAtMs)
@@ -92,9 +99,7 @@ struct PublishJudge: Sendable {
     let previous = OriginPosition(ledgerID: origin.previousLedgerID, entryID: origin.previousEntryID)
     switch origins.push(key, position, previous: previous) {
     case .store:
-      // The chain has been checked: the log's own order says what came before.
-      origin.previousLedgerID = -1
-      origin.previousEntryID = -1
+      origin.dropUnlessChain()
       mark.origin = origin
       mark.predecessor = previous
       return .store

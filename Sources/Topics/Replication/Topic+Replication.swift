@@ -36,6 +36,7 @@ extension Topic {
   /// published before the cursor exists might never be sent.
   package func startReplicators() async throws {
     if let failure = await policyApplier.startReplicators(of: self) { throw failure }
+    try await startQuorum()
   }
 
   /// Lets the replicator towards `cluster` pass over the next `count` entries that it owes. Throws ``BrokerError``.

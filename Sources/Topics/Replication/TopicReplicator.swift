@@ -58,11 +58,16 @@ public protocol TopicReplicator: AnyObject {
   /// Passes over the next `count` entries that the region is owed, and puts that on record there and here. `promise` gets
   /// how many there were, when that is durable. Entries after `last` are never skipped.
   func skip(_ count: Int, through last: Position?, promise: EventLoopPromise<Int>)
+  /// How far the region has got; nil if that is not known.
+  var progress: ReplicatorProgress? { get }
   /// What the admin API reports.
   func stats() -> ReplicatorStats
 }
 
 extension TopicReplicator {
+  /// A replicator that reports no progress never counts towards a replication quorum.
+  public var progress: ReplicatorProgress? { nil }
+
   /// A replicator may be one that skips nothing.
   public func skip(_ count: Int, through last: Position?, promise: EventLoopPromise<Int>) {
     promise.fail(BrokerError(.unsupported, "This replicator does not support skipping messages"))
