@@ -31,7 +31,8 @@ extension Subscription {
       return .notAllowed(
         "Subscription \(name) is \(type?.rawValue ?? "not in use"): its messages cannot be acknowledged cumulatively.")
     }
-    guard isPlausible(id.position) else { return nil }
+    // An id that another region issued can fall between two ledgers of this log.
+    guard isPlausible(id.position), replica == nil || log.contains(id.position) else { return nil }
     let before = cursor.markDelete
     cursor.acknowledgeCumulative(id.position, batchAckSet: id.effectiveAckSet, batchSize: id.batchSize)
     let after = cursor.markDelete

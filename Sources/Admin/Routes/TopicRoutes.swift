@@ -1,5 +1,6 @@
 import Catalog
 import Bytes
+import Statistics
 import TopicLog
 
 /// `/admin/v2/{persistent|non-persistent}/{tenant}/{namespace}[/{topic}]`: the life of topics.
@@ -68,8 +69,14 @@ struct TopicRoutes {
     }
     routes.delete("\(one)/truncate", needs: .administer) { request in
       try await services.forEachPart(of: try request.topic(domain)) { part in
+        let subscriptions = try await services.broker.topicStats(part, StatsOptions()).subscriptions
         for name in try await services.broker.durableSubscriptions(of: part) {
-          try await services.broker.skipAll(of: name, on: part)
+          // Freeing one region's disk must not clear the backlog of the others. Unlike a skip, expiry is not replicated.
+          if subscriptions[name]?.isReplicated == true {
+            try await services.broker.expireMessages(through: .latest, isExcluded: false, of: name, on: part)
+          } else {
+            try await services.broker.skipAll(of: name, on: part)
+          }
         }
         try await services.broker.trimTopic(part)
       }
