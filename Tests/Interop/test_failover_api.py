@@ -1,9 +1,13 @@
 """The failover routes of the admin API, and Pulsar's migration calls."""
 
+import signal
+
+import pulsar
 import pytest
 import requests
 from guarded import bearer
-from meridian import eventually
+from meridian import eventually, quiet
+from processes import Cluster
 from sites import Sites
 
 
@@ -84,3 +88,29 @@ def test_migration_is_a_planned_failover(sites):
     assert [home(eu, name)["region"] for name in (namespace, "acme/api")] == ["eu", "eu"]
     us.admin("POST", migrate + "false")
     eventually(lambda: home(eu, namespace)["epoch"] == 4 and "region" not in home(us, "acme/api"))
+
+
+def test_a_step_waits_until_a_dead_broker_has_lost_its_topics(tmp_path):
+    def settle(record):
+        return cluster.admin("POST", f"{base('public/default')}/settle", {"epoch": 0, "sinceMs": 0} | record)["pending"]
+
+    def facts():
+        found = cluster.admin("GET", f"{base('public/default')}/facts?to=eu")
+        return len(found["topics"]), found["problems"]
+
+    with Cluster(tmp_path, metadataStoreSessionTimeoutMillis=6000) as cluster:
+        cluster.admin("PUT", "persistent/public/default/t/partitions", 8)
+        client = pulsar.Client(cluster.url, logger=quiet())
+        producer = client.create_producer("t", send_timeout_millis=0)
+        eventually(lambda: facts() == (8, []))
+        cluster.end(1, signal.SIGKILL)
+        draining = {"revision": 1, "transition": {"to": "eu", "step": "draining", "sinceMs": 1}}
+        assert f"broker {cluster.names[1]} has not confirmed" in settle(draining)[0]
+        results = []
+        eventually(lambda: settle(draining) == [], within=60)
+        producer.send_async(b"parked", lambda result, _: results.append(result))
+        assert facts() == (8, [])
+        assert not cluster.admin("GET", "persistent/public/default/t/partitioned-stats")["publishers"] and not results
+        settle({"revision": 2})
+        eventually(lambda: results == [pulsar.Result.Ok], within=60)
+        client.close()
