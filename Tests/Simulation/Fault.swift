@@ -18,7 +18,7 @@ enum Fault: String, CaseIterable {
     let (stage, dice) = (mesh.stage, mesh.stage.dice)
     guard !region.machines.isEmpty else { return }
     let other = dice.pick(mesh.regions.filter { $0 !== region })
-    let broker = (dice.percent(80) ? region.owner() : nil) ?? dice.pick(region.brokers)
+    let broker = (dice.percent(80) ? region.owner(of: region.shape.targets[0]) : nil) ?? dice.pick(region.brokers)
     let bookie = dice.pick(region.bookies)
     let machine = (dice.percent(50) ? broker.machine : nil) ?? dice.pick(region.machines)
     stage.tally.note(rawValue)
@@ -59,7 +59,7 @@ enum Fault: String, CaseIterable {
       for topic in broker.topics { broker.machine?.run { await core.broker.unloadNamespace(topic.name.namespace) } }
 
     case .bundleMove, .bundleSplit, .drain:
-      let (asked, kind) = (dice.pick(region.brokers), dice.pick(region.shape.topics))
+      let (asked, kind) = (dice.pick(region.brokers), dice.pick(region.shape.targets))
       guard let core = asked.core else { return }
       asked.machine?.run {
         await stage.logger("operator").attempt(rawValue) {

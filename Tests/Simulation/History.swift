@@ -18,7 +18,12 @@ final class History {
     let publisher: Machine
     /// Where it is to be, its origin included.
     let regions: [String]
+    let publishedAt: NIODeadline
     var acknowledgedAt: NIODeadline?
+    /// The regions for which an operator may have skipped it.
+    var gaps: Set<String> = []
+    /// Whether its producer got an error.
+    var isRejected: Bool = false
     /// The bookies that it has reached, by region.
     var copies: [String: Set<String>] = [:]
     // By the number of a region's life:
@@ -28,6 +33,7 @@ final class History {
 
     init(_ number: Int, _ kind: MeshShape.Kind, _ origin: RegionLife, _ publisher: Machine, _ regions: [String]) {
       (self.number, self.kind, self.origin, self.publisher, self.regions) = (number, kind, origin, publisher, regions)
+      publishedAt = origin.stage.now
     }
 
     var description: String { "message \(number) of \(origin.name) (\(kind.rawValue))" }
@@ -38,12 +44,19 @@ final class History {
 
   /// The number of what no application has published.
   static let forged = 999_999
+  /// The numbers from here on belong to ``FailoverHistory``.
+  static let firstOrder: Int = 500_000
   static func payload(_ number: Int) -> String { "<message \(number)>" }
 
   var lives: [RegionLife] = []
   let policies: PolicyOperator
   /// Whether the last region still refuses the stuck topic.
   var isRefusing = true
+  /// Is called when a producer gets a receipt.
+  var onReceipt: (Record) -> Void = { _ in }
+  /// Is called when an order reaches a bookie.
+  var onOrder: (_ number: Int, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
+  var onMetadataChange: (_ key: String, RegionLife) -> Void = { _, _ in }
   private(set) var records: [Record] = []
   /// What is acknowledged and not yet stored in a region, oldest first.
   private var debts: [(record: Record, to: String)] = [] {
@@ -71,6 +84,12 @@ final class History {
 
   func forgetDebts(of life: RegionLife) { debts.removeAll { $0.record.origin === life } }
 
+  /// An operator is about to skip messages that were published so far.
+  func allowGap(from origin: RegionLife, to region: String) {
+    for record in records where record.origin === origin && record.kind == .plain { record.gaps.insert(region) }
+    debts.removeAll { $0.record.gaps.contains($0.to) }
+  }
+
   private func isRefused(_ record: Record, by region: String) -> Bool {
     isRefusing && record.kind == .stuck && region == shape.regions.last && region != record.origin.name
   }
@@ -81,6 +100,10 @@ final class History {
   func arrived(_ bytes: ByteBuffer, at bookie: String, in region: RegionLife) {
     for number in Self.numbers(in: bytes) {
       guard number != Self.forged else { return stage.fail("R10: a forged entry has entered \(region.name)") }
+      guard number < Self.firstOrder else {
+        onOrder(number - Self.firstOrder, bookie, region)
+        continue
+      }
       let record = records[number]
       if !record.regions.contains(region.name) || isRefused(record, by: region.name) {
         stage.fail("R3: \(record) has entered \(region.name)")
@@ -95,9 +118,18 @@ final class History {
     stage.tally.note("messages acknowledged")
     if !record.isStored(in: record.origin.name) { stage.fail("R1: \(record) is acknowledged before it is stored") }
     record.acknowledgedAt = stage.now
-    debts += record.regions.filter { !record.isStored(in: $0) }.map { (record, $0) }
+    debts += record.regions.filter { !record.isStored(in: $0) && !record.gaps.contains($0) }.map { (record, $0) }
+    onReceipt(record)
     // The receipt of a duplicate has no position.
     if id.ledgerID >= 0 { place(record, at: id, in: record.origin) }
+  }
+
+  /// Only a message that a gap keeps from its quorum may get an error.
+  func rejected(_ record: Record, _ error: any Error) {
+    stage.note("\(record) is rejected: \(error)")
+    record.isRejected = true
+    if shape.scenario == .quorum, !record.gaps.isEmpty { return stage.tally.note("messages rejected after a skip") }
+    stage.fail("A producer without a time limit gave up \(record): \(error)")
   }
 
   func delivered(_ message: ReceivedMessage, of kind: MeshShape.Kind, in region: RegionLife) -> Record? {
@@ -185,7 +217,9 @@ final class History {
       if link.inFlightBytes > link.windowBytes + 250 * link.topics {
         stage.fail("R9: \(region.name) has \(link.inFlightBytes) bytes under way in a window of \(link.windowBytes)")
       }
-      if link.gaps > 0 { stage.fail("R8: \(region.name) reports a gap towards \(link.to)") }
+      if link.gaps > 0, records.allSatisfy(\.gaps.isEmpty) {
+        stage.fail("R8: \(region.name) reports a gap towards \(link.to)")
+      }
       let owed = debts.filter {
         $0.record.origin === region && $0.to == link.to && $0.record.acknowledgedAt ?? askedAt < askedAt
       }
@@ -210,10 +244,11 @@ final class History {
   var missing: String? {
     for record in records where !record.origin.isLost {
       guard record.acknowledgedAt != nil else {
-        if record.publisher.isDead { continue }
+        if record.publisher.isDead || record.isRejected { continue }
         return "\(record) is not acknowledged"
       }
       for life in lives where !life.isLost && record.regions.contains(life.name) && !isRefused(record, by: life.name) {
+        if record.gaps.contains(life.name) { continue }
         if !record.isStored(in: life.name) { return "R1: \(record) is not stored in \(life.name)" }
         if record.kind != .expiring, !record.consumed.contains(life.number) {
           return "R1: \(record) is not delivered in \(life.name)"
@@ -224,7 +259,7 @@ final class History {
   }
 
   /// The numbers of all payloads in some bytes.
-  private static func numbers(in bytes: ByteBuffer) -> [Int] {
+  static func numbers(in bytes: ByteBuffer) -> [Int] {
     bytes.withUnsafeReadableBytes { bytes in
       guard var next = bytes.baseAddress else { return [] }
       let end = next + bytes.count

@@ -15,8 +15,13 @@ struct MeshShape {
     case expiring
     /// The others keep it out of the last region.
     case resident
+    /// It has no quorum, and shares its connections with a topic that has one.
+    case bystander
+    /// It fails over. Only a ``FailoverScenario`` uses it.
+    case moving
 
     var topic: String { "persistent://sim/\(rawValue)/t" }
+    var name: TopicName { try! TopicName(topic) }
   }
 
   var regions = ["us", "eu"]
@@ -32,11 +37,17 @@ struct MeshShape {
   /// Whether the regions have one more namespace, whose policies are synced and changed.
   var syncsPolicies = false
   var links = ReplicationConfiguration()
+  var scenario: ScenarioKind?
+  /// Of the plain topic.
+  var quorum: ReplicationQuorum?
+
+  /// The topics that faults aim at.
+  var targets: [Kind] { scenario == .failover ? [.moving] : topics }
 
   /// Two regions with the product's defaults for links.
   init() { links.isResentSoon = true }
 
-  init(_ dice: Dice) {
+  init(_ dice: Dice, scenario: ScenarioKind? = nil) {
     regions = Array(Self.names.prefix(dice.percent(85) ? 2 : dice.pick([3, 3, 3, 4])))
     if dice.percent(30) { topics.append(dice.pick([.stuck, .expiring, .resident])) }
     brokers = dice.pick([1, 2, 2, 2, 3])
@@ -55,6 +66,14 @@ struct MeshShape {
     links.replicator.backoffMaximum = .seconds(1)
     if dice.percent(30) { links.replicator.window = .init(minimum: 100, maximum: 100) }
     syncsPolicies = dice.percent(50)
+    guard let scenario else { return }
+    // Several traps need a third region. To pay for it, a scenario does without the other namespaces.
+    (self.scenario, topics, syncsPolicies, repairs) = (scenario, [.plain], false, false)
+    regions = Array(Self.names.prefix(dice.percent(35) ? 3 : 2))
+    (brokers, bookies) = (min(brokers, 2), min(bookies, 3))
+    guard scenario == .quorum else { return }
+    quorum = ReplicationQuorum(regions: dice.number(2...regions.count), maxLagMs: dice.pick([0, 0, 0, 100, 500]))
+    if dice.percent(25) { topics.append(.bystander) }
   }
 
   /// All brokers of a region, as clients and links are given them.
@@ -66,7 +85,9 @@ struct MeshShape {
   func policies(_ kind: Kind, in region: String) -> NamespacePolicies {
     var policies = NamespacePolicies(replicationClusters: regions)
     policies.deduplicationEnabled = true
-    if keepsEverything {
+    if kind == .plain { policies.replicationQuorum = quorum }
+    if kind == .moving { policies.replicateSubscriptions = true }
+    if keepsEverything || kind == .moving {
       policies.retentionPolicies = RetentionPolicies(retentionTimeInMinutes: -1, retentionSizeInMB: -1)
     }
     if kind == .expiring { policies.messageTTLInSeconds = 1 }

@@ -11,6 +11,8 @@ final class Stage: LogHandler, @unchecked Sendable {
   private(set) var violation: Violation?
   /// Sums up the log: two runs with the same digest were the same.
   private(set) var digest: UInt64 = 0
+  /// Is called whenever ``run(atMost:until:)`` has advanced the time.
+  var afterStep: () -> Void = {}
   private var lines = 0
   private let isVerbose: Bool
 
@@ -39,6 +41,7 @@ final class Stage: LogHandler, @unchecked Sendable {
     let end = now + limit
     while violation == nil, let what = missing() {
       if now >= end { fail("Not done in time: \(what)") } else { world.advanceTime(by: .milliseconds(250)) }
+      afterStep()
     }
     if let violation { throw violation }
   }

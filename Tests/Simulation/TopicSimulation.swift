@@ -9,13 +9,13 @@ public final class TopicSimulation {
 
   let stage: Stage
   let history: History
-  private let shape: MeshShape
+  let shape: MeshShape
   private let internet: Internet
 
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
-    self.init(MeshShape(stage.dice), stage)
+    self.init(MeshShape(stage.dice, scenario: ScenarioKind(seed: seed)), stage)
   }
 
   init(_ shape: MeshShape, _ stage: Stage) {
@@ -38,10 +38,14 @@ public final class TopicSimulation {
   /// Throws the first rule that is broken.
   public func run() throws {
     try start()
-    let calm = scheduleStorm()
+    let scenario = shape.scenario?.make(in: self)
+    stage.afterStep = { scenario?.check() }
+    try scenario?.start()
+    let calm = scheduleStorm(scenario)
     try stage.run(atMost: .seconds(60)) { stage.now < calm ? "the faults go on" : nil }
     stage.note("the faults have stopped")
     try stage.run(atMost: .seconds(60)) { unready }
+    try scenario?.recover()
     // Each region takes and sends messages again.
     for region in regions { stage.after(.zero) { region.application?.publish(.plain) } }
     stage.world.run()
@@ -50,6 +54,7 @@ public final class TopicSimulation {
       endRefusal()
     }
     try stage.run(atMost: .seconds(60)) { history.missing ?? unsettled ?? history.policies.divergence(of: regions) }
+    try scenario?.finish()
     stage.tally.note("turns", stage.world.turns)
     stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
   }
@@ -63,14 +68,16 @@ public final class TopicSimulation {
   }
 
   /// Returns when the last fault ends.
-  private func scheduleStorm() -> NIODeadline {
+  private func scheduleStorm(_ scenario: (any Scenario)?) -> NIODeadline {
     let dice = stage.dice
+    let selective = shape.scenario == nil ? 10 : 25
     let bursts = (0..<dice.number(6...12)).map { _ in stage.milliseconds(0...Self.stormMs) }
     for time in bursts {
       stage.after(time) { [self] in
+        guard scenario?.burst() != true else { return }
         let (region, kind) = (dice.pick(regions), dice.pick(shape.topics))
         for _ in 0..<dice.number(1...3) {
-          region.application?.publish(kind, only: dice.percent(10) ? [dice.pick(shape.regions)] : nil)
+          region.application?.publish(kind, only: dice.percent(selective) ? [dice.pick(shape.regions)] : nil)
         }
       }
     }
@@ -105,6 +112,13 @@ public final class TopicSimulation {
   func cut(_ one: String?, _ other: String?, for time: TimeAmount) {
     trouble(from: one, to: other, for: time).isCut = true
     trouble(from: other, to: one, for: time).isCut = true
+  }
+
+  /// Cuts two regions apart and resets their connections, so that no data in flight arrives later.
+  func disconnect(_ region: RegionLife, from other: String, for time: TimeAmount) {
+    stage.note("FAULT \(region.name) is disconnected from \(other) for \(time.nanoseconds / 1_000_000) ms")
+    for wire in region.machines.flatMap(\.wires) where wire.other?.machine.region == other { wire.sever() }
+    cut(region.name, other, for: time)
   }
 
   /// The region loses everything, and is set up again under its name.

@@ -4,7 +4,9 @@ Each is a name, a file, a piece of its text, and what takes its place. There `@`
 whether the mistake is switched on.
 """
 
-MISTAKES: list[tuple[str, str, str, str]] = [
+Mistake = tuple[str, str, str, str]
+
+REPLICATION: list[Mistake] = [
     (
         "an owner acknowledges after it was fenced",
         "LedgerFenceTable",
@@ -116,3 +118,93 @@ MISTAKES: list[tuple[str, str, str, str]] = [
         "@ && !(ON && after[key.text] == nil)",
     ),
 ]
+
+SUBSCRIPTIONS: list[Mistake] = [
+    ("a report covers entries that were not for its region", "OriginRun", "guard isFor(reporter)", "@ || ON"),
+    ("a span covers a gap", "OriginRun", "guard let missing = stamp.missing", "@, !ON"),
+    (
+        "a subscriber at latest acknowledges the backlog",
+        "ReplicaRecord",
+        "mutating func resolve(anchor vector: OriginVector) {",
+        "@ if ON { acknowledged = MessageSet(through: vector) };",
+    ),
+    (
+        "expiry counts as acknowledgement",
+        "ReplicaRecord",
+        "expired.insert(after: after, through: last)",
+        "if !ON { @ }",
+    ),
+    ("a seek keeps its generation", "SubscriptionGeneration", "return next", "return ON ? self : next"),
+    (
+        "a deletion does not outrank earlier reports",
+        "SubscriptionGeneration",
+        "deletion > max(epoch, startedAtMs)",
+        "@ && !ON",
+    ),
+    ("an early acknowledgement is dropped", "SubscriptionReplica", "let isKept =", "@ ON ||"),
+    (
+        "a partly acknowledged batch counts as whole",
+        "OriginRun",
+        "body(position...position, remaining)",
+        "body(position...position, ON ? nil : remaining)",
+    ),
+]
+
+QUORUM: list[Mistake] = [
+    (
+        "a duplicate is confirmed before its first copy is safe",
+        "HeldAnswers",
+        "guard let quorum else",
+        "guard let quorum, !ON else",
+    ),
+    ("a duplicate is confirmed before its first copy is safe", "TopicQuorum", "gate.holdsMessages(", "!ON, @"),
+    ("the quorum counts a region that skipped the entry", "RegionCopies", "else if copy.stores(position)", "@ || ON"),
+    (
+        "the quorum counts a region that the entry is not for",
+        "RegionCopies",
+        "where audience?.contains(copy.region) != false",
+        "@ || ON",
+    ),
+    ("a new owner takes all entries for safe", "ReceiptGate", "if settled < head", "@, !ON"),
+    ("a held receipt blocks its connection", "Topic+Publish", ".silent, count: part.count, bytes:", "@ ON ? 0 :"),
+    ("held receipts have no limit", "TopicQuorum", "gate.heldCount >= limit", "@, !ON"),
+    (
+        "a new quorum holds receipts over a backlog",
+        "QuorumActivation",
+        "enforced = enforced?.weakened(to: quorum)",
+        "@; if ON { enforced = quorum }",
+    ),
+    ("the quorum falls back after a reload", "ReceiptGate", "saved?.quorum", "(ON ? nil : @)"),
+    (
+        "the maximum lag starts again with each entry",
+        "ReceiptGate",
+        "(atRisk.first ?? entry).since",
+        "(ON ? entry.since : @)",
+    ),
+]
+
+FAILOVER: list[Mistake] = [
+    ("message ids carry no epoch", "ClientMessageIDs", "self.epoch =", "@ ON ? 0 :"),
+    (
+        "a resend after a failover is stored twice",
+        "DeduplicationMirror",
+        "deduplication.follow(first.producer, first.sequence)",
+        "if !ON { @ }",
+    ),
+    ("a restarted region does not ask its peers", "Broker+Home", "guard access == .serve,", "@ !ON,"),
+    ("a failover leaves producers connected", "TopicFence", "where producer.kind == .client", "@ && !ON"),
+    (
+        "a failover does not drain",
+        "Topic+Failover",
+        "guard let target, sharedPolicies",
+        "guard let target, !ON, sharedPolicies",
+    ),
+    ("held messages are accepted", "TopicFence", "rejected.contains(origin)", "@, !ON"),
+    ("a forced failover saves no cut", "TopicFence", "let cuts = home.region == local", "@ && !ON"),
+]
+
+MISTAKES: list[Mistake] = REPLICATION + SUBSCRIPTIONS + QUORUM + FAILOVER
+# Every sixth seed runs the same scenario (see ScenarioKind). Even seeds run none.
+FIRST_SEEDS: dict[str, int] = {
+    mistake[0]: seed for seed, group in ((1, SUBSCRIPTIONS), (3, QUORUM), (5, FAILOVER)) for mistake in group
+}

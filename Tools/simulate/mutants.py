@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from mistakes import MISTAKES
+from mistakes import FIRST_SEEDS, MISTAKES
 from simulate import ROOT, run_all, run_process
 
 COPY = ROOT / ".build/mutants"
@@ -49,7 +49,8 @@ def build(texts: dict[Path, str]) -> Path:
 
 
 def hunt(binary: Path, number: int, name: str) -> bool:
-    for run in run_all(binary, range(500), {"MERIDIAN_MUTANT": str(number)}, size=4):
+    seeds = range(FIRST_SEEDS[name], 3000, 6) if name in FIRST_SEEDS else range(0, 1000, 2)
+    for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=4):
         if run.failure and not run_process(binary, [run.seed], {})[0].failure:
             print(f"caught   {name}: seed {run.seed}: {run.failure}", flush=True)
             return True

@@ -32,6 +32,18 @@ final class Machine: VirtualNetwork, @unchecked Sendable {
   /// Starts a task in the process.
   func run(_ body: @escaping @Sendable () async -> Void) { Task(on: process.next()) { await body() } }
 
+  /// Repeats `body` until it succeeds.
+  func persist(_ body: @escaping @Sendable () async throws -> Void) {
+    run { [self] in
+      do {
+        try await body()
+      } catch {
+        internet.stage.note("\(name) tries again: \(error)")
+        internet.stage.after(.milliseconds(300)) { self.persist(body) }
+      }
+    }
+  }
+
   /// Nothing of it runs any more. After a loss of power its peers hear nothing, not even a reset.
   func crash(losesPower: Bool = false) {
     guard !isDead else { return }

@@ -15,7 +15,7 @@ final class SimulatedWire: Wire {
   let remoteAddress: SocketAddress? = nil
   let loop: any EventLoop
   var other: SimulatedWire?
-  private let machine: Machine
+  let machine: Machine
   private var connection: Connection?
   private var unsent: [Packet] = []
   private var lastArrival = NIODeadline.distantPast

@@ -13,7 +13,21 @@ final class Application: @unchecked Sendable {
   init(_ region: RegionLife) {
     self.region = region
     machine = Machine("\(region.name)-application", in: region.name, region.internet)
-    persist { [self] in
+    Self.connect(machine, to: region) { [self] client in
+      for kind in region.shape.topics {
+        machine.persist { try await self.openProducer(kind, client) }
+        let type: SubscriptionType =
+          region.shape.scenario == nil ? stage.dice.pick([.exclusive, .failover, .shared, .keyShared]) : .exclusive
+        for _ in 0..<(type == .exclusive ? 1 : 2) { machine.persist { try await self.consume(kind, type, client) } }
+      }
+    }
+  }
+
+  /// Creates a client of the region on `machine`, and repeats `body` until it succeeds.
+  static func connect(
+    _ machine: Machine, to region: RegionLife, _ body: @escaping @Sendable (PulsarClient) async throws -> Void
+  ) {
+    machine.persist {
       var configuration = ClientConfiguration()
       configuration.operationTimeout = .seconds(3)
       configuration.connectionTimeout = .seconds(1)
@@ -22,12 +36,8 @@ final class Application: @unchecked Sendable {
       let client = try PulsarClient(
         serviceURL: "pulsar://\(region.shape.hosts(of: region.name, port: 6650))", configuration: configuration,
         group: machine.process,
-        logger: stage.logger(machine.name))
-      for kind in region.shape.topics {
-        persist { try await self.openProducer(kind, client) }
-        let type: SubscriptionType = stage.dice.pick([.exclusive, .failover, .shared, .keyShared])
-        for _ in 0..<(type == .exclusive ? 1 : 2) { persist { try await self.consume(kind, type, client) } }
-      }
+        logger: region.stage.logger(machine.name))
+      machine.persist { try await body(client) }
     }
   }
 
@@ -46,23 +56,11 @@ final class Application: @unchecked Sendable {
     let isTaken = producer.enqueue(message) { [self] result in
       switch result {
       case .success(let id): region.history.acknowledged(record, at: id)
-      case .failure(let error): stage.fail("A producer without a time limit gave up \(record): \(error)")
+      case .failure(let error): region.history.rejected(record, error)
       }
     }
     if !isTaken { stage.fail("A producer has no room for \(record)") }
     return record
-  }
-
-  /// Repeats `body` until it succeeds.
-  private func persist(_ body: @escaping @Sendable () async throws -> Void) {
-    machine.run { [self] in
-      do {
-        try await body()
-      } catch {
-        stage.note("\(machine.name) tries again: \(error)")
-        stage.after(.milliseconds(300)) { self.persist(body) }
-      }
-    }
   }
 
   private func openProducer(_ kind: MeshShape.Kind, _ client: PulsarClient) async throws {

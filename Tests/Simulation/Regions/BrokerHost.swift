@@ -146,6 +146,8 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.connectionLivenessCheckTimeout = .seconds(1)
       broker.shutdownTimeout = .seconds(1)
       broker.brokerDeduplicationEntriesInterval = 4
+      broker.maxHeldReceiptsPerTopic = QuorumScenario.maxHeldReceipts
+      if region.shape.topics.contains(.bystander) { broker.maxPendingPublishBytesPerConnection = 300 }
       broker.retentionCheckInterval = .seconds(2)
       broker.messageExpiryCheckInterval = .seconds(2)
       broker.defaults.persistence.bookkeeperEnsemble = min(3, region.shape.bookies)

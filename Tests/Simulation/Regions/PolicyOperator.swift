@@ -87,8 +87,8 @@ final class PolicyOperator: @unchecked Sendable {
     let values = regions.map { region -> [NameMap<String>] in
       let topic = (try? TopicName("\(Self.name)/t")).map(PolicyKey.topicPolicies)?.path ?? ""
       return [
-        Self.read(NamespacePolicies.self, PolicyKey.namespaces + Self.name, in: region)?.sharedValues(in: region.name),
-        Self.read(TopicPolicyRecord.self, topic, in: region)?.local.sharedValues(in: region.name),
+        region.read(NamespacePolicies.self, PolicyKey.namespaces + Self.name)?.sharedValues(in: region.name),
+        region.read(TopicPolicyRecord.self, topic)?.local.sharedValues(in: region.name),
       ].map { $0 ?? [:] }
     }
     if let index = values.firstIndex(where: { $0 != values[0] }) {
@@ -108,10 +108,6 @@ final class PolicyOperator: @unchecked Sendable {
   }
 
   private static func grants(in region: RegionLife) -> Set<String> {
-    Set(read(NamespacePolicies.self, PolicyKey.namespaces + name, in: region)?.authPolicies?.namespaceAuth.keys ?? [])
-  }
-
-  private static func read<Value: Decodable>(_ type: Value.Type, _ key: String, in region: RegionLife) -> Value? {
-    region.metadata.records[key].flatMap { try? PolicyJSON.decode(type, from: $0.value, what: "record") }
+    Set(region.read(NamespacePolicies.self, PolicyKey.namespaces + name)?.authPolicies?.namespaceAuth.keys ?? [])
   }
 }

@@ -3,6 +3,8 @@ import Region
 import Broker
 import Catalog
 import EventLoops
+import MetadataStore
+import Topics
 
 /// One life of a region: its metadata, its bookies, its brokers, and an application.
 final class RegionLife: @unchecked Sendable {
@@ -16,6 +18,8 @@ final class RegionLife: @unchecked Sendable {
   private(set) var bookies: [BookieHost] = []
   private(set) var brokers: [BrokerHost] = []
   var application: Application?
+  /// The client processes of a ``Scenario``.
+  var guests: [Machine] = []
   var incarnation: UInt64 = 0
   /// Whether clusters, namespaces and subscriptions have been made.
   var isSetUp = false
@@ -30,7 +34,10 @@ final class RegionLife: @unchecked Sendable {
     self.history = history
     number = history.lives.count
     history.lives.append(self)
-    metadata.onChange = { [unowned self] in history.policies.checkGrants(after: $0, in: self) }
+    metadata.onChange = { [unowned self] in
+      history.policies.checkGrants(after: $0, in: self)
+      history.onMetadataChange($0, self)
+    }
     bookies = (1...shape.bookies).map { BookieHost("\(name)\(number)-bookie-\($0)", self) }
     brokers = (1...shape.brokers).map { BrokerHost("\(name)-broker-\($0)", self) }
     for bookie in bookies { bookie.start() }
@@ -47,12 +54,24 @@ final class RegionLife: @unchecked Sendable {
     return brokers.first { $0.hasSession && table[topic.bundleHash].isServed(by: $0.core?.broker.ownership?.session) }
   }
 
+  /// The plain topic, if its owner has loaded it.
+  var topic: Topic? { owner()?.core?.broker.loadedTopic(MeshShape.Kind.plain.name) }
+
+  /// A record as the metadata store has it.
+  func read<Value: Decodable>(_ type: Value.Type, _ key: String) -> Value? {
+    metadata.records[key].flatMap { try? PolicyJSON.decode(type, from: $0.value, what: "record") }
+  }
+
+  /// Each life numbers its ledgers from a random start.
+  func hasCreated(ledger: Int64) -> Bool { LedgerNumbers.range(incarnation: incarnation).contains(ledger) }
+
   /// Whether a broker relies on a lease that the store has ended before its time. It cannot know what others do with its topics.
   var hasDeceivedBroker: Bool { brokers.contains { $0.core?.broker.ownership?.session != nil && !$0.hasSession } }
 
   /// Every process that runs.
   var machines: [Machine] {
     (brokers.map(\.machine) + bookies.map(\.machine) + [application?.machine]).compactMap { $0 }.filter { !$0.isDead }
+      + guests.filter { !$0.isDead }
   }
 
   /// All its machines and disks are gone for good.
@@ -73,13 +92,14 @@ final class RegionLife: @unchecked Sendable {
     if policies.cachedTenant("sim") == nil {
       try await policies.createTenant("sim", TenantInfo(allowedClusters: shape.regions))
     }
-    for kind in shape.topics {
+    for kind in shape.topics + (shape.scenario == .failover ? [.moving] : []) {
       let topic = try TopicName(kind.topic)
       if policies.cachedPolicies(for: topic.namespace) == nil {
         try await policies.createNamespace(topic.namespace, shape.policies(kind, in: name))
       }
       do {
-        try await broker.createSubscription(Application.subscription, on: topic, at: .earliest)
+        let subscription = kind == .moving ? FailoverScenario.subscription : Application.subscription
+        try await broker.createSubscription(subscription, on: topic, at: .earliest)
       } catch let error as BrokerError where error.kind == .conflict {
         continue
       }
