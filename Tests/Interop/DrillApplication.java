@@ -1,0 +1,66 @@
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.*;
+import org.apache.pulsar.client.impl.ControlledClusterFailover;
+
+/** drill_application.py with the Java client: the same arguments, input and output. */
+public class DrillApplication {
+  static volatile boolean stopping;
+
+  public static void main(String[] args) throws Exception {
+    String url = args[0], token = args[1], topic = args[2];
+    ClientBuilder builder = PulsarClient.builder().authentication(AuthenticationFactory.token(token));
+    if (args.length > 4) {
+      builder.serviceUrlProvider(ControlledClusterFailover.builder().defaultServiceUrl(url).urlProvider(args[4])
+          .urlProviderHeader(Map.of("Authorization", "Bearer " + token)).checkInterval(500, TimeUnit.MILLISECONDS).build());
+    } else {
+      builder.serviceUrl(url);
+    }
+    PulsarClient client = builder.build();
+    for (String name : new String[] {"cumulative", "shared"}) {
+      Consumer<byte[]> consumer = client.newConsumer().topic(topic).subscriptionName(name)
+          .subscriptionType(name.equals("shared") ? SubscriptionType.Shared : SubscriptionType.Failover).subscribe();
+      start(() -> consume(name, consumer));
+    }
+    Producer<byte[]> producer =
+        client.newProducer().topic(topic).sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();
+    start(() -> produce(producer, Integer.parseInt(args[3])));
+    while (System.in.read() >= 0) stopping = true;
+    Runtime.getRuntime().halt(0);
+  }
+
+  static Void consume(String name, Consumer<byte[]> consumer) throws Exception {
+    while (true) {
+      Message<byte[]> message = consumer.receive();
+      Thread.sleep(Math.max(0, message.getPublishTime() + 500 - System.currentTimeMillis()));
+      System.out.println(name + " " + new String(message.getData()).trim());
+      if (name.equals("shared")) consumer.acknowledgeAsync(message);
+      else consumer.acknowledgeCumulativeAsync(message);
+    }
+  }
+
+  static Void produce(Producer<byte[]> producer, int rate) throws Exception {
+    long start = System.nanoTime();
+    for (long next = 0; next < 300L * rate && !stopping; next++) {
+      long number = next;
+      TimeUnit.NANOSECONDS.sleep(start + number * 1_000_000_000 / rate - System.nanoTime());
+      System.out.println("sent " + number);
+      producer.newMessage().key("" + number).value(String.format("%-200d", number).getBytes()).sendAsync()
+          .whenComplete((id, error) -> System.out.println((error == null ? "receipt " : "failed ") + number));
+    }
+    System.out.println("stopped 0");
+    return null;
+  }
+
+  static void start(Callable<Void> job) {
+    new Thread(() -> {
+      try {
+        job.call();
+      } catch (Exception error) {
+        error.printStackTrace();
+        Runtime.getRuntime().halt(1);
+      }
+    }).start();
+  }
+}
