@@ -73,6 +73,15 @@ final class LinkStreamWriter: @unchecked Sendable {
     }
   }
 
+  /// Sends a marker of Apache Pulsar's replicated subscriptions.
+  func write(marker entry: ByteBuffer) {
+    guard !isClosed else { return }
+    let command = SendCommand(producerID: producerID, sequenceID: 0, marker: true)
+    PulsarFrameEncoder.encode(command, payloadLength: entry.readableBytes, into: &frames)
+    frames.writeImmutableBuffer(entry)
+    flushSoon()
+  }
+
   /// Sends everything that was written, and releases the buffers: most streams are idle most of the time.
   func flush() {
     guard !isClosed else { return }
