@@ -97,7 +97,8 @@ extension ProxyService {
       fields.append("Content-Length", "\(body.readableBytes)")
       let answer = try await connection.send(
         HTTPRequestHead(method: head.method, target: head.target, headers: fields), body: body)
-      guard answer.head.status == 307, let next = answer.head.headers["Location"] else {
+      let leavesRegion = answer.head.headers["X-Meridian-Active-Region"] != nil
+      guard answer.head.status == 307, !leavesRegion, let next = answer.head.headers["Location"] else {
         // A response to HEAD has the length of the body that GET would return.
         let length = answer.head.headers["Content-Length"].flatMap { Int($0) }
         let body: HTTPResponse.Body = head.method == "HEAD" ? .stream(length: length) { _ in } : .bytes(answer.body)

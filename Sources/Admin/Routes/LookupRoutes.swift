@@ -1,5 +1,7 @@
 import Ownership
+import Broker
 import Catalog
+import HTTP
 
 /// `/lookup/v2/topic/{domain}/{tenant}/{namespace}/{topic}`: where clients with an HTTP service URL find a topic's broker.
 struct LookupRoutes {
@@ -20,8 +22,22 @@ struct LookupRoutes {
     let domain = domain
     let one = "/lookup/v2/topic/\(domain.rawValue)/:tenant/:namespace/:topic"
     routes.get(one, needs: .lookUp) { request in
-      let address = try await services.broker.lookup(
-        request.topic(domain), listener: services.listener(of: request), isAuthoritative: request.flag("authoritative"))
+      let (topic, listener) = (try request.topic(domain), services.listener(of: request))
+      let remote = try await services.sources.member?.remoteLookup(
+        topic, listener: listener, userAgent: request.headers["User-Agent"] ?? "", isTLS: request.isTLS,
+        hasAuthorization: request.headers["Authorization"] != nil)
+      let address: BrokerAddress
+      switch remote {
+      case .redirect(let region, let url):
+        // The second header makes a proxy pass the redirect on to its client.
+        let location = url + PercentCoding.encodeTarget(request.target)
+        return AdminResponse(
+          status: 307, headers: [("Location", location), ("X-Meridian-Active-Region", PercentCoding.encode(region))])
+      case .owner(let owner): address = owner
+      case nil:
+        address = try await services.broker.lookup(
+          topic, listener: listener, isAuthoritative: request.flag("authoritative"))
+      }
       return try .json(
         Answer(
           brokerUrl: address.serviceURL, brokerUrlTls: address.serviceURLTLS, httpUrl: address.webServiceURL,

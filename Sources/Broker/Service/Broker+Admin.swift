@@ -127,6 +127,8 @@ extension Broker {
       if try await topic.onLoop({ $0.subscriptions[subscription] != nil }) {
         throw BrokerError(.conflict, "Subscription \(subscription) already exists for topic \(name)")
       }
+      var initial = initial
+      if case .at(let id) = initial { initial = .at(try await requireResolved(id, in: topic).position) }
       _ = try await topic.openSubscription(
         subscription, initial: initial, properties: properties, isReplicated: isReplicated)
     }
@@ -155,9 +157,11 @@ extension Broker {
   ) async throws {
     if try await passOn(.reset(name: subscription, to: position, isExcluded: isExcluded), for: name) { return }
     try await onSubscription(subscription, name) { subscription in
+      let found = try await self.requireResolved(position, in: self.existingTopic(subscription.topic))
       let target =
-        isExcluded
-        ? try await subscription.eventLoop.submit { subscription.log.position(after: position) }.get() : position
+        isExcluded && found.isExact
+        ? try await subscription.eventLoop.submit { subscription.log.position(after: found.position) }.get()
+        : found.position
       try await subscription.seek(to: target)
     }
   }
@@ -208,13 +212,15 @@ extension Broker {
     if try await passOn(.expire(name: subscription, through: position, isExcluded: isExcluded), for: name) { return }
     if let cluster = Topic.cluster(ofCursor: subscription) {
       let topic = try await existingTopic(name)
+      let position = try await requireLocal(position, in: topic)
       let end = try await topic.onLoop {
         isExcluded || position > $0.log.lastConfirmed ? position : $0.log.position(after: position)
       }
       return try await topic.skipReplication(before: end, to: cluster)
     }
     try await onSubscription(subscription, name) {
-      try await $0.expireMessages(through: position, isExcluded: isExcluded)
+      try await $0.expireMessages(
+        through: self.requireLocal(position, in: self.existingTopic($0.topic)), isExcluded: isExcluded)
     }
   }
 
@@ -269,6 +275,7 @@ extension Broker {
   /// The entry at a position. Throws `messageNotFound`.
   public func message(at position: Position, of name: TopicName) async throws -> PeekedMessage {
     let topic = try await existingTopic(name)
+    let position = try await requireLocal(position, in: topic)
     guard let entry = try await topic.read(from: position, maxEntries: 1).first, entry.position == position else {
       throw BrokerError(.messageNotFound, "Message not found: \(name) has no entry at \(position)")
     }
@@ -323,7 +330,9 @@ extension Broker {
 
   /// Bytes from a position (inclusive) to the end.
   public func backlogSize(of name: TopicName, from position: Position) async throws -> Int64 {
-    try await existingTopic(name).onLoop { $0.log.sizeInBytes(from: position) }
+    let topic = try await existingTopic(name)
+    let position = try await requireResolved(position, in: topic).position
+    return try await topic.onLoop { $0.log.sizeInBytes(from: position) }
   }
 
   // MARK: Schemas

@@ -33,10 +33,13 @@ extension ClientSession {
     let sink = SessionConsumerSink(consumerID: id, partition: Int32(topicName.partition ?? -1), session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
+      try await self.broker.admit(.consumer, to: topicName.namespace)
       let topic = try await self.broker.topic(topicName, createIfMissing: creates)
-      return (topic, try await topic.subscribe(spec, sink: sink))
+      var local = spec
+      let ids = try await self.broker.prepareIDs(for: &local, on: topic)
+      return (topic, try await topic.subscribe(local, sink: sink), ids)
     } then: { session, result in
-      session.consumerOpened(spec, requestID: requestID, sink, result)
+      session.consumerOpened(spec, in: topicName.namespace, requestID: requestID, sink, result)
     }
   }
 
@@ -70,18 +73,19 @@ extension ClientSession {
   }
 
   private func consumerOpened(
-    _ spec: SubscribeSpec, requestID: UInt64, _ sink: SessionConsumerSink,
-    _ result: Result<(LoadedTopic, SubscriptionConsumer), any Error>
+    _ spec: SubscribeSpec, in namespace: NamespaceName, requestID: UInt64, _ sink: SessionConsumerSink,
+    _ result: Result<(LoadedTopic, SubscriptionConsumer, ConsumerIDs), any Error>
   ) {
     guard !isClosed, case .opening(let isCancelled) = consumers[sink.consumerID] else {
-      if case .success((let topic, let consumer)) = result { abandon(consumer, sink, of: topic) }
+      if case .success((let topic, let consumer, _)) = result { abandon(consumer, sink, of: topic) }
       return
     }
     switch result {
     case .failure(let error):
       consumers[sink.consumerID] = nil
+      if BrokerError.wrap(error).kind == .notReady { announceMigration(of: .consumer, sink.consumerID, in: namespace) }
       send(.error(requestID, error))
-    case .success((let topic, let consumer)):
+    case .success((let topic, let consumer, let ids)):
       guard !isCancelled, sink.isAttached else {
         consumers[sink.consumerID] = nil
         abandon(consumer, sink, of: topic)
@@ -92,7 +96,10 @@ extension ClientSession {
       }
       consumers[sink.consumerID] = .open(
         topic, subscription: spec.subscription, consumer, sink, outbox(for: topic.eventLoop))
+      sink.ids = ids
       send(.success(requestID))
+      noteOpened(.consumer, sink.consumerID, in: namespace)
+      if hasOutdatedIDs(sink, in: namespace) { failoverChanged(in: namespace) }
     }
   }
 
@@ -128,6 +135,7 @@ extension ClientSession {
     sink.detach()
     guard case .open(let topic, _, _, let open, _) = consumers[sink.consumerID], open === sink else { return }
     consumers[sink.consumerID] = nil
+    if closeForFailover(.consumer, sink.consumerID, in: topic.name.namespace) { return }
     send(.closeConsumer(sink.consumerID, goingTo: nextAddress(of: topic.name)))
   }
 
@@ -135,7 +143,7 @@ extension ClientSession {
 
   @_optimize(speed)
   func handle(_ ack: AckCommand) {
-    guard case .open(_, _, let consumer, _, let outbox) = consumers[ack.consumerID] else {
+    guard case .open(let topic, _, let consumer, let sink, let outbox) = consumers[ack.consumerID] else {
       if let requestID = ack.requestID {
         send(ackResponse(ack.consumerID, requestID, BrokerError(.consumerNotFound, "The consumer is closed")))
       }
@@ -157,16 +165,17 @@ extension ClientSession {
       }
       return
     }
+    let shown = sink.ids
     let ids = ack.messageIDs.map { id in
       Acknowledgement(
-        Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.bits,
+        shown.acknowledged(id.position), ackSet: id.bits,
         batchSize: id.batchSize.map { Int($0) })
     }
     switch ack.type {
     case .individual: outbox.append(.acknowledge(consumer, ids, reply))
     case .cumulative:
       guard let id = ids.first else { return }
-      outbox.append(.acknowledgeCumulative(consumer, id, reply))
+      outbox.append(.acknowledgeCumulative(topic, consumer, id, reply))
     }
   }
 
@@ -182,10 +191,8 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandRedeliverUnacknowledgedMessages) {
-    guard case .open(_, _, let consumer, _, let outbox) = consumers[command.consumerID] else { return }
-    let positions = command.messageIds.map {
-      Position(ledgerID: Int64(bitPattern: $0.ledgerID), entryID: Int64(bitPattern: $0.entryID))
-    }
+    guard case .open(_, _, let consumer, let sink, let outbox) = consumers[command.consumerID] else { return }
+    let positions = command.messageIds.map { sink.ids.acknowledged(MessageIDData($0).position) }
     outbox.append(.redeliver(consumer, positions))
   }
 
@@ -214,19 +221,19 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandSeek) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, _, _, _) = consumers[command.consumerID] else {
+    guard case .open(let loaded, let name, _, let sink, _) = consumers[command.consumerID] else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
     guard case .persistent(let topic) = loaded else {
       return send(.error(requestID, .notAllowedError, "Seek not supported on non-persistent topic"))
     }
     flushOutboxes()
-    run(needing: Permission(.consume, loaded.name, subscription: name)) {
+    run(needing: Permission(.consume, loaded.name, subscription: name)) { [ids = sink.ids.ids] in
       let subscription = try await topic.existingSubscription(name)
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
-        try await subscription.seek(
-          to: Position(ledgerID: id.ledgerID, entryID: id.entryID), ackSet: id.bits)
+        let target = try await self.broker.requireResolved(id.position, in: topic, ids: ids)
+        try await subscription.seek(to: target.position, ackSet: target.isExact ? id.bits : nil)
       } else {
         try await subscription.seek(toTimeMs: Int64(clamping: command.messagePublishTime))
       }
@@ -242,7 +249,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetLastMessageId) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, _, _, _) = consumers[command.consumerID] else {
+    guard case .open(let loaded, let name, _, let sink, _) = consumers[command.consumerID] else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
     guard case .persistent(let topic) = loaded else {
@@ -255,11 +262,12 @@ extension ClientSession {
       return (last, markDelete)
     } then: { session, result in
       switch result {
-      case .success((let last, let markDelete)):
+      case .success((var last, let markDelete)):
+        last.position = sink.ids.shown(last.position)
         var response = ProtoCommandGetLastMessageIdResponse()
         response.requestID = requestID
         response.lastMessageID = last.proto
-        if let markDelete {
+        if let markDelete = markDelete.map(sink.ids.shown) {
           response.consumerMarkDeletePosition =
             MessageIDData(ledgerID: markDelete.ledgerID, entryID: markDelete.entryID).proto
         }

@@ -30,6 +30,7 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandLookupTopic) {
+    if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
     let requestID = command.requestID
     runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)

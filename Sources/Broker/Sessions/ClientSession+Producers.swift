@@ -55,6 +55,7 @@ extension ClientSession {
         try await self.broker.requireAccepted(region, of: topicName, broughtBy: principal)
         try await self.broker.requireNoPendingDeletion(of: topicName, in: region)
       }
+      if !spec.isFromReplicator { try await self.broker.admit(.producer, to: topicName.namespace) }
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
       if spec.isFromReplicator, isNeeded {
         try await self.broker.preparePartitions(
@@ -67,7 +68,7 @@ extension ClientSession {
       let port = try await self.eventLoop.submit { self.outbox(for: topic.eventLoop).port }.get()
       return (topic, try await topic.addProducer(spec, port: port))
     } then: { session, result in
-      session.producerOpened(spec, result)
+      session.producerOpened(spec, in: topicName.namespace, result)
     }
   }
 
@@ -111,7 +112,9 @@ extension ClientSession {
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
   }
 
-  private func producerOpened(_ spec: ProducerSpec, _ result: Result<(LoadedTopic, ProducerGrant), any Error>) {
+  private func producerOpened(
+    _ spec: ProducerSpec, in namespace: NamespaceName, _ result: Result<(LoadedTopic, ProducerGrant), any Error>
+  ) {
     let ready = earlyReady.removeValue(forKey: spec.life)
     guard !isClosed, case .opening(spec.life, _, let isCancelled) = producers[spec.producerID] else {
       if case .success((let topic, let grant)) = result { abandon(grant.producer, of: topic) }
@@ -120,6 +123,9 @@ extension ClientSession {
     switch result {
     case .failure(let error):
       producers[spec.producerID] = nil
+      if !spec.isFromReplicator, BrokerError.wrap(error).kind == .notReady {
+        announceMigration(of: .producer, spec.producerID, in: namespace)
+      }
       send(.error(spec.requestID, error))
     case .success((let topic, let grant)):
       guard !isCancelled else {
@@ -137,6 +143,7 @@ extension ClientSession {
       success.producerReady = grant.isReady || ready != nil
       if let resume = grant.resume, resume.ledgerID >= 0 { success.meridianResume = resume.proto }
       send(ProtoBaseCommand(success))
+      if !spec.isFromReplicator { noteOpened(.producer, spec.producerID, in: namespace) }
     }
   }
 

@@ -32,6 +32,10 @@ extension ClientSession {
       if case .closedByClient(let requestID) = reply.outcome { encode(.success(requestID), into: &buffer) }
       return
     }
+    var ids = ClientMessageIDs()
+    if !failoverViews.isEmpty, case .open(_, let topic, let producer, _) = state, !producer.kind.isReplicator {
+      ids = failoverViews[topic.name.namespace]?.ids ?? ids
+    }
     switch reply.outcome {
     case .receipts(let receipts):
       var command = SendReceiptCommand(
@@ -39,7 +43,7 @@ extension ClientSession {
       for receipt in receipts {
         command.sequenceID = receipt.sequenceID
         command.highestSequenceID = receipt.highestSequenceID
-        command.messageID?.ledgerID = receipt.position.ledgerID
+        command.messageID?.ledgerID = ids.shown(ledgerID: receipt.position.ledgerID)
         command.messageID?.entryID = receipt.position.entryID
         PulsarFrameEncoder.encode(command, into: &buffer)
       }
@@ -47,7 +51,8 @@ extension ClientSession {
       PulsarFrameEncoder.encode(
         SendReceiptCommand(
           producerID: reply.producerID, sequenceID: sequenceID,
-          messageID: MessageIDData(ledgerID: position.ledgerID, entryID: position.entryID), highestSequenceID: highest),
+          messageID: MessageIDData(ledgerID: ids.shown(ledgerID: position.ledgerID), entryID: position.entryID),
+          highestSequenceID: highest),
         into: &buffer)
     case .watermark(let sequenceID, let stamp):
       PulsarFrameEncoder.encode(
@@ -66,7 +71,10 @@ extension ClientSession {
         guard !isCancelled else { break }
         let message = "The producer was closed while it was being created: look up the topic again"
         encode(.error(requestID, .serviceNotReady, message), into: &buffer)
-      } else if case .open(_, let topic, _, _) = state {
+      } else if case .open(_, let topic, let producer, _) = state {
+        if !producer.kind.isReplicator, closeForFailover(.producer, reply.producerID, in: topic.name.namespace) {
+          break
+        }
         encode(.closeProducer(reply.producerID, goingTo: nextAddress(of: topic.name)), into: &buffer)
       }
     case .closedByClient(let requestID):

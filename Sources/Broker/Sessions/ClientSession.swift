@@ -1,6 +1,7 @@
 import Topics
 import Subscriptions
 import Bytes
+import Catalog
 import EventLoops
 import PulsarWire
 import Queues
@@ -49,6 +50,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var seats: Set<ConnectionLimit.Seat> = []
   var producers: [UInt64: ProducerState] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
+  var failoverViews: [NamespaceName: FailoverView] = [:]
   let address: String
   /// The machine at the other end.
   let host: String
@@ -381,11 +383,12 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var capacity = 48 * entries.count
     for index in entries.indices where entries.size(at: index) <= Self.copyLimit { capacity += entries.size(at: index) }
     var buffer = ByteBuffer(capacity: capacity)
+    if let first = entries.indices.first { sink.ids.willDeliver(from: entries.label(at: first).position) }
+    let ids = sink.ids
     for index in entries.indices {
       let label = entries.label(at: index)
       let sent = (keepsBrokerMetadata ? 0 : label.brokerMetadataLength)..<entries.size(at: index)
-      command.messageID.ledgerID = label.position.ledgerID
-      command.messageID.entryID = label.position.entryID
+      command.messageID.position = ids.shown(label.position)
       command.redeliveryCount = label.redeliveryCount
       if hasAckSets { command.ackSet = batch.ackSets[label.position] ?? [] }
       PulsarFrameEncoder.encode(command, payloadLength: sent.count, into: &buffer)

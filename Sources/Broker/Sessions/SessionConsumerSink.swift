@@ -10,6 +10,8 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   private let session: ClientSession
   /// On the session's loop: false when the client or the broker closed the consumer.
   private(set) var isAttached = true
+  /// On the session's loop.
+  var ids: ConsumerIDs = ConsumerIDs()
 
   init(consumerID: UInt64, partition: Int32, session: ClientSession) {
     self.consumerID = consumerID

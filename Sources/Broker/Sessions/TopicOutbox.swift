@@ -12,7 +12,7 @@ enum TopicRequest: Sendable {
   case completeStream(Topic, TopicProducer)
   case flow(SubscriptionConsumer, permits: Int)
   case acknowledge(SubscriptionConsumer, [Acknowledgement], AckReply?)
-  case acknowledgeCumulative(SubscriptionConsumer, Acknowledgement, AckReply?)
+  case acknowledgeCumulative(LoadedTopic, SubscriptionConsumer, Acknowledgement, AckReply?)
   case redeliver(SubscriptionConsumer, [Position])
   case sinkBecameWritable(SubscriptionConsumer)
 
@@ -88,8 +88,10 @@ final class TopicOutbox: @unchecked Sendable {
         guard consumer.isAttached else { continue }
         let error = consumer.acknowledge(ids)
         reply?(error)
-      case .acknowledgeCumulative(let consumer, let id, let reply):
+      case .acknowledgeCumulative(let topic, let consumer, var id, let reply):
         guard consumer.isAttached else { continue }
+        // Another region's range can lie between two ledgers of this log.
+        if case .persistent(let topic) = topic, topic.isForeign(id.position) { id.position = .earliest }
         let error = consumer.acknowledgeCumulative(id)
         reply?(error)
       case .redeliver(let consumer, let positions): consumer.redeliver(positions)

@@ -19,6 +19,8 @@ public struct ClientConfiguration: Sendable {
   public var connectionsPerBroker = 1
   /// Which of the brokers' advertised listeners this client reaches; nil: that of the port in the service URL.
   public var listenerName: String?
+  /// How long a region must be unreachable before a client with several regions changes to the next one.
+  public var regionFailoverDelay: TimeAmount = .seconds(3)
   /// Pauses between tries.
   public var backoff = BackoffPolicy(initial: .milliseconds(100), maximum: .seconds(10))
 

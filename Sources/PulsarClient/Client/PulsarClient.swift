@@ -17,7 +17,8 @@ import Transport
 public final class PulsarClient: Sendable {
   /// How it connects.
   public let configuration: ClientConfiguration
-  let serviceAddress: ServiceAddress
+  var serviceAddress: ServiceAddress { regions.withLockedValue { $0.current } }
+  private let regions: NIOLockedValueBox<RegionList>
   let group: any EventLoopGroup
   let logger: Logger
   private let pool: ConnectionPool
@@ -27,15 +28,28 @@ public final class PulsarClient: Sendable {
   /// A client for the region at `serviceURL`; nothing is connected yet.
   ///
   /// - Throws: ``PulsarClientError`` if the URL or the certificates cannot be used.
-  public init(
+  public convenience init(
     serviceURL: String, configuration: ClientConfiguration = ClientConfiguration(),
+    group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton,
+    logger: Logger = Logger(label: "pulsar-client", factory: { _ in SwiftLogNoOpLogHandler() })
+  ) throws {
+    try self.init(regions: [serviceURL], configuration: configuration, group: group, logger: logger)
+  }
+
+  /// A client for several regions that replicate to each other, given by one service URL each.
+  ///
+  /// It starts with the first, and changes to the next when a region has been unreachable for
+  /// ``ClientConfiguration/regionFailoverDelay``. All regions must accept the same credentials.
+  /// - Throws: ``PulsarClientError`` if the URLs or the certificates cannot be used.
+  public init(
+    regions: [String], configuration: ClientConfiguration = ClientConfiguration(),
     group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton,
     logger: Logger = Logger(label: "pulsar-client", factory: { _ in SwiftLogNoOpLogHandler() })
   ) throws {
     self.configuration = configuration
     self.group = group
     self.logger = logger
-    serviceAddress = try ServiceAddress(serviceURL)
+    self.regions = NIOLockedValueBox(try RegionList(regions, delay: configuration.regionFailoverDelay))
     var options = ConnectionOptions()
     options.connectionTimeout = configuration.connectionTimeout
     options.keepAliveInterval = configuration.keepAliveInterval
@@ -55,7 +69,7 @@ public final class PulsarClient: Sendable {
   public func partitions(of topic: String) async throws -> Int {
     let topic = Self.fullName(topic)
     return try await retrying("getting the partitions of \(topic)") { loop in
-      self.pool.connection(to: self.serviceAddress, on: loop, slot: 0).flatMap { connection in
+      self.ask(self.serviceAddress, on: loop) { connection in
         var request = ProtoCommandPartitionedTopicMetadata()
         request.topic = topic
         request.requestID = connection.makeID()
@@ -100,16 +114,41 @@ public final class PulsarClient: Sendable {
   }
 
   /// A connection, on `loop`, to the broker that owns the topic.
-  func connectionToOwner(of topic: String, on loop: any EventLoop, slot: Int) -> EventLoopFuture<PulsarConnection> {
-    lookUp(topic, at: serviceAddress, authoritative: false, on: loop, redirects: 20).flatMap { owner in
+  /// - Parameter migrated: the region from TOPIC_MIGRATED. If it fails, the client's own regions may know of a later failover.
+  func connectionToOwner(
+    of topic: String, migratedTo migrated: ServiceAddress?, on loop: any EventLoop, slot: Int
+  ) -> EventLoopFuture<PulsarConnection> {
+    lookUp(topic, at: migrated ?? serviceAddress, authoritative: false, on: loop, redirects: 20).flatMapError { error in
+      guard migrated != nil, (error as? PulsarClientError)?.isRetryable == true else {
+        return loop.makeFailedFuture(error)
+      }
+      return self.lookUp(topic, at: self.serviceAddress, authoritative: false, on: loop, redirects: 20)
+    }.flatMap { owner in
       self.pool.connection(to: owner, on: loop, slot: slot)
+    }
+  }
+
+  /// Sends a lookup request, and records whether the region answered.
+  private func ask(
+    _ address: ServiceAddress, on loop: any EventLoop,
+    _ request: @escaping @Sendable (PulsarConnection) -> EventLoopFuture<ProtoBaseCommand>
+  ) -> EventLoopFuture<ProtoBaseCommand> {
+    let startedAt = NIODeadline.now()
+    return pool.connection(to: address, on: loop, slot: 0).flatMap(request).map { answer in
+      self.regions.withLockedValue { $0.answered(by: address) }
+      return answer
+    }.flatMapErrorThrowing { error in
+      if (error as? PulsarClientError)?.isRetryable == true {
+        self.regions.withLockedValue { $0.failed(address, startedAt: startedAt, now: .now()) }
+      }
+      throw error
     }
   }
 
   private func lookUp(
     _ topic: String, at address: ServiceAddress, authoritative: Bool, on loop: any EventLoop, redirects: Int
   ) -> EventLoopFuture<ServiceAddress> {
-    pool.connection(to: address, on: loop, slot: 0).flatMap { connection in
+    ask(address, on: loop) { connection in
       var request = ProtoCommandLookupTopic()
       request.topic = topic
       request.requestID = connection.makeID()

@@ -28,3 +28,9 @@ public protocol ConnectionConsumer: AnyObject {
   /// The connection is gone; no other call follows.
   func connectionClosed(_ error: PulsarClientError)
 }
+
+/// A producer or consumer that follows TOPIC_MIGRATED. Replication streams do not.
+protocol MigrationFollower: AnyObject {
+  /// Later lookups go to `region`. The broker closes the producer or consumer next.
+  func migrated(to region: ServiceAddress)
+}

@@ -315,6 +315,7 @@ public final class PulsarConnection: @unchecked Sendable {
       consumers.removeValue(forKey: command.closeConsumer.consumerID)?.closedByBroker(command.closeConsumer)
     case .activeConsumerChange:
       consumers[command.activeConsumerChange.consumerID]?.activeChanged(command.activeConsumerChange.isActive)
+    case .topicMigrated: follow(command.topicMigrated)
     case .authChallenge: answerChallenge()
     case .reachedEndOfTopic: consumers[command.reachedEndOfTopic.consumerID]?.reachedEndOfTopic()
     case .error:
@@ -332,6 +333,18 @@ public final class PulsarConnection: @unchecked Sendable {
         return
       }
       requests.removeValue(forKey: id)?.succeed(command)
+    }
+  }
+
+  private func follow(_ command: ProtoCommandTopicMigrated) {
+    let url = address.isTLS ? command.brokerServiceURLTls : command.brokerServiceURL
+    // Credentials that were sent over TLS must not follow to a plaintext port.
+    guard let region = try? ServiceAddress(url), region.isTLS == address.isTLS else {
+      return logger.warning("ignored topic migration without a usable service URL", metadata: ["url": "\(url)"])
+    }
+    switch command.resourceType {
+    case .producer: (producers[command.resourceID] as? any MigrationFollower)?.migrated(to: region)
+    case .consumer: (consumers[command.resourceID] as? any MigrationFollower)?.migrated(to: region)
     }
   }
 

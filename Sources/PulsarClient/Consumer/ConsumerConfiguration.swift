@@ -55,6 +55,8 @@ public struct ConsumerConfiguration: Sendable {
   public var negativeAcknowledgementDelay = TimeAmount.seconds(60)
   /// Of several consumers, those with a lower number get messages first.
   public var priorityLevel: Int32 = 0
+  /// Replicate the subscription's acknowledgements to the topic's other regions.
+  public var replicateSubscriptionState: Bool = false
   /// Read the compacted topic.
   public var readsCompacted = false
   /// Messages in chunks that are put together at one time, for each partition.

@@ -32,6 +32,7 @@ extension PartitionConsumer {
   private func take(_ command: MessageCommand, _ bytes: ByteBuffer) throws(EntryDecoder.Corrupt) {
     let decoder = try bytes.withUnsafeReadableBytes(EntryDecoder.init)
     var id = MessageID(ledgerID: command.messageID.ledgerID, entryID: command.messageID.entryID, partition: partition)
+    if acks.deliveredRange != id.range { enterRange(of: id) }
     if decoder.facts.markerType != nil {
       dropped += 1
       return acknowledgeNow(id.entry)
@@ -55,6 +56,13 @@ extension PartitionConsumer {
         sequenceID: decoder.facts.sequenceID, publishTimeMs: decoder.facts.publishTimeMs,
         eventTimeMs: decoder.facts.eventTimeMs, redeliveryCount: Int(command.redeliveryCount),
         someProperties: decoder.facts.hasProperties ? decoder.metadata(of: bytes).properties : nil, sender: sender))
+  }
+
+  /// Ids of another region cannot be compared with those from before.
+  @inline(never)
+  private func enterRange(of id: MessageID) {
+    acks.enter(range: id.range)
+    if isDurable, start?.id.range != id.range { start = nil }
   }
 
   @inline(__always)

@@ -59,6 +59,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   var dropped = 0
   var ackTimer: Scheduled<Void>?
   var nackTimer: Scheduled<Void>?
+  private var migratedRegion: ServiceAddress?
   private var backoff: Backoff
   private var generator = Chance()
   let inbox = NIOLockedValueBox<(words: [Word], isScheduled: Bool)>(([], false))
@@ -97,7 +98,8 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   }
 
   private func connect() -> EventLoopFuture<Void> {
-    client.connectionToOwner(of: topic, on: eventLoop, slot: Int(id)).flatMap { connection in
+    client.connectionToOwner(of: topic, migratedTo: migratedRegion, on: eventLoop, slot: Int(id)).flatMap {
+      connection in
       // What was taken before does not come again; what waits in the queue does.
       let opening = self.queue.reopen(self.index)
       self.epoch = opening.epoch
@@ -133,6 +135,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
     if let name = configuration.name { request.consumerName = name }
     request.priorityLevel = configuration.priorityLevel
     request.durable = isDurable
+    if configuration.replicateSubscriptionState { request.replicateSubscriptionState = true }
     request.readCompacted = configuration.readsCompacted
     request.initialPosition = configuration.initialPosition == .earliest ? .earliest : .latest
     request.metadata = configuration.properties.map { $0.wire }
@@ -276,6 +279,15 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
   private func fail(_ error: PulsarClientError) {
     _ = end()
     queue.fail(error)
+  }
+}
+
+extension PartitionConsumer: MigrationFollower {
+  func migrated(to region: ServiceAddress) {
+    migratedRegion = region
+    // These ids mean nothing in the other region.
+    _ = acks.drain()
+    if isDurable { start = nil }
   }
 }
 

@@ -34,7 +34,7 @@ public final class Reader: Sendable {
     self.consumer = consumer
   }
 
-  /// The next message; waits for one. It comes once, also over reconnects.
+  /// The next message; waits for one. It comes once, also over reconnects within a region.
   public func next() async throws -> ReceivedMessage {
     let message = try await consumer.receive()
     consumer.acknowledgeCumulative(message.id)

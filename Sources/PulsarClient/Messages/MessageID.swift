@@ -72,6 +72,9 @@ public struct MessageID: Hashable, Comparable, Sendable, CustomStringConvertible
     "\(ledgerID):\(entryID):\(partition)" + (batchIndex >= 0 ? ":\(batchIndex)" : "")
   }
 
+  /// Each Meridian region has its own range of 2³³ ledger ids.
+  var range: Int64 { ledgerID >> 33 }
+
   var entry: AckTracker.Entry { AckTracker.Entry(ledgerID: ledgerID, entryID: entryID) }
 
   /// The entry with which reading has to begin to get the message: the first chunk of one in chunks.

@@ -71,6 +71,7 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     var bytes = 0
     var waiters: [CheckedContinuation<Void, Never>] = []
   }
+  private var migratedRegion: ServiceAddress?
   private let room = NIOLockedValueBox(Room())
 
   init(client: PulsarClient, topic: String, partition: Int32, configuration: ProducerConfiguration, logger: Logger) {
@@ -180,7 +181,8 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   }
 
   func connect() -> EventLoopFuture<Void> {
-    client.connectionToOwner(of: topic, on: eventLoop, slot: Int(id)).flatMap { connection in
+    client.connectionToOwner(of: topic, migratedTo: migratedRegion, on: eventLoop, slot: Int(id)).flatMap {
+      connection in
       var request = ProtoCommandProducer()
       request.topic = self.topic
       request.producerID = self.id
@@ -278,4 +280,8 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     timeoutTask?.cancel()
     failPending(error)
   }
+}
+
+extension PartitionProducer: MigrationFollower {
+  func migrated(to region: ServiceAddress) { migratedRegion = region }
 }

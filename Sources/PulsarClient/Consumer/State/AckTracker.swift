@@ -29,6 +29,8 @@ struct AckTracker {
   private var cumulative: MessageIDData?
   /// The highest cumulative acknowledgement so far, sent or not.
   private var cumulativeMark: MessageID?
+  /// The id range of the last entry that was delivered.
+  private(set) var deliveredRange: Int64 = .max
 
   init(acknowledgesIndexes: Bool, maxGroupSize: Int) {
     self.acknowledgesIndexes = acknowledgesIndexes
@@ -37,6 +39,12 @@ struct AckTracker {
 
   /// Whether nothing waits to be told.
   var isEmpty: Bool { done.isEmpty && partial.isEmpty && cumulative == nil }
+
+  /// Entries now come from this id range. A mark in a higher one would suppress all their cumulative acknowledgements.
+  mutating func enter(range: Int64) {
+    deliveredRange = range
+    if let mark = cumulativeMark, mark.range > range { cumulativeMark = nil }
+  }
 
   /// A batch came.
   ///
@@ -111,7 +119,7 @@ struct AckTracker {
 
   /// A message and all before it are done.
   mutating func acknowledgeCumulative(_ id: MessageID) {
-    guard id.entryID >= 0 else { return }
+    guard id.entryID >= 0, id.range <= deliveredRange else { return }
     if let mark = cumulativeMark, id <= mark { return }
     cumulativeMark = id
     let entry = id.entry

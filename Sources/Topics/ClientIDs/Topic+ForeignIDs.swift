@@ -1,0 +1,80 @@
+import Access
+import Bytes
+import Catalog
+import MetadataStore
+import PulsarWire
+import Subscriptions
+import TopicLog
+
+/// Message ids that another region issued.
+extension Topic {
+  /// Whether an id is in a range of ledger ids that this log does not use. On the loop.
+  package func isForeign(_ id: Position) -> Bool {
+    let range = ClientMessageIDs.range(of: id)
+    guard range > 0, range != LedgerNumbers.range(incarnation: incarnation).lowerBound else { return false }
+    // Adopted ledgers are in the range of an earlier incarnation.
+    return log.firstPosition(atOrAfter: Position(ledgerID: range, entryID: 0)).map(ClientMessageIDs.range) != range
+  }
+
+  /// The origin that issued an id, if it has sent entries here. On the loop.
+  package func issuer(of id: Position) -> OriginKey? {
+    watermarks.keys.first {
+      !$0.isPulsar && LedgerNumbers.range(incarnation: $0.incarnation).lowerBound == ClientMessageIDs.range(of: id)
+    }
+  }
+
+  /// Describes a stored position for another region. The result is empty if the log does not have that ledger.
+  package func readPosition(at position: Position) async throws -> ReadPosition {
+    var (search, entries) = try await originSearch()
+    let start = entries.index(atOrAfter: Position(ledgerID: position.ledgerID, entryID: 0))
+    guard start < entries.count, entries.position(at: start).ledgerID == position.ledgerID else {
+      return ReadPosition()
+    }
+    let index = entries.index(atOrAfter: Position(ledgerID: position.ledgerID, entryID: max(0, position.entryID)))
+    return try await search.describe(
+      position, at: index, isEntry: index < entries.count && entries.position(at: index) == position)
+  }
+
+  /// Where a reader continues that has reached `place` in another region.
+  package func position(of place: ReadPosition, hasPulsarPeer: Bool) async throws -> (position: Position, isExact: Bool)
+  {
+    var (search, entries) = try await originSearch()
+    let hasPulsarOrigin = await perform { $0.watermarks.keys.contains(where: \.isPulsar) }
+    let found = try await search.locate(place, hasPulsarEntries: hasPulsarPeer || hasPulsarOrigin)
+    return (entries.position(at: found.index), found.isExact)
+  }
+
+  private func originSearch() async throws -> (OriginSearch, EntryIndex) {
+    let (entries, watermarks) = try await onLoop { (EntryIndex(of: $0.log), $0.watermarks) }
+    let local = OriginKey(region: localCluster, incarnation: incarnation)
+    let marks = watermarks.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map {
+      ReadPosition.Mark($0.key, Position(ledgerID: $0.value.ledgerID, entryID: $0.value.entryID))
+    }
+    let search = OriginSearch(
+      local: local, watermarks: marks.sorted { $0.incarnation < $1.incarnation }, count: entries.count
+    ) { index, limit in
+      let position = entries.position(at: index)
+      let batch = try await self.read(from: position, maxEntries: limit, maxBytes: 256 << 10)
+      guard batch.first?.position == position else {
+        throw BrokerError.notReady("Topic \(self.name) was trimmed while a message id was translated: try again")
+      }
+      return try batch.prefix(limit).map { try OriginSearch.Entry($0, local: local) }
+    }
+    return (search, entries)
+  }
+}
+
+extension OriginSearch.Entry {
+  fileprivate init(_ entry: LogEntry, local: OriginKey) throws {
+    self.init()
+    let header = try EntryHeader.parse(entry.payload)
+    let broker = header.brokerEntryMetadata
+    if let index = broker?.index, let own = broker?.localMessages { counts = (own, index &+ 1 &- own) }
+    if let stamp = broker?.origin {
+      let origin = OriginKey(region: stamp.region, incarnation: stamp.incarnation)
+      if !origin.isPulsar { mark = .init(origin, Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)) }
+    } else if try MessageMetadataView(header.metadata).replicatedFrom == nil {
+      mark = .init(local, entry.position)
+    }
+  }
+}
