@@ -3,8 +3,11 @@
 # `read_topology` sets `description` to the lines that `meridian mesh describe` prints, and `regions` to the region names.
 # shellcheck shell=bash disable=SC2154
 
-# Prints the lines of one kind (region, link, tenant or namespace) without their first word.
+# Prints the lines of one kind (such as region or namespace) without their first word.
 items() { sed -n "s/^$1 //p" <<<"$description"; }
+
+# Prints the values of a namespace's line of one kind, if it has one.
+values_of() { items "$1" | awk -v name="$2" '$1 == name { $1 = ""; print substr($0, 2) }'; } # kind, namespace
 
 contains() { [[ ,$1, == *",$2,"* ]]; } # list, item
 
@@ -108,7 +111,7 @@ port_variables() { # region
 # Prints a Bash script that creates the region's cluster records, tenants and namespaces. It can run repeatedly. `meridian join`
 # is not used, because it replicates a namespace in every direction, which a topology with sendTo must never do.
 provisioning_script() { # region
-  local region=$1 other name members send_to deduplication start_at minutes megabytes targets
+  local region=$1 other name members send_to deduplication start_at minutes megabytes targets quorum max_lag
   run() { printf '%q ' meridian "$@" && echo '>/dev/null'; }
   unless_found() { printf 'if ! ' && printf '%q ' meridian "$@" && echo '>/dev/null 2>&1; then'; }
   for other in "${regions[@]}"; do
@@ -147,7 +150,17 @@ provisioning_script() { # region
       fi
     done
     targets=$(destinations "$region" "$name" "$send_to")
+    read -r quorum max_lag <<<"$(values_of quorum "$name")"
+    if [ "$quorum" = - ]; then run namespaces remove-replication-quorum "$name"; fi
     run namespaces set-clusters "$name" --clusters "$targets"
+    # A region that only receives gets no quorum.
+    if [ "${quorum:--}" != - ] && [ "$targets" != "$region" ]; then
+      run namespaces set-replication-quorum "$name" --regions "$quorum" --max-lag "${max_lag}ms"
+    fi
+    case $(values_of subscriptions "$name") in
+      true) run namespaces set-replicate-subscriptions "$name" --enable ;;
+      false) run namespaces set-replicate-subscriptions "$name" --disable ;;
+    esac
     printf 'echo %q\n' "$region: namespace $name ready, replication clusters $targets"
   done < <(items namespace)
 }

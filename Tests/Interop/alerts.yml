@@ -80,3 +80,23 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="LedgerRepairFails", alertstate="firing"})', eval_time: 35m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_quorum_holding_producers', values: "0+0x10 1 1 1 1 1 1 1" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="QuorumHoldsProducers", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_quorum_not_in_force', values: "0+0x10 1 1 1 1 1 1 1" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="QuorumNotInForce", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_subscription_copy_stale_seconds', values: "0+0x10 NaN NaN NaN NaN NaN NaN NaN" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="SubscriptionCopyStaleOrUnknown", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_subscription_copy_would_skip', values: "0+0x10 1 1 1 1 1 1 1" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="SubscriptionCopyWouldSkip", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }

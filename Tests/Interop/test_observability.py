@@ -54,8 +54,9 @@ def regions(tmp_path_factory):
         eu.start(*tls("eu"), f"--config={directory}/eu.conf")
         with us:
             run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}")
+            us.admin("POST", "namespaces/demo/orders/replicationQuorum", {"regions": 2, "maxLagMs": 600_000})
             with Load(us.url, [f"persistent://demo/orders/t{number}" for number in range(8)]) as load:
-                consumer = load.client.subscribe(load.topics[0], "s")
+                consumer = load.client.subscribe(load.topics[0], "s", replicate_subscription_state_enabled=True)
                 consumer.receive(20_000)
                 yield us, eu
             load.verify(eu.url)
@@ -170,6 +171,15 @@ def test_a_log_in_json_keeps_text_as_text(regions):
     )
 
 
+def test_each_broker_reports_the_subscriptions_and_quorums_of_all(regions):
+    def counts(at):
+        document = regions[0].admin("GET", "/meridian/v1/mesh/lag?subs=true", at=at)
+        (copies,) = [row for row in document["subscriptions"]["namespaces"] if row["from"] == "us" and row["isCurrent"]]
+        return copies["lag"]["copies"], copies["lag"]["unknown"], document["quorums"][0]["quorum"]["topics"]
+
+    eventually(lambda: counts(0) == counts(1) == (1, 0, 8))
+
+
 def test_lag_and_doctor_know_all_brokers(regions):
     us, eu = regions
     doctor = ["doctor", "--admin-url", f"http://{us.names[0]}", "--admin-url", eu.admin_url]
@@ -177,5 +187,6 @@ def test_lag_and_doctor_know_all_brokers(regions):
     assert "FAIL" not in eventually(lambda: run(*doctor))
     us.end(1, signal.SIGKILL)
     link = us.admin("GET", "/meridian/v1/links")[0]
+    assert us.admin("GET", "/meridian/v1/mesh/lag?subs=true")["subscriptions"]["unknown"][0]["region"] == "us"
     assert "behindMessages" not in link and f"no answer from broker {us.names[1]}" in link["reason"]
     assert f"{us.names[1]}, names and ports: Clients cannot use this broker" in run(*doctor, code=1)

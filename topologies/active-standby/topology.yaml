@@ -7,4 +7,4 @@ links:
 tenants:
   demo: { regions: [us, eu] }
 namespaces:
-  demo/orders: { deduplication: true, retentionTime: 1d, retentionSize: 1G }
+  demo/orders: { deduplication: true, retentionTime: 1d, retentionSize: 1G, syncPolicies: true, replicateSubscriptions: true }

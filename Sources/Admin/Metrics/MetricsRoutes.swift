@@ -14,6 +14,7 @@ struct MetricsRoutes {
       if try request.isForRegion {
         return .text(PrometheusText.render(await ofRegion()), contentType: PrometheusText.contentType)
       }
+      await services.sources.member?.measureBacklogAges()
       let idle = await services.broker.idleTopicStats()
       let topics = await services.broker.loadedTopicStats(.metrics).sorted { $0.key < $1.key }
         .map { (topic: $0.key, stats: $0.value) }

@@ -31,6 +31,11 @@ struct TopicMetrics {
     add(name, value ? 1 : 0, labels)
   }
 
+  /// The statistics have -1 both for an unknown age and for an empty backlog.
+  private static func backlogAge(_ stats: TopicStats) -> Int64 {
+    max(stats.oldestBacklogMessageAgeSeconds, stats.backlogSize == 0 ? 0 : -1)
+  }
+
   /// Adds a topic with its subscriptions and replicators; `more` are labels that its namespace wants.
   mutating func add(_ topic: TopicName, _ stats: TopicStats, more: [Label] = []) {
     let labels =
@@ -56,10 +61,11 @@ struct TopicMetrics {
     add("storage_offloaded_size", stats.offloadedStorageSize, labels)
     add("storage_backlog_quota_limit", stats.backlogQuotaLimitSize, labels)
     add("storage_backlog_quota_limit_time", stats.backlogQuotaLimitTime, labels)
-    add("storage_backlog_age_seconds", stats.oldestBacklogMessageAgeSeconds, labels)
+    add("storage_backlog_age_seconds", Self.backlogAge(stats), labels)
     add("msg_backlog", stats.subscriptions.values.reduce(0) { $0 &+ $1.msgBacklog }, labels)
     add("publish_rate_limit_times", stats.publishRateLimitedTimes, labels, .counter)
     add("delayed_message_index_size_bytes", stats.delayedMessageIndexSizeInBytes, labels)
+    if let quorum = stats.replicationQuorum { add(quorum, labels) }
     for (name, subscription) in stats.subscriptions.sorted(by: { $0.key < $1.key }) {
       add(subscription, labels + [Label("subscription", name)])
     }
@@ -96,6 +102,24 @@ struct TopicMetrics {
       add("consumer_available_permits", consumer.availablePermits, labels)
     }
     add("subscription_delayed_message_index_size_bytes", stats.delayedMessageIndexSizeInBytes, labels)
+    for copy in stats.copies ?? [] {
+      let labels = labels + [Label("remote_cluster", copy.region)]
+      samples += [
+        MetricSample("meridian_subscription_copy_stale_seconds", copy.staleSeconds ?? .nan, labels: labels),
+        MetricSample("meridian_subscription_copy_would_skip", copy.wouldSkip ? 1 : 0, labels: labels),
+      ]
+    }
+  }
+
+  private mutating func add(_ stats: ReplicationQuorumStats, _ labels: [Label]) {
+    samples += [
+      MetricSample("meridian_quorum_held_receipts", Double(stats.heldReceipts), labels: labels),
+      MetricSample("meridian_quorum_held_seconds", stats.heldSeconds, labels: labels),
+      MetricSample("meridian_quorum_holding_producers", stats.isHoldingProducers ? 1 : 0, labels: labels),
+      MetricSample("meridian_quorum_not_in_force", stats.isInForce ? 0 : 1, labels: labels),
+      MetricSample(
+        "meridian_quorum_failed_receipts_total", Double(stats.failedReceipts), labels: labels, kind: .counter),
+    ]
   }
 
   private mutating func add(_ stats: ReplicatorStats, _ labels: [Label]) {
@@ -120,6 +144,7 @@ struct TopicMetrics {
     add("subscriptions_count", stats.subscriptions.count, labels)
     add("storage_size", stats.storageSize, labels)
     add("storage_backlog_size", stats.backlogSize, labels)
+    add("storage_backlog_age_seconds", Self.backlogAge(stats), labels)
     add("storage_backlog_quota_limit", stats.backlogQuotaLimitSize, labels)
     add("storage_backlog_quota_limit_time", stats.backlogQuotaLimitTime, labels)
     add("msg_backlog", stats.subscriptions.values.reduce(0) { $0 &+ $1.msgBacklog }, labels)
@@ -193,8 +218,9 @@ struct TopicMetrics {
         sums.append(series)
         continue
       }
-      sums[place].value =
-        sample.name.hasSuffix("_seconds") ? max(sums[place].value, sample.value) : sums[place].value + sample.value
+      // A maximum is unknown if one of its parts is.
+      let isMaximum = sample.name.hasSuffix("_seconds") && !sample.value.isNaN && !sums[place].value.isNaN
+      sums[place].value = isMaximum ? max(sums[place].value, sample.value) : sums[place].value + sample.value
     }
     return sums
   }

@@ -19,7 +19,8 @@ struct MeshRoutes {
     routes.get("/meridian/v1/mesh/reports", needs: .observe) { _ in try .json(await mesh.reports()) }
     routes.get("/meridian/v1/mesh/lag", needs: .observe) { request in
       let url = "\(request.isTLS ? "https" : "http")://\(request.headers["Host"] ?? services.brokerID())"
-      let lag = MeshView(try await mesh.reports(), at: url).lag(asOfMs: WallClock.nowMs())
+      let lag = MeshView(try await mesh.reports(), at: url).lag(
+        asOfMs: WallClock.nowMs(), withSubscriptions: try request.flag("subs"))
       return try .json(LagDocument(lag: lag, verdict: lag.verdict()))
     }
     routes.post("/meridian/v1/mesh/accepted-losses", needs: .operate) { request in

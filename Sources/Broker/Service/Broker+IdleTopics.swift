@@ -23,6 +23,9 @@ extension Broker {
         namespace: policies.cachedPolicies(for: name.namespace) ?? NamespacePolicies(),
         defaults: configuration.defaults, cluster: configuration.clusterName)
       all[name] = topic.stats(applied.backlogQuotaMap)
+      if let oldest = topic.oldest, oldest.position == topic.backlogStart {
+        all[name]?.oldestBacklogMessageAgeSeconds = max(0, WallClock.nowMs() - oldest.storedMs) / 1000
+      }
       // There may be thousands.
       if all.count % 500 == 0 { await Task.yield() }
     }

@@ -81,6 +81,16 @@ package struct LeavePlan: Sendable {
       try add(region, "changed topic \(entry.topic) to \(text(rest))", "POST", path, rest)
     }
     if let rest = remaining(policies.replicationClusters, in: region) {
+      // The region would refuse this only after policy sync has been stopped.
+      if let quorum = policies.replicationQuorum, Set(rest + [region.name]).count < quorum.regions {
+        // Regions that stay together keep their quorum.
+        let scope = region.syncRegions[name]?.isEmpty == false && region.others.count > 1 ? " --local" : ""
+        throw MeshError(
+          """
+          namespace \(name) has a replication quorum of \(quorum.regions) regions in \(region.name); nothing was changed. \
+          Lower the quorum first, or run in \(region.name): meridian namespaces remove-replication-quorum \(name)\(scope)
+          """)
+      }
       try add(
         region, "changed namespace \(name) to \(text(rest)) (was \(text(policies.replicationClusters)))", "POST",
         AdminPath.namespace(name, "replication"), rest)

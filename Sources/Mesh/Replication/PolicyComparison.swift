@@ -15,13 +15,13 @@ package struct PolicyComparison: Sendable {
   }
 
   private let reports: [(region: String, report: PolicySyncReport)]
-  private let ignored: String?
+  private let ignored: [String]
 
   /// - Parameters:
   ///   - reports: of the regions that have the namespace.
-  ///   - ignored: a key of the namespace that is about to be set everywhere.
-  package init(_ reports: [(region: String, report: PolicySyncReport)], ignoring ignored: String? = nil) {
-    (self.reports, self.ignored) = (reports, ignored)
+  ///   - ignored: the keys of the namespace that are about to be set everywhere.
+  package init(_ reports: [(region: String, report: PolicySyncReport)], ignoring ignored: String?...) {
+    (self.reports, self.ignored) = (reports, ignored.compactMap { $0 })
   }
 
   /// Those of the namespace first, then by topic and key.
@@ -42,7 +42,7 @@ package struct PolicyComparison: Sendable {
   }
 
   private static func differences(
-    among reports: [(region: String, report: PolicySyncReport)], ignoring ignored: String?
+    among reports: [(region: String, report: PolicySyncReport)], ignoring ignored: [String]
   ) -> [Difference] {
     let topics = Set(reports.flatMap { $0.report.topics?.keys ?? [] }.map(Name.init)).sorted().map(\.text)
     return ([nil] + topics).flatMap { (topic: String?) -> [Difference] in
@@ -53,7 +53,7 @@ package struct PolicyComparison: Sendable {
       return Set(views.flatMap(\.view.values.keys).map(Name.init)).sorted().map(\.text).compactMap { key in
         var values: [String: JSONValue] = [:]
         for (region, view) in views where !view.overrides.contains(key) { values[region] = view.values[key] ?? .null }
-        let isIgnored = topic == nil && key == ignored
+        let isIgnored = topic == nil && ignored.contains(key)
         return Set(values.values).count > 1 && !isIgnored ? Difference(topic: topic, key: key, values: values) : nil
       }
     }

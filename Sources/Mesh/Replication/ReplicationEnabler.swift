@@ -2,6 +2,7 @@ import AdminAPI
 import Bytes
 import Catalog
 import JSONCoding
+import MeshHealth
 
 /// Plans `meridian replication enable`: what `join` does for the namespace, with policy sync from one region's values.
 package struct ReplicationEnabler: Sendable {
@@ -21,6 +22,9 @@ package struct ReplicationEnabler: Sendable {
 
   private static let retentionKey: String = PolicyTable.shared.retentionPolicies.facts.namespace?.syncName ?? ""
 
+  private static let subscriptionsKey: String =
+    PolicyTable.shared.replicateSubscriptions.facts.namespace?.syncName ?? ""
+
   private let regions: [RegionAdmin]
   private let namespace: NamespaceName
 
@@ -33,18 +37,32 @@ package struct ReplicationEnabler: Sendable {
   /// - Parameters:
   ///   - chosen: the cluster name of the region whose values win.
   ///   - retention: the retention for all regions. Without a size, the source's limit stays, or there is none.
+  ///   - subscriptions: whether to turn on `replicateSubscriptions`. False keeps the source's value.
   /// - Throws: ``Conflict`` or ``MeshError``.
-  package func plan(from chosen: String?, retention: (minutes: Int64, mebibytes: Int64?)?) async throws -> Plan {
+  package func plan(from chosen: String?, retention: (minutes: Int64, mebibytes: Int64?)?, subscriptions: Bool = false)
+    async throws -> Plan
+  {
     let reports = try await read()
     if let chosen, !reports.contains(where: { $0.region == chosen }) {
       throw MeshError("namespace \(namespace) does not exist in \(chosen), so --from cannot use its policies")
     }
-    let comparison = PolicyComparison(reports, ignoring: retention == nil ? nil : Self.retentionKey)
+    if subscriptions, let region = reports.first(where: { $0.report.overrides.contains(Self.subscriptionsKey) })?.region
+    {
+      throw MeshError(
+        """
+        region \(region) overrides \(Self.subscriptionsKey), so --subscriptions would not apply there. Run in \(region): \
+        meridian replication override \(namespace) \(Self.subscriptionsKey) --remove
+        """)
+    }
+    for region in regions where subscriptions { try await region.requireReplicatedSubscriptions() }
+    let comparison = PolicyComparison(
+      reports, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil)
     guard chosen != nil || comparison.conflicts.isEmpty else { throw Conflict(differences: comparison.conflicts) }
     let source = chosen ?? comparison.naturalSource
     let start = reports.first { $0.region == source }?.report
     var values = start?.values ?? [:]
     if let retention { values[Self.retentionKey] = Self.retention(retention, replacing: values[Self.retentionKey]) }
+    if subscriptions { values[Self.subscriptionsKey] = .bool(true) }
     let request = PolicySyncRequest(
       regions: regions.map(\.name).sorted(), values: values, topics: (start?.topics ?? [:]).mapValues(\.values))
 
@@ -107,6 +125,13 @@ extension RegionAdmin {
   func supportsPolicySync() async throws -> Bool {
     let peers: JSONValue? = try await find(AdminPath.meridian(["peers"]))
     return peers != nil
+  }
+
+  /// A region reports on its subscriptions only if all of its brokers can replicate them.
+  fileprivate func requireReplicatedSubscriptions() async throws {
+    let reports: MeshReports? = try await find(AdminPath.meridian(["mesh", "reports"]))
+    guard reports?.local.subscriptions == nil else { return }
+    throw MeshError("region \(name) runs an earlier release and cannot replicate subscriptions. Upgrade it first")
   }
 
   /// Nil if the region lacks the namespace, or has no policy sync.

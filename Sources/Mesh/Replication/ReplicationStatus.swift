@@ -16,6 +16,8 @@ package struct ReplicationStatus: Encodable, Sendable {
     package var syncsWith: [String] = []
     /// The namespace's retention in this region; nil if the brokers' default applies.
     package var retention: RetentionPolicies?
+    /// Whether it replicates all durable subscriptions, instead of only those that ask for it.
+    package var replicateSubscriptions: Bool?
     /// Messages that are not replicated yet, at most, by destination. An unknown number is absent.
     package var backlog: [String: UInt64] = [:]
     /// The keys that it overrides; those of a topic follow the topic's name and a space.
@@ -48,6 +50,7 @@ package struct ReplicationStatus: Encodable, Sendable {
       let plan = ReplicationPlan(namespace: policies, limits: .unlimited, local: admin.name)
       region.sendsTo = plan.remoteClusters.subtracting(causes.keys).sorted()
       region.retention = policies.retentionPolicies
+      region.replicateSubscriptions = policies.replicateSubscriptions ?? false
       if let lag: LagReport = try await admin.find(AdminPath.meridian(["lag"])) {
         for other in region.sendsTo { region.backlog[other] = Self.backlog(of: namespace, to: other, in: lag) }
       }
@@ -63,6 +66,11 @@ package struct ReplicationStatus: Encodable, Sendable {
     differences = PolicyComparison(reports).differences
     notices = withheld.map(\.description)
     notices += oneSided(\.sendsTo, "replicates to") + oneSided(\.syncsWith, "syncs policies with")
+    for source in regions where source.replicateSubscriptions == true {
+      notices += regions.filter { source.sendsTo.contains($0.name) && $0.replicateSubscriptions == false }.map {
+        "replicateSubscriptions is on in \(source.name) but off in \($0.name). It must be on in both regions."
+      }
+    }
     for admin in admins where regions.contains(where: { $0.sendsTo.contains(admin.name) }) {
       let notice = await RetentionNotice.check(namespace: self.namespace, region: admin.name, client: admin.client)
       if let notice { notices.append(notice.description) }
@@ -111,6 +119,14 @@ extension RegionAdmin {
   package func adminURL(of other: String) async throws -> String? {
     let record: ClusterData? = try await find(AdminPath.pulsar(["clusters", other]))
     return [record?.serviceUrlTls, record?.serviceUrl].compactMap { $0 }.first { !$0.isEmpty }
+  }
+
+  /// The change that turns `replicateSubscriptions` off; nil if it is off already.
+  package func stoppingSubscriptions(of namespace: NamespaceName) async throws -> RegionChange? {
+    let policies: NamespacePolicies? = try await find(AdminPath.namespace(namespace))
+    guard policies?.replicateSubscriptions == true else { return nil }
+    let path = AdminPath.namespace(namespace, "replicateSubscriptions")
+    return try RegionChange(name, "turned off replicateSubscriptions of \(namespace)", "DELETE", path)
   }
 
   /// The change that turns policy sync of a namespace off with `others`; nil if it is off already.

@@ -71,7 +71,10 @@ struct MeshProvisioner {
         replication_clusters: clusters, deduplicationEnabled: namespace.deduplication,
         replicationStartAt: namespace.replicationStartAt)
       try await put(client, "namespaces/\(namespace.name)", body, updatable: false)
-      try await send(client, "POST", "namespaces/\(namespace.name)/replication", clusters)
+      try await setClusters(clusters, of: namespace, client)
+      if let isOn = namespace.replicateSubscriptions {
+        try await send(client, "POST", "namespaces/\(namespace.name)/replicateSubscriptions", isOn)
+      }
       try await send(client, "POST", "namespaces/\(namespace.name)/deduplication", namespace.deduplication)
       for peer in topology.peers(of: region.name)
       where topology.authenticates && namespace.flows(from: peer, to: region.name) {
@@ -81,6 +84,24 @@ struct MeshProvisioner {
         try await send(client, "POST", "namespaces/\(namespace.name)/retention", retention)
       }
     }
+  }
+
+  /// A region refuses a quorum that exceeds its clusters, so the quorum is lowered before them and raised after them.
+  private func setClusters(_ clusters: [String], of namespace: Topology.Namespace, _ client: AdminClient) async throws {
+    let path = "namespaces/\(namespace.name)"
+    var raised: ReplicationQuorum?
+    switch namespace.replicationQuorum {
+    case .off: try await client.delete("/admin/v2/\(path)/replicationQuorum")
+    case .required(let quorum) where clusters.count > 1:
+      do {
+        try await send(client, "POST", "\(path)/replicationQuorum", quorum)
+      } catch let error as AdminClientError where error.status == 412 {
+        raised = quorum
+      }
+    case .required, nil: break
+    }
+    try await send(client, "POST", "\(path)/replication", clusters)
+    if let raised { try await send(client, "POST", "\(path)/replicationQuorum", raised) }
   }
 
   private func setSync(_ region: Topology.Region, _ client: AdminClient) async throws {

@@ -76,11 +76,23 @@ public struct Topology: Sendable, Equatable {
     public var retention: RetentionPolicies?
     /// Whether policies and grants are kept in sync between the regions; nil leaves the setting as it is.
     public var syncPolicies: Bool?
+    /// Whether all durable subscriptions are replicated; nil leaves the setting as it is.
+    public var replicateSubscriptions: Bool?
+    /// The replication quorum; nil leaves the setting as it is.
+    public var replicationQuorum: Quorum?
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {
       regions.contains(source) && (sendTo ?? regions).contains(target)
     }
+  }
+
+  /// The value of a namespace's `replicationQuorum`.
+  public enum Quorum: Sendable, Equatable {
+    /// Receipts do not wait for other regions.
+    case off
+    /// The policy of each region that sends the namespace to another.
+    case required(ReplicationQuorum)
   }
 
   /// Regions in the order of the file.

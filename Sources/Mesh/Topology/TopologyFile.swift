@@ -127,6 +127,7 @@ public struct TopologyFile {
       node, "namespace \(name)",
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
+        "replicateSubscriptions", "replicationQuorum",
       ])
     var deduplication = false
     if let flag = values["deduplication"] {
@@ -150,10 +151,48 @@ public struct TopologyFile {
     }
     var syncPolicies: Bool?
     if let flag = values["syncPolicies"] { syncPolicies = try value(flag, "syncPolicies", BooleanText.read) }
-    return .init(
+    var namespace = Topology.Namespace(
       name: name, regions: regions, sendTo: try values["sendTo"].map { try regionList($0, regions) },
       deduplication: deduplication, replicationStartAt: start,
       retention: try retention(values["retentionTime"], values["retentionSize"]), syncPolicies: syncPolicies)
+    if let flag = values["replicateSubscriptions"] {
+      namespace.replicateSubscriptions = try value(flag, "replicateSubscriptions", BooleanText.read)
+    }
+    if let node = values["replicationQuorum"] {
+      namespace.replicationQuorum = try quorum(node, of: namespace, topology)
+    }
+    return namespace
+  }
+
+  private func quorum(_ node: YAMLNode, of namespace: Topology.Namespace, _ topology: Topology) throws
+    -> Topology.Quorum
+  {
+    if node.int == nil, let text = node.string, (try? BooleanText.read(text)) == false { return .off }
+    var values: [String: YAMLNode] = ["regions": node]
+    if node.mapping != nil { values = try mapping(node, "replicationQuorum", allowed: ["regions", "maxLag"]) }
+    guard let regions = values["regions"]?.int, (2...ReplicationQuorum.maximumRegions).contains(regions) else {
+      throw fail(node, "`replicationQuorum` must be 2 or more regions, such as 2 or { regions: 2, maxLag: 5s }, or off")
+    }
+    var quorum = ReplicationQuorum(regions: regions)
+    if let lag = values["maxLag"] {
+      let duration = try value(lag, "maxLag") { text throws(InputError) in try DurationText.read(text) }
+      guard duration <= .milliseconds(ReplicationQuorum.maximumLagMs) else {
+        throw fail(lag, "`maxLag` must be at most 1d")
+      }
+      quorum.maxLagMs = TimeAmount(duration).nanoseconds / 1_000_000
+    }
+    let reach: [(region: String, count: Int)] = namespace.regions.map { region in
+      (region, 1 + topology.peers(of: region).count { namespace.flows(from: region, to: $0) })
+    }
+    // A region that only receives gets no quorum.
+    let senders = reach.filter { $0.count > 1 }
+    if let short = (senders.isEmpty ? reach : senders).first(where: { $0.count < regions }) {
+      throw fail(
+        node,
+        "`replicationQuorum` needs \(regions) regions, but messages published in \(short.region) reach only \(short.count); "
+          + "lower it, or add regions or links")
+    }
+    return .required(quorum)
   }
 
   /// What is not given is no limit, if the other one is.
@@ -190,7 +229,10 @@ public struct TopologyFile {
         throw fail(value, "unknown key `\(key)` in \(what); expected one of \(allowed.joined(separator: ", "))")
       }
       // The default of these is the least restrictive choice, which an unset template variable must not select.
-      if value.isNull, key == "authentication" || key == "sendTo" || key == "regions" && !allowed.contains("links") {
+      if value.isNull,
+        ["authentication", "sendTo", "replicationQuorum"].contains(key)
+          || key == "regions" && !allowed.contains("links")
+      {
         throw fail(value, "`\(key)` in \(what) has no value; give it one, or remove the key to use the default")
       }
       if !value.isNull { values[key] = value }

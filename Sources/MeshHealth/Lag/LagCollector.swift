@@ -47,9 +47,9 @@ package actor LagCollector {
   }
 
   /// Asks all regions, and returns what is known when the timeout ends.
-  package func collect(nowMs: @Sendable () -> Int64) async -> MeshLag {
+  package func collect(withSubscriptions: Bool = false, nowMs: @Sendable () -> Int64) async -> MeshLag {
     let askedAtMs = nowMs()
-    return await view(nowMs: nowMs).lag(asOfMs: askedAtMs)
+    return await view(nowMs: nowMs).lag(asOfMs: askedAtMs, withSubscriptions: withSubscriptions)
   }
 
   package func view(nowMs: @Sendable () -> Int64) async -> MeshView {

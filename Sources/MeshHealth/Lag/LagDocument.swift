@@ -18,6 +18,8 @@ public struct LagDocument: Encodable, Sendable {
   let silentSources: [SilentSource]
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
+  let quorums: [QuorumFinding]?
+  let subscriptions: MeshSubscriptions?
 
   /// The document of one moment.
   public init(lag: MeshLag, verdict: MeshLag.Verdict) {
@@ -29,5 +31,7 @@ public struct LagDocument: Encodable, Sendable {
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
+    quorums = lag.quorums.isEmpty ? nil : lag.quorums
+    subscriptions = lag.subscriptions
   }
 }

@@ -50,6 +50,11 @@ struct LagFindings {
     }
   }
 
+  var quorums: [String] {
+    let (all, limit) = (lag.quorums.compactMap(\.description), max(1, style.namespaces))
+    return Array(all.prefix(limit)) + (all.count > limit ? ["and \(all.count - limit) more"] : [])
+  }
+
   var notices: [String] {
     lag.notices.map { "\(thresholds.isStrict ? "Warning" : "Notice"): \($0)" }
       + lag.withheld.map { "Notice: \($0)" }

@@ -53,14 +53,17 @@ public struct LagScreen: Sendable {
     let (findings, tables) = (LagFindings(lag: lag, thresholds: thresholds, style: style), LagTables(lag, style))
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
-    let headline = start + (findings.headline.map { "   " + $0.printable } ?? "")
+    let news: [String] = [quorumHeadline, findings.headline, subscriptions?.headline].compactMap { $0 }
+    let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
+    let notices: [String] = (subscriptions?.notices ?? []) + findings.notices
     let sections: [[String]] = [
       wrap(headline) + findings.summary.flatMap { wrap($0.printable) },
+      findings.quorums.flatMap { wrap($0.printable) },
       findings.losses.flatMap { wrap($0.printable) },
       tables.matrix, tables.links, style.history ? tables.history : [],
       findings.gaps.flatMap { wrap($0.printable) },
-      tables.namespaces,
-      findings.notices.flatMap { wrap($0.printable) },
+      tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
+      notices.flatMap { wrap($0.printable) },
     ]
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
@@ -75,7 +78,15 @@ public struct LagScreen: Sendable {
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += Set(lag.losses.map(\.missingIn)).sorted().map { "\($0) is missing messages" }
+    if let quorumHeadline { parts.append(quorumHeadline) }
+    if let subscriptions { parts.append(subscriptions.headline) }
     return ([verdict.name] + parts).joined(separator: "  ").printable
+  }
+
+  private var quorumHeadline: String? { lag.quorums.compactMap(\.headline).first }
+
+  private var subscriptions: SubscriptionTables? {
+    lag.subscriptions.map { SubscriptionTables(subscriptions: $0, thresholds: thresholds, style: style) }
   }
 
   private func wrap(_ line: String) -> [String] { TextLines.wrap(line, to: style.columns ?? .max, indent: 2) }

@@ -109,6 +109,9 @@ public struct MeshLag: Sendable, Equatable {
   package var withheld: [WithheldNotice] = []
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
+  var quorums: [QuorumFinding] = []
+  /// Nil unless they were asked for.
+  var subscriptions: MeshSubscriptions?
   /// The namespace that the lag was narrowed to.
   private(set) var namespace: String?
 
@@ -127,6 +130,10 @@ public struct MeshLag: Sendable, Equatable {
       }
       copy.losses = losses.filter { $0.missingIn == link.to && [$0.origin, $0.heldBy].contains(link.from) }
       copy.withheld = withheld.filter { $0.from == link.from && $0.to == link.to }
+      copy.quorums = quorums.filter {
+        let awaited = $0.quorum.state.waitingFor
+        return $0.from == link.from && (awaited.isEmpty || awaited.contains(link.to))
+      }
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -136,12 +143,15 @@ public struct MeshLag: Sendable, Equatable {
       copy.routes.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }
       copy.withheld.removeAll { $0.namespace != namespace }
+      copy.quorums.removeAll { $0.quorum.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
       let sources = Set(copy.relevantLinks.map(\.from))
       copy.regions.removeAll { !$0.wasAsked && $0.ageSeconds != nil && !sources.contains($0.name) }
       let names = copy.regions.map(\.name)
       copy.silentSources.removeAll { !names.contains($0.from) }
     }
+    let shown = copy.regions.map(\.name)
+    copy.subscriptions?.narrow(link: link, namespace: namespace, regions: shown)
     return copy
   }
 
@@ -161,7 +171,10 @@ public struct MeshLag: Sendable, Equatable {
     let parts = onlyNamespaces ? namespaces.map { verdict(of: $0, thresholds) } : links.map { $0.verdict(thresholds) }
     let certificates = regions.filter(\.isCurrent).flatMap { $0.certificates ?? [] }
     let findings = losses.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
-    return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(max(all, findings), max)
+    let held = quorums.map { $0.verdict(thresholds) }.max() ?? .ok
+    let copies = subscriptions?.verdict(thresholds) ?? .ok
+    return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(
+      max(all, findings, held, copies), max)
   }
 
   private func verdict(of namespace: Namespace, _ thresholds: LagThresholds) -> Verdict {

@@ -119,7 +119,7 @@ package struct MeshView: Sendable {
     }
   }
 
-  package func lag(asOfMs: Int64) -> MeshLag {
+  package func lag(asOfMs: Int64, withSubscriptions: Bool = false) -> MeshLag {
     var lag = MeshLag(asOfMs: asOfMs, regions: members.map(\.region), links: [], namespaces: [])
     for member in members {
       guard let status = member.status, let age = member.region.ageSeconds else { continue }
@@ -137,6 +137,8 @@ package struct MeshView: Sendable {
     }
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
+    lag.quorums = QuorumFinding.all(in: members)
+    if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)
     return lag
   }

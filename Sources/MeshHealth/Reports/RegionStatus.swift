@@ -14,6 +14,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var contacts: [SourceContact] = []
   package var acceptedLosses: [AcceptedLoss] = []
   package var unservedCursors: [UnservedCursor] = []
+  /// The worst first. Nil if a broker's release does not report them, or if they did not fit ``maximumSize``.
+  package var subscriptions: [SubscriptionLag]?
+  /// The worst first. Nil if no topic has a replication quorum.
+  package var quorums: [NamespaceQuorum]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -29,8 +33,9 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     self = try PolicyJSON.decode(Self.self, from: bytes, what: "lag report")
     // These names appear in metadata keys, and in commands that operators copy.
     let regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
+    let names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     guard regions.allSatisfy(NamespaceName.isValidPart),
-      namespaces.allSatisfy({ (try? NamespaceName($0.namespace)) != nil })
+      names.allSatisfy({ (try? NamespaceName($0)) != nil })
     else { throw PolicyError(.badRequest, "Lag report contains an invalid region or namespace name") }
   }
 
@@ -44,6 +49,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   /// The JSON for a link, within ``maximumSize``. History is dropped first, then the namespaces with the least lag.
   package func encoded() throws -> [UInt8] {
     var status = self
+    status.subscriptions = subscriptions.map { SubscriptionLag.shortened($0, toList: SubscriptionLag.listed.relayed) }
     var limit = Int.max
     while true {
       let bytes = try PolicyJSON.encode(status)
@@ -63,6 +69,9 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     func urgency(_ lag: NamespaceLag) -> (Int, Double) { (lag.blockedTopics ?? 0, lag.behindSeconds ?? .infinity) }
     report.namespaces = Array(report.namespaces.sorted { urgency($0) > urgency($1) }.prefix(limit))
     namespaces = Array(namespaces.prefix(limit))
+    quorums = quorums.map { Array($0.prefix(max(1, limit))) }
+    // A part of the list would look like all of it.
+    subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
     unservedCursors = Array(unservedCursors.prefix(limit))
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {

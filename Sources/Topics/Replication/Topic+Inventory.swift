@@ -2,6 +2,7 @@ import Access
 import Catalog
 import EventLoops
 import PulsarWire
+import Statistics
 import Subscriptions
 import TopicLog
 
@@ -24,6 +25,11 @@ package struct TopicInventory: Sendable {
   package var origins: [Origin] = []
   /// The oldest stored entry; it changes when the log is trimmed.
   package var firstEntry: OriginPosition?
+  /// The copies of its replicated subscriptions, in all destinations.
+  package var copies: [SubscriptionCopyStats] = []
+  /// For each destination, the number of durable subscriptions that have no copy there. Zero is left out.
+  package var uncopied: [(region: String, count: Int)] = []
+  package var quorum: ReplicationQuorumStats?
 }
 
 /// How many of the messages that a topic stores from one origin are missing in other regions.
@@ -54,7 +60,7 @@ extension Topic {
     eventLoop.assertInEventLoop()
     let watermarks = progress.judge.origins
     let served = replicators.clusters.union(sharedPolicies.value.plan.remoteClusters)
-    return TopicInventory(
+    var inventory = TopicInventory(
       name: name,
       keepsMessages: sharedPolicies.value.retentionTimeMinutes != 0
         || subscriptions.values.contains(where: \.isDurable),
@@ -64,6 +70,14 @@ extension Topic {
           key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs, hasStream: streams[key] != nil)
       },
       firstEntry: log.firstPosition.map { OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID) })
+    inventory.quorum = quorumStats
+    let durable = subscriptions.values.count { $0.isDurable }
+    for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {
+      let copies = subscriptionCopies(in: region)
+      inventory.copies += copies
+      if copies.count < durable { inventory.uncopied.append((region, durable - copies.count)) }
+    }
+    return inventory
   }
 
   /// Counts the stored messages of `origin` that come after each region's watermark, reading the log backwards.

@@ -11,7 +11,7 @@ extension Topic {
     slowestCursor.map { log.sizeInBytes(from: log.position(after: $0.markDelete)) } ?? 0
   }
 
-  private var slowestCursor: TopicCursor? {
+  var slowestCursor: TopicCursor? {
     log.cursors.values.filter { $0.isDurable && $0.name != Self.progressCursorName }
       .min { $0.markDelete < $1.markDelete }
   }
@@ -32,12 +32,9 @@ extension Topic {
     }
     guard let quota = policies.backlogQuotas[BacklogQuota.messageAge], quota.limitTime > 0 else {
       exceededQuotas[BacklogQuota.messageAge] = nil
-      oldestBacklog = nil
       return
     }
-    guard let cursor = slowestCursor, case let next = log.position(after: cursor.markDelete), next <= log.lastConfirmed
-    else {
-      oldestBacklog = nil
+    guard let next = backlogStart?.position else {
       return enforce(quota, BacklogQuota.messageAge, isOver: false) { _ in }
     }
     // While producers are kept out, every tick counts.
@@ -47,7 +44,7 @@ extension Topic {
       MaintenanceSchedule.isDue(maintenance.lastAgeCheckMs, everyMs: intervalMs, nowMs: nowMs)
     else { return }
     maintenance.lastAgeCheckMs = nowMs
-    checkAge(of: next, cursor: cursor.name, quota, nowMs: nowMs)
+    checkAge(of: next, quota, nowMs: nowMs)
   }
 
   private func enforce(_ quota: BacklogQuota, _ type: String, isOver: Bool, evict: (Topic) -> Void) {
@@ -87,14 +84,14 @@ extension Topic {
         }.map { ($0, Int(clamping: $0.backlogEntries / 2 + 1)) }
       }
       guard !slow.isEmpty else { return }
-      for (subscription, count) in slow { try await subscription.skip(count) }
+      for (subscription, count) in slow { try await subscription.evict(count) }
     }
   }
 
   // MARK: Age
 
   /// Reads the oldest entry that a cursor still needs: its age decides.
-  private func checkAge(of oldest: Position, cursor name: String, _ quota: BacklogQuota, nowMs: Int64) {
+  private func checkAge(of oldest: Position, _ quota: BacklogQuota, nowMs: Int64) {
     maintenance.isCheckingAge = true
     log.read(from: oldest, maxEntries: 1, maxBytes: 1) { [weak self] result in
       guard let self else { return }
@@ -103,8 +100,9 @@ extension Topic {
       guard state == .open, let entry = try? result.get().first, let slowest = slowestCursor?.markDelete,
         slowest < entry.position
       else { return }
-      let ageMs = max(0, nowMs - EntryTime.storedMs(entry.payload))
-      oldestBacklog = (ageMs / 1000, name)
+      let storedMs = EntryTime.storedMs(entry.payload)
+      let ageMs = max(0, nowMs - storedMs)
+      backlogAge = BacklogAge(position: entry.position, storedMs: storedMs, readAtMs: nowMs)
       let limitMs = Int64(min(quota.limitTime, Int(Int32.max))) * 1000
       enforce(quota, BacklogQuota.messageAge, isOver: ageMs >= limitMs) { $0.expire(before: nowMs - limitMs) }
     }

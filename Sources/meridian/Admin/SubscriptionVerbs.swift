@@ -4,7 +4,7 @@ import FoundationEssentials
 /// Verbs that `meridian topics` and `meridian subscriptions` share, named and flagged as in pulsar-admin.
 enum SubscriptionVerbs {
   static let all: [any ParsableCommand.Type] = [
-    Reset.self, Skip.self, Clear.self, Expire.self, ExpireAll.self, Peek.self,
+    Reset.self, Skip.self, Clear.self, Expire.self, ExpireAll.self, Peek.self, GetReplicated.self, SetReplicated.self,
   ]
 
   struct Reset: AdminChange {
@@ -14,8 +14,11 @@ enum SubscriptionVerbs {
     @OptionGroup var target: SubscriptionTarget
     @Option(
       name: .shortAndLong,
-      help: "How far back in time to move the subscription: seconds, or a duration such as 10m, 3h, 2d, 5w.")
-    var time: RelativeTime?
+      help: """
+        A timestamp such as 2026-01-31T12:00:00Z, or how far back to move the subscription: seconds, or a duration \
+        such as 10m, 3h, 2d, 5w.
+        """)
+    var time: ResetTime?
     @Option(
       name: [.customShort("m"), .customLong("messageId"), .customLong("message-id")], parsing: .unconditional,
       help: "Message id: earliest, latest or ledger:entry.")
@@ -28,8 +31,12 @@ enum SubscriptionVerbs {
     func call() throws -> AdminCall {
       let path = "\(target.path)/resetcursor"
       switch (time, messageID) {
-      case (let ago?, nil):
-        return .post("\(path)/\(Int64(Date().timeIntervalSince1970 * 1000) - ago.seconds * 1000)")
+      case (let time?, nil):
+        guard let ms = time.ms(nowMs: Int64(Date().timeIntervalSince1970 * 1000)) else {
+          throw ValidationError(
+            "--time is in the future; check its time zone, or use --messageId latest to skip all messages")
+        }
+        return .post("\(path)/\(ms)")
       case (nil, let messageID?):
         return .post(path, .object(try MessageIDArgument.json(messageID, isExcluded: excludesPosition)))
       default: throw ValidationError("specify either --time or --messageId")
@@ -81,6 +88,31 @@ enum SubscriptionVerbs {
     @OptionGroup var limit: Age
 
     func call() -> AdminCall { .post("\(target.path)/all_subscription/expireMessages/\(limit.age.seconds)") }
+  }
+
+  struct GetReplicated: AdminVerb {
+    static let configuration: CommandConfiguration = .verb(
+      "get-replicated-subscription-status", "Show whether a subscription is replicated to other regions.",
+      example: "topics get-replicated-subscription-status demo/orders/created -s billing")
+    @OptionGroup var target: SubscriptionTarget
+
+    func run(_ session: AdminSession) async throws {
+      try await session.printObject(.get("\(target.path)/replicatedSubscriptionStatus"), json: target.options.json)
+    }
+  }
+
+  struct SetReplicated: AdminChange {
+    static let configuration: CommandConfiguration = .verb(
+      "set-replicated-subscription-status", "Start or stop replicating a subscription to other regions.",
+      example: "topics set-replicated-subscription-status demo/orders/created -s billing --enable")
+    @OptionGroup var target: SubscriptionTarget
+    @Flag(name: .shortAndLong, help: "Replicate the subscription.") var enable: Bool = false
+    @Flag(name: .shortAndLong, help: "Stop replicating the subscription.") var disable: Bool = false
+
+    func call() throws -> AdminCall {
+      guard enable != disable else { throw ValidationError("specify either --enable or --disable") }
+      return .post("\(target.path)/replicatedSubscriptionStatus", .bool(enable))
+    }
   }
 
   struct Peek: AdminVerb {

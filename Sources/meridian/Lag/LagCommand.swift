@@ -15,6 +15,7 @@ struct LagCommand: AsyncParsableCommand {
 
       Example, live: meridian lag --watch
       Example, as a check: meridian lag --warn 5s --crit 30s
+      Example, before a failover: meridian lag --subs --namespace acme/orders
       Example, in a script: meridian lag --until-ok --max-wait 5m
 
       Exit code: 0 OK, 1 WARN, 2 CRIT, 3 UNKNOWN or invalid arguments. With --watch alone, it is 0 after Ctrl-C or SIGTERM.
@@ -36,7 +37,9 @@ struct LagCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Show only this namespace.", valueName: "tenant/namespace")) var namespace: String?
   @Option(help: ArgumentHelp("Show only this replication link.", valueName: "from:to")) var link: String?
   @OptionGroup(title: "Thresholds") var limits: LagLimitOptions
-  @Option(help: "Maximum number of namespaces to list.") var top = 10
+  @Option(help: "Maximum number of namespaces, and of subscriptions, to list.") var top = 10
+  @Flag(help: "Show how stale the copies of replicated subscriptions are, and include them in the status.")
+  var subs: Bool = false
   @Flag(help: "Show when links went down or recovered, and why.") var history = false
   @Flag(name: .customLong("no-color"), help: "Disable colored output, as the NO_COLOR variable does.") var noColor =
     false
@@ -57,7 +60,8 @@ struct LagCommand: AsyncParsableCommand {
     guard top >= 0 else { throw ValidationError("--top must be 0 or more") }
     let verdict: MeshLag.Verdict
     do {
-      let source = try LagSource(regions, timeout: timeout.duration(), link: link, namespace: namespace)
+      let source = try LagSource(
+        regions, timeout: timeout.duration(), link: link, namespace: namespace, withSubscriptions: subs)
       defer { source.close() }
       verdict = try await watch == nil ? once(source, thresholds) : live(source, thresholds)
     } catch let error as ValidationError {

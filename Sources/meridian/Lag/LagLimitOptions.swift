@@ -15,7 +15,11 @@ struct LagLimitOptions: ParsableArguments {
   var downCrit: String?
   @Option(help: ArgumentHelp("Report WARN when a certificate expires within this time.", valueName: "duration"))
   var certWarn = "30d"
-  @Flag(help: "Report WARN if a destination region has neither retention nor a subscription for a replicated topic.")
+  @Flag(
+    help: """
+      Report WARN if a destination region has neither retention nor a subscription for a replicated topic. With \
+      --subs, also report WARN if a subscription is not replicated.
+      """)
   var strict = false
 
   func thresholds() throws -> LagThresholds {

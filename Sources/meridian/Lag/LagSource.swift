@@ -9,14 +9,17 @@ struct LagSource {
   private let memory: LagMemoryFile
   private let link: (from: String, to: String)?
   private let namespace: String?
+  private let withSubscriptions: Bool
 
-  init(_ options: MeshOptions, timeout: Duration, link: String?, namespace: String?) throws {
+  init(_ options: MeshOptions, timeout: Duration, link: String?, namespace: String?, withSubscriptions: Bool = false)
+    throws
+  {
     self.link = try link.map { text in
       let ends = text.split(separator: ":").map(String.init)
       guard ends.count == 2 else { throw ValidationError("invalid --link: expected from:to, such as us:eu") }
       return (from: ends[0], to: ends[1])
     }
-    self.namespace = namespace
+    (self.namespace, self.withSubscriptions) = (namespace, withSubscriptions)
     mesh = MeshClient(try options.regions(localMeshFirst: true), timeout: timeout)
     memory = LagMemoryFile(data: options.data, explicit: options.isExplicit)
     collector = mesh.collector(memory: memory.load())
@@ -24,7 +27,7 @@ struct LagSource {
 
   /// - Parameter isWaiting: whether a link that does not exist yet counts as unknown instead of as an error.
   func collect(isWaiting: Bool) async throws -> MeshLag {
-    let lag = await collector.collect(nowMs: Clock.nowMs)
+    let lag = await collector.collect(withSubscriptions: withSubscriptions, nowMs: Clock.nowMs)
     memory.save(await collector.memory)
     var narrowed = lag.filtered(link: link, namespace: namespace)
     guard let link, narrowed.links.isEmpty, lag.regions.allSatisfy(\.isCurrent) else { return narrowed }

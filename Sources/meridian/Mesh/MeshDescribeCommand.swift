@@ -1,3 +1,4 @@
+import Catalog
 import Commands
 import Inputs
 import Mesh
@@ -13,6 +14,10 @@ struct MeshDescribeCommand: AsyncParsableCommand {
         link REGION REGION
         tenant NAME REGIONS
         namespace NAME REGIONS SEND_TO DEDUPLICATION START_AT MINUTES MEGABYTES SYNC
+        subscriptions NAMESPACE REPLICATED
+        quorum NAMESPACE REGIONS MAX_LAG_MS
+
+      The last two appear only for namespaces with these keys. A quorum that is off has no values.
 
       Example: meridian mesh describe topologies/two-region.yaml
       """)
@@ -34,6 +39,12 @@ struct MeshDescribeCommand: AsyncParsableCommand {
         "\(namespace.syncPolicies ?? false)",
       ]
       print(words.joined(separator: " "))
+      if let isOn = namespace.replicateSubscriptions { print("subscriptions \(namespace.name) \(isOn)") }
+      switch namespace.replicationQuorum {
+      case .required(let quorum): print("quorum \(namespace.name) \(quorum.regions) \(quorum.maxLagMs)")
+      case .off: print("quorum \(namespace.name) - -")
+      case nil: break
+      }
     }
   }
 

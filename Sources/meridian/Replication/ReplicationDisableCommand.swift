@@ -16,6 +16,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
       Examples:
         meridian replication disable acme/orders
         meridian replication disable acme/orders --regions ap
+        meridian replication disable acme/orders --subscriptions-only
       """)
 
   @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
@@ -26,6 +27,8 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     name: .customLong("sync-only"),
     help: "Stop syncing policies between the regions, but continue to replicate messages.")
   var syncOnly = false
+  @Flag(help: "Undo `enable --subscriptions` in all regions, but continue to replicate messages and policies.")
+  var subscriptionsOnly: Bool = false
   @Flag(help: "Skip regions that cannot be reached, and change only the others.") var force = false
   @Flag(help: "Show the planned changes and the number of unreplicated messages, without changing anything.")
   var dryRun = false
@@ -33,6 +36,9 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard regions.map({ Arguments.items([$0]).isEmpty }) != true else { throw ValidationError("--regions is empty") }
+    guard !subscriptionsOnly || !syncOnly && regions == nil else {
+      throw ValidationError("--subscriptions-only cannot be combined with --sync-only or --regions")
+    }
   }
 
   func run() async throws {
@@ -52,7 +58,11 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     func others(of name: String) -> [String] { (leaving.contains(name) ? all : leaving).filter { $0 != name } }
 
     var changes: [RegionChange] = []
-    if syncOnly {
+    if subscriptionsOnly {
+      for admin in admins {
+        if let change = try await admin.stoppingSubscriptions(of: namespace) { changes.append(change) }
+      }
+    } else if syncOnly {
       for admin in admins {
         if let change = try await admin.stoppingSync(of: namespace, with: others(of: admin.name)) {
           changes.append(change)
@@ -69,6 +79,10 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     guard !dryRun else { return changes.showDryRun() }
     guard !changes.isEmpty else { return print("There is nothing to change.") }
     try await admins.apply(changes, progress: changes.show)
+    guard !subscriptionsOnly else {
+      return print(
+        "Subscriptions of \(namespace) are now replicated only on request. Existing copies were not deleted.")
+    }
     let what = syncOnly ? "Policy sync" : "Replication"
     print("\(what) of \(namespace) has stopped in \(leaving.joined(separator: ", ")). No data was deleted.")
   }

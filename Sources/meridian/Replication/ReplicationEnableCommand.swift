@@ -19,7 +19,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       in sync in every direction. The command needs a superuser credential for each
       region. It can be repeated, for example to add a region.
 
-      Example: meridian replication enable acme/orders --regions us,eu --retention 1d
+      Example: meridian replication enable acme/orders --regions us,eu --retention 1d --subscriptions
       """)
 
   @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
@@ -37,6 +37,8 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   var retentionSize: String?
   @Option(help: ArgumentHelp("Region whose policies and grants replace those of the others.", valueName: "region"))
   var from: String?
+  @Flag(help: "Also replicate every durable subscription, so that consumers keep their position in another region.")
+  var subscriptions: Bool = false
   @Flag(help: "Show the planned changes without applying them.") var dryRun = false
   @OptionGroup var mesh: MeshOptions
 
@@ -77,6 +79,9 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       throw CommandFailure(lines: faults + [remedy])
     }
     print("\(namespace) is replicated between \(admins.map(\.name).joined(separator: ", ")), with policy sync.")
+    if subscriptions {
+      print("All of its durable subscriptions are replicated; `meridian lag --subs` shows their state.")
+    }
     fflush(nil)
     for notice in await joiner.retentionNotices() { Output.note("Note: \(notice)\n") }
   }
@@ -91,7 +96,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
     }
     do {
       let enabler = ReplicationEnabler(regions: admins, namespace: namespace)
-      return try await enabler.plan(from: source, retention: wantedRetention())
+      return try await enabler.plan(from: source, retention: wantedRetention(), subscriptions: subscriptions)
     } catch let conflict as ReplicationEnabler.Conflict {
       let remedy = "Nothing was changed. Add --from REGION to give all regions the values of that region."
       let lines = ["the regions have different policies for \(namespace)"] + conflict.differences.lines + [remedy]

@@ -9,8 +9,9 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
     commandName: "status",
     abstract: "Show where a namespace is replicated, and whether its policies match across regions.",
     discussion: """
-      Shows, for each region, its destinations, its policy sync, its retention and its
-      unreplicated messages. It then lists local overrides and policies that differ.
+      Shows, for each region, its destinations, its policy sync, its retention, its
+      unreplicated messages, and which subscriptions it replicates.
+      It then lists local overrides and policies that differ.
       The exit code does not depend on what is found; use `meridian lag` as a check.
 
       Example: meridian replication status acme/orders
@@ -36,18 +37,19 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
 
   private static func lines(of status: ReplicationStatus) -> [String] {
     func list(_ names: [String], or empty: String) -> String { names.isEmpty ? empty : names.joined(separator: ",") }
-    var table = Table("REGION", "REPLICATES TO", "POLICY SYNC", "RETENTION", "UNREPLICATED")
+    var table = Table("REGION", "REPLICATES TO", "POLICY SYNC", "RETENTION", "UNREPLICATED", "SUBSCRIPTIONS")
     var notes: [String] = []
     for region in status.regions {
       if let problem = region.problem {
-        table.add(region.name, "?", "?", "?", "?")
+        table.add(region.name, "?", "?", "?", "?", "?")
         notes.append("\(region.name): \(problem)")
         continue
       }
       let backlog = region.sendsTo.map { "\(region.backlog[$0].map(String.init) ?? "unknown") to \($0)" }
       table.add(
         region.name, list(region.sendsTo, or: "-"), list(region.syncsWith, or: "off"), text(of: region.retention),
-        backlog.isEmpty ? "-" : backlog.joined(separator: ", "))
+        backlog.isEmpty ? "-" : backlog.joined(separator: ", "),
+        region.replicateSubscriptions == true ? "all" : "on request")
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }
     if !status.differences.isEmpty {

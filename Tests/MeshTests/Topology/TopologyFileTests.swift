@@ -36,6 +36,22 @@ import Testing
     #expect { try TopologyFile.parse(regions, file: "mesh.yaml") } throws: { "\($0)".contains("none to eu") }
   }
 
+  @Test func readsTheQuorumAndReplicatedSubscriptions() throws {
+    func namespace(_ keys: String) throws -> Topology.Namespace {
+      let mesh = "regions: { us: , eu: }\nlinks: [{ between: [us, eu] }]\ntenants: { a: }\n"
+      return try TopologyFile.parse(mesh + "namespaces: { a/b: { \(keys) } }", file: "mesh.yaml").namespaces[0]
+    }
+    #expect(try namespace("replicateSubscriptions: yes").replicateSubscriptions == true)
+    let forms: [String: Topology.Quorum] = [
+      "2": .required(.init(regions: 2)), "2, sendTo: [eu]": .required(.init(regions: 2)), "off": .off,
+      "{ regions: 2, maxLag: 5s }": .required(.init(regions: 2, maxLagMs: 5000)),
+    ]
+    for (text, quorum) in forms { #expect(try namespace("replicationQuorum: \(text)").replicationQuorum == quorum) }
+    for text in ["", "0", "1", "3", "true", "[2]", "{ maxLag: 5s }", "{ regions: 2, maxLag: 2d }", "2, regions: [us]"] {
+      #expect(throws: TopologyError.self, "\(text)") { try namespace("replicationQuorum: \(text)") }
+    }
+  }
+
   @Test func whatIsKeptIsLimitedByTimeOrSizeOrBoth() throws {
     let topology = try TopologyFile.parse(
       """

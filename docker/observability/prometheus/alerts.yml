@@ -31,6 +31,26 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { action: "Run `meridian lag` to see what limits the link." }
+      - alert: QuorumHoldsProducers
+        expr: count by (cluster, namespace) (meridian_quorum_holding_producers > 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations: { action: "Producers get no receipts until more regions store their messages. Run `meridian lag` for the reason." }
+      - alert: QuorumNotInForce
+        expr: count by (cluster, namespace) (meridian_quorum_not_in_force > 0)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { action: "Acknowledged messages can be lost until replication has caught up. Run `meridian lag`." }
+      - alert: SubscriptionCopyStaleOrUnknown
+        expr: count by (cluster, namespace) (meridian_subscription_copy_stale_seconds unless meridian_subscription_copy_stale_seconds <= 60)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { action: "Consumers would repeat messages after a failover. Run `meridian lag --subs` for the reason." }
+      - alert: SubscriptionCopyWouldSkip
+        expr: count by (cluster, namespace) (meridian_subscription_copy_would_skip > 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations: { action: "Consumers would miss messages after a failover. Run `meridian lag --subs` for the reason." }
       - alert: BookieReadOnly
         expr: bookie_SERVER_STATUS == 0
         for: 5m

@@ -33,6 +33,36 @@ extension MetricGroup {
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
     ])
 
+  static let subscriptionCopies: MetricGroup = MetricGroup(
+    title: "Replicated subscriptions",
+    note: "Brokers report one series per replicated subscription and remote region.",
+    labels: ["cluster", "namespace", "topic", "subscription", "remote_cluster"],
+    metrics: [
+      .gauge(
+        "meridian_subscription_copy_stale_seconds",
+        "Age of the oldest change of the subscription that the remote region has not confirmed, or NaN if unknown."),
+      .gauge(
+        "meridian_subscription_copy_would_skip",
+        "1 if a consumer that moved to the remote region would miss unacknowledged messages, otherwise 0."),
+    ])
+
+  static let quorums: MetricGroup = MetricGroup(
+    title: "Replication quorum",
+    note: "Reported for the topics of namespaces that have a replication quorum.",
+    labels: ["cluster", "namespace", "topic"],
+    metrics: [
+      .gauge("meridian_quorum_held_receipts", "Entries whose receipts wait for other regions. A batch is one entry."),
+      .gauge("meridian_quorum_held_seconds", "How long the oldest held receipt has waited, in seconds."),
+      .gauge(
+        "meridian_quorum_holding_producers",
+        "1 if a receipt has waited for a second or more, or if the quorum refuses producers, otherwise 0."),
+      .gauge(
+        "meridian_quorum_not_in_force",
+        "1 if the quorum does not apply yet because the topic is replicating an earlier backlog, otherwise 0."),
+      .counter(
+        "meridian_quorum_failed_receipts_total", "Entries that got an error because they can never reach the quorum."),
+    ])
+
   static let replicators: MetricGroup = MetricGroup(
     title: "Replicators",
     note: "Brokers report one series per topic and remote region.",

@@ -42,7 +42,7 @@ extension MetricGroup {
       .gauge("pulsar_storage_backlog_quota_limit_time", "Backlog quota in seconds, or -1 if there is none."),
       .gauge(
         "pulsar_storage_backlog_age_seconds",
-        "Age of the oldest unacknowledged message in seconds, or -1 if it was not computed."),
+        "Age of the oldest unacknowledged message in seconds: 0 without a backlog, and -1 if it could not be read yet."),
       .gauge("pulsar_storage_write_rate", "Entries per second written to bookies, averaged over the last minute."),
       .gauge("pulsar_storage_read_rate", "Entries per second read from bookies, averaged over the last minute."),
       .gauge("pulsar_storage_write_latency_count", "Entries written in the last minute."),

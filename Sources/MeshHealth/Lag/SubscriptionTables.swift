@@ -1,0 +1,92 @@
+/// The part of the lag screen that `--subs` adds.
+struct SubscriptionTables {
+  private typealias Listed = (group: MeshSubscriptions.Namespace, copy: SubscriptionLag.Copy)
+
+  let subscriptions: MeshSubscriptions
+  let thresholds: LagThresholds
+  let style: LagScreen.Style
+
+  /// The worst finding, in a few words.
+  var headline: String {
+    let verdict = subscriptions.verdict(thresholds)
+    guard let worst = subscriptions.namespaces.first(where: { $0.verdict(thresholds) == verdict }), verdict != .ok
+    else {
+      return verdict != .ok ? "subscriptions unknown" : total == 0 ? "no replicated subscriptions" : "subscriptions ok"
+    }
+    return "subscriptions of \(worst.lag.namespace) \(link(worst)): \(state(of: worst))"
+  }
+
+  var namespaces: [String] {
+    var table = FittingTable(columns: [
+      .init(title: "SUBSCRIPTIONS OF"), .init(title: "LINK"), .init(title: "COPIES", isRight: true, rank: 1),
+      .init(title: "STALE", isRight: true), .init(title: "STATE"),
+    ])
+    table.rows = subscriptions.namespaces.prefix(limit).map { group -> [String] in
+      let age = group.lag.copies == 0 ? "-" : stale(group.lag.staleSeconds, in: group)
+      return [group.lag.namespace, link(group), String(group.lag.copies), age, state(of: group)]
+    }
+    return lines(of: table, total: subscriptions.namespaces.count)
+  }
+
+  var copies: [String] {
+    var table = FittingTable(columns: [
+      .init(title: "SUBSCRIPTION"), .init(title: "TOPIC"), .init(title: "LINK"), .init(title: "STALE", isRight: true),
+      .init(title: "BACKLOG", isRight: true, rank: 1), .init(title: "STATE"),
+    ])
+    let all: [Listed] = subscriptions.namespaces.flatMap { group in group.lag.worst.map { (group, $0) } }
+    table.rows = all.sorted { $0.copy.isWorse(than: $1.copy) }.prefix(limit).map { group, copy -> [String] in
+      [
+        copy.subscription, String(copy.topic.trimmingPrefix("persistent://")), link(group),
+        stale(copy.staleSeconds, in: group), copy.backlogEntries.map { String($0) } ?? "-",
+        group.isCurrent ? state(of: copy) : "unknown",
+      ]
+    }
+    return lines(of: table, total: total)
+  }
+
+  var notices: [String] {
+    var lines = subscriptions.unknown.map { "The state of the subscriptions in \($0.region) is unknown: \($0.reason)." }
+    if subscriptions.namespaces.contains(where: { $0.lag.unreplicated > 0 }) {
+      lines.append(
+        """
+        \(thresholds.isStrict ? "Warning" : "Notice"): a subscription that is not replicated loses its position in a \
+        failover. To replicate all subscriptions of a namespace, run `meridian replication enable` with --subscriptions.
+        """)
+    }
+    return lines
+  }
+
+  private var limit: Int { max(0, style.namespaces) }
+  private var total: Int { subscriptions.namespaces.reduce(0) { $0 &+ $1.lag.copies } }
+
+  private func link(_ group: MeshSubscriptions.Namespace) -> String { group.from + style.arrow + group.lag.to }
+
+  private func stale(_ seconds: Double?, in group: MeshSubscriptions.Namespace) -> String {
+    (group.isCurrent ? seconds : nil).map(Humanize.seconds) ?? "unknown"
+  }
+
+  private func state(of group: MeshSubscriptions.Namespace) -> String {
+    guard group.isCurrent else { return "unknown" }
+    let lag = group.lag
+    let counts: [(Int, String)] = [
+      (lag.wouldSkip, "would skip messages"), (lag.withProblem &- lag.wouldSkip, "not following"),
+      (lag.unknown, "unknown"), (lag.unreplicated, "not replicated"),
+    ]
+    var parts = counts.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+    if thresholds.judge(behind: lag.staleSecondsAtLeast) > .ok { parts.insert("stale", at: 0) }
+    return parts.isEmpty ? "ok" : parts.joined(separator: ", ")
+  }
+
+  private func state(of copy: SubscriptionLag.Copy) -> String {
+    if copy.wouldSkip { return "WOULD SKIP" + (copy.problem.map { ": \($0)" } ?? "") }
+    if let problem = copy.problem { return problem }
+    guard let seconds = copy.staleSeconds else { return "not confirmed by the destination" }
+    return thresholds.judge(behind: seconds) > .ok ? "stale" : "ok"
+  }
+
+  private func lines(of table: FittingTable, total: Int) -> [String] {
+    guard !table.rows.isEmpty else { return [] }
+    return table.lines(within: style.columns)
+      + (total > table.rows.count ? ["and \(total - table.rows.count) more"] : [])
+  }
+}
