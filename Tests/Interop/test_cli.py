@@ -329,7 +329,8 @@ def test_the_example_of_every_policy_works_and_can_be_taken_back(region, admin, 
         policies
     )
     for policy in policies:
-        if policy == "replication-clusters":
+        # These need a second region.
+        if policy in ("replication-clusters", "replication-quorum"):
             continue
         show = (noun, "get-backlog-quotas" if policy == "backlog-quota" else f"get-{policy}", name, "--json")
         before = admin(*show)

@@ -69,7 +69,7 @@ def test_the_link_check_finds_missing_files_anchors_and_images(tmp_path):
 
 @pytest.mark.parametrize("name", sorted(page.parent.name for page in ROOT.glob("topologies/*/README.md")))
 def test_drill(name, tmp_path):
-    (page,) = ROOT.glob("docs/**/failover.md" if name == "active-standby" else f"topologies/{name}/README.md")
+    (page,) = ROOT.glob("docs/guides/failover.md" if name == "active-standby" else f"topologies/{name}/README.md")
     blocks = re.findall(r"```sh drill\n(.*?)```", page.read_text(), re.S)
     assert blocks
     with Topology(name, tmp_path) as mesh:
