@@ -210,7 +210,7 @@ def test_seek_reset_skip_and_unsubscribe_travel(sites, name):
     eventually(lambda: [subscription(site, name) for site in sites] == [None] * 3)
 
 
-@pytest.mark.parametrize("cause", ["expiry", "eviction"])
+@pytest.mark.parametrize("cause", ["expiry", "eviction", "truncation"])
 def test_messages_that_one_region_drops_stay_in_the_others(sites, name, cause):
     us, eu, _ = sites
     us.publish(name, *"abc")
@@ -218,6 +218,8 @@ def test_messages_that_one_region_drops_stay_in_the_others(sites, name, cause):
     await_copy(us, name, eu)
     if cause == "expiry":
         eu.topic("POST", f"{name}/subscription/s/expireMessages/0")
+    elif cause == "truncation":
+        eu.topic("DELETE", f"{name}/truncate")
     else:
         eu.topic("POST", f"{name}/backlogQuota", {"limitSize": 1, "policy": "consumer_backlog_eviction"})
     eventually(lambda: subscription(eu, name)["msgBacklog"] == 0)
