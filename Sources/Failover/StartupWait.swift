@@ -3,7 +3,7 @@ import EventLoops
 
 /// How long a starting broker keeps clients waiting, because another region may have taken over while it was down.
 package struct StartupWait: Sendable {
-  /// The limit where a takeover is less likely: all regions are active, or the peer was lost itself.
+  /// The limit where a takeover is less likely, because all regions are active.
   private static let shortLimit: Duration = .seconds(2)
 
   private var unheard: Set<String>
@@ -27,8 +27,7 @@ package struct StartupWait: Sendable {
   /// One of a namespace's peers that its clients still wait for.
   package func awaited(among peers: Set<String>, _ home: NamespaceHome, at now: NIODeadline) -> String? {
     peers.intersection(unheard).sorted().first { peer in
-      let isStandby = home.region != nil && home.takeover?.regions.contains(peer) != true
-      return isStandby ? now < end : now < shortEnd && !down.contains(peer)
+      home.region != nil ? now < end : now < shortEnd && !down.contains(peer)
     }
   }
 }

@@ -152,6 +152,8 @@ import Testing
     #expect([waits(open, after: 1), waits(open, after: 2)] == [true, false])
     _ = wait.failed("eu")
     #expect([waits(open, after: 1), waits(active, after: 9), waits(active, after: 10)] == [false, true, false])
+    // The lost region may have returned, and taken over in its turn.
+    #expect([waits(open.activating("us", at: Self.address("us"), lost: ["eu"], nowMs: 1), after: 9)] == [true])
     _ = wait.heard("eu")
     #expect([waits(active, after: 0)] == [false])
   }

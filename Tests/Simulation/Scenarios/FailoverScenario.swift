@@ -68,8 +68,7 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
   func finish() throws {
     try stage.run(atMost: .seconds(60)) { missing }
     try readBack()
-    // A restarted region hardly waits for a peer from which it has taken over by force.
-    if stage.dice.percent(25), history.latest.takeover == nil { try loseActiveRegion() }
+    if stage.dice.percent(25) { try loseActiveRegion() }
   }
 
   // MARK: Rules
