@@ -94,7 +94,7 @@ struct AdminRESTTests {
       "properties": #"{"a":"b"}"#, "replicationStartAt": #""latest""#, "antiAffinity": "group-without-quotes",
       "persistence/bookieAffinity": #"{"bookkeeperAffinityGroupPrimary":"fast"}"#,
       "residencyDeny": #"["eu"]"#, "resourcegroup": #""g""#, "schemaAutoUpdateCompatibilityStrategy": #""Full""#,
-      "migration": "false",
+      "migration": "false", "replicationQuorum": #"{"regions":2}"#, "replicateSubscriptions": "true",
     ]
     let objects: Set<String> = [
       "dispatchRate", "subscriptionDispatchRate", "replicatorDispatchRate", "subscribeRate", "publishRate",
@@ -107,6 +107,13 @@ struct AdminRESTTests {
     let body = bodies[path] ?? (objects.contains(path) ? "{}" : flags.contains(path) ? "true" : "7")
     try await AdminFixture.run { api in
       let url = "/admin/v2/namespaces/public/default/\(path)"
+      if path == "replicationQuorum" {
+        #expect(await api.status("POST", url, body) == 412)
+        #expect(
+          await api.status("PUT", "/admin/v2/clusters/far", #"{"brokerServiceUrl":"pulsar://127.0.0.1:1"}"#) == 204)
+        #expect(await api.status("POST", "/admin/v2/tenants/public", #"{"allowedClusters":["us","far"]}"#) == 204)
+        #expect(await api.status("POST", "/admin/v2/namespaces/public/default/replication", #"["us","far"]"#) == 204)
+      }
       let before = await api.call("GET", url)
       #expect(before.status == 200 || before.status == 204)
       #expect(await api.status("POST", url, body) == 204)

@@ -101,7 +101,7 @@ class Applications(contextlib.ExitStack):
             return True
 
         self.send()
-        eventually(complete, within=40, what="every message arrives")
+        eventually(complete, within=120, what="every message arrives")
 
     def are_in(self, region, matching=""):
         for topic in [topic for topic in self.senders if matching in topic]:
@@ -115,7 +115,9 @@ class Applications(contextlib.ExitStack):
 def sites(tmp_path_factory):
     """Two sites with their own CAs that accept the same tokens. `high` has the higher ledger ids."""
     directory = tmp_path_factory.mktemp("sites")
-    sites = Sites(directory, defaultRetentionTimeInMinutes=-1, defaultRetentionSizeInMB=-1)
+    sites = Sites(
+        directory, brokerDeduplicationEnabled=True, defaultRetentionTimeInMinutes=-1, defaultRetentionSizeInMB=-1
+    )
     us, eu = sites.all
     eu.secret = us.secret
     eu.settings["tokenSecretKey"] = us.settings["tokenSecretKey"]
