@@ -58,7 +58,7 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
   /// The record of a namespace that has never failed over.
   package init() {}
 
-  /// The regions whose messages no other region accepts for now.
+  /// The regions whose messages no other region currently accepts.
   package var heldRegions: [String] { takeover.flatMap { $0.lateMessages == .hold ? $0.regions : nil } ?? [] }
 
   /// Whether `local` serves clients in this epoch, apart from a failover in progress.

@@ -82,7 +82,7 @@ package struct FailoverPlan: Encodable, Sendable {
     }
   }
 
-  /// The subscriptions whose consumers would skip messages, asked anew.
+  /// The subscriptions whose consumers would skip messages, fetched again.
   package func skippingSubscriptions(in mesh: FailoverMesh) async throws -> [FailoverFinding] {
     var checks = FailoverChecks(namespace, to: to)
     for name in atRisk.map(\.region) where home.isActive(name) {

@@ -73,7 +73,7 @@ final class TopicFence: @unchecked Sendable {
 
   // MARK: Entering an epoch
 
-  /// Starts to save the ``EpochEntry`` unless that is under way; nil if there is nothing to save.
+  /// Starts to save the ``EpochEntry`` unless that is in progress; nil if there is nothing to save.
   func entry(of topic: Topic) -> Task<Void, any Error>? {
     guard !hasEntered, home.epoch > 0, home.takeover != nil || topic.sharedPolicies.value.isDeduplicationEnabled
     else { return nil }
