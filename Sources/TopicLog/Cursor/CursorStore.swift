@@ -52,7 +52,7 @@ final class CursorStore: @unchecked Sendable {
         return true
       } catch LedgerError.fenced {
         // Whoever fenced it owns the topic now, unless the record says otherwise.
-        guard try await log.confirmOwnership() else { throw TopicLogError.fenced(topic: log.name) }
+        guard try await log.record.confirmOwnership() else { throw TopicLogError.fenced(topic: log.name) }
       } catch {
         log.logger.warning(
           "cursor ledger failed; replacing it",
@@ -134,7 +134,7 @@ final class CursorStore: @unchecked Sendable {
   /// Writes the record; afterwards the ledger that it named before is deleted.
   private func putRecord(_ snapshot: CursorSnapshot, ledger: Int64?) async throws {
     let record = CursorRecord.with {
-      $0.epoch = log.epoch
+      $0.epoch = log.record.epoch
       if let ledger { $0.cursorLedgerID = ledger }
       $0.snapshot = snapshot
       $0.createdAtMs = createdAtMs
@@ -170,7 +170,7 @@ final class CursorStore: @unchecked Sendable {
       return
     }
     let record = try CursorRecord(serializedBytes: present.value)
-    guard record.epoch <= log.epoch else {
+    guard record.epoch <= log.record.epoch else {
       log.fail(.fenced(topic: log.name))
       throw TopicLogError.fenced(topic: log.name)
     }

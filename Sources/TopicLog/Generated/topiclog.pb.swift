@@ -53,6 +53,14 @@ struct TopicRecord: Message {
   var condemnedLedgers: [Int64] = []
   /// The topic is being deleted: whoever finds this finishes the deletion.
   var deleting: Bool = false
+  /// A release that does not know one of these must not touch the topic. See TopicRecord+Coding.swift.
+  var requiredFeatures: [String] = []
+  /// The places in tiered storage that the ledgers refer to.
+  var stores: [String] = []
+  /// Copies of trimmed ledgers that are still to be handed to OffloadGarbage.
+  var condemnedCopies: [ArchivedLedgerRecord] = []
+  /// See SideLedgers.
+  var sideLedgers: [Int64] = []
   var unknownFields = UnknownFields()
   init() {}
   private var _terminatedAt: Boxed<PositionRecord>?
@@ -84,6 +92,13 @@ struct TopicRecord: Message {
         var list = try reader.nested()
         while !list.isAtEnd { self.condemnedLedgers.append(try list.int64()) }
       case 72: self.deleting = try reader.bool()
+      case 82: self.requiredFeatures.append(try reader.string("TopicRecord.required_features"))
+      case 90: self.stores.append(try reader.string("TopicRecord.stores"))
+      case 98: try reader.message(&self.condemnedCopies)
+      case 104: self.sideLedgers.append(try reader.int64())
+      case 106:
+        var list = try reader.nested()
+        while !list.isAtEnd { self.sideLedgers.append(try list.int64()) }
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -92,6 +107,14 @@ struct TopicRecord: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if !self.sideLedgers.isEmpty {
+      let end = writer.count
+      for value in self.sideLedgers.reversed() { writer.int64(value) }
+      writer.delimit(106, end)
+    }
+    for value in self.condemnedCopies.reversed() { writer.message(98, value) }
+    for value in self.stores.reversed() { writer.string(90, value) }
+    for value in self.requiredFeatures.reversed() { writer.string(82, value) }
     if self.deleting { writer.bool(72, self.deleting) }
     if !self.condemnedLedgers.isEmpty {
       let end = writer.count
@@ -121,8 +144,13 @@ struct TopicRecord: Message {
     var createdAtMs: Int64 = 0
     /// Milliseconds since 1970; 0 while the ledger may still be written.
     var closedAtMs: Int64 = 0
+    /// Absent while the ledger is only on the bookies.
+    var offload: TopicRecord.Offload { get { _offload?.value ?? TopicRecord.Offload() } set { _offload = Boxed(newValue) } }
+    var hasOffload: Bool { _offload != nil }
+    mutating func clearOffload() { _offload = nil }
     var unknownFields = UnknownFields()
     init() {}
+    private var _offload: Boxed<TopicRecord.Offload>?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -132,6 +160,7 @@ struct TopicRecord: Message {
         case 24: self.size = try reader.int64()
         case 32: self.createdAtMs = try reader.int64()
         case 40: self.closedAtMs = try reader.int64()
+        case 50: try reader.message(&_offload)
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -140,12 +169,83 @@ struct TopicRecord: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      writer.message(50, _offload)
       if self.closedAtMs != 0 { writer.int64(40, self.closedAtMs) }
       if self.createdAtMs != 0 { writer.int64(32, self.createdAtMs) }
       if self.size != 0 { writer.int64(24, self.size) }
       if self.entries != 0 { writer.int64(16, self.entries) }
       if self.ledgerID != 0 { writer.int64(8, self.ledgerID) }
     }
+  }
+
+  struct Offload: Message {
+    /// An index into stores.
+    var store: UInt32 = 0
+    var token: UInt64 = 0
+    /// Milliseconds since 1970; 0 while the upload is unfinished.
+    var verifiedAtMs: Int64 = 0
+    /// The ledger is deleted from the bookies, or condemned.
+    var leftBookies: Bool = false
+    var unknownFields = UnknownFields()
+    init() {}
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 8: self.store = try reader.uint32()
+        case 17: self.token = try reader.fixed64()
+        case 24: self.verifiedAtMs = try reader.int64()
+        case 32: self.leftBookies = try reader.bool()
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if self.leftBookies { writer.bool(32, self.leftBookies) }
+      if self.verifiedAtMs != 0 { writer.int64(24, self.verifiedAtMs) }
+      if self.token != 0 { writer.fixed64(17, self.token) }
+      if self.store != 0 { writer.uint32(8, self.store) }
+    }
+  }
+}
+
+/// See ArchivedLedger.
+struct ArchivedLedgerRecord: Message {
+  var topic: String = ""
+  var ledgerID: Int64 = 0
+  var entries: Int64 = 0
+  var size: Int64 = 0
+  var token: UInt64 = 0
+  var store: String = ""
+  var unknownFields = UnknownFields()
+  init() {}
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: self.topic = try reader.string("ArchivedLedgerRecord.topic")
+      case 16: self.ledgerID = try reader.int64()
+      case 24: self.entries = try reader.int64()
+      case 32: self.size = try reader.int64()
+      case 41: self.token = try reader.fixed64()
+      case 50: self.store = try reader.string("ArchivedLedgerRecord.store")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if !self.store.isEmpty { writer.string(50, self.store) }
+    if self.token != 0 { writer.fixed64(41, self.token) }
+    if self.size != 0 { writer.int64(32, self.size) }
+    if self.entries != 0 { writer.int64(24, self.entries) }
+    if self.ledgerID != 0 { writer.int64(16, self.ledgerID) }
+    if !self.topic.isEmpty { writer.string(10, self.topic) }
   }
 }
 

@@ -1,7 +1,7 @@
 import EventLoops
 import Ledgers
 
-/// Reads from bookies what the tail cache does not hold.
+/// Reads from bookies or tiered storage what the tail cache does not hold.
 ///
 /// Fetches more than was asked for and keeps it for a while, so that who reads on, or reads the same, finds it here.
 /// Readers that ask for the same place at the same time share one fetch. Confined to the log's loop.
@@ -20,6 +20,11 @@ final class ColdReads {
     let maxEntries: Int
     let maxBytes: Int
     let completion: Completion
+  }
+
+  /// Carries a callback into a task on the same loop.
+  private struct UncheckedAnswer: @unchecked Sendable {
+    let call: (Result<LedgerEntries, LedgerError>) -> Void
   }
 
   private enum Handle {
@@ -70,7 +75,7 @@ final class ColdReads {
   }
 
   private func fetch(_ start: Position, through: Int64, maxBytes: Int, mayRetry: Bool) {
-    let done: Completion = { [weak log] result in log?.coldReads.fetched(start, result) }
+    let done: Completion = { [weak log] result in log?.reader.coldReads.fetched(start, result) }
     let answer: (Result<LedgerEntries, LedgerError>) -> Void = { [weak log] result in
       switch result {
       case .success(let entries):
@@ -79,12 +84,18 @@ final class ColdReads {
             entries.relabelled { (Position(ledgerID: start.ledgerID, entryID: $0.entryID), $0.cumulativeLength) }))
       case .failure(let error):
         // The handle may be older than the ledger's state: try once with a fresh one.
-        guard mayRetry, let reads = log?.coldReads else { return done(.failure(error)) }
+        guard mayRetry, let reads = log?.reader.coldReads else { return done(.failure(error)) }
         reads.forgetHandle(start.ledgerID)
         reads.fetch(start, through: through, maxBytes: maxBytes, mayRetry: false)
       }
     }
-    if let writer = log.liveWriter(start.ledgerID) {
+    if let copy = offloadedCopy(of: start.ledgerID, isRetry: !mayRetry) {
+      return log.spawn { [log, answer = UncheckedAnswer(call: answer)] in
+        let count: Int = Int(clamping: through - start.entryID + 1)
+        answer.call(await copy.read(from: start.entryID, maxEntries: count, maxBytes: maxBytes, in: log.archives))
+      }
+    }
+    if let writer = log.roller.liveWriter(start.ledgerID) {
       return writer.read(from: start.entryID, through: through, maxBytes: maxBytes, completion: answer)
     }
     withReader(start.ledgerID) { result in
@@ -94,6 +105,14 @@ final class ColdReads {
       case .failure(let error): answer(.failure(error))
       }
     }
+  }
+
+  /// The copy to read; nil to read from the bookies. The retry of a ledger that is in both places tries the other one.
+  private func offloadedCopy(of id: Int64, isRetry: Bool) -> ArchivedLedger? {
+    guard let segment = log.chain.segment(id), segment.location.isOffloaded,
+      !segment.location.isOnBookies || log.configuration.offload.prefersBookies == isRetry
+    else { return nil }
+    return segment.archived(in: log.name)
   }
 
   private func fetched(_ start: Position, _ result: Result<LogEntries, LedgerError>) {
@@ -123,7 +142,7 @@ final class ColdReads {
     }
     runs.append(
       Run(ledgerID: first.ledgerID, firstEntry: first.entryID, entries: entries, bytes: bytes, lastUsed: .now()))
-    log.scheduleEviction()
+    log.reader.scheduleEviction()
   }
 
   private func dropLeastRecentRun() {
@@ -167,7 +186,7 @@ final class ColdReads {
         } catch {
           result = .failure(.dataUnavailable("\(error)"))
         }
-        log.coldReads.opened(id, result)
+        log.reader.coldReads.opened(id, result)
       }
     }
   }

@@ -44,6 +44,21 @@ public struct StoredLog: Sendable {
   /// Bytes of payload in the log.
   public var totalSize: Int64 { chain.totalSize }
 
+  /// Bytes of payload that have a verified copy in tiered storage.
+  package var offloadedSize: Int64 { chain.offloadedSize }
+
+  /// Whether a ledger is due to be offloaded, or to be deleted from the bookies.
+  package func needsOffload(_ rules: OffloadRules, nowMs: Int64) -> Bool {
+    chain.nextToOffload(rules, requested: -1, nowMs: nowMs) != nil
+      || !chain.releasable(rules, replayed: .latest, nowMs: nowMs).isEmpty
+  }
+
+  /// Every copy that a topic's record lists, finished or not; nil if there is no record.
+  package static func archivedLedgers(of name: String, in metadata: any MetadataStore) async throws -> [ArchivedLedger]?
+  {
+    try await metadata.get(TopicKeys(name: name).topic).map { try TopicRecord($0, of: name).archivedLedgers(of: name) }
+  }
+
   /// Milliseconds since 1970 before which the entry cannot have been stored; nil if it does not exist.
   public func storedAfterMs(_ position: Position) -> Int64? {
     chain.contains(position) ? chain.segment(position.ledgerID)?.createdAtMs : nil
@@ -66,21 +81,13 @@ extension StoredLog {
   public static func read(name: String, metadata: any MetadataStore) async throws -> StoredLog? {
     let keys = TopicKeys(name: name)
     guard let present = try await metadata.get(keys.topic) else { return nil }
-    let record = try TopicRecord(serializedBytes: present.value)
-    var segments: [LedgerChain.Segment] = []
-    for ledger in record.ledgers where ledger.entries > 0 {
-      guard segments.last.map({ $0.ledgerID < ledger.ledgerID }) ?? true else {
-        throw TopicLogError.metadata(topic: name, reason: "the ledgers in the topic's metadata record are out of order")
-      }
-      segments.append(
-        .init(
-          ledgerID: ledger.ledgerID, entries: ledger.entries, size: ledger.size, createdAtMs: ledger.createdAtMs,
-          closedAtMs: ledger.closedAtMs))
-    }
+    let record = try TopicRecord(present, of: name)
+    let segments: [LedgerChain.Segment] = try record.segments(of: name).filter { $0.entries > 0 }
     let chain = LedgerChain(
       segments: segments, trimmedThrough: record.hasTrimmedThrough ? record.trimmedThrough.position : .earliest)
     var needsOpening =
-      record.deleting || !record.condemnedLedgers.isEmpty || record.ledgers.contains { $0.closedAtMs == 0 }
+      record.deleting || !record.condemnedLedgers.isEmpty || !record.condemnedCopies.isEmpty
+      || record.ledgers.contains { $0.closedAtMs == 0 }
     var cursors: NameMap<Cursor> = [:]
     for saved in try await metadata.list(prefix: keys.cursorPrefix) {
       guard let name = keys.cursorName(saved.key) else { continue }
@@ -112,6 +119,21 @@ extension TopicLog {
     try await readStored(position, provider: BookieLedgerProvider(client: ledgers), on: eventLoop)
   }
 
+  /// Reads one entry of a log that nobody has open, from the bookies or from tiered storage; nil if it does not exist.
+  package static func readStored(
+    _ position: Position, of name: String, metadata: any MetadataStore, ledgers: LedgerClient,
+    archives: (any LedgerArchives)?, on eventLoop: any EventLoop
+  ) async throws -> LogEntry? {
+    if let entry = try await readStored(position, ledgers: ledgers, on: eventLoop) { return entry }
+    let copies: [ArchivedLedger] = try await StoredLog.archivedLedgers(of: name, in: metadata) ?? []
+    guard let copy = copies.first(where: { $0.ledgerID == position.ledgerID }),
+      (0..<copy.entries).contains(position.entryID)
+    else { return nil }
+    return try await copy.read(from: position.entryID, maxEntries: 1, maxBytes: .max, in: archives).get().first.map {
+      LogEntry(position: position, payload: $0.payload, cumulativeLength: $0.cumulativeLength)
+    }
+  }
+
   static func readStored(
     _ position: Position, provider: any LedgerProvider, on eventLoop: any EventLoop
   ) async throws -> LogEntry? {
@@ -124,11 +146,7 @@ extension TopicLog {
       }
       defer { reader.close() }
       guard position.entryID >= 0, position.entryID <= reader.lastEntry else { return nil }
-      let entries: LedgerEntries = try await withCheckedThrowingContinuation { continuation in
-        reader.read(from: position.entryID, through: position.entryID, maxBytes: .max) {
-          continuation.resume(with: $0.mapError { $0 as any Error })
-        }
-      }
+      let entries = try await reader.read(from: position.entryID, through: position.entryID, maxBytes: .max)
       return entries.first.map {
         LogEntry(position: position, payload: $0.payload, cumulativeLength: $0.cumulativeLength)
       }

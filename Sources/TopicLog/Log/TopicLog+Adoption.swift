@@ -23,14 +23,15 @@ extension TopicLog {
     }
   }
 
-  /// The ledgers that a topic's record names, in the order of the log, and those that it is about to delete; nil: there is no
+  /// The ledgers that a topic's record names, in the order of the log, and its other ledgers (side ledgers and
+  /// those about to be deleted); nil: there is no
   /// such topic.
   public static func ledgers(
     of name: String, in metadata: any MetadataStore
   ) async throws -> (log: [Int64], condemned: [Int64])? {
     guard let present = try await metadata.get(TopicKeys(name: name).topic) else { return nil }
-    let record = try decode(present, name)
-    return (record.ledgers.map(\.ledgerID), record.condemnedLedgers)
+    let record = try TopicRecord(present, of: name)
+    return (record.ledgers.map(\.ledgerID), record.condemnedLedgers + record.sideLedgers)
   }
 
   /// Whether a topic has a durable cursor of that name.
@@ -73,7 +74,7 @@ extension TopicLog {
     let key = TopicKeys(name: name).topic
     while true {
       let present = try await metadata.get(key)
-      var record = try present.map { try decode($0, name) } ?? TopicRecord.with { $0.createdAtMs = nowMs }
+      var record = try present.map { try TopicRecord($0, of: name) } ?? TopicRecord.with { $0.createdAtMs = nowMs }
       guard !record.deleting else { throw TopicLogError.deleted(topic: name) }
       let known = Set(record.ledgers.map(\.ledgerID))
       record.ledgers += ledgers.filter { !known.contains($0.ledgerID) }.map { ledger in
@@ -92,19 +93,11 @@ extension TopicLog {
       record.owner = Chance.number(in: 1 ... .max)
       do {
         try await metadata.put(
-          key, try record.serializedBytes(), expected: present.map { .exactly($0.version) } ?? .absent)
+          key, try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
         return
       } catch MetadataError.versionMismatch {
         try Task.checkCancellation()
       }
-    }
-  }
-
-  private static func decode(_ record: MetadataRecord, _ name: String) throws -> TopicRecord {
-    do {
-      return try TopicRecord(serializedBytes: record.value)
-    } catch {
-      throw TopicLogError.metadata(topic: name, reason: "the record at \(record.key) is damaged: \(error)")
     }
   }
 }

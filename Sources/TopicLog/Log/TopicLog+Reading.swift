@@ -17,42 +17,7 @@ extension TopicLog {
     from: Position, maxEntries: Int, maxBytes: Int, readAhead: Bool,
     completion: @escaping (Result<LogEntries, TopicLogError>) -> Void
   ) {
-    eventLoop.assertInEventLoop()
-    if let endReason {
-      return later { completion(.failure(endReason)) }
-    }
-    guard let start = chain.first(atOrAfter: from), let segment = chain.segment(start.ledgerID) else {
-      return later { completion(.success([])) }
-    }
-    let cached = cache.read(from: start, maxEntries: maxEntries, maxBytes: maxBytes)
-    if !cached.isEmpty {
-      cacheHits += 1
-      activity.read(cached, isCached: true, now: .now())
-      return later { completion(.success(cached)) }
-    }
-    cacheMisses += 1
-    coldReads.read(
-      from: start, entries: segment.entries, maxEntries: max(1, maxEntries), maxBytes: max(0, maxBytes),
-      readAhead: readAhead
-    ) { result in
-      switch result {
-      case .success(let entries):
-        self.activity.read(entries, isCached: false, now: .now())
-        self.later { completion(.success(entries)) }
-      case .failure(let error):
-        if self.chain.contains(start) {
-          self.later { completion(.failure(.readFailed(topic: self.name, reason: "\(error)"))) }
-        } else {
-          // Trimmed meanwhile: go on with what is left.
-          self.read(
-            from: start, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: readAhead, completion: completion)
-        }
-      }
-    }
-  }
-
-  private func later(_ call: @escaping () -> Void) {
-    eventLoop.assumeIsolated().execute(call)
+    reader.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: readAhead, completion: completion)
   }
 
   /// Reads one entry that exists.
@@ -71,8 +36,8 @@ extension TopicLog {
     try await eventLoop.run {
       try requireOpen()
       // Indexes count from the first entry: it must stay.
-      trimHolds += 1
-      defer { trimHolds -= 1 }
+      trimmer.hold()
+      defer { trimmer.release() }
       var low: Int64 = 0
       var high = chain.totalEntries
       let end = high
@@ -87,37 +52,5 @@ extension TopicLog {
     }
   }
 
-  // MARK: The cache
-
-  func scheduleEviction() {
-    guard !isEvictionScheduled else { return }
-    isEvictionScheduled = true
-    let interval = max(TimeAmount.milliseconds(20), TimeAmount(configuration.cacheEvictionTime / 4))
-    eventLoop.scheduleTask(in: interval) { [weak self] in self?.evict() }
-  }
-
-  private func evict() {
-    isEvictionScheduled = false
-    let now = NIODeadline.now()
-    let deadline = now - TimeAmount(configuration.cacheEvictionTime)
-    var freed = cache.evict(olderThan: deadline)
-    freed += cache.evict(before: slowestReader())
-    cacheBudget.release(freed)
-    coldReads.evict(unusedSince: deadline)
-    if !cache.isEmpty || coldReads.holdsEntries { scheduleEviction() }
-  }
-
-  /// Every active cursor is at or behind this position.
-  private func slowestReader() -> Position {
-    var slowest = Position.latest
-    for cursor in cursors.values where cursor.isActive {
-      slowest = min(slowest, max(cursor.readPosition, cursor.markDelete))
-    }
-    return slowest
-  }
-
-  func dropCaches() {
-    cacheBudget.release(cache.evictAll())
-    coldReads.close()
-  }
+  func dropCaches() { reader.dropCaches() }
 }

@@ -2,16 +2,19 @@ extension TopicLog {
   /// What Pulsar's `internalStats` shows.
   public var internalStats: TopicLogStats {
     eventLoop.assertInEventLoop()
-    let current = writer.flatMap { chain.segment($0.id) }
+    let current = roller.currentLedger.flatMap { chain.segment($0) }
     return TopicLogStats(
-      entriesAddedCounter: entriesAdded, numberOfEntries: chain.totalEntries, totalSize: chain.totalSize,
+      entriesAddedCounter: roller.entriesAdded, numberOfEntries: chain.totalEntries, totalSize: chain.totalSize,
       currentLedgerEntries: current?.entries ?? 0, currentLedgerSize: current?.size ?? 0,
-      lastLedgerCreatedTimestampMs: lastLedgerCreatedMs, lastLedgerCreationFailureTimestampMs: lastLedgerFailureMs,
-      pendingAddEntriesCount: pipeline.queued, lastConfirmedEntry: chain.lastConfirmed, state: stateName,
+      lastLedgerCreatedTimestampMs: roller.lastLedgerCreatedMs,
+      lastLedgerCreationFailureTimestampMs: roller.lastLedgerFailureMs,
+      pendingAddEntriesCount: roller.queued, lastConfirmedEntry: chain.lastConfirmed, state: stateName,
       ledgers: chain.segments.map {
-        .init(ledgerID: $0.ledgerID, entries: $0.entries, size: $0.size, closedAtMs: $0.closedAtMs)
-      }, cursors: cursors.mapValues(\.stats), properties: properties, cachedBytes: cache.bytes + coldReads.bytes,
-      cacheHits: cacheHits, cacheMisses: cacheMisses)
+        .init(
+          ledgerID: $0.ledgerID, entries: $0.entries, size: $0.size, closedAtMs: $0.closedAtMs,
+          isOffloaded: $0.location.isOffloaded, isOnBookies: $0.location.isOnBookies)
+      }, cursors: cursors.mapValues(\.stats), properties: properties, cachedBytes: reader.cachedBytes,
+      cacheHits: reader.cacheHits, cacheMisses: reader.cacheMisses)
   }
 
   private var stateName: String {
@@ -20,8 +23,8 @@ extension TopicLog {
     case .some: return "Closed"
     case nil: break
     }
-    if terminatedAt != nil { return "Terminated" }
-    switch pipeline.phase {
+    if record.terminatedAt != nil { return "Terminated" }
+    switch roller.phase {
     case .idle: return "ClosedLedger"
     case .opening: return "CreatingLedger"
     case .writing: return "LedgerOpened"

@@ -2,7 +2,6 @@ import Bytes
 import EventLoops
 import Ledgers
 import MetadataStore
-import Queues
 import Telemetry
 
 /// A topic's log: a chain of ledgers that is appended to at one end and trimmed at the other.
@@ -18,29 +17,6 @@ public final class TopicLog: @unchecked Sendable {
 
   /// Hears what became of the entries of a run with these indices: where the first of them is, or why none of them is confirmed.
   public typealias RunCompletion = (Range<Int>, Result<Position, TopicLogError>) -> Void
-
-  struct PendingAppend {
-    /// What is not confirmed of the run.
-    var rest: EntryRun
-    var confirmed = 0
-    let completion: RunCompletion
-  }
-
-  /// The ledger that is made ready before the current one is full.
-  enum Prepared {
-    case none
-    /// Created, and on its way into the topic's record.
-    case listing(SegmentWriter)
-    /// In the topic's record: entries in it count.
-    case ready(SegmentWriter)
-
-    var writer: SegmentWriter? {
-      switch self {
-      case .none: nil
-      case .listing(let writer), .ready(let writer): writer
-      }
-    }
-  }
 
   /// The topic's name, as given to `open`.
   public let name: String
@@ -61,80 +37,30 @@ public final class TopicLog: @unchecked Sendable {
   let cacheBudget: EntryCacheBudget
   package let logger: Logger
   var keys: TopicKeys { TopicKeys(name: name) }
-  let openedAtMs: Int64
+  let archives: (any LedgerArchives)?
 
-  // Ownership and the topic's record.
-  let owner: UInt64
-  var epoch: Int64 = 0
-  var recordVersion: MetadataVersion?
-  var createdAtMs: Int64 = 0
-  @Rare var terminatedAt: Position?
-  var isDeleting = false
-  /// Properties of the topic's record.
-  public internal(set) var properties: [String: String] = [:]
-  /// Ledgers that left the log and still have to be deleted.
-  var condemned: Set<Int64> = []
-  lazy var recordRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.putRecord() }
-
-  // Appending.
-  var chain = LedgerChain()
-  var pipeline: AppendPipeline
-  var pending: Deque<PendingAppend> = []
-  var writer: SegmentWriter?
-  var writerOpenedAt = NIODeadline.now()
-  /// Results of an earlier writer are told by its number.
-  var writerGeneration: UInt64 = 0
-  var writerCallback: ((Result<Int64, LedgerError>) -> Void)?
-  /// Whether the writer has got no entry yet.
-  var isWriterNew = false
-  var isNotificationScheduled = false
-  var inFlightBytes: Int64 = 0
-  /// Full ledgers that are being closed.
-  var retiring: [Int64: SegmentWriter] = [:]
-  var prepared = Prepared.none
-  var preparation: Task<Void, any Error>?
-  var prepareAgainAt = NIODeadline.uptimeNanoseconds(0)
-  var drainWaiters: [CheckedContinuation<Void, Never>] = []
-  var batchTime = NIODeadline.uptimeNanoseconds(0)
-  var listeners: [(id: ListenerID, call: () -> Void)] = []
-  var nextListenerID: UInt64 = 1
-
-  // Reading.
-  var cache = TailCache()
-  lazy var coldReads = ColdReads(log: self)
-  var isEvictionScheduled = false
-  /// While positive, the log is not trimmed.
-  var trimHolds = 0
-  lazy var trimRounds = SerialRounds(on: eventLoop) { [weak self] in try await self?.trimNow() }
-
-  // Cursors.
-  /// The cursors by name, non-durable ones included.
-  public internal(set) var cursors: NameMap<TopicCursor> = [:]
-  var cursorsBeingMade: NameMap<Task<TopicCursor, any Error>> = [:]
-  var cursorsBeingDeleted: NameMap<Task<Void, any Error>> = [:]
-
-  // The end.
+  /// The ledgers and their locations. Every part reads it.
+  var chain: LedgerChain = LedgerChain()
+  var listeners: AppendListeners = AppendListeners()
   /// Why the log takes no calls any more.
   var endReason: TopicLogError?
-  var isClosing = false
-  var maintenance: RepeatedTask?
-
-  // Figures.
-  var entriesAdded: Int64 = 0
+  var isClosing: Bool = false
   /// For metrics. Whoever appends counts that in.
-  public var activity = LogActivity()
-  var cacheHits: Int64 = 0
-  var cacheMisses: Int64 = 0
-  var lastLedgerCreatedMs: Int64 = 0
-  var lastLedgerFailureMs: Int64 = 0
-  /// Why the last attempt to make a ledger failed; nil once one was made. On the loop.
-  @Rare public internal(set) var ledgerFailure: String?
-  /// What the last ledger failed with that was written to.
-  @Rare var writerFailure: String?
+  public var activity: LogActivity = LogActivity()
+  private var maintenance: RepeatedTask?
+
+  // The parts refer to the log without retaining it, so their background work goes through `spawn`.
+  private(set) lazy var record: TopicRecordStore = TopicRecordStore(log: self)
+  private(set) lazy var roller: LedgerRoller = LedgerRoller(log: self)
+  private(set) lazy var reader: LogReader = LogReader(log: self)
+  private(set) lazy var registry: CursorRegistry = CursorRegistry(log: self)
+  private(set) lazy var trimmer: LogTrimmer = LogTrimmer(log: self)
+  /// Nil until there is something to offload.
+  var offloader: LedgerOffloader?
 
   init(
     name: String, provider: any LedgerProvider, metadata: any MetadataStore, configuration: TopicLogConfiguration,
-    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger
+    cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger, archives: (any LedgerArchives)? = nil
   ) {
     self.name = name
     self.provider = provider
@@ -143,14 +69,70 @@ public final class TopicLog: @unchecked Sendable {
     self.cacheBudget = cache
     self.eventLoop = eventLoop
     self.logger = logger
-    var chance = Chance()
-    self.owner = UInt64.random(in: 1 ... .max, using: &chance)
-    self.openedAtMs = WallClock.nowMs()
-    self.pipeline = AppendPipeline(maximumFailedLedgers: configuration.ledgerReplacementAttempts)
+    self.archives = archives
   }
 
-  deinit {
-    cacheBudget.release(cache.bytes)
+  /// Properties of the topic's record.
+  public var properties: [String: String] { record.properties }
+  /// The cursors by name, non-durable ones included.
+  public var cursors: NameMap<TopicCursor> { registry.cursors }
+  /// Why the last attempt to make a ledger failed; nil once one was made. On the loop.
+  public var ledgerFailure: String? { roller.ledgerFailure }
+
+  // MARK: Appending and trimming
+
+  /// Appends the entry `header + body`; neither is copied.
+  ///
+  /// `completion` is called on the loop, in the order of the appends. When a ledger fails, what it does not hold is sent
+  /// to another one in the same order. An append that fails was either not stored (`.noWritableLedger`, `.closed`,
+  /// `.terminated`, `.deleted`), or its fate is open until the log is opened again (`.appendUndecided`, `.fenced`).
+  public func append(
+    _ header: ByteBuffer, _ body: ByteBuffer, completion: @escaping (Result<Position, TopicLogError>) -> Void
+  ) {
+    append(EntryRun(head: header, body: body)) { completion($1) }
+  }
+
+  /// The same for a run that is not empty. `completion` is called once, or part by part; each part lies in one ledger.
+  public func append(_ run: EntryRun, completion: @escaping RunCompletion) {
+    roller.append(run, completion: completion)
+  }
+
+  /// Where the last append found no ledger that it could go to: returns when the next one will, or throws why it would not.
+  public func requireLedger() async throws {
+    try await eventLoop.run { try await roller.requireLedger() }
+  }
+
+  /// Deletes the ledgers that every durable cursor has passed and that retention gives up: closed ones only, from the
+  /// front, and none that a cursor would need after a crash. Other cursors go on with what is left.
+  public func trim() async throws {
+    try await eventLoop.run {
+      try requireOpen()
+      roller.checkRollover()
+      try await trimmer.trim()
+    }
+  }
+
+  /// From the first ledger on there may be something to roll over or to trim.
+  func startMaintenance() {
+    guard maintenance == nil, endReason == nil, !isClosing else { return }
+    let interval = TimeAmount(configuration.maintenanceInterval)
+    var chance = Chance()
+    maintenance = eventLoop.scheduleRepeatedTask(
+      initialDelay: .nanoseconds(.random(in: interval.nanoseconds / 2...max(1, interval.nanoseconds), using: &chance)),
+      delay: interval
+    ) { [weak self] _ in self?.maintain() }
+  }
+
+  private func maintain() {
+    roller.checkRollover()
+    trimmer.trimSoon()
+    offloadSoon()
+  }
+
+  func stopMaintenance() {
+    maintenance?.cancel()
+    maintenance = nil
+    offloader?.cancel()
   }
 
   // MARK: Positions
@@ -188,19 +170,19 @@ public final class TopicLog: @unchecked Sendable {
   /// Whether it has ledgers that trimming will delete some day.
   public var holdsLedgers: Bool {
     eventLoop.assertInEventLoop()
-    return chain.totalEntries > 0 || !condemned.isEmpty
+    return chain.totalEntries > 0 || record.hasGarbage
   }
 
   /// Appends that are not confirmed yet.
   public var pendingAppends: Int {
     eventLoop.assertInEventLoop()
-    return pipeline.queued
+    return roller.queued
   }
 
   /// The last entry if the topic was terminated.
   public var terminatedPosition: Position? {
     eventLoop.assertInEventLoop()
-    return terminatedAt
+    return record.terminatedAt
   }
 
   /// The position that follows `position`: the next entry, or the first place at which the next append can be.
@@ -247,19 +229,24 @@ public final class TopicLog: @unchecked Sendable {
   /// The log keeps it until it is removed, or the log ends.
   public func addAppendListener(_ listener: @escaping () -> Void) -> ListenerID {
     eventLoop.assertInEventLoop()
-    let id = ListenerID(rawValue: nextListenerID)
-    nextListenerID += 1
-    if endReason == nil { listeners.append((id, listener)) }
-    return id
+    return listeners.add(endReason == nil ? listener : {})
   }
 
   /// Removes a listener.
   public func removeAppendListener(_ id: ListenerID) {
     eventLoop.assertInEventLoop()
-    listeners.removeAll { $0.id == id }
+    listeners.remove(id)
   }
 
   // MARK: Helpers
+
+  /// Runs a part's work in the background, and keeps the log alive until it ends.
+  func spawn(_ work: @escaping @Sendable () async -> Void) {
+    Task(on: eventLoop) {
+      await work()
+      withExtendedLifetime(self) {}
+    }
+  }
 
   /// Throws if the log has ended.
   func requireOpen() throws(TopicLogError) {

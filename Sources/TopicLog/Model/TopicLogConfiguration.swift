@@ -54,6 +54,9 @@ public struct TopicLogConfiguration: Equatable, Sendable {
   /// How often a log looks for ledgers that are too old to be written to, or to be kept.
   public var maintenanceInterval: Duration = .seconds(60)
 
+  /// When closed ledgers move to tiered storage.
+  package var offload: OffloadRules = OffloadRules()
+
   /// The defaults.
   public init() {}
 

@@ -12,6 +12,10 @@ public struct TopicLogStats: Sendable {
     public var size: Int64
     /// Milliseconds since 1970; 0 while it is written.
     public var closedAtMs: Int64
+    /// Whether tiered storage has a verified copy.
+    public var isOffloaded: Bool
+    /// Whether the bookies still have the ledger.
+    public var isOnBookies: Bool
   }
 
   /// A cursor of the log.

@@ -43,6 +43,7 @@ struct LedgerChain: Sendable {
     let createdAtMs: Int64
     /// 0 while the ledger is not known to be closed in its own metadata.
     var closedAtMs: Int64
+    var location: LedgerLocation = .bookies
     /// Entries and bytes before this segment, counted from an arbitrary origin that stays fixed for the chain.
     fileprivate(set) var entriesBefore: Int64 = 0
     fileprivate(set) var sizeBefore: Int64 = 0
@@ -96,6 +97,15 @@ struct LedgerChain: Sendable {
   mutating func markClosed(_ ledgerID: Int64, atMs: Int64) {
     guard let index = index(of: ledgerID) else { return }
     segments[index].closedAtMs = max(1, atMs)
+  }
+
+  /// Does nothing if the ledger has left the chain.
+  mutating func move(_ ledgerID: Int64, to location: LedgerLocation) {
+    guard let index = index(of: ledgerID) else { return }
+    precondition(
+      location.isOnBookies || segments[index].location.isOffloaded,
+      "a ledger leaves the bookies only with a verified copy")
+    segments[index].location = location
   }
 
   /// Takes a closed ledger without entries out.

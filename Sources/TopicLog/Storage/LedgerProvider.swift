@@ -55,6 +55,15 @@ class SegmentReader: @unchecked Sendable {
   ) { completion(.failure(.closed(id))) }
 
   func close() {}
+
+  /// Call it on the reader's loop.
+  final func read(from: Int64, through: Int64, maxBytes: Int) async throws -> LedgerEntries {
+    try await withCheckedThrowingContinuation { continuation in
+      read(from: from, through: through, maxBytes: maxBytes) {
+        continuation.resume(with: $0.mapError { $0 as any Error })
+      }
+    }
+  }
 }
 
 /// The region's bookies.

@@ -1,0 +1,172 @@
+import Bytes
+import EventLoops
+import Ledgers
+import MetadataStore
+import Telemetry
+
+/// Creates, recovers and deletes a log's cursors. Confined to the log's loop.
+final class CursorRegistry: @unchecked Sendable {
+  private unowned let log: TopicLog
+  private(set) var cursors: NameMap<TopicCursor> = [:]
+  private var cursorsBeingMade: NameMap<Task<TopicCursor, any Error>> = [:]
+  private var cursorsBeingDeleted: NameMap<Task<Void, any Error>> = [:]
+
+  init(log: TopicLog) { self.log = log }
+
+  /// Stops and forgets every cursor. Nothing more is saved.
+  func end() {
+    for cursor in cursors.values { cursor.stop() }
+    cursors = [:]
+  }
+
+  /// - Parameter replication: saved with a cursor that is created.
+  func openCursor(
+    _ name: String, initial: InitialPosition, properties: [String: Int64], replication: CursorReplication?
+  ) async throws -> TopicCursor {
+    try await log.eventLoop.run {
+      try log.requireOpen()
+      // One that is going is no cursor to work with: it would save nothing. If it stays after all, it is good again.
+      while let deletion = cursorsBeingDeleted[name] {
+        _ = await deletion.result
+        try log.requireOpen()
+      }
+      // One that lives in memory only does not keep what a durable one promises: the name becomes the durable one's.
+      if let cursor = cursors[name], cursor.isDurable { return cursor }
+      if let task = cursorsBeingMade[name] { return try await task.value }
+      let task = Task(on: log.eventLoop) { [log] in
+        defer { withExtendedLifetime(log) {} }
+        defer { self.cursorsBeingMade.removeValue(forKey: name) }
+        var state = CursorState(initial, properties: properties, in: self.log.chain)
+        state.setReplication(replication)
+        let cursor = self.makeDurableCursor(name, state: state, record: nil)
+        try await cursor.create()
+        try self.log.requireOpen()
+        self.cursors[name] = cursor
+        return cursor
+      }
+      cursorsBeingMade[name] = task
+      return try await task.value
+    }
+  }
+
+  private func makeDurableCursor(
+    _ name: String, state: CursorState, record: (version: MetadataVersion, ledger: Int64?, createdAtMs: Int64)?
+  ) -> TopicCursor {
+    let store = CursorStore(
+      cursor: name, log: log, version: record?.version, ledger: record?.ledger,
+      createdAtMs: record?.createdAtMs ?? WallClock.nowMs())
+    return TopicCursor(name: name, log: log, state: state, store: store)
+  }
+
+  func makeNonDurableCursor(name: String, start: InitialPosition) -> TopicCursor {
+    log.eventLoop.assertInEventLoop()
+    let cursor = TopicCursor(name: name, log: log, state: CursorState(start, in: log.chain), store: nil)
+    if log.endReason == nil, cursors[name]?.isDurable != true { cursors[name] = cursor }
+    return cursor
+  }
+
+  func deleteCursor(_ name: String) async throws {
+    try await log.eventLoop.run {
+      try log.requireOpen()
+      guard let cursor = cursors[name] else { throw TopicLogError.noSuchCursor(topic: log.name, cursor: name) }
+      try await delete(cursor)
+    }
+  }
+
+  func deleteCursor(_ cursor: TopicCursor) async throws {
+    try await log.eventLoop.run {
+      try log.requireOpen()
+      guard cursors[cursor.name] === cursor || !cursor.isDurable else {
+        throw TopicLogError.noSuchCursor(topic: log.name, cursor: cursor.name)
+      }
+      try await delete(cursor)
+    }
+  }
+
+  private func delete(_ cursor: TopicCursor) async throws {
+    guard cursor.isDurable else { return dropCursor(cursor) }
+    let name = cursor.name
+    if let deletion = cursorsBeingDeleted[name] { return try await deletion.value }
+    let deletion = Task(on: log.eventLoop) { [log] in
+      defer { withExtendedLifetime(log) {} }
+      defer { self.cursorsBeingDeleted[name] = nil }
+      try await cursor.delete()
+      if self.cursors[name] === cursor { self.cursors[name] = nil }
+    }
+    cursorsBeingDeleted[name] = deletion
+    try await deletion.value
+    log.trimmer.trimSoon()
+  }
+
+  func dropCursor(_ cursor: TopicCursor) {
+    log.eventLoop.assertInEventLoop()
+    guard !cursor.isDurable, cursors[cursor.name] === cursor else { return }
+    cursors[cursor.name] = nil
+    log.trimmer.trimSoon()
+  }
+
+  /// The cursor that a metadata record describes; nil if the key is not a cursor's.
+  private func recoverCursor(_ record: MetadataRecord) async throws -> TopicCursor? {
+    guard let name = log.keys.cursorName(record.key) else { return nil }
+    let saved: CursorRecord
+    do {
+      saved = try CursorRecord(serializedBytes: record.value)
+    } catch {
+      throw TopicLogError.cursor(topic: log.name, cursor: name, reason: "the cursor's record is damaged: \(error)")
+    }
+    var snapshot = saved.snapshot
+    if saved.hasCursorLedgerID, let newest = try await newestSnapshot(saved.cursorLedgerID, cursor: name) {
+      snapshot = newest
+    }
+    return makeDurableCursor(
+      name, state: CursorState(snapshot, in: log.chain),
+      record: (record.version, saved.hasCursorLedgerID ? saved.cursorLedgerID : nil, saved.createdAtMs))
+  }
+
+  /// The last snapshot in a cursor ledger. Nil if the ledger is lost: then the older state in the metadata store holds,
+  /// and what was acknowledged since is delivered again. Throws if bookies are only out of reach at the moment.
+  private func newestSnapshot(_ ledger: Int64, cursor: String) async throws -> CursorSnapshot? {
+    var lastError: (any Error)?
+    for attempt in 0..<3 {
+      do {
+        try await log.backoff(attempt)
+        let reader = try await log.provider.recover(ledger, on: log.eventLoop)
+        defer { reader.close() }
+        guard reader.lastEntry >= 0 else { return nil }
+        let entries = try await reader.read(from: reader.lastEntry, through: reader.lastEntry, maxBytes: .max)
+        guard let entry = entries.first else { return nil }
+        return try CursorSnapshot(serializedBytes: Array(entry.payload.readableBytesView))
+      } catch LedgerError.noSuchLedger, LedgerError.noSuchEntry {
+        log.logger.error(
+          "cursor ledger was lost; falling back to the last position saved in the metadata store",
+          metadata: ["topic": "\(log.name)", "cursor": "\(cursor)", "ledger": "\(ledger)"])
+        return nil
+      } catch {
+        lastError = error
+      }
+    }
+    throw TopicLogError.cursor(
+      topic: log.name, cursor: cursor, reason: lastError.map { "\($0)" } ?? "the cursor's ledger cannot be read")
+  }
+
+  func recoverCursors() async throws {
+    let records = try await log.metadata.list(prefix: log.keys.cursorPrefix)
+    try await withThrowingTaskGroup(of: TopicCursor?.self) { group in
+      for record in records {
+        group.addTask { try await self.recoverCursor(record) }
+      }
+      for try await cursor in group {
+        if let cursor { cursors[cursor.name] = cursor }
+      }
+    }
+  }
+
+  func saveCursors() async throws {
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for cursor in cursors.values {
+        group.addTask { try await cursor.saveFinally() }
+      }
+      try await group.waitForAll()
+    }
+  }
+}

@@ -1,0 +1,163 @@
+import EventLoops
+import Ledgers
+import Telemetry
+
+/// Moves a log's closed ledgers to tiered storage, one at a time. Confined to the log's loop.
+///
+/// Each ``LedgerLocation`` is saved in the topic's record before anything depends on it, so the next owner continues after
+/// a crash at any step.
+final class LedgerOffloader: @unchecked Sendable {
+  private static let sourceBytes: Int = 1 << 20
+
+  private unowned let log: TopicLog
+  private var round: Task<Void, Never>?
+  /// Ledgers with a lower id were requested by an operator.
+  private var requested: Int64 = -1
+  private(set) var status: OffloadStatus = .notRun
+
+  init(log: TopicLog) { self.log = log }
+
+  func request(before ledgerID: Int64) {
+    requested = max(requested, ledgerID)
+    status = .running
+    start()
+  }
+
+  /// Starts a round unless one is running, and returns it.
+  @discardableResult
+  func start() -> Task<Void, Never> {
+    let task: Task<Void, Never> = round ?? Task(on: log.eventLoop) { [log] in await log.offloader?.run() }
+    round = task
+    return task
+  }
+
+  func cancel() { round?.cancel() }
+
+  private func run() async {
+    defer { round = nil }
+    do {
+      repeat {
+        try await releaseFromBookies()
+        guard let segment = next else { break }
+        status = .running
+        try await offload(segment)
+      } while true
+      if status == .running { status = .succeeded }
+    } catch {
+      status = .failed("\(error)")
+      guard log.endReason == nil, !log.isClosing else { return }
+      log.logger.warning(
+        "failed to offload ledgers; retrying later", metadata: ["topic": "\(log.name)", "error": "\(error)"])
+    }
+  }
+
+  private var next: LedgerChain.Segment? {
+    log.chain.nextToOffload(log.configuration.offload, requested: requested, nowMs: WallClock.nowMs())
+  }
+
+  private func offload(_ segment: LedgerChain.Segment) async throws {
+    guard let archives = log.archives else {
+      throw TopicLogError.metadata(topic: log.name, reason: "this broker has no tiered storage")
+    }
+    let id: Int64 = segment.ledgerID
+    let archive: any LedgerArchive = try await archives.destination(of: log.name)
+    try log.requireOpen()
+    guard log.chain.segment(id) != nil else { return }
+    var copy: LedgerLocation.Copy = .init(store: archive.store, token: Chance.number(in: 1 ... .max))
+    if let begun = segment.location.copy, begun.store == copy.store {
+      copy = begun
+    } else if let abandoned = segment.archived(in: log.name) {
+      log.record.condemn(abandoned)
+    }
+    log.chain.move(id, to: .uploading(copy))
+    guard let ledger = log.chain.segment(id)?.archived(in: log.name) else { return }
+    try await log.record.save()
+    do {
+      try await upload(ledger, to: archive)
+    } catch {
+      guard log.chain.segment(id) == nil else { throw error }
+    }
+    try log.requireOpen()
+    if log.chain.segment(id) == nil {
+      // It was trimmed meanwhile, and the upload may have finished after the copy was deleted.
+      log.record.condemn(ledger)
+    } else {
+      log.chain.move(id, to: .both(copy, verifiedAtMs: WallClock.nowMs()))
+      try await log.record.save()
+    }
+    try await log.record.releaseCondemnedCopies()
+  }
+
+  private func upload(_ ledger: ArchivedLedger, to archive: any LedgerArchive) async throws {
+    let loop: any EventLoop = log.eventLoop
+    let reader: SegmentReader = try await log.provider.open(ledger.ledgerID, on: loop)
+    defer { reader.close() }
+    guard reader.lastEntry + 1 == ledger.entries else {
+      throw TopicLogError.readFailed(
+        topic: log.name,
+        reason: "ledger \(ledger.ledgerID) has \(reader.lastEntry + 1) entries instead of \(ledger.entries)")
+    }
+    try await archive.upload(ledger) { first in
+      try await loop.run { try await reader.read(from: first, through: reader.lastEntry, maxBytes: Self.sourceBytes) }
+    }
+  }
+
+  private func releaseFromBookies() async throws {
+    try log.requireOpen()
+    guard !log.releasableLedgers.isEmpty else { return }
+    // The verified copies must be in the saved record before any ledger is condemned.
+    try await log.record.save()
+    try log.requireOpen()
+    let segments: [LedgerChain.Segment] = log.releasableLedgers
+    for segment in segments {
+      guard let copy = segment.location.copy else { continue }
+      log.chain.move(segment.ledgerID, to: .archive(copy))
+      log.record.condemn(segment.ledgerID)
+    }
+    log.reader.coldReads.forget(segments.map(\.ledgerID))
+    try await log.record.save()
+    await log.trimmer.deleteCondemned()
+  }
+}
+
+/// Call these members on the log's loop, unless they are `async`.
+extension TopicLog {
+  package var offloadStatus: OffloadStatus { offloader?.status ?? .notRun }
+
+  /// Bytes of payload that have a verified copy in tiered storage.
+  package var offloadedSize: Int64 { chain.offloadedSize }
+
+  /// Starts to offload the closed ledgers that end before `position`. Returns the first position that stays.
+  package func startOffload(before position: Position) throws -> Position {
+    try requireOpen()
+    let kept: LedgerChain.Segment? = chain.segments.first { $0.closedAtMs == 0 || $0.lastPosition >= position }
+    makeOffloader().request(before: kept?.ledgerID ?? chain.lastConfirmed.ledgerID + 1)
+    return kept.map { Position(ledgerID: $0.ledgerID, entryID: 0) } ?? chain.next(after: chain.lastConfirmed)
+  }
+
+  /// Starts whatever the rules make due, in the background.
+  package func offloadSoon() {
+    guard archives != nil, endReason == nil, !isClosing else { return }
+    let next: LedgerChain.Segment? = chain.nextToOffload(configuration.offload, requested: -1, nowMs: WallClock.nowMs())
+    if next != nil || !releasableLedgers.isEmpty { makeOffloader().start() }
+  }
+
+  /// Does whatever the rules make due. ``offloadStatus`` has the result.
+  package func offloadDue() async {
+    await eventLoop.perform { [self] () -> Task<Void, Never>? in
+      offloadSoon()
+      return offloader?.start()
+    }?.value
+  }
+
+  fileprivate var releasableLedgers: [LedgerChain.Segment] {
+    let replayed: Position = configuration.offload.replayCursor.flatMap { cursors[$0]?.safeMarkDelete } ?? .latest
+    return chain.releasable(configuration.offload, replayed: replayed, nowMs: WallClock.nowMs())
+  }
+
+  private func makeOffloader() -> LedgerOffloader {
+    let made: LedgerOffloader = offloader ?? LedgerOffloader(log: self)
+    offloader = made
+    return made
+  }
+}

@@ -1,0 +1,218 @@
+import Bytes
+import EventLoops
+import MetadataStore
+
+/// A log's record in the metadata store. Claiming the record makes a broker the log's owner, and every later write is a
+/// compare-and-set, so a former owner changes nothing. Confined to the log's loop.
+final class TopicRecordStore: @unchecked Sendable {
+  private unowned let log: TopicLog
+  private let owner: UInt64 = Chance.number(in: 1 ... .max)
+  private(set) var epoch: Int64 = 0
+  private var recordVersion: MetadataVersion?
+  private var createdAtMs: Int64 = 0
+  private var isDeleting: Bool = false
+  private(set) var properties: [String: String] = [:]
+  /// Ledgers that left the log and still have to be deleted from the bookies.
+  private(set) var condemned: Set<Int64> = []
+  private var condemnedCopies: [ArchivedLedgerRecord] = []
+  @Rare var terminatedAt: Position?
+  var sideLedgers: [Int64] = []
+  private lazy var rounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
+    try await log?.record.putRecord()
+  }
+
+  init(log: TopicLog) { self.log = log }
+
+  var hasGarbage: Bool { !condemned.isEmpty || !condemnedCopies.isEmpty }
+
+  func condemn(_ id: Int64) { condemned.insert(id) }
+  func deleted(_ id: Int64) { condemned.remove(id) }
+
+  /// Condemns a ledger wherever it is stored.
+  func condemn(_ segment: LedgerChain.Segment) {
+    if segment.location.isOnBookies { condemn(segment.ledgerID) }
+    if let copy = segment.archived(in: log.name) { condemn(copy) }
+  }
+
+  func condemn(_ copy: ArchivedLedger) { condemnedCopies.append(ArchivedLedgerRecord(copy)) }
+
+  /// Hands the copies of trimmed ledgers to ``OffloadGarbage``, once the saved record is known not to need them.
+  func releaseCondemnedCopies() async throws {
+    let copies: [ArchivedLedgerRecord] = condemnedCopies
+    guard !copies.isEmpty else { return }
+    try await save()
+    try await release(copies.map(\.ledger))
+    condemnedCopies.removeAll { copy in copies.contains { $0.token == copy.token } }
+  }
+
+  private func release(_ copies: [ArchivedLedger]) async throws {
+    guard !copies.isEmpty else { return }
+    let garbage: OffloadGarbage = OffloadGarbage(metadata: log.metadata, archives: log.archives)
+    for copy in copies { try await garbage.add(copy) }
+    // In the background: an unavailable store must not delay trimming or a deletion.
+    Task(on: log.eventLoop) { [logger = log.logger] in
+      await logger.attempt("delete offloaded ledgers") { for copy in copies { try await garbage.delete(copy) } }
+    }
+  }
+
+  /// Saves the record as it is now.
+  func save() async throws { try await rounds.request() }
+
+  /// Marks the record as being deleted, then deletes everything that it lists.
+  func delete() async throws {
+    isDeleting = true
+    try await save()
+    try await finishDeletion(makeRecord(), version: recordVersion)
+  }
+
+  /// Deletes a log that was not claimed. Its owner, if there is one, loses it.
+  func remove() async throws {
+    while let present = try await log.metadata.get(log.keys.topic) {
+      var record = try decode(present)
+      record.deleting = true
+      record.epoch += 1
+      record.owner = owner
+      do {
+        let version = try await log.metadata.put(
+          log.keys.topic, try record.encoded(), expected: .exactly(present.version))
+        return try await finishDeletion(record, version: version)
+      } catch MetadataError.versionMismatch {
+        // Somebody wrote in between: the next look sees what.
+      }
+    }
+  }
+
+  /// Makes this the topic's owner and returns the record as the owner before left it.
+  func claim(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws -> TopicRecord {
+    for attempt in 0..<10 {
+      try await log.backoff(min(attempt, 3))
+      let present = attempt == 0 && known != nil ? known : try await log.metadata.get(log.keys.topic)
+      try await confirmRight()
+      var record = try present.map { try decode($0) } ?? TopicRecord.with { $0.createdAtMs = WallClock.nowMs() }
+      if record.deleting {
+        // Nothing is deleted on the word of a record that was read a while ago.
+        if attempt == 0, known != nil { continue }
+        try await finishDeletion(record, version: present?.version)
+        continue
+      }
+      record.epoch += 1
+      record.owner = owner
+      do {
+        recordVersion = try await log.metadata.put(
+          log.keys.topic, try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
+      } catch MetadataError.versionMismatch {
+        guard let now = try await log.metadata.get(log.keys.topic), try decode(now).owner == owner else { continue }
+        // Our own claim, whose answer was lost.
+        recordVersion = now.version
+      } catch MetadataError.storage {
+        guard let now = try await log.metadata.get(log.keys.topic), try decode(now).owner == owner else { continue }
+        recordVersion = now.version
+      }
+      epoch = record.epoch
+      createdAtMs = record.createdAtMs
+      properties = record.properties
+      condemned = Set(record.condemnedLedgers)
+      condemnedCopies = record.condemnedCopies
+      sideLedgers = record.sideLedgers
+      if record.hasTerminatedAt {
+        terminatedAt = record.terminatedAt.position
+        log.roller.refuse(.terminated(topic: log.name))
+      }
+      return record
+    }
+    throw TopicLogError.fenced(topic: log.name)
+  }
+
+  private func decode(_ stored: MetadataRecord) throws -> TopicRecord { try TopicRecord(stored, of: log.name) }
+
+  /// Whether the topic is still ours; ends the log if it is not.
+  func confirmOwnership() async throws -> Bool {
+    guard let present = try await log.metadata.get(log.keys.topic) else {
+      log.fail(.deleted(topic: log.name))
+      return false
+    }
+    guard try decode(present).owner == owner else {
+      log.fail(.fenced(topic: log.name))
+      return false
+    }
+    return true
+  }
+
+  private func makeRecord() -> TopicRecord {
+    var record = TopicRecord()
+    record.ledgers = log.chain.segments.map { segment in
+      .with {
+        $0.ledgerID = segment.ledgerID
+        $0.createdAtMs = segment.createdAtMs
+        $0.closedAtMs = segment.closedAtMs
+        // What an open ledger holds is known when it is closed.
+        $0.entries = segment.closedAtMs > 0 ? segment.entries : 0
+        $0.size = segment.closedAtMs > 0 ? segment.size : 0
+      }
+    }
+    record.setLocations(log.chain.segments.map(\.location))
+    if let next = log.roller.preparedLedger {
+      record.ledgers.append(
+        .with {
+          $0.ledgerID = next
+          $0.createdAtMs = WallClock.nowMs()
+        })
+    }
+    record.epoch = epoch
+    record.owner = owner
+    record.createdAtMs = createdAtMs
+    record.properties = properties
+    record.condemnedLedgers = condemned.sorted()
+    record.condemnedCopies = condemnedCopies
+    record.sideLedgers = sideLedgers
+    record.deleting = isDeleting
+    if let terminatedAt { record.terminatedAt = PositionRecord(terminatedAt) }
+    if log.chain.trimmedThrough > .earliest { record.trimmedThrough = PositionRecord(log.chain.trimmedThrough) }
+    return record
+  }
+
+  /// One compare-and-set of the record, repeated while its outcome is unknown.
+  private func putRecord() async throws {
+    var lastError: (any Error)?
+    for attempt in 0..<5 {
+      do {
+        try await log.backoff(attempt)
+        guard epoch > 0, let version = recordVersion else { throw TopicLogError.closed(topic: log.name) }
+        if case .fenced? = log.endReason { throw TopicLogError.fenced(topic: log.name) }
+        recordVersion = try await log.metadata.put(
+          log.keys.topic, try makeRecord().encoded(), expected: .exactly(version))
+        return
+      } catch MetadataError.versionMismatch {
+        // Either another owner, or an earlier write of ours whose answer was lost.
+        guard let present = try await log.metadata.get(log.keys.topic), try decode(present).owner == owner else {
+          log.fail(.fenced(topic: log.name))
+          throw TopicLogError.fenced(topic: log.name)
+        }
+        recordVersion = present.version
+      } catch let error as MetadataError {
+        lastError = error
+      }
+    }
+    throw TopicLogError.metadata(
+      topic: log.name,
+      reason: lastError.map { "\($0)" } ?? "its metadata record was repeatedly modified by another writer")
+  }
+
+  /// Deletes everything that a record marked as being deleted names, and then the record.
+  private func finishDeletion(_ record: TopicRecord, version: MetadataVersion?) async throws {
+    for record in try await log.metadata.list(prefix: log.keys.cursorPrefix) {
+      if let cursor = try? CursorRecord(serializedBytes: record.value), cursor.hasCursorLedgerID {
+        try await log.provider.delete(cursor.cursorLedgerID)
+      }
+      try await log.metadata.delete(record.key)
+    }
+    let ledgers: [Int64] = record.ledgers.map(\.ledgerID) + record.condemnedLedgers + record.sideLedgers
+    for id in ledgers { try await log.provider.delete(id) }
+    try await release(try record.archivedLedgers(of: log.name))
+    do {
+      try await log.metadata.delete(log.keys.topic, expected: version.map { .exactly($0) } ?? .any)
+    } catch MetadataError.versionMismatch, MetadataError.notFound {
+      throw TopicLogError.fenced(topic: log.name)
+    }
+  }
+}

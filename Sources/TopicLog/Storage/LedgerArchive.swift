@@ -1,0 +1,62 @@
+import Ledgers
+
+/// Identifies the copy of a closed ledger in tiered storage.
+package struct ArchivedLedger: Hashable, Sendable {
+  /// The log's name, as given to `TopicLog.open`.
+  package var topic: String
+  package var ledgerID: Int64
+  package var entries: Int64
+  /// Bytes of payload.
+  package var size: Int64
+  /// A random number that is recorded before the upload starts. A later owner resumes with the same token.
+  package var token: UInt64
+  /// The ``LedgerArchive/store`` that holds the copy.
+  package var store: String
+
+  package init(topic: String, ledgerID: Int64, entries: Int64, size: Int64, token: UInt64, store: String) {
+    (self.topic, self.ledgerID, self.entries, self.size) = (topic, ledgerID, entries, size)
+    (self.token, self.store) = (token, store)
+  }
+}
+
+/// One place in tiered storage. Its members can be called from any loop.
+package protocol LedgerArchive: Sendable {
+  /// Says where the place is, without secrets. It is saved in topic records, and must suffice to find the place again.
+  var store: String { get }
+
+  /// Starts or resumes an upload, and returns once the stored copy is verified. Stops when its task is cancelled.
+  /// - Parameter source: returns one or more entries of the ledger, from the given entry on.
+  func upload(_ ledger: ArchivedLedger, from source: @escaping @Sendable (Int64) async throws -> LedgerEntries)
+    async throws
+
+  /// Returns consecutive entries from `first` on: at least one, and no more than the limits allow beyond that one.
+  func read(_ ledger: ArchivedLedger, from first: Int64, maxEntries: Int, maxBytes: Int) async throws -> LedgerEntries
+
+  /// Deletes the copy and its unfinished uploads. Succeeds if there are none.
+  func delete(_ ledger: ArchivedLedger) async throws
+}
+
+/// Finds the archives of a broker's topics. Errors are shown to operators.
+package protocol LedgerArchives: Sendable {
+  /// Where the log's ledgers are offloaded to now. Throws if no complete offload policy applies.
+  func destination(of topic: String) async throws -> any LedgerArchive
+  /// The archive that holds a copy, even if the policy has changed or the topic is gone.
+  func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive
+}
+
+extension ArchivedLedger {
+  /// Every failure is `dataUnavailable`: a missing object must never look like a ledger that does not exist.
+  func read(from first: Int64, maxEntries: Int, maxBytes: Int, in archives: (any LedgerArchives)?) async -> Result<
+    LedgerEntries, LedgerError
+  > {
+    guard let archives else {
+      return .failure(.dataUnavailable("ledger \(ledgerID) is offloaded, but this broker has no tiered storage"))
+    }
+    do {
+      let archive: any LedgerArchive = try await archives.archive(holding: self)
+      return .success(try await archive.read(self, from: first, maxEntries: maxEntries, maxBytes: maxBytes))
+    } catch {
+      return .failure(.dataUnavailable("failed to read offloaded ledger \(ledgerID): \(error)"))
+    }
+  }
+}
