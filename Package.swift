@@ -91,6 +91,7 @@ let targets: [Target] = [
   floor("BookieWire", ["Checksums"] + ground),
 
   // Floor 5
+  floor("ObjectStore", ["COpenSSL", "Credentials", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, cold),
   floor("Catalog", ["AdminAPI", "Inputs", "JSONCoding", "MetadataStore"] + ground, cold),
   floor("Bookie", ["CLinux", "BookieWire", "Checksums", "MetadataStore", "Transport", "RocksDB"] + ground),
   floor(
