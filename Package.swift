@@ -214,7 +214,7 @@ let targets: [Target] = [
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
-  tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore"] + ground),
+  tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore", "Protobuf"] + ground),
   tests(
     "Broker",
     [

@@ -109,10 +109,10 @@ final class ColdReads {
 
   /// The copy to read; nil to read from the bookies. The retry of a ledger that is in both places tries the other one.
   private func offloadedCopy(of id: Int64, isRetry: Bool) -> ArchivedLedger? {
-    guard let segment = log.chain.segment(id), segment.location.isOffloaded,
-      !segment.location.isOnBookies || log.configuration.offload.prefersBookies == isRetry
-    else { return nil }
-    return segment.archived(in: log.name)
+    guard let segment = log.chain.segment(id), segment.location.isOffloaded else { return nil }
+    // Loading the topic must not wait for tiered storage.
+    let prefersBookies: Bool = log.configuration.offload.prefersBookies || segment.lastPosition > log.replayedThrough
+    return !segment.location.isOnBookies || prefersBookies == isRetry ? segment.archived(in: log.name) : nil
   }
 
   private func fetched(_ start: Position, _ result: Result<LogEntries, LedgerError>) {

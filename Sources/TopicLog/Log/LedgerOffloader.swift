@@ -150,9 +150,13 @@ extension TopicLog {
     }?.value
   }
 
+  /// The next load of the topic reads no entry up to here.
+  var replayedThrough: Position {
+    configuration.offload.replayCursor.flatMap { cursors[$0]?.safeMarkDelete } ?? .latest
+  }
+
   fileprivate var releasableLedgers: [LedgerChain.Segment] {
-    let replayed: Position = configuration.offload.replayCursor.flatMap { cursors[$0]?.safeMarkDelete } ?? .latest
-    return chain.releasable(configuration.offload, replayed: replayed, nowMs: WallClock.nowMs())
+    chain.releasable(configuration.offload, replayed: replayedThrough, nowMs: WallClock.nowMs())
   }
 
   private func makeOffloader() -> LedgerOffloader {
