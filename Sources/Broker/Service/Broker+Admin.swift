@@ -59,7 +59,7 @@ extension Broker {
   public func checkBacklogQuotas() {
     for case .persistent(let topic) in directory.all {
       topic.eventLoop.execute {
-        topic.maintenance.lastAgeCheckMs = 0
+        topic.maintenance.makeDue(.backlogAge)
         topic.checkBacklogQuotas(nowMs: WallClock.nowMs())
       }
     }

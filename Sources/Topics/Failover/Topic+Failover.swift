@@ -47,7 +47,9 @@ extension Topic {
     try requireOpen()
     guard fence?.home ?? NamespaceHome() >= home else { return "the step has not reached the topic" }
     guard home.access(for: .producer, in: localCluster) != .serve else { return nil }
-    guard pushedCounters.localMessages == progress.counters.localMessages else { return "messages are being stored" }
+    guard progress.pushedCounters.localMessages == progress.counters.localMessages else {
+      return "messages are being stored"
+    }
     guard let target, sharedPolicies.value.plan.remoteClusters.contains(target) else { return nil }
     guard let replicator = drainable(to: target) else { return "replication to \(target) has not started" }
     let reason = replicator.stallReason.map { " (\($0))" } ?? ""

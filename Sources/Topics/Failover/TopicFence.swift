@@ -91,9 +91,11 @@ final class TopicFence: @unchecked Sendable {
 
   private func enter(_ topic: Topic) async throws {
     topic.eventLoop.assertInEventLoop()
-    let (entered, pushed, local) = (home, topic.pushedCounters.nextIndex, topic.localCluster)
+    let (entered, pushed, local) = (home, topic.progress.pushedCounters.nextIndex, topic.localCluster)
     // The entries in flight belong to the epoch before.
-    while topic.snapshot.isRunning || topic.lifecycle.pendingAppends > 0 && topic.progress.counters.nextIndex < pushed {
+    while topic.progress.isSavingSnapshot
+      || topic.lifecycle.pendingAppends > 0 && topic.progress.counters.nextIndex < pushed
+    {
       try topic.requireOpen()
       try await pause(for: .milliseconds(5))
     }
@@ -109,10 +111,10 @@ final class TopicFence: @unchecked Sendable {
     }
     let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
     EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
-    topic.snapshot.isRunning = true
-    defer { topic.snapshot.isRunning = false }
-    if topic.progressPosition > .earliest {
-      try await topic.progressCursor.setMarkDelete(topic.progressPosition, attachment: topic.progress.encode())
+    topic.progress.beginSnapshot()
+    defer { topic.progress.endSnapshot() }
+    if topic.progress.position > .earliest {
+      try await topic.progressCursor.setMarkDelete(topic.progress.position, attachment: topic.progress.encode())
     } else {
       try await topic.progressCursor.flush()
     }

@@ -52,7 +52,7 @@ extension Topic {
   @discardableResult
   package func beginClosing(_ reason: ConsumerCloseReason) -> Bool {
     guard lifecycle.close() else { return false }
-    maintenanceTask?.cancel()
+    maintenance.cancelTimer()
     if let listener { log.removeAppendListener(listener) }
     listener = nil
     onInactive = nil

@@ -87,12 +87,12 @@ extension Topic {
     case .stream(let key, let epoch):
       try takeOver(producer, key, epoch: epoch)
       grant.resume = progress.judge.origins.stamp(key)
-    case .pulsarReplicator(let cluster, _):
+    case .pulsarReplicator:
       for old in producers.values where old.kind.isReplicator && Name(old.name) == Name(spec.name) { disconnect(old) }
-      inboundConnected(cluster, producer)
+      inbound.connect(producer)
     }
     producers[producer.id] = producer
-    if let region = spec.sendingRegion { completeRegions[region] = nil }
+    if let region = spec.sendingRegion { inbound.markIncomplete(region) }
     if policies.isDeduplicationEnabled { grant.lastSequenceID = progress.judge.deduplication.lastPersisted(spec.name) }
     return grant
   }
@@ -111,15 +111,14 @@ extension Topic {
 
   /// One stream per region's incarnation: a later one has the right, the earlier one is closed.
   private func takeOver(_ producer: TopicProducer, _ key: OriginKey, epoch: UInt64) throws {
-    if let old = streams[key], case .stream(_, let oldEpoch) = old.kind {
+    if let old = inbound.stream(of: key), case .stream(_, let oldEpoch) = old.kind {
       guard epoch >= oldEpoch else {
         throw BrokerError(
           .producerFenced, "Replication stream epoch \(epoch) of \(key) is older than the current epoch \(oldEpoch)")
       }
       disconnect(old)
     }
-    streams[key] = producer
-    inboundConnected(key.region, producer)
+    inbound.connect(producer)
   }
 
   /// Removes a producer because the broker wants so: its client is told and connects again.
@@ -148,11 +147,8 @@ extension Topic {
     switch producer.kind {
     case .client:
       if let promotion = admission.leave(producer.id) { promote(promotion) }
-    case .stream(let key, _):
-      if streams[key] === producer { streams[key] = nil }
-      inboundDisconnected(key.region, producer)
-    case .pulsarReplicator(let cluster, _):
-      inboundDisconnected(cluster, producer)
+    case .stream, .pulsarReplicator:
+      inbound.disconnect(producer)
     }
   }
 

@@ -70,11 +70,10 @@ extension Topic {
   /// Counts an entry in, and puts the counters into the broker's header.
   private func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {
     // What this region counts as its own is what its clients published; the bytes are the producer's.
-    pushedCounters.add(messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
-    pending.counters = pushedCounters
-    header.index = Int64(bitPattern: pushedCounters.nextIndex) - 1
-    header.localMessages = Int64(bitPattern: pushedCounters.localMessages)
-    header.localBytes = Int64(bitPattern: pushedCounters.localBytes)
+    pending.counters = progress.push(messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
+    header.index = Int64(bitPattern: pending.counters.nextIndex) - 1
+    header.localMessages = Int64(bitPattern: pending.counters.localMessages)
+    header.localBytes = Int64(bitPattern: pending.counters.localBytes)
   }
 
   /// - Parameter marks: one for each entry, or none at all.
@@ -83,8 +82,7 @@ extension Topic {
     in run: PublishRun, nowMs: Int64
   ) {
     let sum = PublishCounters(accepted[...])
-    if sum.chunks > 0 { chunksPublished = true }
-    lastPublishMs = nowMs
+    traffic.accepted(sum, nowMs: nowMs)
     // What comes from another region was admitted there, and shares a connection with other topics.
     if producer.kind == .client {
       publishThrottle?.published(messages: Int(sum.messages), bytes: Int(sum.bytes), by: producer.port)
@@ -95,7 +93,7 @@ extension Topic {
       case .success(var position):
         let now = NIODeadline.now()
         self.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
-        self.publishTimes?.withLockedValue { $0.record(nanoseconds: (now - start).nanoseconds, times: indices.count) }
+        self.traffic.recordLatency(now - start, entries: indices.count)
         var rest = accepted[indices]
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
@@ -111,16 +109,15 @@ extension Topic {
   /// Counts what was stored: an attempt that failed comes again.
   private func count(_ sum: PublishCounters, of producer: TopicProducer) {
     wakeMaintenance()
-    counters.add(sum)
+    traffic.stored(sum)
     producer.counters.add(sum)
     switch producer.kind {
     case .client:
-      for cluster in policies.plan.withheldClusters { withheld[cluster, default: 0] += sum.messages }
+      for cluster in policies.plan.withheldClusters { traffic.withhold(messages: sum.messages, from: cluster) }
     case .stream(let key, _):
-      inbound[key.region]?.counters.add(sum)
+      inbound.stored(sum, from: key.region)
     case .pulsarReplicator(let cluster, _):
-      inbound[cluster]?.counters.add(sum)
-      inbound[cluster]?.duplicates.stored(atMs: lastPublishMs)
+      inbound.stored(sum, fromPulsar: cluster, atMs: traffic.lastPublishMs)
     }
   }
 
@@ -140,9 +137,7 @@ extension Topic {
       return
     }
     lifecycle.appendEnded(count: part.count)
-    progress.counters = last.counters
-    progressPosition = position(part.endIndex - 1)
-    snapshot.entriesSince += part.count
+    progress.confirm(entries: part.count, through: position(part.endIndex - 1), counters: last.counters)
     count(sum, of: producer)
     defer { finishRecovery() }
 
@@ -152,7 +147,7 @@ extension Topic {
       let watermark = PublishReply.Outcome.watermark(sequenceID: last.sequenceID, progress.judge.origins.stamp(key))
       producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
       // A stream that took over from this one waits for what this one had in flight.
-      if let sender = streams[key], sender !== producer, !sender.isClosed { sender.announce(watermark) }
+      if let sender = inbound.stream(of: key), sender !== producer, !sender.isClosed { sender.announce(watermark) }
       return
     }
     for mark in marks { progress.judge.persist(mark) }
@@ -179,7 +174,7 @@ extension Topic {
       return violation
     }
     return StoredRunCheck.violation(
-      first: first, after: progressPosition, messages: messages, isLocal: producer.kind == .client,
+      first: first, after: progress.position, messages: messages, isLocal: producer.kind == .client,
       before: progress.counters, after: counters)
   }
 
@@ -204,9 +199,7 @@ extension Topic {
 
   private func finishRecovery() {
     guard lifecycle.finishRecovery() else { return }
-    progress.judge.deduplication.forgetUnpersisted()
-    progress.judge.origins.forgetUnpersisted()
-    pushedCounters = progress.counters
+    progress.forgetUnconfirmed()
   }
 }
 

@@ -50,9 +50,9 @@ extension Topic {
   func noteDuplicate(
     of cluster: String, _ position: OriginPosition, publishedAtMs: Int64, messages: Int
   ) {
-    let isSuspect = inbound[cluster]?.duplicates.note(
-      publishedAtMs: publishedAtMs, messages: messages, loadedAtMs: createdAtMs)
-    guard isSuspect == true else { return }
+    let isSuspect = inbound.noteDuplicate(
+      of: cluster, publishedAtMs: publishedAtMs, messages: messages, loadedAtMs: createdAtMs)
+    guard isSuspect else { return }
     logger.warning(
       """
       messages from a Pulsar cluster are being dropped as duplicates, although they are newer than all \

@@ -21,12 +21,7 @@ extension Topic {
 
   private func collectStats(_ options: StatsOptions) -> TopicStats {
     var stats = TopicStats()
-    stats.msgRateIn = rates.messagesPerSecond
-    stats.msgThroughputIn = rates.bytesPerSecond
-    stats.averageMsgSize = rates.averageMessageSize
-    stats.bytesInCounter = counters.bytes
-    stats.msgInCounter = counters.messages
-    stats.msgChunkPublished = chunksPublished
+    traffic.write(to: &stats)
     stats.storageSize = log.totalSize
     if options.includesActivity { stats.activity = log.activity.lastMinute(now: .now()) }
     stats.storageFailure = log.ledgerFailure
@@ -46,7 +41,6 @@ extension Topic {
     stats.deduplicationStatus = policies.isDeduplicationEnabled ? "Enabled" : "Disabled"
     stats.topicEpoch = admission.topicEpoch
     stats.topicCreationTimeStamp = createdAtMs
-    stats.lastPublishTimeStamp = lastPublishMs
     if !options.excludePublishers {
       stats.publishers = producers.values.filter { !$0.kind.isReplicator && !$0.isWaiting }
         .sorted { $0.id < $1.id }.map(\.publisherStats)
@@ -96,14 +90,9 @@ extension Topic {
 
   private func replicationStats() -> [String: ReplicatorStats] {
     var all = runningReplicators.mapValues { $0.stats() }
-    for (cluster, replication) in inbound {
-      var stats = all[cluster] ?? .withoutReplicator
-      replication.write(to: &stats)
-      if replication.duplicates.count > 0 { stats.msgDuplicateCount = replication.duplicates.count }
-      all[cluster] = stats
-    }
+    inbound.write(to: &all)
     for (cluster, gaps) in inboundGaps { all[cluster, default: .withoutReplicator].inboundGaps = gaps.records }
-    for (cluster, count) in withheld { all[cluster, default: .withoutReplicator].msgDeniedCount = count }
+    traffic.write(to: &all)
     return all
   }
 

@@ -56,20 +56,12 @@ public final class Topic: @unchecked Sendable {
   package var lifecycle = TopicLifecycle()
   package var state: TopicLifecycle.State { lifecycle.state }
   /// Rebuilt from the log, saved at `progressCursor`.
-  var progress: TopicProgress
+  var progress: ProgressTracker
   let progressCursor: TopicCursor
-  /// Counters after the last entry handed to the log.
-  var pushedCounters = TopicCounters()
-  /// The last entry that `progress` knows.
-  var progressPosition: Position
-  var snapshot = SnapshotSchedule()
 
   var producers: [ProducerAdmission.ID: TopicProducer] = [:] { didSet { wakeMaintenance() } }
   var admission: TopicAdmission
-  /// The open streams of other regions.
-  var streams: [OriginKey: TopicProducer] = [:]
-  /// Regions that had nothing more for the topic when they closed their streams, and over which connections.
-  var completeRegions: [String: SessionPort] = [:]
+  var inbound: InboundRegions = InboundRegions()
 
   package var subscriptions: NameMap<Subscription> = [:] { didSet { wakeMaintenance() } }
   var openingSubscriptions: NameMap<EventLoopFuture<Subscription>> = [:]
@@ -82,23 +74,13 @@ public final class Topic: @unchecked Sendable {
   /// Present while the namespace has a replication quorum.
   var quorum: TopicQuorum?
 
-  var counters = PublishCounters()
-  var publishTimes: NIOLockedValueBox<LatencyHistogram>?
-  var rates = SampledRates()
-  var inbound: [String: InboundReplication] = [:]
-  /// Messages that residency kept out of each region, since the topic was loaded.
-  var withheld: [String: Int64] = [:]
-  var chunksPublished = false
-  var lastPublishMs: Int64 = 0
+  var traffic: TopicTraffic
   package var lastUseMs: Int64
-  /// The quotas that the backlog exceeds, and what is to happen.
-  var exceededQuotas: [String: BacklogQuota.Policy] = [:]
-  @Rare var backlogAge: BacklogAge?
+  var backlog: BacklogState = BacklogState()
   // Both are made when the topic gets such a rate.
   var publishThrottle: PublishThrottle?
   var dispatchLimiter: DispatchLimiter?
   package var maintenance = MaintenanceSchedule()
-  @Rare var maintenanceTask: Scheduled<Void>?
   var listener: TopicLog.ListenerID?
   /// Set by the service: the topic cannot go on by itself and must be closed, and loaded again when it is asked for.
   package var onUnusable: ((Topic, BrokerError) -> Void)?
@@ -106,18 +88,16 @@ public final class Topic: @unchecked Sendable {
   package var onInactive: ((Topic) -> Void)?
 
   init(
-    name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: TopicProgress, progressPosition: Position,
+    name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
     policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: Boxed<BrokerConfiguration>,
-    schemas: SchemaRegistry,
-    createdAtMs: Int64
+    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, createdAtMs: Int64
   ) {
     self.name = name
     self.eventLoop = log.eventLoop
     self.log = log
     self.progressCursor = progressCursor
     self.progress = progress
-    self.progressPosition = progressPosition
-    self.pushedCounters = progress.counters
+    self.traffic = TopicTraffic(publishTimes: publishTimes)
     self.sharedPolicies = policies
     self.sharedConfiguration = configuration
     self.schemas = schemas
@@ -198,24 +178,5 @@ public final class Topic: @unchecked Sendable {
       self.wakeMaintenance()
       return body(self)
     }
-  }
-}
-
-/// When the next snapshot of a topic's progress is due.
-struct SnapshotSchedule: Sendable {
-  /// However fast the topic is, a snapshot is not taken more often: it is a durable write.
-  static let minimumIntervalMs: Int64 = 1000
-
-  var entriesSince = 0
-  var lastMs: Int64 = 0
-  var isRunning = false
-  /// What was told of producers that did not fit.
-  var crowdedOut = 0
-
-  /// Whether to take one now.
-  func isDue(entries: Int, intervalMs: Int64, nowMs: Int64) -> Bool {
-    guard !isRunning, entriesSince > 0 else { return false }
-    let elapsed = nowMs - lastMs
-    return elapsed < 0 || elapsed >= intervalMs || entriesSince >= entries && elapsed >= Self.minimumIntervalMs
   }
 }

@@ -122,15 +122,13 @@ package struct TopicLoader: Sendable {
     let epoch = try await topicEpoch(name)
     return try await log.eventLoop.submit {
       let topic = Topic(
-        name: name, log: log, progressCursor: cursor, progress: progress, progressPosition: position,
+        name: name, log: log, progressCursor: cursor,
+        progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
         policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
-        createdAtMs: WallClock.nowMs())
+        publishTimes: publishTimes, createdAtMs: WallClock.nowMs())
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
-      // What was replayed belongs into a snapshot: the cursor of the last one keeps it from being trimmed.
-      if position > cursor.markDelete { topic.snapshot.entriesSince = 1 }
       topic.metadata = metadata
       topic.replicators.deletions = deletions
-      topic.publishTimes = publishTimes
       // Nobody reads through it: the tail cache need not wait.
       cursor.isActive = false
       log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }

@@ -32,6 +32,11 @@ struct TopicProgress: Sendable {
   /// Without the times of watermarks.
   private static let formerFormat: UInt8 = 1
 
+  init(counters: TopicCounters, judge: PublishJudge) {
+    self.counters = counters
+    self.judge = judge
+  }
+
   init(maximumProducers: Int) {
     judge = PublishJudge(deduplication: ProducerDeduplication(maximumProducers: maximumProducers))
   }

@@ -92,7 +92,7 @@ final class MarkerExchange: @unchecked Sendable {
     arrivals.append(
       Arrival(
         marker: marker, fingerprint: run.fingerprint(of: send), cluster: cluster, producer: producer,
-        index: topic.pushedCounters.nextIndex))
+        index: topic.progress.pushedCounters.nextIndex))
     takeArrivals(topic)
   }
 
@@ -113,7 +113,7 @@ final class MarkerExchange: @unchecked Sendable {
 
   private func observePeers(of topic: Topic) {
     let plan = topic.policies.plan
-    let senders = Set(topic.inbound.filter { !$0.value.producers.isEmpty }.keys)
+    let senders = topic.inbound.connectedRegions
     var peers: [String: MarkerPeer] = [:]
     // Pulsar may hold entries of any of these regions.
     for region in plan.remoteClusters.union(plan.withheldClusters).union(senders) {

@@ -37,13 +37,13 @@ final class TopicQuorum: @unchecked Sendable {
     let saved = QuorumRecord(properties: topic.progressCursor.properties)
     (written, durable) = (saved, saved?.quorum)
     gate = ReceiptGate(
-      quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.progressPosition,
+      quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.progress.position,
       hasLocalEntries: topic.progress.counters.localMessages > 0, now: .now())
   }
 
   func apply(_ quorum: ReplicationQuorum) {
     guard let topic else { return }
-    gate.apply(quorum, regions: topic.policies.plan.remoteClusters, head: topic.progressPosition, now: .now())
+    gate.apply(quorum, regions: topic.policies.plan.remoteClusters, head: topic.progress.position, now: .now())
     advance()
   }
 
@@ -52,7 +52,7 @@ final class TopicQuorum: @unchecked Sendable {
     guard let topic, !isEnded else { return }
     let now = NIODeadline.now()
     for replicator in topic.replicators.all {
-      if let progress = replicator.progress { gate.update(progress, head: topic.progressPosition, now: now) }
+      if let progress = replicator.progress { gate.update(progress, head: topic.progress.position, now: now) }
     }
     release()
     inherit(from: topic)

@@ -67,7 +67,8 @@ extension Topic {
       unservedCursors: log.cursors.compactMap { Self.cluster(ofCursor: $0.key) }.filter { !served.contains($0) },
       origins: watermarks.persisted.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, position in
         .init(
-          key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs, hasStream: streams[key] != nil)
+          key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs,
+          hasStream: inbound.stream(of: key) != nil)
       },
       firstEntry: log.firstPosition.map { OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID) })
     inventory.quorum = quorumStats

@@ -4,14 +4,6 @@ import EventLoops
 import Telemetry
 import TopicLog
 
-/// What comes in from another region.
-struct InboundReplication {
-  var producers: [ProducerAdmission.ID: TopicProducer] = [:]
-  var counters = PublishCounters()
-  var rates = SampledRates()
-  var duplicates = SourceDuplicates()
-}
-
 extension Topic {
   static func replicatorCursorName(_ cluster: String) -> String { "\(replicatorPrefix).\(cluster)" }
 
@@ -113,13 +105,5 @@ extension Topic {
       if gaps.count > 0 { all[region] = gaps }
     }
     return all
-  }
-
-  func inboundConnected(_ cluster: String, _ producer: TopicProducer) {
-    inbound[cluster, default: InboundReplication()].producers[producer.id] = producer
-  }
-
-  func inboundDisconnected(_ cluster: String, _ producer: TopicProducer) {
-    inbound[cluster]?.producers[producer.id] = nil
   }
 }

@@ -68,10 +68,7 @@ extension Topic {
 
   /// Asks the holders of roles for which others wait. A dead one's session ends, and with it the role.
   func checkHolders(nowMs: Int64) {
-    guard !maintenance.isCheckingHolders,
-      MaintenanceSchedule.isDue(maintenance.lastHolderCheckMs, everyMs: Self.checkIntervalMs, nowMs: nowMs)
-    else { return }
-    maintenance.lastHolderCheckMs = nowMs
+    guard maintenance.takeTurn(.roleHolders, everyMs: Self.checkIntervalMs, nowMs: nowMs) else { return }
     var probes: [@Sendable () async -> Bool] = []
     if admission.waitingCount > 0 {
       for producer in producers.values where producer.kind == .client && !producer.isWaiting {
@@ -82,7 +79,7 @@ extension Topic {
       if let active = subscription.activeConsumer { probes.append(active.sink.probe) }
     }
     guard !probes.isEmpty else { return }
-    maintenance.isCheckingHolders = true
+    maintenance.begin(.roleHolders)
     let all = probes
     Task(on: eventLoop) { [self] in
       await withTaskGroup(of: Void.self) { group in
@@ -90,7 +87,7 @@ extension Topic {
           group.addTask { _ = await probe() }
         }
       }
-      await perform { $0.maintenance.isCheckingHolders = false }
+      await perform { $0.maintenance.end(.roleHolders) }
     }
   }
 }

@@ -27,21 +27,21 @@ extension Topic {
   }
 
   var oldestBacklog: (ageSeconds: Int64, cursor: String)? {
-    guard let backlogAge, let start = backlogStart else { return nil }
-    return backlogAge.seconds(from: start.position, nowMs: WallClock.nowMs()).map { ($0, start.cursor) }
+    guard let age = backlog.age, let start = backlogStart else { return nil }
+    return age.seconds(from: start.position, nowMs: WallClock.nowMs()).map { ($0, start.cursor) }
   }
 
   /// The entry to read for the age of the backlog, and the time of the last reading; nil if none is needed. On the loop.
   package var unreadBacklogStart: (position: Position, lastReadMs: Int64)? {
-    guard state == .open, let start = backlogStart?.position, start != backlogAge?.position else { return nil }
-    return (start, backlogAge?.readAtMs ?? 0)
+    guard state == .open, let start = backlogStart?.position, start != backlog.age?.position else { return nil }
+    return (start, backlog.age?.readAtMs ?? 0)
   }
 
   package func readBacklogAge(at position: Position) async throws {
     guard let entry = try await read(from: position, maxEntries: 1, maxBytes: 1).first else { return }
     let age = BacklogAge(
       position: entry.position, storedMs: EntryTime.storedMs(entry.payload), readAtMs: WallClock.nowMs())
-    await eventLoop.perform { self.backlogAge = age }
+    await eventLoop.perform { self.backlog.record(age) }
   }
 }
 

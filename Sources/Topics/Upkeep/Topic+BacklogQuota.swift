@@ -18,8 +18,8 @@ extension Topic {
 
   /// What a producer that comes now is refused for. Looked at anew: the backlog may have gone a moment ago.
   func exceededQuota(nowMs: Int64) -> BacklogQuota.Policy? {
-    if !exceededQuotas.isEmpty { checkBacklogQuotas(nowMs: nowMs) }
-    return exceededQuotas.values.first
+    if backlog.blockingPolicy != nil { checkBacklogQuotas(nowMs: nowMs) }
+    return backlog.blockingPolicy
   }
 
   package func checkBacklogQuotas(nowMs: Int64) {
@@ -28,34 +28,29 @@ extension Topic {
       let isOver = backlogSize >= quota.limitSize
       enforce(quota, type, isOver: isOver) { $0.evictSoon(keeping: quota.limitSize) }
     } else {
-      exceededQuotas[type] = nil
+      backlog.clear(type)
     }
     guard let quota = policies.backlogQuotas[BacklogQuota.messageAge], quota.limitTime > 0 else {
-      exceededQuotas[BacklogQuota.messageAge] = nil
+      backlog.clear(BacklogQuota.messageAge)
       return
     }
     guard let next = backlogStart?.position else {
       return enforce(quota, BacklogQuota.messageAge, isOver: false) { _ in }
     }
     // While producers are kept out, every tick counts.
-    let isExceeded = exceededQuotas[BacklogQuota.messageAge] != nil
+    let isExceeded = backlog.exceeds(BacklogQuota.messageAge)
     let intervalMs = isExceeded ? 0 : configuration.backlogQuotaCheckInterval.milliseconds
-    guard !maintenance.isCheckingAge,
-      MaintenanceSchedule.isDue(maintenance.lastAgeCheckMs, everyMs: intervalMs, nowMs: nowMs)
-    else { return }
-    maintenance.lastAgeCheckMs = nowMs
+    guard maintenance.takeTurn(.backlogAge, everyMs: intervalMs, nowMs: nowMs) else { return }
     checkAge(of: next, quota, nowMs: nowMs)
   }
 
   private func enforce(_ quota: BacklogQuota, _ type: String, isOver: Bool, evict: (Topic) -> Void) {
     guard isOver, quota.policy != .consumerBacklogEviction else {
-      exceededQuotas[type] = nil
+      backlog.clear(type)
       if isOver { evict(self) }
       return
     }
-    let isNew = exceededQuotas[type] == nil
-    exceededQuotas[type] = quota.policy
-    guard isNew else { return }
+    guard backlog.markExceeded(type, policy: quota.policy) else { return }
     logger.warning("backlog quota exceeded; disconnecting producers", metadata: ["quota": "\(type)"])
     for producer in producers.values where producer.kind == .client { disconnect(producer) }
   }
@@ -63,15 +58,15 @@ extension Topic {
   // MARK: Size
 
   private func evictSoon(keeping limit: Int64) {
-    guard !maintenance.isEvicting else { return }
-    maintenance.isEvicting = true
+    guard !maintenance.isRunning(.eviction) else { return }
+    maintenance.begin(.eviction)
     Task(on: eventLoop) { [self] in
       do {
         try await evictBacklog(keeping: limit)
       } catch {
         logger.debug("failed to evict backlog", metadata: ["reason": "\(error)"])
       }
-      await perform { $0.maintenance.isEvicting = false }
+      await perform { $0.maintenance.end(.eviction) }
     }
   }
 
@@ -92,17 +87,17 @@ extension Topic {
 
   /// Reads the oldest entry that a cursor still needs: its age decides.
   private func checkAge(of oldest: Position, _ quota: BacklogQuota, nowMs: Int64) {
-    maintenance.isCheckingAge = true
+    maintenance.begin(.backlogAge)
     log.read(from: oldest, maxEntries: 1, maxBytes: 1) { [weak self] result in
       guard let self else { return }
-      maintenance.isCheckingAge = false
+      maintenance.end(.backlogAge)
       // It may have been acknowledged meanwhile.
       guard state == .open, let entry = try? result.get().first, let slowest = slowestCursor?.markDelete,
         slowest < entry.position
       else { return }
       let storedMs = EntryTime.storedMs(entry.payload)
       let ageMs = max(0, nowMs - storedMs)
-      backlogAge = BacklogAge(position: entry.position, storedMs: storedMs, readAtMs: nowMs)
+      backlog.record(BacklogAge(position: entry.position, storedMs: storedMs, readAtMs: nowMs))
       let limitMs = Int64(min(quota.limitTime, Int(Int32.max))) * 1000
       enforce(quota, BacklogQuota.messageAge, isOver: ageMs >= limitMs) { $0.expire(before: nowMs - limitMs) }
     }

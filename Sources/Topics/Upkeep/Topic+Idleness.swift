@@ -14,9 +14,8 @@ extension Topic {
   /// that a restart does not begin anew.
   func checkIdleSubscriptions(nowMs: Int64) {
     guard policies.subscriptionExpirationMinutes > 0,
-      MaintenanceSchedule.isDue(maintenance.lastIdlenessMs, everyMs: Self.idlenessCheckMs, nowMs: nowMs)
+      maintenance.takeTurn(.idleSubscriptions, everyMs: Self.idlenessCheckMs, nowMs: nowMs)
     else { return }
-    maintenance.lastIdlenessMs = nowMs
     for subscription in expiredSubscriptions(nowMs: nowMs) { expire(subscription) }
   }
 

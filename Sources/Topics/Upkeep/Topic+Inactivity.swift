@@ -11,17 +11,17 @@ extension Topic {
       if isUsed { replicator.wake() } else if isQuiet(nowMs: nowMs) { replicator.rest() }
     }
     // An attempt must not count as a use: two regions that ask each other would never both be inactive.
-    guard !isUsed, !maintenance.isDeleting, let onInactive, isForsaken(nowMs: nowMs),
-      MaintenanceSchedule.isDue(maintenance.lastDeletionMs, everyMs: policies.inactiveMs, nowMs: nowMs)
+    guard !isUsed, let onInactive, isForsaken(nowMs: nowMs),
+      maintenance.isDue(.inactiveDeletion, everyMs: policies.inactiveMs, nowMs: nowMs)
     else { return }
-    maintenance.isDeleting = true
+    maintenance.begin(.inactiveDeletion)
     onInactive(self)
   }
 
   /// The broker has tried to delete the topic as inactive. If it is still there, the next attempt follows after a pause.
   package func inactiveDeletionEnded() {
-    maintenance.isDeleting = false
-    maintenance.lastDeletionMs = WallClock.nowMs()
+    maintenance.end(.inactiveDeletion)
+    maintenance.ran(.inactiveDeletion, atMs: WallClock.nowMs())
   }
 
   /// Whether the topic is to be deleted, as nobody has used it for long and nothing keeps it.
@@ -54,7 +54,7 @@ extension Topic {
 
   /// Whether nothing has happened for as long as a topic may be without clients.
   private func isQuiet(nowMs: Int64) -> Bool {
-    nowMs - max(lastUseMs, lastPublishMs) >= policies.inactiveMs
+    nowMs - max(lastUseMs, traffic.lastPublishMs) >= policies.inactiveMs
   }
 
   /// Why another region needs the topic, or may; nil if none does.
@@ -83,14 +83,14 @@ extension Topic {
   var mayMissMessages: Bool {
     !durableSubscriptions.isEmpty
       && otherRegions.contains { region in
-        policies.plan.acceptedClusters?.contains(region) != false && completeRegions[region]?.isEnded != false
+        policies.plan.acceptedClusters?.contains(region) != false && !inbound.isComplete(region)
       }
   }
 
   /// The region of this stream has nothing more for the topic.
   package func noteComplete(_ producer: TopicProducer) {
     guard producers[producer.id] === producer, let region = producer.spec.sendingRegion else { return }
-    completeRegions[region] = producer.port
+    inbound.markComplete(region, over: producer.port)
   }
 }
 

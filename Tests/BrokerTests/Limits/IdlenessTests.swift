@@ -42,7 +42,7 @@ import Testing
       let nowMs = WallClock.nowMs()
       try await loaded.onLoop { topic in
         // The topic itself does not look meanwhile.
-        topic.maintenance.lastIdlenessMs = nowMs
+        topic.maintenance.ran(.idleSubscriptions, atMs: nowMs)
         #expect(topic.expiredSubscriptions(nowMs: nowMs).isEmpty)
       }
       let client = try await region.connect()

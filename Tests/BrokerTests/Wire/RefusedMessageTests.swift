@@ -118,7 +118,7 @@ import Testing
       _ = try await loaded.log.terminate()
       try await client.send(SendCommand(producerID: 1, sequenceID: 1), try WireClient.entry("m"))
       _ = try await client.receive(.closeProducer)
-      #expect(try await loaded.onLoop { $0.counters.messages } == 1)
+      #expect(try await loaded.onLoop { $0.traffic.counters.messages } == 1)
       try await client.close()
     }
   }
