@@ -108,6 +108,7 @@ let targets: [Target] = [
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
   floor("Proxy", ["Catalog", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
+  floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
   floor("Failover", ["Catalog", "Statistics", "TopicLog"] + ground, cold),

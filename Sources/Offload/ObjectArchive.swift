@@ -1,0 +1,54 @@
+import EventLoops
+import Ledgers
+import MetadataStore
+import ObjectStore
+import TopicLog
+
+/// Keeps each offloaded ledger as one object in an object store. ``OffloadEngine/archive(in:store:)`` returns it.
+package struct ObjectArchive: LedgerArchive {
+  package let store: String
+  let objects: any ObjectStore
+  let engine: OffloadEngine
+  let gates: OffloadEngine.Gates
+
+  package func upload(
+    _ ledger: ArchivedLedger, from source: @escaping @Sendable (Int64) async throws -> LedgerEntries
+  ) async throws {
+    let upload: LedgerUpload = LedgerUpload(object: object(of: ledger), engine: engine, source: source)
+    let task: Task<Void, any Error> = Task(on: engine.group.next()) {
+      try await gates.uploads.pass { try await upload.run() }
+    }
+    try await withTaskCancellationHandler {
+      try await task.value
+    } onCancel: {
+      task.cancel()
+    }
+  }
+
+  package func read(_ ledger: ArchivedLedger, from first: Int64, maxEntries: Int, maxBytes: Int) async throws
+    -> LedgerEntries
+  {
+    try await CachedReader(object: object(of: ledger), engine: engine, gate: gates.reads)
+      .read(from: first, maxEntries: maxEntries, maxBytes: maxBytes)
+  }
+
+  package func delete(_ ledger: ArchivedLedger) async throws {
+    let object: LedgerObject = object(of: ledger)
+    // Uploads go first, so that none can complete after the object is deleted.
+    for upload in try await object.unfinishedUploads() { try await objects.abort(upload) }
+    try await objects.delete(object.key)
+  }
+
+  /// Deletes this region's objects and unfinished uploads that their topics' records show to be obsolete. It lists all of
+  /// the region's objects, so one broker calls it, and rarely.
+  package func sweep(metadata: any MetadataStore) async throws -> SweepReport {
+    var sweep: OrphanSweep = OrphanSweep(
+      objects: objects, keys: engine.keys, metadata: metadata,
+      olderThanMs: WallClock.nowMs() - engine.configuration.sweepGraceMs)
+    return try await sweep.run()
+  }
+
+  private func object(of ledger: ArchivedLedger) -> LedgerObject {
+    LedgerObject(ledger: ledger, key: engine.keys.key(of: ledger), store: objects)
+  }
+}
