@@ -191,7 +191,8 @@ let targets: [Target] = [
 
   // Tests
   .target(
-    name: "TestSupport", dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "Telemetry", "Transport"],
+    name: "TestSupport",
+    dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "ObjectStore", "Telemetry", "Transport"],
     path: "Tests/TestSupport",
     swiftSettings: strict),
   tests("Bytes", []),
@@ -215,7 +216,8 @@ let targets: [Target] = [
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
-  tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore", "Protobuf"] + ground),
+  tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
+  tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(
     "Broker",
     [
