@@ -72,7 +72,7 @@ struct OffloadedLogTests {
     _ = Task(on: testLoops.next()) { try await log.readAll() }
     #expect(try await log.readAll(from: try await log.append("new")) == ["new"])
     try await log.delete()
-    #expect(.now() - start < .seconds(1) && site.garbage.count == 2)
+    #expect(.now() - start < .seconds(1) && site.objects.count == 2)
     try await OffloadingBroker(site).cleanUp()
     #expect(site.objects.isEmpty && site.garbage.isEmpty)
   }

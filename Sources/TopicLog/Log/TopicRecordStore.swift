@@ -208,7 +208,11 @@ final class TopicRecordStore: @unchecked Sendable {
     }
     let ledgers: [Int64] = record.ledgers.map(\.ledgerID) + record.condemnedLedgers + record.sideLedgers
     for id in ledgers { try await log.provider.delete(id) }
-    try await release(try record.archivedLedgers(of: log.name))
+    let copies: [ArchivedLedger] = try record.archivedLedgers(of: log.name)
+    for copy in copies {
+      try await OffloadGarbage(metadata: log.metadata, archives: log.archives).deleteAgainLater(copy)
+    }
+    try await release(copies)
     do {
       try await log.metadata.delete(log.keys.topic, expected: version.map { .exactly($0) } ?? .any)
     } catch MetadataError.versionMismatch, MetadataError.notFound {

@@ -1,9 +1,13 @@
+import EventLoops
 import MetadataStore
 
 /// The copies in tiered storage that no topic needs any more. Each has a key in the metadata store until it is deleted, so
 /// a topic can be trimmed or deleted while the store is unavailable.
 package struct OffloadGarbage: Sendable {
   private static let prefix: String = "/offload-garbage/"
+  /// Followed by the time at which the deletion is due.
+  private static let repeatPrefix: String = prefix + "at-"
+  static let repeatAfterMs: Int64 = 15 * 60_000
   private let metadata: any MetadataStore
   private let archives: (any LedgerArchives)?
 
@@ -17,10 +21,24 @@ package struct OffloadGarbage: Sendable {
     try await metadata.put(key(copy), try ArchivedLedgerRecord(copy).serializedBytes())
   }
 
-  func delete(_ copy: ArchivedLedger) async throws {
+  /// Schedules a second deletion. A request of a former owner can create the object again after the first one, and the
+  /// sweep deletes nothing of a topic without a record.
+  func deleteAgainLater(_ copy: ArchivedLedger) async throws {
+    let key: String = "\(Self.repeatPrefix)\(WallClock.nowMs() + Self.repeatAfterMs)-\(copy.ledgerID)-\(copy.token)"
+    try await metadata.put(key, try ArchivedLedgerRecord(copy).serializedBytes())
+  }
+
+  private func isDue(_ key: String) -> Bool {
+    guard key.hasPrefix(Self.repeatPrefix) else { return true }
+    return Int64(key.dropFirst(Self.repeatPrefix.count).prefix { $0 != "-" }) ?? 0 <= WallClock.nowMs()
+  }
+
+  func delete(_ copy: ArchivedLedger) async throws { try await delete(copy, at: key(copy)) }
+
+  private func delete(_ copy: ArchivedLedger, at key: String) async throws {
     guard let archives else { return }
     try await archives.archive(holding: copy).delete(copy)
-    try await metadata.delete(key(copy))
+    try await metadata.delete(key)
   }
 
   /// Tries to delete every copy, and throws the first failure. A store that fails is not asked again in the same call.
@@ -29,11 +47,11 @@ package struct OffloadGarbage: Sendable {
     var page: [String] = []
     repeat {
       page = try await metadata.keys(prefix: Self.prefix, after: page.last, limit: 1000)
-      for key in page {
+      for key in page where isDue(key) {
         guard let stored = try await metadata.get(key) else { continue }
         let copy: ArchivedLedger = try ArchivedLedgerRecord(serializedBytes: stored.value).ledger
         guard !failures.contains(where: { $0.store == copy.store }) else { continue }
-        do { try await delete(copy) } catch { failures.append((copy.store, error)) }
+        do { try await delete(copy, at: key) } catch { failures.append((copy.store, error)) }
       }
     } while !page.isEmpty
     if let failure = failures.first { throw failure.error }

@@ -78,10 +78,10 @@ final class OffloadingBroker: Sendable {
     return engine.archive(in: objects, store: objects.name)
   }
 
-  /// What a region does periodically, after the sweep's grace period.
+  /// What a region does periodically, once all grace periods have passed.
   @discardableResult
   func cleanUp() async throws -> SweepReport {
-    try await pause(for: .seconds(11))
+    try await pause(for: .milliseconds(OffloadGarbage.repeatAfterMs))
     try await OffloadGarbage(metadata: site.metadata, archives: self).collect()
     _ = try await archive(1).sweep(metadata: site.metadata)
     return try await archive(0).sweep(metadata: site.metadata)
