@@ -167,8 +167,7 @@ let targets: [Target] = [
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Credentials",
       "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth", "MetadataStore", "Ownership", "Proxy",
-      "Statistics",
-      "Topics", "Transport",
+      "ObjectStore", "Offload", "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, links: ["yaml"], cold),
 
   // Floor 14

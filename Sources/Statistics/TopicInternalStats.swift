@@ -53,6 +53,8 @@ public struct LedgerInfo: Codable, Hashable, Sendable {
   @Defaulted public var size: Int64 = 0
   /// Whether it is in tiered storage.
   @Defaulted public var offloaded: Bool = false
+  /// True if only tiered storage has it; otherwise absent.
+  public var bookkeeperDeleted: Bool?
   /// Ledger metadata as text; only on request.
   public var metadata: String?
   /// Whether copies are missing.

@@ -13,7 +13,7 @@ struct PolicyEffectTests {
       let namespace = "/admin/v2/namespaces/public/default"
       let topic = "/admin/v2/persistent/public/default/t"
       let cases: [(path: String, body: String, missing: String?)] = [
-        ("\(namespace)/offloadThreshold", "7", "tiered storage is not supported"),
+        ("\(namespace)/resourcegroup", "\"g\"", "resource groups are not supported"),
         ("\(topic)/compactionThreshold", "7", "topic compaction is not supported"),
         ("\(namespace)/permissions/role", #"["produce"]"#, "authorizationEnabled is not set"),
         ("\(namespace)/messageTTL", "7", nil), ("\(topic)/messageTTL", "7", nil),

@@ -1,6 +1,7 @@
 import Broker
 import Catalog
 import Bytes
+import JSONCoding
 
 /// `/admin/v2/namespaces/{tenant}/{namespace}/{policy}`: the table of policies, and the few that need more than a field.
 struct NamespacePolicyRoutes {
@@ -27,6 +28,10 @@ struct NamespacePolicyRoutes {
         case "persistence/bookieAffinity":
           let persistence = try await policies.policies(for: try request.namespace).persistence
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
+        case "offloadPolicies":
+          let stored: JSONValue? = try await policies.policies(for: try request.namespace).offloadPolicies
+          let policy: JSONValue = try request.value(JSONValue.self, endpoint.path).keepingSecrets(of: stored)
+          try await services.authorize(offload: policy, request)
         case "migration":
           guard let broker = services.sources.member else { break }
           try await Migration(broker: broker).setMigrated(request.value(Bool.self, endpoint.path), request.namespace)
@@ -37,7 +42,9 @@ struct NamespacePolicyRoutes {
           let before = $0.offloadPolicies
           try endpoint.set(&$0, request, cluster)
           $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
+          $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
+        if endpoint.path.hasPrefix("offload") { warning = try await services.offloadWarning(in: request.namespace) }
         return warning == nil ? services.stored(endpoint.facts) : .noContent(warning: warning)
       }
       routes.delete("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) {
@@ -47,9 +54,14 @@ struct NamespacePolicyRoutes {
         }
         try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
           endpoint.clear(&$0, cluster)
+          $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
         return .noContent
       }
+    }
+    routes.delete("\(one)/removeOffloadPolicies", needs: .administer) { request in
+      try await policies.updateNamespace(try request.namespace) { $0.offloadPolicies = nil }
+      return .noContent
     }
     registerClusters(&routes, one)
     registerProperties(&routes, one)

@@ -1,4 +1,5 @@
 import Catalog
+import JSONCoding
 
 /// `…/{topic}/{policy}?isGlobal&applied`: the table of topic policies, and the few that need more than a field.
 struct TopicPolicyRoutes {
@@ -102,6 +103,13 @@ struct TopicPolicyRoutes {
       if endpoint.path == "persistence" {
         try await services.check(try request.value(PersistencePolicies.self, endpoint.path))
       }
+      if endpoint.path == "offloadPolicies" {
+        let record: TopicPolicyRecord = try await policies.topicPolicies(for: request.wholeTopic(domain))
+        let stored: JSONValue? = try (request.flag("isGlobal") ? record.global : record.local).offloadPolicies
+        try await services.authorize(
+          offload: request.value(JSONValue.self, endpoint.path).keepingSecrets(of: stored),
+          over: OffloadFields(policies.policies(for: request.namespace)), request)
+      }
       try await policies.updateTopicPolicies(
         try request.wholeTopic(domain), isGlobal: try request.flag("isGlobal"), request.edit(of: .policy(endpoint.path))
       ) {
@@ -109,7 +117,8 @@ struct TopicPolicyRoutes {
         try endpoint.set(&$0, request)
         $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
       }
-      return services.stored(endpoint.facts)
+      guard endpoint.path == "offloadPolicies" else { return services.stored(endpoint.facts) }
+      return .noContent(warning: try await services.offloadWarning(in: request.namespace, topic: request.topic(domain)))
     }
   }
 }

@@ -19,6 +19,7 @@ enum AdminRoutes {
         { routes in
           TopicStatsRoutes(services: services, domain: domain).register(&routes)
           SubscriptionRoutes(services: services, domain: domain).register(&routes)
+          OffloadRoutes(services: services, domain: domain).register(&routes)
           MessageRoutes(services: services, domain: domain).register(&routes)
         })
       TopicPolicyRoutes(services: services, domain: domain).register(&routes)

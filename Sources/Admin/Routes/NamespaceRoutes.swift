@@ -41,7 +41,11 @@ struct NamespaceRoutes {
         try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
         warning = try await services.shortage(of: affinity, body.persistence)
       }
+      if let offload = body.offloadPolicies { try await services.authorize(offload: offload, request) }
       try await policies.createNamespace(try request.namespace, body)
+      if body.offloadPolicies != nil, warning == nil {
+        warning = try await services.offloadWarning(in: request.namespace)
+      }
       return .noContent(warning: warning)
     }
     routes.delete(one, needs: .administer) { request in

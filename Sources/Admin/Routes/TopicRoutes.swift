@@ -193,7 +193,7 @@ struct TopicRoutes {
   }
 
   private func registerAbsent(_ routes: inout RouteBuilder, _ one: String) {
-    for what in ["compaction", "offload"] {
+    for what in ["compaction"] {
       routes.get("\(one)/\(what)", needs: .administer) { _ in try .json(["status": "NOT_RUN", "lastError": ""]) }
       routes.put("\(one)/\(what)", needs: .administer) { _ in
         throw AdminFailure(405, "Meridian does not support \(what) yet")

@@ -15,6 +15,8 @@ public struct AdminSources: Sendable {
   package var lagPart: (@Sendable () async throws -> any Encodable & Sendable)?
   /// The broker as one of its region's.
   package var member: Broker?
+  /// Decides where namespaces may offload to; nil without tiered storage.
+  package var offload: (any OffloadAuthority)?
   /// The reports of the whole mesh; nil if no replication service runs.
   package var mesh: (any MeshReporting)?
   /// The regions that this one is joined with.

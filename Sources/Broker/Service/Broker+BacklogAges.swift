@@ -62,7 +62,7 @@ extension Broker {
 
   private func take(_ reading: AgeReading) async throws {
     if let topic = reading.topic { return try await topic.readBacklogAge(at: reading.position) }
-    guard let entry = try await TopicLog.readStored(reading.position, ledgers: loader.ledgers, on: group.next()) else {
+    guard let entry = try await loader.readStored(reading.position, of: reading.name, on: group.next()) else {
       return
     }
     let storedMs = EntryTime.storedMs(entry.payload)

@@ -101,7 +101,7 @@ extension Broker {
     case .loading: await visit(name, topic)
     case .age(let position):
       do {
-        guard let entry = try await TopicLog.readStored(position, ledgers: loader.ledgers, on: group.next()) else {
+        guard let entry = try await loader.readStored(position, of: name, on: group.next()) else {
           return
         }
         let storedMs = EntryTime.storedMs(entry.payload)

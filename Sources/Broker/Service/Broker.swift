@@ -63,7 +63,8 @@ public final class Broker: Sendable {
   /// A broker that keeps its topics in `ledgers` and what it knows about them in `metadata`. It serves after `start`.
   package init(
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, policies: PolicyStore,
-    group: any EventLoopGroup, ownership: BundleOwnership? = nil, peers: (any BrokerPeers)? = nil, logger: Logger
+    group: any EventLoopGroup, ownership: BundleOwnership? = nil, peers: (any BrokerPeers)? = nil,
+    archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
     self.configuration = configuration
     self.policies = policies
@@ -82,7 +83,8 @@ public final class Broker: Sendable {
     schemas = SchemaRegistry(metadata: metadata)
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
-      cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, logger: logger)
+      cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, archives: archives,
+      logger: logger)
     healthTopic = HealthTopic(of: ownership?.name, loader: loader, on: group.next())
   }
 

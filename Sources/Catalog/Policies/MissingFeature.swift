@@ -2,7 +2,6 @@
 /// things, but nothing acts on it: whoever sets one is told so, and `docs/reference/policies.md` lists them.
 public enum MissingFeature: String, Sendable {
   case compaction = "topic compaction is not supported"
-  case tieredStorage = "tiered storage is not supported"
   case entryFilters = "entry filters are not supported"
   case shadowTopics = "shadow topics are not supported"
   case resourceGroups = "resource groups are not supported"

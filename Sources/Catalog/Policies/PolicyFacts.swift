@@ -38,6 +38,7 @@ public struct PolicyVerb: Sendable {
     case toggle(field: String? = nil)
     case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
     case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes, replicationQuorum
+    case offloadSize, offloadAge, offloadLag, offloadPolicies
   }
 
   /// Behind `get-`, `set-` and `remove-` of `meridian namespaces`.

@@ -318,22 +318,22 @@ public final class PolicyTable: Sendable {
 
   package let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
     .namespace("offload_threshold", path: "offloadThreshold")
-    .shown(ifUnset: -1).withoutEffect(.tieredStorage)
+    .shown(ifUnset: -1).verb("offload-threshold", .offloadSize, example: "--size 10G")
     .regional()
 
   package let offloadThresholdInSeconds = Policy<Int64>("the age at which ledgers are offloaded")
     .namespace("offload_threshold_in_seconds", path: "offloadThresholdInSeconds")
-    .shown(ifUnset: -1).withoutEffect(.tieredStorage)
+    .shown(ifUnset: -1).verb("offload-threshold-in-seconds", .offloadAge, example: "--time 12h")
     .regional()
 
   package let offloadDeletionLagMs = Policy<Int64>("how long offloaded ledgers stay on the bookies")
     .namespace("offload_deletion_lag_ms", path: "offloadDeletionLagMs")
-    .withoutEffect(.tieredStorage)
+    .verb("offload-deletion-lag", .offloadLag, example: "--lag 1h")
     .regional()
 
   package let offloadPolicies = Policy<JSONValue>("where ledgers are offloaded to")
     .namespace("offload_policies", path: "offloadPolicies").topic("offloadPolicies")
-    .withoutEffect(.tieredStorage)
+    .verb("offload-policies", .offloadPolicies, example: "--driver aws-s3 --bucket history -oat 10G")
     .regional()
 
   package let entryFilters = Policy<EntryFilters>("the entry filters that the broker runs")

@@ -69,18 +69,17 @@ extension KeyClassification {
       """
     ),
     (
-      "Offloading to tiered storage is not supported.",
+      "Tiered storage drivers are built in, choose their own block sizes, and check each topic when it is loaded.",
       """
-      managedLedgerOffloadDeletionLagMs managedLedgerOffloadAutoTriggerSizeThresholdBytes
-      managedLedgerOffloadThresholdInSeconds triggerOffloadOnTopicLoad managedLedgerDataReadPriority
-      offloadersDirectory managedLedgerOffloadDriver managedLedgerOffloadMaxThreads managedLedgerOffloadReadThreads
-      narExtractionDirectory managedLedgerOffloadPrefetchRounds
-      managedLedgerInactiveOffloadedLedgerEvictionTimeSeconds s3ManagedLedgerOffloadRegion
-      s3ManagedLedgerOffloadBucket s3ManagedLedgerOffloadServiceEndpoint s3ManagedLedgerOffloadMaxBlockSizeInBytes
-      s3ManagedLedgerOffloadReadBufferSizeInBytes gcsManagedLedgerOffloadRegion gcsManagedLedgerOffloadBucket
-      gcsManagedLedgerOffloadMaxBlockSizeInBytes gcsManagedLedgerOffloadReadBufferSizeInBytes
-      gcsManagedLedgerOffloadServiceAccountKeyFile managedLedgerOffloadBucket fileSystemProfilePath fileSystemURI
+      triggerOffloadOnTopicLoad offloadersDirectory managedLedgerOffloadReadThreads narExtractionDirectory
+      managedLedgerOffloadPrefetchRounds managedLedgerInactiveOffloadedLedgerEvictionTimeSeconds
+      s3ManagedLedgerOffloadMaxBlockSizeInBytes s3ManagedLedgerOffloadReadBufferSizeInBytes
+      gcsManagedLedgerOffloadMaxBlockSizeInBytes gcsManagedLedgerOffloadReadBufferSizeInBytes fileSystemProfilePath
       """
+    ),
+    (
+      "Google Cloud Storage is used through its S3 API; put an HMAC key in managedLedgerOffloadCredentialsFile.",
+      "gcsManagedLedgerOffloadServiceAccountKeyFile"
     ),
     (
       "Metadata is stored in RocksDB or etcd, not in ZooKeeper.",

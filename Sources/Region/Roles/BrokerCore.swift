@@ -24,6 +24,7 @@ package struct BrokerCore: Sendable {
 
   package let broker: Broker
   package let replication: ReplicationService
+  let tieredStorage: TieredStorage?
   private let policySync: PolicySync
 
   /// Reads the region's metadata and makes the parts. They serve after ``start(in:measure:)``.
@@ -31,10 +32,12 @@ package struct BrokerCore: Sendable {
   ///   - cluster: how this region is reached.
   ///   - namespaces: are made unless they exist.
   ///   - member: nil where no second broker can reach the metadata.
+  ///   - offload: nil for a broker without tiered storage.
   package init(
     _ configuration: BrokerConfiguration, links: ReplicationConfiguration, cluster: ClusterData,
     namespaces: [NamespaceName],
-    metadata: any MetadataStore, ledgers: LedgerClient, member: Member?, in parts: Assembly,
+    metadata: any MetadataStore, ledgers: LedgerClient, member: Member?,
+    offload: TieredStorageConfiguration? = nil, in parts: Assembly,
     group: any EventLoopGroup, logger: Logger
   ) async throws {
     var configuration = configuration
@@ -54,9 +57,11 @@ package struct BrokerCore: Sendable {
         logger: logger)
     }
     parts.add("the broker session") { await ownership?.leave() }
+    tieredStorage = offload.map { TieredStorage($0, broker: configuration, policies: policies, metadata: metadata) }
+    parts.add("tiered storage") { [tieredStorage] in try await tieredStorage?.close() }
     broker = Broker(
       configuration: configuration, metadata: metadata, ledgers: ledgers, policies: policies, group: group,
-      ownership: ownership, peers: member?.peers,
+      ownership: ownership, peers: member?.peers, archives: tieredStorage,
       logger: logger)
 
     broker.setReplicatorFactory(replication)

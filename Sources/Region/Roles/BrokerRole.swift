@@ -50,8 +50,8 @@ struct BrokerRole: Sendable {
     let core = try await BrokerCore(
       brokerConfiguration(configuration, doorkeeper, peerTrust.brokerTLS), links: links,
       cluster: OwnClusterRecord.addresses(for: configuration, in: metadata),
-      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member, in: parts,
-      group: group,
+      namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member,
+      offload: configuration.tieredStorage, in: parts, group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
     var adminConfiguration = AdminServerConfiguration()
@@ -97,6 +97,14 @@ struct BrokerRole: Sendable {
     sources.mesh = mesh
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker
+    if let storage = core.tieredStorage {
+      sources.offload = storage
+      sources.metrics.append { storage.samples }
+      OffloadUpkeep(
+        storage: storage, broker: broker, metadata: metadata, sweepInterval: configuration.tieredStorage.sweepInterval,
+        logger: logger
+      ).start(in: parts, on: group)
+    }
     sources.peers = peerTrust.start(core, in: parts, group: group)
     sources.health = { try broker.ownership?.requireSession() }
     sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }

@@ -9,7 +9,7 @@ extension StandaloneConfiguration {
     addressSettings, listenerSettings, loadSettings, splitSettings, tlsSettings, doorSettings, metadataSettings,
     topicSettings,
     policySettings, backlogSettings,
-    rateSettings, deliverySettings, ledgerSettings, clientSettings,
+    rateSettings, deliverySettings, ledgerSettings, offloadSettings, clientSettings,
   ].flatMap { $0 }
 
   private static let doorSettings: [RegionSetting] =

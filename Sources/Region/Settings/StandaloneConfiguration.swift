@@ -53,6 +53,7 @@ public struct StandaloneConfiguration: Sendable {
   public var logLevel = "info"
   /// Limits, defaults of policies and intervals of the broker. What it shares with this configuration is set from here.
   public var broker = BrokerConfiguration(clusterName: "")
+  var tieredStorage: TieredStorageConfiguration = TieredStorageConfiguration()
   /// How links to other regions are made.
   public var replication = ReplicationConfiguration()
   /// Namespaces that are made at the start unless they exist.
@@ -161,6 +162,7 @@ public struct StandaloneConfiguration: Sendable {
       throw RegionError("invalid region name \(clusterName.shown); use letters, digits and -=:._")
     }
     try bookkeeperClient.validate()
+    try tieredStorage.validate(broker.offload)
     _ = try Authenticator(access)
     let listeners = broker.advertisedListeners.map(\.name)
     for name in broker.bindAddresses.map(\.name) + (listeners.isEmpty ? [] : [broker.internalListenerName])

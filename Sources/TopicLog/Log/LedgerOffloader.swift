@@ -14,6 +14,7 @@ final class LedgerOffloader: @unchecked Sendable {
   /// Ledgers with a lower id were requested by an operator.
   private var requested: Int64 = -1
   private(set) var status: OffloadStatus = .notRun
+  private(set) var history: OffloadHistory = OffloadHistory()
 
   init(log: TopicLog) { self.log = log }
 
@@ -41,10 +42,12 @@ final class LedgerOffloader: @unchecked Sendable {
         guard let segment = next else { break }
         status = .running
         try await offload(segment)
+        (history.ledgerID, history.successMs) = (segment.ledgerID, WallClock.nowMs())
       } while true
       if status == .running { status = .succeeded }
     } catch {
       status = .failed("\(error)")
+      history.failureMs = WallClock.nowMs()
       guard log.endReason == nil, !log.isClosing else { return }
       log.logger.warning(
         "failed to offload ledgers; retrying later", metadata: ["topic": "\(log.name)", "error": "\(error)"])
@@ -123,6 +126,7 @@ final class LedgerOffloader: @unchecked Sendable {
 /// Call these members on the log's loop, unless they are `async`.
 extension TopicLog {
   package var offloadStatus: OffloadStatus { offloader?.status ?? .notRun }
+  package var offloadHistory: OffloadHistory { offloader?.history ?? OffloadHistory() }
 
   /// Bytes of payload that have a verified copy in tiered storage.
   package var offloadedSize: Int64 { chain.offloadedSize }

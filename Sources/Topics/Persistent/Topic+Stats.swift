@@ -23,6 +23,10 @@ extension Topic {
     var stats = TopicStats()
     traffic.write(to: &stats)
     stats.storageSize = log.totalSize
+    stats.offloadedStorageSize = log.offloadedSize
+    stats.lastOffloadLedgerId = log.offloadHistory.ledgerID
+    stats.lastOffloadSuccessTimeStamp = log.offloadHistory.successMs
+    stats.lastOffloadFailureTimeStamp = log.offloadHistory.failureMs
     if options.includesActivity { stats.activity = log.activity.lastMinute(now: .now()) }
     stats.storageFailure = log.ledgerFailure
     stats.backlogSize = backlogSize
@@ -112,7 +116,11 @@ extension Topic {
       stats.pendingAddEntriesCount = log.pendingAddEntriesCount
       stats.lastConfirmedEntry = log.lastConfirmedEntry.description
       stats.state = log.state
-      stats.ledgers = log.ledgers.map { LedgerInfo(ledgerId: $0.ledgerID, entries: $0.entries, size: $0.size) }
+      stats.ledgers = log.ledgers.map {
+        var ledger: LedgerInfo = LedgerInfo(ledgerId: $0.ledgerID, entries: $0.entries, size: $0.size)
+        (ledger.offloaded, ledger.bookkeeperDeleted) = ($0.isOffloaded, $0.isOnBookies ? nil : true)
+        return ledger
+      }
       stats.cursors = log.cursors.mapValues { CursorInternalStats($0) }
       stats.properties = log.properties
       // Pulsar's form of "never compacted".

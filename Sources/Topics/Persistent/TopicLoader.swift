@@ -19,6 +19,8 @@ package struct TopicLoader: Sendable {
   private let lastPolicies = LastBox<EffectivePolicies>()
   package let metadata: any MetadataStore
   package let ledgers: LedgerClient
+  /// Nil if the broker has no tiered storage.
+  package let archives: (any LedgerArchives)?
   package let cache: EntryCacheBudget
   /// How long the entries of all its topics took to be stored.
   package let publishTimes = NIOLockedValueBox(LatencyHistogram())
@@ -29,11 +31,12 @@ package struct TopicLoader: Sendable {
 
   package init(
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
-    schemas: SchemaRegistry, logger: Logger
+    schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
     self.sharedConfiguration = Boxed(configuration)
     self.metadata = metadata
     self.ledgers = ledgers
+    self.archives = archives
     self.cache = cache
     self.deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
     self.schemas = schemas
@@ -66,7 +69,7 @@ package struct TopicLoader: Sendable {
     do {
       log = try await TopicLog.open(
         name: name.storagePath, record: record, ledgers: ledgers, metadata: metadata, configuration: logConfiguration,
-        cache: cache, on: loop, logger: logger, confirmRight: confirmRight)
+        cache: cache, on: loop, logger: logger, archives: archives, confirmRight: confirmRight)
     } catch {
       throw BrokerError(.notReady, "Topic \(name) could not be loaded: \(error)")
     }
@@ -84,11 +87,17 @@ package struct TopicLoader: Sendable {
   package func remove(_ name: TopicName, on loop: any EventLoop) async throws {
     do {
       try await TopicLog.remove(
-        name: name.storagePath, ledgers: ledgers, metadata: metadata, on: loop, logger: logger)
+        name: name.storagePath, ledgers: ledgers, metadata: metadata, on: loop, logger: logger, archives: archives)
       try await metadata.delete(Topic.epochKey(name))
     } catch {
       throw BrokerError(.persistence, "Topic \(name) could not be deleted: \(error)")
     }
+  }
+
+  /// Reads one entry of a topic that is not loaded; nil if it does not exist.
+  package func readStored(_ position: Position, of name: TopicName, on loop: any EventLoop) async throws -> LogEntry? {
+    try await TopicLog.readStored(
+      position, of: name.storagePath, metadata: metadata, ledgers: ledgers, archives: archives, on: loop)
   }
 
   package static func logConfiguration(_ policies: EffectivePolicies) -> TopicLogConfiguration {
@@ -103,6 +112,7 @@ package struct TopicLoader: Sendable {
     configuration.retentionTime =
       policies.retentionTimeMinutes < 0 ? nil : .seconds(Int64(min(policies.retentionTimeMinutes, Int(Int32.max))) * 60)
     configuration.retentionSize = policies.retentionSizeMB < 0 ? nil : min(policies.retentionSizeMB, .max >> 20) << 20
+    configuration.offload = policies.offload
     let persistence = policies.persistence
     for options in [\TopicLogConfiguration.ledgerOptions, \.cursorLedgerOptions] {
       configuration[keyPath: options].ensembleSize = persistence.bookkeeperEnsemble

@@ -37,6 +37,8 @@ public struct BrokerConfiguration: Sendable {
 
   /// What holds where no policy is set.
   public var defaults = PolicyDefaults()
+  /// The offload settings that apply where no policy overrides them.
+  package var offload: OffloadFields = OffloadFields()
   /// Decides what each client may do.
   package var doorkeeper = Doorkeeper()
 

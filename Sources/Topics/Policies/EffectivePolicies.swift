@@ -3,6 +3,7 @@ import Catalog
 import Bytes
 import Inputs
 import Ledgers
+import TopicLog
 
 /// What holds for one topic: the broker's configuration, overridden by the namespace, overridden by the topic.
 ///
@@ -52,6 +53,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var persistence: PersistencePolicies
   /// Groups of bookies that hold the topic's ledgers; nil: any bookie.
   public var bookieAffinity: BookieAffinity?
+  /// When ledgers move to tiered storage.
+  package let offload: OffloadRules
   /// What goes to each other region; nil for no limit.
   public var replicatorDispatchRate: DispatchRate?
   /// Whether a topic without clients and backlog is deleted, and after how many seconds.
@@ -72,6 +75,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     applied = AppliedPolicies(topic: topic, namespace: namespace, defaults: configuration.defaults, cluster: local)
     plan = ReplicationPlan(namespace: namespace, topic: topic, limits: limits, local: local)
     self.limits = limits
+    offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))
     replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled
     let (defaults, delay) = (configuration.defaults, applied.delayedDeliveryPolicies)

@@ -56,6 +56,7 @@ final class TopicPolicyApplier: @unchecked Sendable {
     TopicFence.update(topic)
     topic.applyQuorum()
     TopicLoader.apply(new, to: &topic.log.configuration)
+    topic.log.offloadSoon()
     for replicator in topic.replicators.all { replicator.policyChanged() }
     for producer in topic.producers.values {
       guard let region = producer.spec.sendingRegion else { continue }

@@ -46,6 +46,7 @@ package struct IdleTopic: Sendable {
     }
     let subscriptions = subscriptions
     if log.needsOpening || isTrimmable(policies, configuration, nowMs: nowMs)
+      || log.needsOffload(policies.offload, nowMs: nowMs)
       || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
       || !isKept && policies.isLeft(by: subscriptions.map(\.cursor))
         && policies.givesUp(idleSinceMs: idleSinceMs, nowMs: nowMs)
@@ -80,6 +81,7 @@ package struct IdleTopic: Sendable {
   package func stats(_ quotas: [String: BacklogQuota]) -> TopicStats {
     var stats = TopicStats()
     stats.storageSize = log.totalSize
+    stats.offloadedStorageSize = log.offloadedSize
     for (name, cursor) in log.cursors where name != Topic.progressCursorName {
       stats.backlogSize = max(stats.backlogSize, cursor.backlogSize)
     }

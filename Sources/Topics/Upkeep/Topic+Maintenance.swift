@@ -80,6 +80,7 @@ extension Topic {
     }
     if maintenance.takeTurn(.trim, everyMs: configuration.retentionCheckInterval.milliseconds, nowMs: nowMs) {
       trim()
+      log.offloadSoon()
     }
     if policies.messageTTLSeconds > 0,
       maintenance.takeTurn(.expiry, everyMs: configuration.messageExpiryCheckInterval.milliseconds, nowMs: nowMs)

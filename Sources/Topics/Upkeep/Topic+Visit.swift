@@ -22,6 +22,7 @@ extension Topic {
       try await saveSnapshot()
       for subscription in subscriptions { try await subscription.cursor.flush() }
       try await log.trim()
+      await log.offloadDue()
     } catch {
       logger.debug("topic maintenance failed", metadata: ["reason": "\(error)"])
     }

@@ -17,6 +17,7 @@ struct TopicsCommand: AsyncParsableCommand {
       Terminate.self, TerminatePartitioned.self, Trim.self, GetClusters.self, SetClusters.self, RemoveClusters.self,
       Subscriptions.self, CreateSubscription.self, Unsubscribe.self,
     ],
+    OffloadVerbs.all,
     SubscriptionVerbs.all, TopicReports.all, PropertyVerbs.all, PermissionVerbs<TopicTarget>.all,
     BacklogQuotaVerbs<TopicTarget>.all,
   ]

@@ -34,6 +34,10 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .topicCreation: set(AutoTopicCreationOptions())
       case .schemaCompatibility: set(SchemaCompatibilityOptions())
       case .subscriptionTypes: set(SubscriptionTypesOptions())
+      case .offloadSize: set(OffloadSizeOptions())
+      case .offloadAge: set(OffloadAgeOptions())
+      case .offloadLag: set(OffloadLagOptions())
+      case .offloadPolicies: set(OffloadPolicyOptions())
       case .replicationQuorum: set(ReplicationQuorumOptions())
       }
     return [

@@ -37,7 +37,7 @@ extension MetricGroup {
       .gauge("pulsar_storage_size", "Bytes stored for the topic, not counting replicas."),
       .gauge("pulsar_storage_logical_size", "Bytes stored for the topic. Always equal to pulsar_storage_size."),
       .gauge("pulsar_storage_backlog_size", "Size of the topic's backlog, in bytes."),
-      .gauge("pulsar_storage_offloaded_size", "Bytes in tiered storage. Always 0."),
+      .gauge("pulsar_storage_offloaded_size", "Bytes that have a verified copy in tiered storage."),
       .gauge("pulsar_storage_backlog_quota_limit", "Backlog quota in bytes, or -1 if there is none."),
       .gauge("pulsar_storage_backlog_quota_limit_time", "Backlog quota in seconds, or -1 if there is none."),
       .gauge(

@@ -38,7 +38,7 @@ package struct MetricGroup: Encodable, Sendable {
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
     links, replicators, subscriptionCopies, quorums, topics, topicStorage, subscriptions, consumers, brokerTotals,
-    brokerRequests, ownership,
+    brokerRequests, offload, ownership,
     process,
     proxy, ledgerClient, autoRecovery, bookieRequests, journal, bookieStorage, garbageCollection, bookieHealth,
   ]

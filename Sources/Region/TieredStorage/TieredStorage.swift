@@ -1,0 +1,117 @@
+import Access
+import Admin
+import Catalog
+import EventLoops
+import Inputs
+import MetadataStore
+import Offload
+import TopicLog
+import Topics
+
+/// Turns offload policies into archives. Its members can be called from any loop.
+final class TieredStorage: Sendable {
+  let defaults: OffloadFields
+  let registry: OffloadPlaceRegistry
+  let counts: NIOLockedValueBox<OffloadCounts> = NIOLockedValueBox(OffloadCounts())
+  private let configuration: TieredStorageConfiguration
+  private let policies: PolicyStore
+  private let doorkeeper: Doorkeeper
+  private let stores: OpenStores
+
+  init(
+    _ configuration: TieredStorageConfiguration, broker: BrokerConfiguration, policies: PolicyStore,
+    metadata: any MetadataStore
+  ) {
+    (self.configuration, self.policies) = (configuration, policies)
+    (defaults, doorkeeper) = (broker.offload, broker.doorkeeper)
+    registry = OffloadPlaceRegistry(metadata: metadata)
+    stores = OpenStores(incarnation: broker.incarnation, configuration: configuration.engine)
+  }
+
+  func close() async throws { try await stores.close() }
+
+  var samples: [MetricSample] {
+    counts.withLockedValue { $0 }.samples(cluster: policies.localCluster, cachedBytes: stores.cachedBytes)
+  }
+
+  /// The archive at a place that a namespace has used.
+  func archive(_ record: OffloadPlaceRegistry.Record) throws -> ObjectArchive {
+    try archive(at: OffloadPlace(identifier: record.place), key: record.key)
+  }
+
+  private func archive(at place: OffloadPlace, key: OffloadPolicy.Key?) throws -> ObjectArchive {
+    try stores.archive(
+      in: configuration.store(at: place, key: key, role: defaults[OffloadFields.role]), identifier: place.identifier)
+  }
+
+  private func policy(of topic: TopicName) -> OffloadPolicy {
+    OffloadPolicy(
+      topic: policies.cachedTopicPolicies(for: topic), namespace: policies.cachedPolicies(for: topic.namespace),
+      broker: defaults)
+  }
+
+  private static func unapproved(_ target: OffloadPolicy.Target) -> String {
+    "only a superuser may choose \(target.place); set the offload policy again as a superuser"
+  }
+}
+
+extension TieredStorage: LedgerArchives {
+  func destination(of path: String) async throws -> any LedgerArchive {
+    let topic: TopicName = try TopicName(storagePath: path)
+    // The cache may lack a policy that was just set through another broker.
+    let target: OffloadPolicy.Target = try await OffloadPolicy(
+      topic: policies.topicPolicies(for: topic).effective, namespace: policies.policies(for: topic.namespace),
+      broker: defaults
+    ).target()
+    guard try await allows(target, in: topic.namespace) else { throw RegionError(Self.unapproved(target)) }
+    let archive: ObjectArchive = try archive(at: target.place, key: target.key)
+    try await registry.add(target, in: topic.namespace)
+    return MeteredArchive(archive: archive, counts: counts)
+  }
+
+  func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive {
+    let topic: TopicName = try TopicName(storagePath: ledger.topic)
+    // The current policy has the newest credentials. If it is incomplete, the registry has the last ones that were used.
+    if let target = try? policy(of: topic).target(), target.place.identifier == ledger.store,
+      try await allows(target, in: topic.namespace)
+    {
+      return MeteredArchive(archive: try archive(at: target.place, key: target.key), counts: counts)
+    }
+    let place: OffloadPlace = try OffloadPlace(identifier: ledger.store)
+    guard let record = try await registry.record(of: place, in: topic.namespace) else {
+      throw RegionError("no credentials are known for \(place); set an offload policy for it on \(topic.namespace)")
+    }
+    return MeteredArchive(archive: try archive(record), counts: counts)
+  }
+}
+
+extension TieredStorage: OffloadAuthority {
+  /// Earlier releases and other regions store policies without asking who set them, so each use is checked.
+  func allows(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws -> Bool {
+    guard target.needsSuperuser, doorkeeper.settings.authorizes else { return true }
+    return try await registry.record(of: target.place, in: namespace)?.isApproved == true
+  }
+
+  func approve(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws {
+    try await registry.add(target, in: namespace)
+  }
+
+  func problem(with policy: OffloadPolicy, in namespace: NamespaceName) async throws -> String? {
+    let target: OffloadPolicy.Target
+    do throws(InputError) { target = try policy.target() } catch { return "\(error)" }
+    return try await allows(target, in: namespace) ? nil : Self.unapproved(target)
+  }
+}
+
+extension TopicName {
+  /// Undoes `storagePath`.
+  fileprivate init(storagePath path: String) throws {
+    let parts: [Substring] = path.split(separator: "/")
+    guard parts.count == 4, let localName = TopicName.decodeLocalName(parts[3]) else {
+      throw RegionError("\(path.shown) is not the log of a topic, and cannot be offloaded")
+    }
+    try self.init(
+      domain: .persistent, namespace: NamespaceName(tenant: String(parts[0]), localName: String(parts[1])),
+      localName: localName)
+  }
+}
