@@ -35,6 +35,7 @@ public final class Broker: Sendable {
   let publishLimit: BrokerPublishLimit?
   let schemas: SchemaRegistry
   let loader: TopicLoader
+  let loadQueue: TopicLoadQueue
   let healthTopic: HealthTopic
   /// Nil where no second broker can reach the metadata: then all topics are this one's.
   package let ownership: BundleOwnership?
@@ -71,7 +72,9 @@ public final class Broker: Sendable {
     self.metadata = metadata
     self.group = group
     directory = TopicDirectory(group: group)
-    homeExchange = HomeExchange(on: group.next())
+    let loop: any EventLoop = group.next()
+    homeExchange = HomeExchange(on: loop)
+    loadQueue = TopicLoadQueue(on: loop)
     self.ownership = ownership
     self.peers = peers
     self.logger = logger
@@ -169,6 +172,7 @@ public final class Broker: Sendable {
     await stopListening()
     linkInbox.close()
     directory.close()
+    loadQueue.close()
     await closingInTime { [self] in
       await withTaskGroup(of: Void.self) { group in
         group.addTask { await self.healthTopic.close() }
@@ -266,6 +270,8 @@ public final class Broker: Sendable {
   }
 
   func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+    let ticket: LoadSchedule.Ticket? = name.isPersistent ? try await loadQueue.enter(name) : nil
+    defer { if let ticket { loadQueue.leave(ticket) } }
     let revision = policies.revision
     let namespace = try await namespacePolicies(name.namespace)
     try ownership?.require(name)

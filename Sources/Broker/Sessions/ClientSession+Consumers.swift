@@ -34,7 +34,7 @@ extension ClientSession {
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
       try await self.broker.admit(.consumer, to: topicName.namespace)
-      let topic = try await self.broker.topic(topicName, createIfMissing: creates)
+      let topic = try await self.broker.sessionTopic(topicName, createIfMissing: creates)
       var local = spec
       let ids = try await self.broker.prepareIDs(for: &local, on: topic)
       return (topic, try await topic.subscribe(local, sink: sink), ids)

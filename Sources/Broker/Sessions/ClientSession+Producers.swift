@@ -61,7 +61,7 @@ extension ClientSession {
         try await self.broker.preparePartitions(
           of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions])
       }
-      let topic = try await self.broker.topic(
+      let topic = try await self.broker.sessionTopic(
         topicName, createIfMissing: isNeeded, isReplicator: spec.isFromReplicator)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion { try await self.broker.requireNoPendingDeletion(of: topicName, in: region) }

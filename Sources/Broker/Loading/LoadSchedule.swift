@@ -1,0 +1,96 @@
+import Catalog
+import EventLoops
+import Queues
+
+/// Decides when each topic load starts. Topics for which a producer or consumer waits start first.
+///
+/// After a takeover, replication and maintenance ask for thousands of topics, and each load recovers a ledger. Loads share
+/// the metadata store and the bookies, so a client's load is only fast while few others run.
+struct LoadSchedule {
+  /// Identifies one load.
+  typealias Ticket = UInt64
+
+  struct Limits {
+    /// Concurrent loads for clients.
+    var urgent: Int = 256
+    /// Concurrent other loads while no load for a client runs.
+    var background: Int = 128
+    /// Concurrent other loads while a load for a client runs. It is above zero, so that replication never starves.
+    var yielding: Int = 16
+    /// The time after which a load no longer counts: topics whose bookies are down must not block the others.
+    var stallTime: TimeAmount = .seconds(2)
+  }
+
+  private let limits: Limits
+  private var nextTicket: Ticket = 0
+  /// The number of clients that wait for each topic.
+  private var clients: [TopicName: Int] = [:]
+  private var queued: [Ticket: TopicName] = [:]
+  private var queuedTickets: [TopicName: Ticket] = [:]
+  /// A promoted load is in both queues. The entry that is reached second is skipped.
+  private var urgentQueue: Deque<Ticket> = []
+  private var backgroundQueue: Deque<Ticket> = []
+  /// The running loads, each with the time at which it stops counting.
+  private var urgent: [Ticket: NIODeadline] = [:]
+  private var background: [Ticket: NIODeadline] = [:]
+
+  init(limits: Limits = Limits()) { self.limits = limits }
+
+  /// When to call ``dropStalled(now:)``. It is nil while no load is queued.
+  var nextStall: NIODeadline? {
+    queued.isEmpty ? nil : [urgent.values.min(), background.values.min()].compactMap { $0 }.min()
+  }
+
+  /// Queues a load.
+  mutating func add(_ topic: TopicName) -> Ticket {
+    nextTicket += 1
+    queued[nextTicket] = topic
+    queuedTickets[topic] = nextTicket
+    if clients[topic] == nil { backgroundQueue.append(nextTicket) } else { urgentQueue.append(nextTicket) }
+    return nextTicket
+  }
+
+  /// Notes that a client waits for a topic, and promotes the topic's load if it is queued.
+  mutating func clientArrived(for topic: TopicName) {
+    if clients[topic] == nil, let ticket = queuedTickets[topic] { urgentQueue.append(ticket) }
+    clients[topic, default: 0] += 1
+  }
+
+  mutating func clientLeft(_ topic: TopicName) {
+    clients[topic] = clients[topic].flatMap { $0 > 1 ? $0 - 1 : nil }
+  }
+
+  mutating func finish(_ ticket: Ticket) {
+    urgent[ticket] = nil
+    background[ticket] = nil
+  }
+
+  mutating func dropStalled(now: NIODeadline) {
+    urgent = urgent.filter { $0.value > now }
+    background = background.filter { $0.value > now }
+  }
+
+  /// Returns the loads that start now. Call it after every change.
+  mutating func start(now: NIODeadline) -> [Ticket] {
+    var started: [Ticket] = []
+    while urgent.count < limits.urgent, let ticket = urgentQueue.popFirst() {
+      guard dequeue(ticket) else { continue }
+      urgent[ticket] = now + limits.stallTime
+      started.append(ticket)
+    }
+    let width: Int = urgent.isEmpty ? limits.background : limits.yielding
+    while background.count < width, let ticket = backgroundQueue.popFirst() {
+      guard dequeue(ticket) else { continue }
+      background[ticket] = now + limits.stallTime
+      started.append(ticket)
+    }
+    return started
+  }
+
+  /// Returns false if the load has started already.
+  private mutating func dequeue(_ ticket: Ticket) -> Bool {
+    guard let topic = queued.removeValue(forKey: ticket) else { return false }
+    if queuedTickets[topic] == ticket { queuedTickets[topic] = nil }
+    return true
+  }
+}
