@@ -1,5 +1,6 @@
 import Bytes
 import COpenSSL
+import Glibc
 
 /// One TLS connection without its socket: encrypted bytes in and out, plain bytes in and out.
 ///
@@ -213,7 +214,9 @@ final class TLSEngine {
   func takeOutput(into output: inout ByteBuffer) {
     guard hasOutput else { return }
     output.writeBytes(UnsafeRawBufferPointer(start: io.pointee.overflow, count: io.pointee.overflow_length))
-    io.pointee.overflow_length = 0
+    // The buffer has at least 4 KiB, which an idle connection must not keep.
+    free(io.pointee.overflow)
+    (io.pointee.overflow, io.pointee.overflow_length, io.pointee.overflow_capacity) = (nil, 0, 0)
   }
 
   // MARK: The other end
