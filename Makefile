@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster bench-quorum bench-subscriptions bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-subscriptions bench-io-uring reference chart recording format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -87,6 +87,11 @@ figures: build ## Measure regions and bookies on the disk of DIRECTORY (five min
 figures-cluster: build ## Measure a multi-process region (ten minutes)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/cluster.py
+
+scale: build ## Measure a million topics, 150,000 connections, a takeover and delayed messages (hours; SCALE=--help lists the options)
+	@scripts/venv.sh
+	@swift build --product Simulator
+	@$(MEASURE) Benchmarks/scale.py $(SCALE)
 
 bench-quorum: build ## Measure receipt latency and throughput with a replication quorum at a 75 ms round trip
 	@MERIDIAN_BIN=$${MERIDIAN_BIN:-$(MERIDIAN)} Benchmarks/quorum.py
