@@ -115,7 +115,7 @@ roll_cluster() { # region
 }
 
 stop_cluster() { # region, flags of `down`...
-  COMPOSE_PROFILES=tools,observability quietly compose "$1" down "${@:2}" || fail "$1: failed to remove the containers"
+  COMPOSE_PROFILES=tools,observability,object-store quietly compose "$1" down "${@:2}" || fail "$1: failed to remove the containers"
   echo "$1: stopped"
 }
 

@@ -253,6 +253,22 @@ services:
       REGION: ${REGION}
     volumes: ["./chaos.sh:/chaos.sh:ro", "/var/run/docker.sock:/var/run/docker.sock"]
 
+  # An S3 server for trying tiered storage. It keeps one copy, and only the region's containers can reach it.
+  object-store:
+    <<: *service
+    profiles: [object-store]
+    image: ${OBJECT_STORE_IMAGE:-chrislusf/seaweedfs:4.18}
+    mem_limit: 1g
+    entrypoint: weed
+    command: server -dir=/data -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false -master.volumeSizeLimitMB=1024 -volume.max=100
+      -s3 -s3.ip.bind=0.0.0.0 -s3.port=8333 -s3.port.iceberg=0
+    # The volume can belong to another user of the image.
+    cap_add: [DAC_OVERRIDE]
+    environment:
+      AWS_ACCESS_KEY_ID: meridian
+      AWS_SECRET_ACCESS_KEY: ${OBJECT_STORE_SECRET:-meridian-trial}
+    volumes: ["objects:/data"]
+
   prometheus:
     <<: *service
     extends: { file: "ports/${PORT_SET:-all}.yaml", service: prometheus }
@@ -284,6 +300,7 @@ volumes:
   admin:
   audit-1:
   audit-2:
+  objects:
   prometheus:
   grafana:
   etcd-1:

@@ -69,7 +69,7 @@ class Region:
     admin_url = property(lambda self: f"http://127.0.0.1:{self.admin_port}")
     ca = property(lambda self: str(self.directory / "data/certs/ca.crt"))
 
-    def start(self, *arguments, binary=BINARY):
+    def start(self, *arguments, binary=BINARY, environment=None):
         log = open(self.directory / "log", "ab")
         self.process = subprocess.Popen(
             [
@@ -93,6 +93,7 @@ class Region:
             ],
             stdout=log,
             stderr=log,
+            env=environment,
         )
         eventually(self.is_serving, within=60, what=f"region {self.name} serves")
         return self
