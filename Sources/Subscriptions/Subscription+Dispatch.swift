@@ -18,9 +18,10 @@ extension Subscription {
     askSinks()
     var budget = configuration.maxEntriesPerRound
     if usesShared {
-      if shared.delayed.count > 0 { _ = shared.releaseDue(wallClockMs()) }
+      if !shared.delayed.isEmpty { _ = shared.releaseDue(wallClockMs()) }
       readReplays()
       deliverShared(&budget)
+      refillDelayed()
       setDelayTimer()
     } else {
       deliverToActive(&budget)
@@ -255,11 +256,7 @@ extension Subscription {
 
   /// Reads again after a while: clients wait, nothing is skipped.
   private func retry(after error: TopicLogError) {
-    switch error {
-    case .closed, .fenced, .deleted, .appendUndecided, .invariantViolated: return
-    case .terminated, .noWritableLedger, .readFailed, .metadata, .cursor, .noSuchCursor: break
-    }
-    guard !isRetryScheduled, state != .closed else { return }
+    guard error.allowsAnotherRead, !isRetryScheduled, state != .closed else { return }
     isRetryScheduled = true
     logger.warning(
       "failed to read entries for subscription; retrying in \(retryDelay)",
@@ -273,27 +270,21 @@ extension Subscription {
     retryDelay = min(retryDelay * 2, .seconds(10))
   }
 
-  // MARK: Time
-
-  private func setDelayTimer() {
-    guard let dueMs = shared.delayed.nextDueMs else { return }
-    if let delayTimer, delayTimer.dueMs <= dueMs { return }
-    delayTimer?.task.cancel()
-    // The wall clock may be set meanwhile: it is asked again every second.
-    let wait = min(max(1, dueMs - wallClockMs()), 1_000)
-    let task = eventLoop.scheduleTask(in: .milliseconds(wait)) { [weak self] () -> Void in
-      guard let self else { return }
-      delayTimer = nil
-      if let next = shared.delayed.nextDueMs, next > wallClockMs() { setDelayTimer() } else { dispatch() }
-    }
-    delayTimer = (dueMs, task)
-  }
-
   func checkEndOfTopic() {
     guard isTerminated, state == .open, cursor.backlogEntries == 0 else { return }
     for consumer in consumers where !consumer.knowsEndOfTopic {
       consumer.knowsEndOfTopic = true
       consumer.sink.reachedEndOfTopic()
+    }
+  }
+}
+
+extension TopicLogError {
+  /// Whether a read that failed with this error may succeed later.
+  var allowsAnotherRead: Bool {
+    switch self {
+    case .closed, .fenced, .deleted, .appendUndecided, .invariantViolated: false
+    case .terminated, .noWritableLedger, .readFailed, .metadata, .cursor, .noSuchCursor: true
     }
   }
 }

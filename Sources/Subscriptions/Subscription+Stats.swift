@@ -23,11 +23,12 @@ extension Subscription {
       let size = cursor.backlogEntries == 0 ? 0 : log.sizeInBytes(from: log.position(after: cursor.markDelete))
       stats.backlogSize = size
     }
-    let delayed = usesShared ? Int64(shared.delayed.count) : 0
+    let delayed = usesShared ? min(stats.msgBacklog, Int64(shared.delayed.count(afterMs: wallClockMs()))) : 0
     stats.msgBacklogNoDelayed = max(0, stats.msgBacklog - delayed)
     stats.msgDelayed = delayed
     if usesShared {
       stats.blockedSubscriptionOnUnackedMsgs = shared.isBlockedOnUnacked
+      stats.delayedMessageIndexSizeInBytes = Int64(shared.delayed.sizeInBytes)
       stats.msgInReplay = Int64(shared.replay.count)
       stats.unackedMessages = Int64(shared.unackedMessages)
     } else if let key = single.activeConsumer {

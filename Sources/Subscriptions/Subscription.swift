@@ -55,6 +55,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   var needsAnotherRound = false
   var retryDelay = TimeAmount.milliseconds(100)
   var isRetryScheduled = false
+  /// Whether a read for the index of delayed entries is in flight or waits for its retry.
+  var isRefillingDelayed: Bool = false
   @Rare var delayTimer: (dueMs: Int64, task: Scheduled<Void>)?
   /// Dispatch rates; while they are used up, nothing is handed out.
   package var limits = DispatchLimits()

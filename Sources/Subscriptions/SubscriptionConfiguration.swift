@@ -23,7 +23,7 @@ public struct SubscriptionConfiguration: Equatable, Sendable {
   public var activeConsumerFailoverDelayTime = TimeAmount.seconds(1)
   /// Whether messages with a delivery time are held back for shared kinds (`delayedDeliveryEnabled`).
   public var delayedDeliveryEnabled = true
-  /// The number of delayed entries one subscription tracks; beyond it, it stops reading ahead until some are due.
+  /// The number of delayed entries that one subscription keeps in memory. The others are read from the log again.
   public var maxDelayedEntries = 1_000_000
   /// Points of each consumer on the hash ring of a Key_Shared subscription
   /// (`subscriptionKeySharedConsistentHashingReplicaPoints`).

@@ -14,6 +14,8 @@ extension SharedDispatcher {
     var lookAheadPerSubscription = 20_000
     var lookAheadPerConsumer = 2_000
     var hashPointsPerConsumer = 100
+    /// The length of a Shared replay queue at which due entries stay among the delayed ones.
+    var maxReplayForDueEntries: Int = 10_000
 
     /// 0 is no limit.
     static func isReached(_ limit: Int, by count: Int) -> Bool { limit > 0 && count >= limit }

@@ -15,7 +15,7 @@ package struct SharedDispatcher: Sendable {
   private(set) var members: [Member] = []
   private(set) var pending: [Position: Pending] = [:]
   package private(set) var replay: ReplayQueue
-  private(set) var delayed = DelayedDeliveries()
+  private(set) var delayed: DelayedDeliveries
   package private(set) var chunks = ChunkLanes()
   private var routes = ChunkRoutes()
   private(set) var assignment: KeyHashAssignment
@@ -30,6 +30,7 @@ package struct SharedDispatcher: Sendable {
   init(kind: Kind, limits: Limits) {
     self.kind = kind
     self.limits = limits
+    self.delayed = DelayedDeliveries(capacity: limits.maxDelayedEntries)
     self.replay = ReplayQueue(tracksKeys: kind == .keyShared)
     self.assignment = KeyHashAssignment(pointsPerConsumer: limits.hashPointsPerConsumer)
   }
@@ -91,7 +92,7 @@ package struct SharedDispatcher: Sendable {
   // MARK: Reading
 
   /// Whether entries may be read beyond those that are set aside.
-  var mayReadAhead: Bool { delayed.count < limits.maxDelayedEntries && mayLookAhead }
+  var mayReadAhead: Bool { delayed.hasRoomForChunks && mayLookAhead }
 
   private var mayLookAhead: Bool {
     guard kind == .keyShared else { return true }
@@ -102,8 +103,8 @@ package struct SharedDispatcher: Sendable {
 
   /// The next entry of the log that was never handed out since reading began. Entries come in the order of the log.
   mutating func offer(_ entry: EntryDescription, nowMs: Int64) -> DispatchDecision {
-    if entry.deliverAtMs > nowMs, limits.delayedDeliveryEnabled {
-      delayed.insert(entry.position, keyHash: entry.keyHash, deliverAtMs: entry.deliverAtMs)
+    if entry.deliverAtMs > 0, limits.delayedDeliveryEnabled, entry.deliverAtMs > nowMs || wouldOvertakeDelayed(entry) {
+      delayed.insert(entry)
       if let message = entry.chunkOf { chunks.waits(entry.position, of: message) }
       return .setAside
     }
@@ -117,6 +118,11 @@ package struct SharedDispatcher: Sendable {
     replay.insert(ReplayQueue.Item(position: entry.position, redeliveryCount: 0, keyHash: entry.keyHash))
     if let message = entry.chunkOf { chunks.waits(entry.position, of: message) }
     return .setAside
+  }
+
+  /// Whether a due entry has to queue after earlier ones that are not released yet, which may have its key.
+  private func wouldOvertakeDelayed(_ entry: EntryDescription) -> Bool {
+    keepsKeyOrder && entry.chunkOf == nil && delayed.hasEntry(dueByMs: entry.deliverAtMs)
   }
 
   /// An entry of ``deliverableReplays(max:)`` that was read again.
@@ -274,18 +280,37 @@ package struct SharedDispatcher: Sendable {
   /// - Returns: whether there were any.
   mutating func releaseDue(_ nowMs: Int64) -> Bool {
     var found = false
-    while let due = delayed.popDue(nowMs) {
+    while let due = delayed.popDue(nowMs, chunksOnly: isReplayFull) {
       replay.insert(ReplayQueue.Item(position: due.position, redeliveryCount: 0, keyHash: due.keyHash))
       found = true
     }
     return found
   }
 
+  /// When ``releaseDue(_:)`` has the next entry; nil if that depends on something other than the time.
+  var nextDueMs: Int64? { delayed.nextDueMs(chunksOnly: isReplayFull) }
+
+  /// Key_Shared takes more, because the entries of a slow consumer stay in the queue while others pass them.
+  private var isReplayFull: Bool {
+    replay.count >= max(1, kind == .keyShared ? limits.maxDelayedEntries : limits.maxReplayForDueEntries)
+  }
+
+  /// The part of the log to read for ``rereadDelayed(_:from:through:)``, if any.
+  mutating func delayedRangeToReread() -> ClosedRange<Position>? { delayed.rangeToReread() }
+
+  /// Takes the unacknowledged entries with a delivery time that a read from `start` through `end` has found.
+  mutating func rereadDelayed(_ entries: [EntryDescription], from start: Position, through end: Position) {
+    let waiting: [EntryDescription] = entries.filter {
+      pending[$0.position] == nil && replay.item(at: $0.position) == nil
+    }
+    delayed.reread(waiting, from: start, through: end)
+  }
+
   /// Forgets every entry, not the consumers and their permits.
   mutating func forgetEntries() {
     pending.removeAll()
     replay.removeAll()
-    delayed.removeAll()
+    delayed = DelayedDeliveries(capacity: limits.maxDelayedEntries)
     chunks.removeAll()
     keyHolders.removeAll()
     unackedMessages = 0

@@ -58,6 +58,7 @@ extension Topic {
       stats.msgThroughputOut += of.msgThroughputOut
       stats.bytesOutCounter += of.bytesOutCounter
       stats.msgOutCounter += of.msgOutCounter
+      stats.delayedMessageIndexSizeInBytes += of.delayedMessageIndexSizeInBytes
       stats.nonContiguousDeletedMessagesRanges += of.nonContiguousDeletedMessagesRanges
     }
     stats.replication = replicationStats()

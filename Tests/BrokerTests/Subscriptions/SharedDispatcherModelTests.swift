@@ -47,7 +47,8 @@ private struct DispatchModel {
     limits.maxUnackedMessagesPerConsumer = 60
     limits.maxUnackedMessagesPerSubscription = 120
     limits.lookAheadPerConsumer = 10
-    limits.maxDelayedEntries = 20
+    limits.maxDelayedEntries = seed % 2 == 0 ? 20 : 5
+    limits.maxReplayForDueEntries = 3
     dispatcher = SharedDispatcher(kind: kind, limits: limits)
     for number in 0..<200 {
       if number % 16 > 12, let first = entries.last {
@@ -145,7 +146,15 @@ private struct DispatchModel {
     }
   }
 
+  mutating func rereadDelayed() {
+    guard let start = dispatcher.delayedRangeToReread()?.lowerBound else { return }
+    let numbers: Range<Int> = entries.indices.dropFirst(Int(start.entryID)).prefix(20)
+    let found: [Int] = numbers.filter { !entries[$0].isAcknowledged && entries[$0].deliverAtMs > 0 }
+    dispatcher.rereadDelayed(found.map(describe), from: start, through: position(numbers.upperBound - 1))
+  }
+
   mutating func readReplays() throws {
+    rereadDelayed()
     var positions = dispatcher.deliverableReplays(max: 10)
     #expect(positions == positions.sorted())
     // Answers may be offered while other things happened, and in part only.

@@ -129,21 +129,22 @@ import TopicLog
     #expect(dispatcher.offer(entry(0, deliverAtMs: 500), nowMs: 100) == .setAside)
     #expect(dispatcher.offer(entry(1, deliverAtMs: 300), nowMs: 100) == .setAside)
     #expect(dispatcher.offer(entry(2, deliverAtMs: 100), nowMs: 100) == .deliver(0, redeliveryCount: 0))
-    #expect(dispatcher.delayed.nextDueMs == 300)
+    #expect(dispatcher.nextDueMs == 300)
     #expect(dispatcher.releaseDue(299) == false)
     #expect(dispatcher.releaseDue(500) == true)
     #expect(dispatcher.deliverableReplays(max: 9) == [at(0), at(1)])
     #expect(dispatcher.offerReplay(entry(0, deliverAtMs: 500)) == .deliver(0, redeliveryCount: 0))
-    #expect(dispatcher.delayed.nextDueMs == nil)
+    #expect(dispatcher.nextDueMs == nil)
   }
 
-  @Test func readingStopsAtTheLimitOfDelayedEntries() throws {
+  @Test func readingStopsAtTheLimitOfDelayedChunksOnly() throws {
     var limits = SharedDispatcher.Limits()
     limits.maxDelayedEntries = 2
     var dispatcher = try make(limits: limits, consumers: 1)
-    _ = dispatcher.offer(entry(0, deliverAtMs: 9), nowMs: 0)
+    for number in Int64(0)..<10 { _ = dispatcher.offer(entry(number, deliverAtMs: 99), nowMs: 0) }
+    _ = dispatcher.offer(EntryDescription(position: at(10), deliverAtMs: 9, chunkOf: 1), nowMs: 0)
     #expect(dispatcher.mayReadAhead)
-    _ = dispatcher.offer(entry(1, deliverAtMs: 9), nowMs: 0)
+    _ = dispatcher.offer(EntryDescription(position: at(11), deliverAtMs: 9, chunkOf: 1), nowMs: 0)
     #expect(!dispatcher.mayReadAhead)
     _ = dispatcher.releaseDue(9)
     #expect(dispatcher.mayReadAhead)
