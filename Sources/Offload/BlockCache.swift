@@ -4,8 +4,8 @@ import Queues
 
 /// The decoded blocks and indexes of all offloaded ledgers of a broker, within a memory limit.
 ///
-/// Readers that need the same item share one fetch. Failures are not cached. Eviction is first in, first out, with a second
-/// chance for items that were used. The lock is never held while waiting.
+/// Readers that need the same item share one fetch. Failures are not cached. The least recently used item is evicted
+/// first. The lock is never held while waiting.
 final class BlockCache: Sendable {
   struct Key: Hashable, Sendable {
     let ledgerID: Int64
@@ -32,18 +32,31 @@ final class BlockCache: Sendable {
 
   private struct Resident {
     let item: Item
-    var hasSecondChance: Bool = true
+    let lastUse: Int
     /// What it adds to `aheadBytes` until it is first read.
-    var ahead: Int
+    let ahead: Int
   }
 
   private struct State {
     var residents: [Key: Resident] = [:]
-    var order: Deque<Key> = Deque()
+    /// Oldest first. Only the latest use of a key counts.
+    var uses: Deque<(key: Key, number: Int)> = Deque()
+    var lastUse: Int = 0
     var flights: [Key: (flight: Flight, position: Int)] = [:]
     var bytes: Int = 0
     /// Read-ahead that is in flight, or cached and not yet read.
     var aheadBytes: Int = 0
+
+    /// Makes an item the most recently used one.
+    mutating func keep(_ item: Item, at key: Key, ahead: Int) {
+      lastUse += 1
+      residents[key] = Resident(item: item, lastUse: lastUse, ahead: ahead)
+      uses.append((key, lastUse))
+      guard uses.count > 2 * residents.count + 64 else { return }
+      for _ in 0..<uses.count {
+        if let use = uses.popFirst(), residents[use.key]?.lastUse == use.number { uses.append(use) }
+      }
+    }
   }
 
   private enum Found {
@@ -100,7 +113,7 @@ final class BlockCache: Sendable {
   private static func use(_ key: Key, in state: inout State) -> Item? {
     guard let resident = state.residents[key] else { return nil }
     state.aheadBytes -= resident.ahead
-    state.residents[key] = Resident(item: resident.item, ahead: 0)
+    state.keep(resident.item, at: key, ahead: 0)
     return resident.item
   }
 
@@ -123,17 +136,13 @@ final class BlockCache: Sendable {
   private func land(_ result: Result<Item, any Error>, at key: Key, ahead: Int, in state: inout State) {
     state.flights[key] = nil
     guard case .success(let item) = result, item.cost <= limit else { return state.aheadBytes -= ahead }
-    while state.bytes + item.cost > limit, let oldest = state.order.popFirst() {
-      if state.residents[oldest]?.hasSecondChance == true {
-        state.residents[oldest]?.hasSecondChance = false
-        state.order.append(oldest)
-      } else if let evicted = state.residents.removeValue(forKey: oldest) {
-        state.bytes -= evicted.item.cost
-        state.aheadBytes -= evicted.ahead
-      }
+    while state.bytes + item.cost > limit, let oldest = state.uses.popFirst() {
+      guard let evicted = state.residents[oldest.key], evicted.lastUse == oldest.number else { continue }
+      state.residents[oldest.key] = nil
+      state.bytes -= evicted.item.cost
+      state.aheadBytes -= evicted.ahead
     }
-    state.residents[key] = Resident(item: item, ahead: ahead)
-    state.order.append(key)
+    state.keep(item, at: key, ahead: ahead)
     state.bytes += item.cost
   }
 }
