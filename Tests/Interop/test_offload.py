@@ -357,9 +357,9 @@ def test_the_earlier_release_stores_a_policy_and_then_refuses_the_offloaded_topi
         region.admin("GET", f"persistent/{topic}/internalStats", ok=refused)
         region.admin("POST", f"persistent/{topic}/trim", ok=refused)
         region.admin("DELETE", f"persistent/{topic}?force=true", ok=refused)
-        with contextlib.closing(pulsar.Client(region.url, operation_timeout_seconds=1, logger=quiet())) as client:
-            with pytest.raises(pulsar.PulsarException):
-                client.create_producer(topic)
+        client = pulsar.Client(region.url, operation_timeout_seconds=1, logger=quiet())
+        with contextlib.closing(client), pytest.raises(pulsar.PulsarException):
+            client.create_producer(topic)
         assert read(region, plain, len(others)) == others
         region.stop()
 
