@@ -64,12 +64,15 @@ struct OffloadUpkeep: Sendable {
     return problems
   }
 
-  /// Retries the deletion of released copies. Then it forgets the places of deleted namespaces, with their credentials.
+  /// Forgets the places of deleted namespaces, with their credentials, once nothing is left to delete there. Then it
+  /// retries the deletion of released copies.
   private func collect() async throws {
-    var unused: [OffloadPlaceRegistry.Record] = []
-    for record in try await storage.registry.all() where try await isDeleted(record.namespace) { unused.append(record) }
-    try await OffloadGarbage(metadata: metadata, archives: storage).collect()
-    for record in unused where try await isDeleted(record.namespace) { try await storage.registry.remove(record) }
+    let garbage: OffloadGarbage = OffloadGarbage(metadata: metadata, archives: storage)
+    for record in try await storage.registry.all() where try await isDeleted(record.namespace) {
+      if try await garbage.hasCopies(ofLogsStartingWith: "\(record.namespace)/") { continue }
+      if try await isDeleted(record.namespace) { try await storage.registry.remove(record) }
+    }
+    try await garbage.collect()
   }
 
   private func isDeleted(_ namespace: String) async throws -> Bool {

@@ -41,6 +41,19 @@ package struct OffloadGarbage: Sendable {
     try await metadata.delete(key)
   }
 
+  /// Whether a copy is still to be deleted, now or later, of a log whose name starts with `prefix`.
+  package func hasCopies(ofLogsStartingWith prefix: String) async throws -> Bool {
+    var page: [MetadataRecord] = []
+    repeat {
+      page = try await metadata.list(prefix: Self.prefix, after: page.last?.key, limit: 1000)
+      for stored in page {
+        let copy: ArchivedLedger = try ArchivedLedgerRecord(serializedBytes: stored.value).ledger
+        if copy.topic.utf8.starts(with: prefix.utf8) { return true }
+      }
+    } while !page.isEmpty
+    return false
+  }
+
   /// Tries to delete every copy, and throws the first failure. A store that fails is not asked again in the same call.
   package func collect() async throws {
     var failures: [(store: String, error: any Error)] = []
