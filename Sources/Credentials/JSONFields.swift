@@ -6,7 +6,7 @@ package typealias JSONFields = NameMap<JSONValue>
 
 extension JSONFields {
   /// Nil if it is no object. The reason is not told, since it might quote a secret.
-  init?(json: [UInt8]) {
+  package init?(json: [UInt8]) {
     // Strangers send these, and decoding costs the number of values times their depth.
     guard JSON.depth(of: json) <= 16, let fields = try? JSON.decode(Self.self, from: json) else { return nil }
     self = fields

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Why a request to an object store failed. Its message names the store and the key, and contains no secret.
 package struct ObjectStoreError: Error, Hashable, CustomStringConvertible {
   package enum Kind: Hashable, Sendable {
@@ -17,4 +19,21 @@ package struct ObjectStoreError: Error, Hashable, CustomStringConvertible {
   package init(_ kind: Kind, _ message: String) { (self.kind, self.message) = (kind, message) }
 
   package var description: String { message }
+}
+
+extension ObjectStoreError {
+  /// Adds the operation and the object to the message.
+  func during(_ action: String, of key: String, in store: String) -> ObjectStoreError {
+    ObjectStoreError(kind, "failed to \(action) \(store)/\(key.printable): \(message)")
+  }
+
+  /// Returns nil if `body` throws `notFound`.
+  @discardableResult
+  static func unlessNotFound<Value>(_ body: () async throws -> Value) async throws -> Value? {
+    do {
+      return try await body()
+    } catch let error as ObjectStoreError where error.kind == .notFound {
+      return nil
+    }
+  }
 }

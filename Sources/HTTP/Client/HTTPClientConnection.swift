@@ -64,6 +64,11 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
     connection.close()
   }
 
+  /// Resets the connection without sending what is queued; a request in flight fails.
+  package func abort() {
+    connection.reset()
+  }
+
   private func begin(_ head: HTTPRequestHead, _ body: ByteBuffer?, _ promise: EventLoopPromise<HTTPAnswer>) {
     guard current == nil, connection.isActive else { return promise.fail(ConnectionError.closed) }
     current = promise
