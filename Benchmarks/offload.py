@@ -33,7 +33,7 @@ def is_offloading(region: OffloadingRegion, topic: str) -> bool:
     status = region.admin("GET", f"persistent/{topic}/offload")
     if status["status"] == "ERROR":
         sys.exit(f"offload of {topic} failed: {status['lastError']}")
-    return status["status"] == "RUNNING"
+    return bool(status["status"] == "RUNNING")
 
 
 def publish_p99(region: OffloadingRegion, seconds: float) -> float:
@@ -41,7 +41,7 @@ def publish_p99(region: OffloadingRegion, seconds: float) -> float:
     report = json.loads(run("perf", "produce", "live", *load, "--service-url", region.url, "--no-limits", "--json"))
     if report["failed"]:
         sys.exit(f"{report['failed']} messages failed: {report.get('firstError')}")
-    return report["publishLatencyMs"]["p99"]
+    return float(report["publishLatencyMs"]["p99"])
 
 
 def publishing(region: OffloadingRegion, topics: list[str], seconds: float) -> bool:
