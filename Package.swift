@@ -107,20 +107,23 @@ let targets: [Target] = [
   // Floor 7
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
   floor("Proxy", ["Catalog", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
+  floor(
+    "Compaction", ["Checksums", "Compression", "Ledgers", "Protobuf", "PulsarWire", "TopicLog"] + ground, early),
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
   floor("Failover", ["Catalog", "Statistics", "TopicLog"] + ground, cold),
   floor(
-    "Subscriptions", ["Access", "Catalog", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
+    "Subscriptions", ["Access", "Catalog", "Compaction", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
     exclude: ["Protos"], early),
 
   // Floor 9
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire", "Schemas",
+      "Access", "Catalog", "Compaction", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire",
+      "Schemas",
       "Statistics",
       "Subscriptions",
       "TopicLog", "Transport",
@@ -165,7 +168,8 @@ let targets: [Target] = [
   floor(
     "Region",
     [
-      "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Credentials",
+      "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Compaction",
+      "Credentials",
       "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth", "MetadataStore", "Ownership", "Proxy",
       "ObjectStore", "Offload", "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, links: ["yaml"], cold),

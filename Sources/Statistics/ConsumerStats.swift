@@ -65,7 +65,8 @@ public struct ConsumerStats: Codable, Hashable, Sendable {
   public var keyHashRanges: [String]?
   /// Properties that the client set.
   @Defaulted public var metadata: NameMap<String> = [:]
-  /// True if it asked for the last message of each key only: it gets all, as topics are not compacted.
+  /// True if it asked for the last message of each key only: it gets all, as its subscription is shared or its
+  /// topic is non-persistent.
   public var getsUncompacted: Bool?
   /// `lastAckedTimestamp` as ISO 8601; follows it.
   public private(set) var lastAckedTime: String?

@@ -104,6 +104,10 @@ public struct CompactionStats: Codable, Hashable, Sendable, JSONDefault {
   @Defaulted public var lastCompactionFailedTimestamp: Int64 = 0
   /// Milliseconds of the last run.
   @Defaulted public var lastCompactionDurationTimeInMills: Int64 = 0
+  /// Entries in the compacted view; absent if the topic has no `__compaction` subscription.
+  public var compactedEntries: Int64?
+  /// Bytes of the compacted view; absent if the topic has no `__compaction` subscription.
+  public var compactedSize: Int64?
 
   /// Never ran.
   public init() {}

@@ -18,6 +18,10 @@ extension Subscription {
       start = run.upperBound
     }
     replica?.acknowledged(markDeleteBefore: before, isCumulative: false)
+    if let compacted = activeCompacted {
+      for id in ids { compacted.acknowledge(id, isCumulative: false) }
+      settleCompacted()
+    }
     guard messages > 0 else { return nil }
     countAcknowledged(messages, by: consumer, markDeleteBefore: before)
     // A dispatch costs more than an acknowledgement: only when something may have been waiting for it.
@@ -31,6 +35,12 @@ extension Subscription {
       return .notAllowed(
         "Subscription \(name) is \(type?.rawValue ?? "not in use"): its messages cannot be acknowledged cumulatively.")
     }
+    if let compacted = activeCompacted, isPlausible(id.position),
+      replica == nil || log.contains(id.position) || id.position < readAhead.frontier
+    {
+      compacted.acknowledge(id, isCumulative: true)
+    }
+    defer { settleCompacted() }
     // An id that another region issued can fall between two ledgers of this log.
     guard isPlausible(id.position), replica == nil || log.contains(id.position) else { return nil }
     let before = cursor.markDelete
@@ -86,11 +96,14 @@ extension Subscription {
     consumer.counters.lastAckedMs = nowMs
     counters.acknowledged.record(messages: messages, bytes: 0, now: now)
     counters.lastAckedMs = nowMs
-    if cursor.markDelete != markDeleteBefore { counters.lastMarkDeleteAdvancedMs = nowMs }
+    guard cursor.markDelete != markDeleteBefore else { return }
+    counters.lastMarkDeleteAdvancedMs = nowMs
+    if activeCompacted == nil { CompactedStart.set(nil, of: cursor) }
   }
 
   /// A reader's next entries are about to be trimmed: it goes on with the first that is left.
   func overtaken(through last: Position) {
+    if continuesInView(overtakenThrough: last) { return }
     let before = cursor.markDelete
     counters.trimmedUnread += log.entryCount(from: max(readAhead.frontier, log.position(after: before)), through: last)
     cursor.acknowledgeCumulative(last)
@@ -101,6 +114,7 @@ extension Subscription {
   func cursorAdvanced(from before: Position) {
     guard cursor.markDelete != before else { return }
     counters.lastMarkDeleteAdvancedMs = wallClockMs()
+    CompactedStart.set(nil, of: cursor)
     if usesShared { shared.acknowledgedThrough(cursor.markDelete) }
     if cursor.markDelete >= readAhead.frontier { readAhead.rewind(to: log.position(after: cursor.markDelete)) }
     if isTerminated { checkEndOfTopic() }

@@ -1,3 +1,4 @@
+import Compaction
 import EventLoops
 import TopicLog
 
@@ -12,7 +13,7 @@ extension Subscription {
       try self.beginReset()
       return self.resolve(position)
     }.get()
-    try await finishReset(to: target, ackSet: ackSet)
+    try await finishReset(to: target, wanted: position, ackSet: ackSet)
   }
 
   /// Makes the first message stored at or after `timeMs` the next one; behind the last if there is none.
@@ -20,8 +21,10 @@ extension Subscription {
     try await eventLoop.submit { try self.beginReset() }.get()
     do {
       let found = try await log.findPosition { EntryTime.storedMs($0.payload) < timeMs }
+      let compaction: TopicCompaction? = await eventLoop.perform { self.compacted?.compaction }
+      let inView: Position? = try await compaction?.firstPosition { EntryTime.storedMs($0.payload) < timeMs }
       let target = try await eventLoop.submit { self.resolve(found ?? .latest) }.get()
-      try await finishReset(to: target, ackSet: nil)
+      try await finishReset(to: target, wanted: inView ?? target, ackSet: nil)
     } catch {
       try await eventLoop.submit { self.endReset() }.get()
       throw Self.translated(error)
@@ -37,10 +40,12 @@ extension Subscription {
     disconnectAll(.seek)
   }
 
-  private func finishReset(to position: Position, ackSet: [Int64]?) async throws {
+  /// - Parameter wanted: where to continue in the compacted view, which reaches further back than the log.
+  private func finishReset(to position: Position, wanted: Position, ackSet: [Int64]?) async throws {
     do {
       await eventLoop.perform {
         self.cursor.rewind(to: position)
+        CompactedStart.set(CompactedStart.position(for: .at(wanted), in: self.log), of: self.cursor)
         self.replica?.wasReset(nowMs: self.wallClockMs())
       }
       try await cursor.flush()
@@ -81,6 +86,8 @@ extension Subscription {
       try self.requireOpen()
       let before = self.cursor.markDelete
       self.cursor.acknowledgeCumulative(self.log.lastConfirmed)
+      CompactedStart.set(nil, of: self.cursor)
+      if self.activeCompacted != nil { self.rewind() }
       self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
       self.cursorAdvanced(from: before)
     }.get()

@@ -1,4 +1,5 @@
 import Bytes
+import Compaction
 import EventLoops
 import Telemetry
 import TopicLog
@@ -16,6 +17,7 @@ extension Subscription {
     isDispatching = true
     needsAnotherRound = false
     askSinks()
+    if let compacted { followActiveConsumer(compacted) }
     var budget = configuration.maxEntriesPerRound
     if usesShared {
       if !shared.delayed.isEmpty { _ = shared.releaseDue(wallClockMs()) }
@@ -78,6 +80,7 @@ extension Subscription {
 
   private func deliverToActive(_ budget: inout Int) {
     guard let key = single.activeConsumer, let consumer = roster[key], single.demand > 0 else { return }
+    if let compacted = activeCompacted { return deliver(compacted, to: consumer, budget: &budget) }
     let (entries, isLimited) = (readAhead.waiting, limits.isActive)
     let most = min(entries.count, budget)
     consumer.outgoing.entries.reserveCapacity(min(most, single.demand))
@@ -204,6 +207,15 @@ extension Subscription {
     let demand = usesShared ? shared.demand : single.demand
     guard demand > 0, !isRetryScheduled, !usesShared || shared.mayReadAhead else { return }
     guard let request = readAhead.request(demand: demand, lastConfirmed: log.lastConfirmed) else { return }
+    if let compacted = activeCompacted {
+      let horizon: Position = compacted.compaction.view.horizon
+      return compacted.reader.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
+        [weak self] result in
+        guard let self, request.epoch == readAhead.epoch else { return }
+        received(result, for: request)
+        if case .success(let entries) = result, entries.isEmpty { reachedEnd(ofViewAt: horizon) }
+      }
+    }
     log.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) { [weak self] result in
       self?.received(result, for: request)
     }
@@ -272,6 +284,7 @@ extension Subscription {
 
   func checkEndOfTopic() {
     guard isTerminated, state == .open, cursor.backlogEntries == 0 else { return }
+    if compacted?.start != nil, activeConsumer?.options.wantsCompacted == true { return }
     for consumer in consumers where !consumer.knowsEndOfTopic {
       consumer.knowsEndOfTopic = true
       consumer.sink.reachedEndOfTopic()

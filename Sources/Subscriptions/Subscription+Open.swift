@@ -35,9 +35,9 @@ extension Subscription {
     isReplicated: Bool? = nil, replication: CursorReplication? = nil
   ) async throws -> TopicCursor {
     do {
-      let cursor = try await log.openCursor(
-        name, initial: initial, properties: isReplicated == true ? [replicatedProperty: 1] : [:],
-        replication: replication)
+      var saved: [String: Int64] = await log.eventLoop.perform { CompactedStart.properties(for: initial, in: log) }
+      if isReplicated == true { saved[replicatedProperty] = 1 }
+      let cursor = try await log.openCursor(name, initial: initial, properties: saved, replication: replication)
       guard !properties.isEmpty else { return cursor }
       let place = try await log.eventLoop.submit { (cursor.markDelete, cursor.attachment) }.get()
       // One that existed keeps the properties it was made with.
@@ -57,6 +57,7 @@ extension Subscription {
     properties: NameMap<String> = [:], wallClockMs: @escaping @Sendable () -> Int64
   ) -> Subscription {
     let cursor = log.makeNonDurableCursor(name: name, start: start)
+    CompactedStart.set(CompactedStart.position(for: start, in: log), of: cursor)
     if case .at(let position) = start, let startAckSet, !startAckSet.isEmpty {
       _ = cursor.acknowledge(position, batchAckSet: startAckSet, batchSize: nil)
     }

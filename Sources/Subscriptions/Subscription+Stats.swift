@@ -65,6 +65,7 @@ extension Subscription {
   /// The figures of one consumer, also for CONSUMER_STATS. On the loop.
   package func consumerStats(_ consumer: SubscriptionConsumer, now: NIODeadline) -> ConsumerStats {
     var stats = consumer.baseStats(now: now)
+    if !usesShared { stats.getsUncompacted = nil }
     if usesShared, let member = shared.member(consumer.key) {
       stats.availablePermits = member.permits
       stats.unackedMessages = member.unacked

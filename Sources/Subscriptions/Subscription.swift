@@ -49,6 +49,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   @Boxed var single: SingleActiveDispatcher
   @Boxed package var shared: SharedDispatcher
   var readAhead: ReadAhead
+  /// Nil until a consumer asks for `readCompacted`.
+  var compacted: CompactedDelivery?
   var replays = ReplayReads()
   var isDispatching = false
   var isRoundScheduled = false
@@ -233,7 +235,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
 
   /// Drops what was read and begins again with the first unacknowledged entry.
   func rewind() {
-    readAhead.rewind(to: log.position(after: cursor.markDelete))
+    readAhead.rewind(to: min(log.position(after: cursor.markDelete), activeCompacted?.start ?? .latest))
+    compacted?.rewind()
     cursor.readPosition = readAhead.next
     replays.cancel()
   }

@@ -121,6 +121,10 @@ final class FakeBroker: BrokerAdministration {
     return Position(ledgerID: 7, entryID: 8)
   }
 
+  func compactTopic(_ name: TopicName) async throws { try require(name) }
+
+  func compactionStatus(of name: TopicName) async throws -> CompactionStatus { CompactionStatus(.notRun) }
+
   func trimTopic(_ name: TopicName) async throws { try require(name) }
 
   func topicStats(_ name: TopicName, _ options: StatsOptions) async throws -> TopicStats {

@@ -14,7 +14,7 @@ struct PolicyEffectTests {
       let topic = "/admin/v2/persistent/public/default/t"
       let cases: [(path: String, body: String, missing: String?)] = [
         ("\(namespace)/resourcegroup", "\"g\"", "resource groups are not supported"),
-        ("\(topic)/compactionThreshold", "7", "topic compaction is not supported"),
+        ("\(topic)/compactionThreshold", "7", nil),
         ("\(namespace)/permissions/role", #"["produce"]"#, "authorizationEnabled is not set"),
         ("\(namespace)/messageTTL", "7", nil), ("\(topic)/messageTTL", "7", nil),
       ]

@@ -66,6 +66,12 @@ struct TopicMetrics {
     add("publish_rate_limit_times", stats.publishRateLimitedTimes, labels, .counter)
     add("delayed_message_index_size_bytes", stats.delayedMessageIndexSizeInBytes, labels)
     if let quorum = stats.replicationQuorum { add(quorum, labels) }
+    if let entries = stats.compaction.compactedEntries, let size = stats.compaction.compactedSize {
+      add("compaction_compacted_entries_count", entries, labels)
+      add("compaction_compacted_entries_size", size, labels)
+      add("compaction_last_succeed_timestamp", stats.compaction.lastCompactionSucceedTimestamp, labels)
+      add("compaction_last_failed_timestamp", stats.compaction.lastCompactionFailedTimestamp, labels)
+    }
     for (name, subscription) in stats.subscriptions.sorted(by: { $0.key < $1.key }) {
       add(subscription, labels + [Label("subscription", name)])
     }

@@ -85,7 +85,7 @@ struct TopicRoutes {
     registerPartitions(&routes, one)
     registerProperties(&routes, one)
     registerPermissions(&routes, one)
-    registerAbsent(&routes, one)
+    CompactionRoutes(services: services, domain: domain).register(&routes, one)
   }
 
   private func registerPartitions(_ routes: inout RouteBuilder, _ one: String) {
@@ -190,15 +190,6 @@ struct TopicRoutes {
   /// A later topic of that name must not inherit them.
   private func forgetGrants(on topic: TopicName) async throws {
     try await services.policies.revokeGrants(onDeleted: topic, isEverywhere: false)
-  }
-
-  private func registerAbsent(_ routes: inout RouteBuilder, _ one: String) {
-    for what in ["compaction"] {
-      routes.get("\(one)/\(what)", needs: .administer) { _ in try .json(["status": "NOT_RUN", "lastError": ""]) }
-      routes.put("\(one)/\(what)", needs: .administer) { _ in
-        throw AdminFailure(405, "Meridian does not support \(what) yet")
-      }
-    }
   }
 }
 

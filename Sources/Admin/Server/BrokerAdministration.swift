@@ -36,6 +36,10 @@ public protocol BrokerAdministration: Sendable {
   func terminateTopic(_ name: TopicName) async throws -> Position
   /// Removes what all subscriptions have passed, at once.
   func trimTopic(_ name: TopicName) async throws
+  /// Starts compacting a topic; `conflict` while an earlier request is in progress.
+  func compactTopic(_ name: TopicName) async throws
+  /// The state of a topic's last compaction.
+  func compactionStatus(of name: TopicName) async throws -> CompactionStatus
   /// Figures of a topic.
   func topicStats(_ name: TopicName, _ options: StatsOptions) async throws -> TopicStats
   /// Storage of a topic.

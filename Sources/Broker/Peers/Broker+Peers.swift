@@ -102,6 +102,8 @@ extension Broker {
     case .open: try await open(name)
     case .unload: try await unloadTopic(name)
     case .trim: try await trimTopic(name)
+    case .compact: try await compactTopic(name)
+    case .compactionStatus: return try await compactionStatus(of: name)
     case .use(let region, let isRelease): return try await use(of: name, askedBy: region, isRelease: isRelease)
     case .readPosition(let position): return try await readPosition(at: position, of: name)
     case .sendingRegions: return try await sendingRegions(of: name)

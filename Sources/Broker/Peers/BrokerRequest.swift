@@ -14,6 +14,7 @@ package enum BrokerRequest: Codable, Sendable {
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
     case readPosition(at: Position)
+    case compact, compactionStatus
     case delete(force: Bool)
     case stats(options: StatsOptions)
     case subscriptions(onlyDurable: Bool)

@@ -96,7 +96,8 @@ extension Broker {
     switch try await topic(name, createIfMissing: false) {
     case .persistent(let topic):
       return try await topic.onLoop {
-        $0.subscriptions.values.filter { $0.isDurable || !onlyDurable }.map(\.name).sorted()
+        let names: [String] = $0.subscriptions.values.filter { $0.isDurable || !onlyDurable }.map(\.name)
+        return (onlyDurable ? names : names + $0.internalSubscriptionNames).sorted()
       }
     case .nonPersistent(let topic): return try await topic.subscriptionNames()
     }

@@ -249,7 +249,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetLastMessageId) {
     let requestID = command.requestID
-    guard case .open(let loaded, let name, _, let sink, _) = consumers[command.consumerID] else {
+    guard case .open(let loaded, let name, let consumer, let sink, _) = consumers[command.consumerID] else {
       return send(.error(requestID, .metadataError, "Consumer not found"))
     }
     guard case .persistent(let topic) = loaded else {
@@ -257,8 +257,11 @@ extension ClientSession {
     }
     flushOutboxes()
     run(needing: Permission(.consume, loaded.name, subscription: name)) {
-      let last = try await topic.lastMessageID()
-      let markDelete = try await topic.onLoop { $0.subscriptions[name]?.markDelete }
+      let isCompacted: Bool = consumer.options.wantsCompacted
+      let last = try await isCompacted ? topic.lastCompactedMessageID() : topic.lastMessageID()
+      let markDelete = try await topic.onLoop { topic in
+        topic.subscriptions[name].map { isCompacted ? $0.compactedMarkDelete : $0.markDelete }
+      }
       return (last, markDelete)
     } then: { session, result in
       switch result {

@@ -36,6 +36,7 @@ public struct PolicyVerb: Sendable {
     case limit(Character)
     /// `--enable` or `--disable`: the value itself, or this field of it.
     case toggle(field: String? = nil)
+    case compactionThreshold
     case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
     case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes, replicationQuorum
     case offloadSize, offloadAge, offloadLag, offloadPolicies

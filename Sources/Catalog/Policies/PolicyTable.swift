@@ -314,7 +314,8 @@ public final class PolicyTable: Sendable {
 
   package let compactionThreshold = Policy<Int64>("the backlog at which a topic is compacted")
     .namespace("compaction_threshold", path: "compactionThreshold").topic("compactionThreshold")
-    .checkedByRoute(PolicyCheck.notNegative("compactionThreshold")).withoutEffect(.compaction)
+    .byDefault(0).checkedByRoute(PolicyCheck.notNegative("compactionThreshold"))
+    .verb("compaction-threshold", .compactionThreshold, example: "--threshold 100M")
 
   package let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
     .namespace("offload_threshold", path: "offloadThreshold")

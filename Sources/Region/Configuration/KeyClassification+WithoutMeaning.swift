@@ -254,10 +254,9 @@ extension KeyClassification {
       """
     ),
     (
-      "Topic compaction is not supported.",
+      "Topic compaction reads the log directly, with the timeouts of ledger reads.",
       """
-      brokerServiceCompactionMonitorIntervalInSeconds brokerServiceCompactionThresholdInBytes
-      brokerServiceCompactionPhaseOneLoopTimeInSeconds topicCompactionRetainNullKey
+      brokerServiceCompactionPhaseOneLoopTimeInSeconds
       """
     ),
     (

@@ -1,4 +1,5 @@
 import Catalog
+import Compaction
 import Inputs
 
 extension StandaloneConfiguration {
@@ -78,6 +79,22 @@ extension StandaloneConfiguration {
     .duration(
       "messageExpiryCheckIntervalInMinutes", \.broker.messageExpiryCheckInterval, .seconds(60), 1,
       "Interval, in minutes, between checks for messages whose TTL has expired."),
+    .byteLimit(
+      "brokerServiceCompactionThresholdInBytes", \.broker.defaults.compactionThreshold,
+      "Default uncompacted backlog, in bytes, above which a topic is compacted; 0 disables automatic compaction."),
+    .duration(
+      "brokerServiceCompactionMonitorIntervalInSeconds", \.broker.compaction.monitorInterval, .seconds(1), 1,
+      "Minimum time, in seconds, between two automatic compactions of a topic, and before a failed one is retried."),
+    .flag(
+      "topicCompactionRetainNullKey", \.broker.compaction.retainsNullKey,
+      "Keep messages without a key in the compacted view."),
+    .integer(
+      "topicCompactionMaxKeysPerPass", \.broker.compaction.maxKeysPerPass, SettingNumber.positive,
+      "Maximum number of distinct keys that a compaction holds in memory; more keys take further passes. The default "
+        + "needs 128 MiB."),
+    .integer(
+      "topicCompactionMaxConcurrentRuns", \.broker.compaction.maxConcurrentRuns, SettingNumber.positive,
+      "Maximum number of topics that a broker compacts at the same time."),
     .duration(
       "backlogQuotaCheckIntervalInSeconds", \.broker.backlogQuotaCheckInterval, .seconds(1), 1,
       "Interval, in seconds, between checks of time-based backlog quotas."),

@@ -73,6 +73,9 @@ struct ReadAhead {
     return true
   }
 
+  /// There is nothing to read before `position`.
+  mutating func skip(to position: Position) { next = max(next, position) }
+
   /// Takes away the first entries.
   mutating func removeFirst(_ count: Int) {
     guard count <= self.count else { return IllegalEvent.note(in: self.count) }

@@ -1,5 +1,6 @@
 import Subscriptions
 import Catalog
+import Compaction
 import EventLoops
 import TopicLog
 
@@ -57,6 +58,7 @@ extension Topic {
     listener = nil
     onInactive = nil
     onUnusable = nil
+    compaction?.stop()
     publishThrottle?.release()
     for producer in producers.values { disconnect(producer) }
     for subscription in subscriptions.values { subscription.close(reason) }

@@ -61,6 +61,7 @@ extension Topic {
       stats.delayedMessageIndexSizeInBytes += of.delayedMessageIndexSizeInBytes
       stats.nonContiguousDeletedMessagesRanges += of.nonContiguousDeletedMessagesRanges
     }
+    addCompaction(to: &stats, options)
     stats.replication = replicationStats()
     stats.replicationQuorum = quorumStats
     return stats
@@ -124,8 +125,7 @@ extension Topic {
       }
       stats.cursors = log.cursors.mapValues { CursorInternalStats($0) }
       stats.properties = log.properties
-      // Pulsar's form of "never compacted".
-      stats.compactedLedger = LedgerInfo(ledgerId: -1, entries: -1, size: -1)
+      stats.compactedLedger = topic.compactedLedger
       return stats
     }
   }

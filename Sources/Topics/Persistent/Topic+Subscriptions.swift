@@ -2,6 +2,7 @@ import Subscriptions
 import Schemas
 import Catalog
 import Bytes
+import Compaction
 import EventLoops
 import PulsarWire
 import Telemetry
@@ -69,6 +70,7 @@ extension Topic {
     let subscription = try await subscription(for: spec, policies)
     return try await onLoop { topic in
       do {
+        if spec.options.wantsCompacted { subscription.useCompaction(topic.useCompaction()) }
         let consumer = try subscription.addConsumer(spec.options, type: spec.type, sink: sink)
         subscription.noteUse()
         if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {
@@ -83,6 +85,7 @@ extension Topic {
   }
 
   private func subscription(for spec: SubscribeSpec, _ policies: EffectivePolicies) async throws -> Subscription {
+    if spec.subscription == CompactionCursor.name { try requireSubscriptionName(spec.subscription) }
     if let existing = try await onLoop({ $0.subscriptions[spec.subscription] }), !existing.isClosed {
       guard existing.isDurable == spec.isDurable else {
         throw BrokerError(
@@ -95,7 +98,8 @@ extension Topic {
     if spec.rollbackSeconds > 0 {
       // The number comes off the wire: whatever it is, it must not overflow.
       let since = WallClock.nowMs() - Int64(min(spec.rollbackSeconds, UInt64(Int32.max))) * 1000
-      initial = try await position(storedSinceMs: since).map { .at($0) } ?? .latest
+      let inView: Position? = spec.options.wantsCompacted ? try await compactedPosition(storedSinceMs: since) : nil
+      initial = try await [position(storedSinceMs: since), inView].compactMap { $0 }.min().map { .at($0) } ?? .latest
     }
     guard spec.isDurable else { return try await openReader(spec, initial: initial) }
     guard policies.allowsAutoSubscriptionCreation else {
@@ -210,7 +214,7 @@ extension Topic {
     guard !name.isEmpty, name.utf8.count <= 1024 else {
       throw .badRequest("A subscription name must be 1 to 1024 bytes long")
     }
-    guard name != Self.progressCursorName, !name.hasPrefix(Self.replicatorPrefix) else {
+    guard name != Self.progressCursorName, name != CompactionCursor.name, !name.hasPrefix(Self.replicatorPrefix) else {
       throw BrokerError(.notAllowed, "The subscription name \(name) is reserved for the broker")
     }
   }
@@ -259,6 +263,7 @@ extension Topic {
 
   /// Deletes a subscription at the request of an operator. Throws ``BrokerError``.
   package func deleteSubscription(_ name: String, force: Bool) async throws {
+    if name == CompactionCursor.name { return try await discardCompaction() }
     if let cluster = Self.cluster(ofCursor: name) {
       let isUsed = try await onLoop {
         $0.policies.plan.remoteClusters.contains(cluster) || $0.replicators.clusters.contains(cluster)

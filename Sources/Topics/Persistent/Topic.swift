@@ -3,6 +3,7 @@ import Schemas
 import Access
 import Catalog
 import Bytes
+import Compaction
 import EventLoops
 import MetadataStore
 import PulsarWire
@@ -70,6 +71,9 @@ public final class Topic: @unchecked Sendable {
   var fence: TopicFence?
   var markers: MarkerExchange?
   let replicators = ReplicatorHost()
+  /// See ``useCompaction()``.
+  var compaction: TopicCompaction?
+  let compactionSlots: CompactionSlots
   let policyApplier = TopicPolicyApplier()
   /// Present while the namespace has a replication quorum.
   var quorum: TopicQuorum?
@@ -90,8 +94,10 @@ public final class Topic: @unchecked Sendable {
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
     policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: Boxed<BrokerConfiguration>,
-    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, createdAtMs: Int64
+    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, compactionSlots: CompactionSlots,
+    createdAtMs: Int64
   ) {
+    self.compactionSlots = compactionSlots
     self.name = name
     self.eventLoop = log.eventLoop
     self.log = log

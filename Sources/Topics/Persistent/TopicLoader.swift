@@ -1,6 +1,7 @@
 import Bytes
 import Schemas
 import Catalog
+import Compaction
 import EventLoops
 import Ledgers
 import MetadataStore
@@ -27,6 +28,7 @@ package struct TopicLoader: Sendable {
   /// The deletions of topics in all regions.
   package let deletions: GlobalDeletionStore
   let schemas: SchemaRegistry
+  private let compactionSlots: CompactionSlots
   package let logger: Logger
 
   package init(
@@ -40,6 +42,7 @@ package struct TopicLoader: Sendable {
     self.cache = cache
     self.deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
     self.schemas = schemas
+    compactionSlots = CompactionSlots(count: configuration.compaction.maxConcurrentRuns)
     self.logger = logger
   }
 
@@ -135,7 +138,7 @@ package struct TopicLoader: Sendable {
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
         policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
-        publishTimes: publishTimes, createdAtMs: WallClock.nowMs())
+        publishTimes: publishTimes, compactionSlots: compactionSlots, createdAtMs: WallClock.nowMs())
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
       topic.metadata = metadata
       topic.replicators.deletions = deletions
@@ -189,6 +192,11 @@ package struct TopicLoader: Sendable {
     try await topic.onLoop { topic in
       for (name, cursor) in topic.log.cursors where cursor.isDurable {
         if name == Topic.progressCursorName { continue }
+        if name == CompactionCursor.name {
+          cursor.isActive = false
+          _ = topic.useCompaction()
+          continue
+        }
         if let cluster = Topic.cluster(ofCursor: name) {
           if !topic.policies.plan.remoteClusters.contains(cluster) {
             topic.logger.warning(

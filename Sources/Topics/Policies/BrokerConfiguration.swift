@@ -1,6 +1,7 @@
 import Subscriptions
 import Access
 import Catalog
+import Compaction
 import Ledgers
 import Transport
 
@@ -86,6 +87,8 @@ public struct BrokerConfiguration: Sendable {
   public var brokerPublisherThrottlingMaxMessageRate: Int = 0
   /// The same in bytes (`brokerPublisherThrottlingMaxByteRate`).
   public var brokerPublisherThrottlingMaxByteRate: Int64 = 0
+  /// Topic compaction.
+  package var compaction: CompactionConfiguration = CompactionConfiguration()
   /// Limits of subscriptions that no policy sets.
   public var subscriptions = SubscriptionConfiguration()
   /// How often an idle connection is pinged (`keepAliveIntervalSeconds`); one that is silent for two of them is closed.

@@ -63,7 +63,7 @@ extension Topic {
     var inventory = TopicInventory(
       name: name,
       keepsMessages: sharedPolicies.value.retentionTimeMinutes != 0
-        || subscriptions.values.contains(where: \.isDurable),
+        || subscriptions.values.contains(where: \.isDurable) || hasCompactionCursor,
       unservedCursors: log.cursors.compactMap { Self.cluster(ofCursor: $0.key) }.filter { !served.contains($0) },
       origins: watermarks.persisted.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, position in
         .init(

@@ -1,6 +1,7 @@
 import Subscriptions
 import Statistics
 import Catalog
+import Compaction
 import Bytes
 import TopicLog
 
@@ -34,7 +35,7 @@ package struct IdleTopic: Sendable {
   /// The durable subscriptions.
   package var subscriptions: [(name: String, cursor: StoredLog.Cursor)] {
     log.cursors.filter { $0.key != Topic.progressCursorName && !Topic.isReplicatorCursor($0.key) }
-      .map { (name: $0.key, cursor: $0.value) }
+      .filter { $0.key != CompactionCursor.name }.map { (name: $0.key, cursor: $0.value) }
   }
 
   package func need(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Need {
@@ -48,7 +49,8 @@ package struct IdleTopic: Sendable {
     if log.needsOpening || isTrimmable(policies, configuration, nowMs: nowMs)
       || log.needsOffload(policies.offload, nowMs: nowMs)
       || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
-      || !isKept && policies.isLeft(by: subscriptions.map(\.cursor))
+      || CompactionCursor.isDue(in: log, threshold: policies.applied.compactionThreshold)
+      || !isKept && !CompactionCursor.keepsMessages(in: log) && policies.isLeft(by: subscriptions.map(\.cursor))
         && policies.givesUp(idleSinceMs: idleSinceMs, nowMs: nowMs)
     {
       return .loading
@@ -82,7 +84,7 @@ package struct IdleTopic: Sendable {
     var stats = TopicStats()
     stats.storageSize = log.totalSize
     stats.offloadedStorageSize = log.offloadedSize
-    for (name, cursor) in log.cursors where name != Topic.progressCursorName {
+    for (name, cursor) in log.cursors where name != Topic.progressCursorName && name != CompactionCursor.name {
       stats.backlogSize = max(stats.backlogSize, cursor.backlogSize)
     }
     for (name, cursor) in subscriptions {

@@ -1,5 +1,6 @@
 import Subscriptions
 import Catalog
+import Compaction
 import Telemetry
 import TopicLog
 
@@ -12,7 +13,7 @@ extension Topic {
   }
 
   var slowestCursor: TopicCursor? {
-    log.cursors.values.filter { $0.isDurable && $0.name != Self.progressCursorName }
+    log.cursors.values.filter { $0.isDurable && $0.name != Self.progressCursorName && $0.name != CompactionCursor.name }
       .min { $0.markDelete < $1.markDelete }
   }
 

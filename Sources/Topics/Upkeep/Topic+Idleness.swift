@@ -63,6 +63,7 @@ extension Topic {
 
   /// Throws if somebody has come back to a topic that is to be deleted for want of use, or another region needs it.
   package func requireForsaken() throws(BrokerError) {
+    if keepsCompactedMessages { throw BrokerError(.preconditionFailed, "Topic \(name) has compacted messages") }
     guard policies.deletesCaughtUp, !subscriptions.isEmpty else { return try requireUnused() }
     guard !hasProducers, isLeftBySubscriptions(nowMs: WallClock.nowMs()), useElsewhere == nil, !mayMissMessages else {
       throw BrokerError(.preconditionFailed, "Topic \(name) is in use again")

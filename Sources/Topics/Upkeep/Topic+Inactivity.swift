@@ -28,7 +28,7 @@ extension Topic {
   package func isForsaken(nowMs: Int64) -> Bool {
     !hasProducers && isLeftBySubscriptions(nowMs: nowMs) && !lifecycle.isTerminated
       && policies.givesUp(idleSinceMs: lastUseMs, nowMs: nowMs) && useElsewhere == nil
-      && !mayMissMessages
+      && !mayMissMessages && !keepsCompactedMessages
   }
 
   /// Throws if the topic has producers or subscriptions in this region.

@@ -1,3 +1,4 @@
+import Compaction
 import EventLoops
 import Telemetry
 import TopicLog
@@ -55,6 +56,9 @@ extension Topic {
         due(nowMs, everyMs: backlogSize > 0 ? 0 : configuration.backlogQuotaCheckInterval.milliseconds)
       }
     }
+    if awaitsCompaction {
+      due(compaction?.lastCheckMs ?? 0, everyMs: configuration.compaction.monitorInterval.milliseconds)
+    }
     if policies.subscriptionExpirationMinutes > 0 {
       due(maintenance.lastMs(.idleSubscriptions), everyMs: Self.idlenessCheckMs)
     }
@@ -88,6 +92,7 @@ extension Topic {
       expire(nowMs: nowMs)
     }
     checkBacklogQuotas(nowMs: nowMs)
+    checkCompaction(nowMs: nowMs)
     checkHolders(nowMs: nowMs)
     checkIdleSubscriptions(nowMs: nowMs)
     checkInactivity(nowMs: nowMs)

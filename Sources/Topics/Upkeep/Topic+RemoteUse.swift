@@ -78,6 +78,7 @@ extension Topic {
     {
       return "the topic has subscriptions"
     }
+    if keepsCompactedMessages { return "the topic has compacted messages" }
     // An empty partition stays with the other partitions of its topic.
     if policies.retentionTimeMinutes != 0, log.firstPosition != nil || name.partition != nil {
       return "the topic has retained messages"

@@ -18,6 +18,7 @@ extension Topic {
       if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0 {
         try await evictBacklog(keeping: quota.limitSize)
       }
+      await compactIfDue()
       // What all have acknowledged is deleted once that is saved.
       try await saveSnapshot()
       for subscription in subscriptions { try await subscription.cursor.flush() }

@@ -18,7 +18,7 @@ struct TopicsCommand: AsyncParsableCommand {
       Subscriptions.self, CreateSubscription.self, Unsubscribe.self,
     ],
     OffloadVerbs.all,
-    SubscriptionVerbs.all, TopicReports.all, PropertyVerbs.all, PermissionVerbs<TopicTarget>.all,
+    SubscriptionVerbs.all, CompactionVerbs.all, TopicReports.all, PropertyVerbs.all, PermissionVerbs<TopicTarget>.all,
     BacklogQuotaVerbs<TopicTarget>.all,
   ]
 

@@ -27,6 +27,7 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .persistence: set(PersistenceOptions())
       case .retention: set(RetentionOptions())
       case .timeToLive: set(MessageTTLOptions())
+      case .compactionThreshold: set(CompactionThresholdOptions())
       case .minutes: set(SubscriptionExpirationOptions())
       case .messageSize: set(MaxMessageSizeOptions())
       case .inactiveTopics: set(InactiveTopicOptions())

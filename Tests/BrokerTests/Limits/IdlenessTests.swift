@@ -108,10 +108,13 @@ import Testing
     }
   }
 
-  @Test func whoAsksForCompactedMessagesIsToldThatAllCome() async throws {
+  @Test func aSharedConsumerIsReportedAsNotReadingCompacted() async throws {
     try await TestRegion.with { region in
       let client = try await region.connect()
-      try await client.subscribe(topic, "s") { $0.readCompacted = true }
+      try await client.subscribe(topic, "s") {
+        $0.readCompacted = true
+        $0.subType = .shared
+      }
       let stats = try await region.broker.topicStats(try TopicName(topic))
       #expect(stats.subscriptions["s"]?.consumers.first?.getsUncompacted == true)
       try await client.close()

@@ -21,6 +21,15 @@ extension MetricGroup {
       .counter("pulsar_out_bytes_total", "Bytes delivered to consumers since the topic was loaded."),
       .counter("pulsar_out_messages_total", "Messages delivered to consumers since the topic was loaded."),
       .gauge("pulsar_msg_backlog", "Unacknowledged entries, summed over the topic's subscriptions."),
+      .gauge("pulsar_compaction_compacted_entries_count", "Entries in the topic's compacted view."),
+      .gauge("pulsar_compaction_compacted_entries_size", "Size of the topic's compacted view, in bytes."),
+      .gauge(
+        "pulsar_compaction_last_succeed_timestamp",
+        "End of the last successful compaction, in milliseconds since 1970; 0 if there was none."),
+      .gauge(
+        "pulsar_compaction_last_failed_timestamp",
+        "Time of the last failed compaction since the topic was loaded, in milliseconds since 1970; 0 if there was none."
+      ),
       .counter("pulsar_publish_rate_limit_times", "Number of times the publish rate limit throttled a producer."),
       .gauge(
         "pulsar_delayed_message_index_size_bytes", "Memory used by the topic's indexes of delayed messages, in bytes."),

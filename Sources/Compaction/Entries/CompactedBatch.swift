@@ -1,0 +1,15 @@
+import Bytes
+import PulsarWire
+
+/// A batch from which compaction removed messages.
+package enum CompactedBatch {
+  /// The remaining messages as set bits, in the form of an `ack_set`; nil if the entry does not list them.
+  package static func remainingBits(of entry: ByteBuffer, messages: Int) -> [Int64]? {
+    guard messages > 1, let header: EntryHeader = try? EntryHeader.parse(entry) else { return nil }
+    let indexes: [UInt64] = MetadataField.compactedBatchIndexes.values(in: header.metadata)
+    guard let last: UInt64 = indexes.max(), last < messages else { return nil }
+    var bits: [Int64] = Array(repeating: 0, count: Int(last) / 64 + 1)
+    for index in indexes { bits[Int(index) / 64] |= 1 << Int64(index % 64) }
+    return bits
+  }
+}

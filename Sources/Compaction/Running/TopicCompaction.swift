@@ -1,0 +1,204 @@
+import Bytes
+import EventLoops
+import Telemetry
+import TopicLog
+
+/// The compaction of one loaded topic: its published view, and the run that makes the next one.
+///
+/// The log itself is never changed, so replicators and other subscriptions are unaffected. Confined to the log's loop:
+/// call synchronous members there only. `async` members can be called from anywhere.
+package final class TopicCompaction: @unchecked Sendable {
+  package enum Status: Equatable, Sendable {
+    case notRun
+    case running
+    case success
+    case failed(String)
+  }
+
+  package let log: TopicLog
+  /// Set if the stored state cannot be used. Reads and runs then fail until the view is discarded.
+  private(set) var damage: CompactionError?
+  package private(set) var lastFailureMs: Int64 = 0
+  /// When ``check(threshold:)`` last found something due, or a run last failed.
+  package private(set) var lastCheckMs: Int64 = 0
+
+  private let configuration: CompactionConfiguration
+  private let slots: CompactionSlots
+  private var state: CompactionState = CompactionState()
+  private var task: Task<Void, Never>?
+  /// Whether an operator asked for the current run.
+  private var isRequested: Bool = false
+  private var isDiscarding: Bool = false
+  private var isStopped: Bool = false
+  private var failure: String?
+
+  package init(log: TopicLog, configuration: CompactionConfiguration, slots: CompactionSlots) {
+    self.log = log
+    self.configuration = configuration
+    self.slots = slots
+    do {
+      state = try CompactionState(attachment: cursor?.attachment)
+      if let missing: Int64 = state.ledgerIDs.subtracting(log.sideLedgers.ids).min() {
+        damage = .damaged("the topic's record does not list its ledger \(missing)")
+      }
+    } catch {
+      damage = error
+    }
+  }
+
+  // MARK: Questions
+
+  package var view: CompactedView { state.view }
+  /// Nil until the topic is compacted or has a threshold.
+  package var cursor: TopicCursor? { log.cursors[CompactionCursor.name] }
+  package var isRunning: Bool { task != nil || isRequested }
+  /// Whether a run was interrupted, or left ledgers to delete.
+  package var isUnfinished: Bool { state.run != nil || !unusedLedgers.isEmpty }
+
+  package var status: Status {
+    if isRunning { return .running }
+    if let reason: String = damage?.description ?? failure { return .failed(reason) }
+    return state.run != nil ? .running : state.lastSuccess == nil ? .notRun : .success
+  }
+
+  package var lastSuccess: (finishedAtMs: Int64, durationMs: Int64, removedMessages: Int64)? {
+    state.lastSuccess.map { ($0.finishedAtMs, $0.durationMs, $0.removedMessages) }
+  }
+
+  /// The first entry of the view for which `isBefore` is false. It must be true for a prefix of the view.
+  package func firstPosition(after isBefore: @Sendable (LogEntry) -> Bool) async throws -> Position? {
+    try await withTaskExecutorPreference(log.eventLoop) {
+      try await ViewScanner(view, in: log.sideLedgers).firstPosition(after: isBefore)
+    }
+  }
+
+  // MARK: Commands
+
+  /// Compacts everything that is in the log now. Returns when the request is durable: a new owner resumes it.
+  /// A run that the broker started by itself is extended.
+  package func request() async throws {
+    try await withTaskExecutorPreference(log.eventLoop) {
+      guard !isRequested, !isDiscarding else { throw CompactionError.inProgress }
+      if let damage { throw damage }
+      isRequested = true
+      defer { start(threshold: 0) }
+      try await begin()
+    }
+  }
+
+  /// Does what is due: creates the cursor if there is a threshold, resumes an unfinished run, and begins one if the
+  /// backlog exceeds the threshold.
+  /// - Parameter threshold: in bytes; 0 for none.
+  package func check(threshold: Int64) {
+    guard !isRunning, !isDiscarding, damage == nil,
+      isUnfinished || threshold > 0 && cursor?.backlogSize ?? .max > threshold
+    else { return }
+    // Creating the cursor does not delay the first run.
+    if cursor != nil { lastCheckMs = WallClock.nowMs() }
+    start(threshold: threshold)
+  }
+
+  /// Returns when the current run has ended.
+  package func finish() async {
+    await log.eventLoop.perform { self.task }?.value
+  }
+
+  /// The topic is closing. The next owner continues from the last checkpoint.
+  package func stop() {
+    isStopped = true
+    task?.cancel()
+  }
+
+  /// Deletes the view and the cursor.
+  package func discard() async throws {
+    try await withTaskExecutorPreference(log.eventLoop) {
+      guard !isRunning, !isDiscarding else { throw CompactionError.inProgress }
+      isDiscarding = true
+      defer { isDiscarding = false }
+      (state, damage, failure) = (CompactionState(), nil, nil)
+      try await save()
+      try await releaseUnusedLedgers()
+      try await log.deleteCursor(CompactionCursor.name)
+    }
+  }
+
+  // MARK: Running
+
+  private var unusedLedgers: [Int64] { Set(log.sideLedgers.ids).subtracting(state.ledgerIDs).sorted() }
+
+  private func start(threshold: Int64) {
+    guard task == nil, !isStopped else { return }
+    task = Task(on: log.eventLoop) { [self] in
+      do {
+        try await openCursor()
+        if state.run == nil, threshold > 0, cursor?.backlogSize ?? 0 > threshold { try await begin() }
+        repeat {
+          try await releaseUnusedLedgers()
+          try await runPass()
+        } while isUnfinished
+        failure = nil
+      } catch {
+        fail(error)
+      }
+      (task, isRequested) = (nil, false)
+    }
+  }
+
+  private func fail(_ error: any Error) {
+    guard !isStopped else { return }
+    (failure, lastFailureMs) = ("\(error)", WallClock.nowMs())
+    lastCheckMs = lastFailureMs
+    log.logger.warning(
+      "failed to compact topic; retrying later", metadata: ["topic": "\(log.name)", "error": "\(error)"])
+  }
+
+  private func openCursor() async throws {
+    guard cursor == nil else { return }
+    // Nobody reads through it: the tail cache need not wait.
+    try await log.openCursor(CompactionCursor.name, initial: .earliest).isActive = false
+  }
+
+  private func begin() async throws {
+    try await openCursor()
+    state.request(through: log.lastConfirmed, nowMs: WallClock.nowMs())
+    try await save()
+  }
+
+  private func runPass() async throws {
+    guard state.run != nil else { return }
+    await slots.acquire()
+    defer { slots.release() }
+    try Task.checkCancellation()
+    guard let run: CompactionState.Run = state.run else { return }
+    guard run.base.horizon < run.target else {
+      return try await advance(to: .init(view: run.base, rewrittenThrough: run.base.horizon), removedMessages: 0)
+    }
+    try await PassRunner(run, of: log, configuration).run(checkpoint: advance)
+  }
+
+  private func advance(to draft: CompactionState.Draft, removedMessages: Int64) async throws {
+    // Readers switch before the save: a save that seems to fail may still take effect and let the log be trimmed.
+    state.advance(to: draft, removedMessages: removedMessages, nowMs: WallClock.nowMs())
+    try await save()
+    guard state.run == nil else { return }
+    log.logger.info(
+      "compacted topic",
+      metadata: ["topic": "\(log.name)", "horizon": "\(view.horizon)", "entries": "\(view.entries)"])
+  }
+
+  private func save() async throws {
+    guard let cursor else { throw TopicLogError.noSuchCursor(topic: log.name, cursor: CompactionCursor.name) }
+    cursor.properties[CompactionCursor.ledgerProperty] = view.segments.first?.ledgerID
+    cursor.properties[CompactionCursor.unfinishedProperty] = state.run == nil ? nil : 1
+    try await cursor.setMarkDelete(view.horizon, attachment: state.encoded)
+  }
+
+  /// Never while a pass is writing: its ledger is not in the state yet.
+  private func releaseUnusedLedgers() async throws {
+    let unused: [Int64] = unusedLedgers
+    guard !unused.isEmpty else { return }
+    // An earlier save may have failed, and the stored state may still refer to them.
+    try await save()
+    try await log.sideLedgers.release(unused)
+  }
+}

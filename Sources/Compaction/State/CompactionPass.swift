@@ -1,0 +1,146 @@
+import Bytes
+import TopicLog
+
+/// Decides which messages one pass keeps. It merges a view with the part of the log that follows it.
+///
+/// The pass first *scans* that part of the log and numbers its messages from 1, remembering the last number of each key.
+/// It then *rewrites* the view and the same part of the log. The view's keys are distinct, so they need no memory: its
+/// messages all have the number 0, and lose against any scanned message.
+struct CompactionPass: Sendable {
+  private let baseHorizon: Position
+  private let maxKeys: Int
+  private let retainsNullKey: Bool
+  private var table: KeyTable = KeyTable()
+  private var scanned: UInt32 = 0
+  private var rewritten: UInt32 = 0
+  private var removedMessages: Int64 = 0
+  /// A resumed pass must end where it ended before, however many keys that takes.
+  private let isResumed: Bool
+  /// The output so far, without the segments written since the pass began.
+  private(set) var draft: CompactionState.Draft
+
+  init(_ run: CompactionState.Run, _ configuration: CompactionConfiguration) {
+    baseHorizon = run.base.horizon
+    maxKeys = configuration.maxKeysPerPass
+    retainsNullKey = configuration.retainsNullKey
+    isResumed = run.draft != nil
+    draft = run.draft ?? CompactionState.Draft(view: CompactedView(horizon: run.target), rewrittenThrough: .earliest)
+  }
+
+  /// The last position of the pass. Scanning moves it back when the table is full.
+  var end: Position { draft.view.horizon }
+
+  /// Takes the log's entries in order. A view with chunks is scanned before them.
+  @_optimize(speed)
+  mutating func scan(_ entries: LogEntries) {
+    for entry in entries where entry.position <= end {
+      let isInBase: Bool = entry.position <= baseHorizon
+      switch EntryContents(entry.payload) {
+      case .chunk(let key, let message, isLast: true):
+        if !isInBase { note(key.map(digest)) }
+        table.set(isInBase ? 0 : scanned, for: digest(chunked: message))
+      case .single(let key, _, _) where !isInBase: note(key.map(digest))
+      case .batch(let batch) where !isInBase:
+        for message in batch.messages { note(message.isCompactedOut ? nil : digest(message, in: batch)) }
+      default: break
+      }
+      if entry.position <= draft.rewrittenThrough { rewritten = scanned }
+      if !isResumed, !isInBase, table.count >= maxKeys || scanned >= 1 << 31 { draft.view.horizon = entry.position }
+    }
+  }
+
+  /// Takes the entries after `draft.rewrittenThrough` in order, and returns what remains of them.
+  @_optimize(speed)
+  mutating func rewrite(_ entries: LogEntries) throws -> LogEntries {
+    var kept: LogEntries = []
+    for entry in entries where entry.position <= end {
+      if let payload: ByteBuffer = try rewrite(entry) {
+        kept.append(LogEntry(position: entry.position, payload: payload, cumulativeLength: 0))
+      }
+      draft.rewrittenThrough = entry.position
+    }
+    return kept
+  }
+
+  /// The messages removed since the last call.
+  mutating func takeRemovedMessages() -> Int64 {
+    defer { removedMessages = 0 }
+    return removedMessages
+  }
+
+  private mutating func rewrite(_ entry: LogEntry) throws -> ByteBuffer? {
+    var last: CompactedView.LastMessage = CompactedView.LastMessage(position: entry.position)
+    var payload: ByteBuffer = entry.payload
+    switch EntryContents(entry.payload) {
+    case .marker: return nil
+    case .opaque(let batchSize):
+      draft.view.hasOpaqueEntries = true
+      if let batchSize, batchSize > 0 { (last.batchIndex, last.batchSize) = (batchSize - 1, batchSize) }
+    case .single(let key, let isTombstone, let batchSize):
+      guard keepsNext(key.map(digest), isTombstone: isTombstone, at: entry.position) else { return nil }
+      if let batchSize { (last.batchIndex, last.batchSize) = (batchSize - 1, batchSize) }
+    case .chunk(let key, _, isLast: true):
+      guard keepsNext(key.map(digest), isTombstone: false, at: entry.position) else { return nil }
+      draft.view.hasChunks = true
+    case .chunk(let key, let message, isLast: false):
+      // A chunk shares the fate of its message's last chunk, and stays until that has been seen.
+      let number: UInt32? = table.value(for: digest(chunked: message))
+      guard number.map({ isLatest(key.map(digest), number: $0) }) ?? true else { return nil }
+      draft.view.hasChunks = true
+      return payload
+    case .batch(let batch):
+      var kept: [Int] = []
+      var present: Int = 0
+      for (index, message) in batch.messages.enumerated() {
+        guard !message.isCompactedOut else {
+          _ = nextNumber(at: entry.position)
+          continue
+        }
+        present += 1
+        if keepsNext(digest(message, in: batch), isTombstone: message.isTombstone, at: entry.position) {
+          kept.append(index)
+        }
+      }
+      guard let highest: Int = kept.last else { return nil }
+      if kept.count < present { payload = try batch.entry(keeping: kept) }
+      (last.batchIndex, last.batchSize) = (Int32(highest), Int32(batch.messages.count))
+    }
+    draft.view.lastMessage = last
+    return payload
+  }
+
+  private mutating func note(_ key: KeyTable.Digest?) {
+    scanned += 1
+    if let key { table.set(scanned, for: key) }
+  }
+
+  private mutating func nextNumber(at position: Position) -> UInt32 {
+    guard position > baseHorizon else { return 0 }
+    rewritten += 1
+    return rewritten
+  }
+
+  private mutating func keepsNext(_ key: KeyTable.Digest?, isTombstone: Bool, at position: Position) -> Bool {
+    // An earlier opaque entry may hold a value of this key, which would come back without the tombstone.
+    let isDeletion: Bool = isTombstone && key != nil && !draft.view.hasOpaqueEntries
+    let number: UInt32 = nextNumber(at: position)
+    if isLatest(key, number: number), !isDeletion { return true }
+    removedMessages += 1
+    return false
+  }
+
+  private func isLatest(_ key: KeyTable.Digest?, number: UInt32) -> Bool {
+    key.map { table.value(for: $0) ?? number == number } ?? retainsNullKey
+  }
+
+  private func digest(_ key: ByteBuffer) -> KeyTable.Digest { key.withUnsafeReadableBytes { table.digest($0) } }
+
+  private func digest(_ message: Batch.Message, in batch: Batch) -> KeyTable.Digest? {
+    guard let key: Range<Int> = message.key else { return nil }
+    return batch.payload.withUnsafeReadableBytes { table.digest(UnsafeRawBufferPointer(rebasing: $0[key])) }
+  }
+
+  private func digest(chunked message: String) -> KeyTable.Digest {
+    Array(message.utf8).withUnsafeBytes { table.digest($0, .chunkedMessage) }
+  }
+}

@@ -1,0 +1,61 @@
+import Bytes
+import TopicLog
+
+/// Everything durable about a topic's compaction. It is the attachment of the `__compaction` cursor, so the view and
+/// the position up to which the log may be trimmed change in one write.
+struct CompactionState: Equatable, Sendable {
+  /// A compaction that has not finished. Readers see none of it.
+  struct Run: Equatable, Sendable {
+    /// The last position to compact.
+    var target: Position
+    var startedAtMs: Int64
+    /// The result of the passes so far; at first the published view.
+    var base: CompactedView
+    var draft: Draft?
+    var removedMessages: Int64 = 0
+  }
+
+  /// The checkpoint of a pass.
+  struct Draft: Equatable, Sendable {
+    /// Its horizon is the end of the pass.
+    var view: CompactedView
+    var rewrittenThrough: Position
+  }
+
+  struct Outcome: Equatable, Sendable {
+    var finishedAtMs: Int64
+    var durationMs: Int64
+    var removedMessages: Int64
+  }
+
+  /// What readers see.
+  var view: CompactedView = CompactedView()
+  var run: Run?
+  var lastSuccess: Outcome?
+
+  /// The ledgers that must not be deleted.
+  var ledgerIDs: Set<Int64> {
+    Set([view, run?.base, run?.draft?.view].flatMap { $0?.segments ?? [] }.map(\.ledgerID))
+  }
+
+  /// Begins a run, or extends the unfinished one.
+  mutating func request(through target: Position, nowMs: Int64) {
+    var next: Run = run ?? Run(target: target, startedAtMs: nowMs, base: view)
+    next.target = max(next.target, target)
+    run = next
+  }
+
+  /// Records a pass's progress. The pass that reaches the target publishes the view and ends the run.
+  mutating func advance(to draft: Draft, removedMessages: Int64, nowMs: Int64) {
+    guard var next: Run = run else { return }
+    next.removedMessages += removedMessages
+    next.draft = draft
+    if draft.rewrittenThrough >= draft.view.horizon { (next.base, next.draft) = (draft.view, nil) }
+    run = next
+    guard next.draft == nil, next.base.horizon >= next.target else { return }
+    view = next.base
+    run = nil
+    lastSuccess = Outcome(
+      finishedAtMs: nowMs, durationMs: max(0, nowMs - next.startedAtMs), removedMessages: next.removedMessages)
+  }
+}

@@ -1,0 +1,82 @@
+import Bytes
+import Compaction
+import EventLoops
+import TopicLog
+
+/// Exclusive and Failover subscriptions whose active consumer reads compacted.
+extension Subscription {
+  /// Call it before adding a consumer that asks for `readCompacted`. On the loop.
+  package func useCompaction(_ compaction: TopicCompaction) {
+    if compacted == nil { compacted = CompactedDelivery(compaction, cursor: cursor) }
+  }
+
+  /// The mark-delete position as a `readCompacted` consumer sees it.
+  package var compactedMarkDelete: Position {
+    guard let start: Position = compacted?.start else { return markDelete }
+    return min(markDelete, Position(ledgerID: start.ledgerID, entryID: max(0, start.entryID) - 1))
+  }
+
+  var activeCompacted: CompactedDelivery? { compacted?.isActive == true ? compacted : nil }
+
+  /// Reads again when the active consumer wants the other form of the topic.
+  func followActiveConsumer(_ compacted: CompactedDelivery) {
+    let isWanted: Bool = activeConsumer?.options.wantsCompacted ?? false
+    guard isWanted != compacted.isActive else { return }
+    compacted.isActive = isWanted
+    rewind()
+  }
+
+  func deliver(_ compacted: CompactedDelivery, to consumer: SubscriptionConsumer, budget: inout Int) {
+    var taken: Int = 0
+    for (index, entry) in readAhead.waiting.prefix(budget).enumerated() {
+      guard !limits.isOverdrawn else { break }
+      let facts: EntryFacts = EntryFacts(entry.payload, needsKey: false)
+      let remaining: [Int64]? = compacted.remainingBits(of: entry, messages: facts.messages)
+      let messages: Int = remaining?.setBits ?? facts.messages
+      replica?.applyEarly(to: entry)
+      if facts.isMarker || messages == 0 {
+        _ = cursor.acknowledge(entry.position)
+      } else if !compacted.isAcknowledged(entry.position) {
+        guard case .deliver = single.offer(messages: messages) else { break }
+        if consumer.outgoing.isEmpty { touched.append(consumer) }
+        readAhead.delivered(messages: messages)
+        if limits.isActive {
+          limits.take(messages: messages, bytes: entry.payload.readableBytes - facts.brokerMetadataLength)
+        }
+        consumer.outgoing.ackSets[entry.position] = remaining
+        consumer.outgoing.append(index, of: readAhead.waiting, facts, messages: messages)
+        compacted.delivered(entry.position, remaining: remaining)
+      }
+      taken += 1
+    }
+    readAhead.removeFirst(taken)
+    budget -= taken
+  }
+
+  /// A read found that the view has nothing more up to `horizon`.
+  func reachedEnd(ofViewAt horizon: Position) {
+    guard readAhead.next <= horizon else { return }
+    readAhead.skip(to: log.position(after: horizon))
+    settleCompacted()
+    dispatch()
+  }
+
+  /// Acknowledges the entries that compaction removed between those that the consumer has acknowledged.
+  func settleCompacted() {
+    guard let compacted: CompactedDelivery = activeCompacted else { return }
+    let before: Position = cursor.markDelete
+    compacted.settle(frontier: readAhead.frontier)
+    // Other regions compact by themselves, and may still need these entries.
+    if cursor.markDelete > before { replica?.expired(after: before, through: cursor.markDelete) }
+    if isTerminated { checkEndOfTopic() }
+  }
+
+  /// Whether a reader that trimming overtakes continues in the view.
+  func continuesInView(overtakenThrough last: Position) -> Bool {
+    guard let compacted, compacted.isActive || consumers.isEmpty, last <= compacted.compaction.view.horizon else {
+      return false
+    }
+    compacted.start = compacted.start ?? log.position(after: cursor.markDelete)
+    return true
+  }
+}

@@ -1,0 +1,58 @@
+import Compaction
+import Queues
+import TopicLog
+
+/// The entries that a `readCompacted` consumer has received and not acknowledged, in order.
+///
+/// The consumer never acknowledges what compaction removed. Everything before the first entry here is therefore done,
+/// whether it was acknowledged or removed.
+struct UnacknowledgedEntries {
+  private struct Entry {
+    let position: Position
+    /// The messages of a batch that remain, as set bits; nil for all.
+    var remaining: [Int64]?
+    var isDone: Bool { remaining?.allSatisfy { $0 == 0 } ?? false }
+  }
+
+  private let capacity: Int
+  private var entries: Deque<Entry> = Deque()
+  /// Entries delivered while the list was full. Only a cumulative acknowledgement passes them.
+  private var untracked: ClosedRange<Position>?
+
+  init(capacity: Int = 100_000) { self.capacity = capacity }
+
+  /// Nil if every delivered entry is acknowledged.
+  var first: Position? { entries.first?.position ?? untracked?.lowerBound }
+
+  mutating func delivered(_ position: Position, remaining: [Int64]?) {
+    if untracked == nil, entries.count < capacity {
+      entries.append(Entry(position: position, remaining: remaining))
+    } else {
+      untracked = min(position, untracked?.lowerBound ?? position)...position
+    }
+  }
+
+  /// - Parameter ackSet: the messages that remain unacknowledged; nil for none.
+  mutating func acknowledge(_ position: Position, ackSet: [Int64]?) {
+    var (low, high): (Int, Int) = (0, entries.count)
+    while low < high {
+      let middle: Int = (low + high) / 2
+      if entries[middle].position < position { low = middle + 1 } else { high = middle }
+    }
+    guard low < entries.count, entries[low].position == position else { return }
+    let bits: [Int64] = ackSet ?? []
+    entries[low].remaining = entries[low].remaining.map { zip($0, bits).map { $0 & $1 } } ?? bits
+  }
+
+  /// Forgets the leading entries that are acknowledged here or by the cursor.
+  mutating func removeAcknowledged(orWhere isAcknowledged: (Position) -> Bool) {
+    while let entry: Entry = entries.first, entry.isDone || isAcknowledged(entry.position) { _ = entries.popFirst() }
+  }
+
+  mutating func removeAll(before next: Position) {
+    removeAcknowledged { $0 < next }
+    if let range: ClosedRange<Position> = untracked, range.lowerBound < next {
+      untracked = next <= range.upperBound ? next...range.upperBound : nil
+    }
+  }
+}
