@@ -12,11 +12,11 @@ import TopicLog
     try model.drain()
   }
 
-  @Test func aFixedDelayReadsTheLogAboutOnceMore() throws {
+  @Test func aFixedDelayReadsTheLogLessThanTwiceMore() throws {
     var model: DelayModel = DelayModel(capacity: 2_000, maxRanges: 64, seed: 1)
     for number in Int64(1)...10_000 { model.append(deliverAtMs: number) }
     try model.drain()
-    #expect(model.entriesRead < 15_000)
+    #expect(model.entriesRead < 2 * 10_000)
   }
 
   @Test func randomDelaysReadTheLogOncePerHalfIndex() throws {

@@ -70,7 +70,8 @@ import Testing
     try await SubscriptionHarness.with(entriesPerLedger: 37) { harness in
       let (subscription, sink) = try await fill(harness) { $0 }
       try await harness.on { harness.log.dropCaches() }
-      harness.ledgers.failReads(1)
+      // The log retries a read once by itself.
+      harness.ledgers.failReads(2)
       // Skipping the indexed entries makes the refill the next read.
       _ = try await subscription.skip(20)
       await eventually(on: harness.loop) { harness.ledgers.failuresLeft == 0 }
