@@ -13,12 +13,12 @@ struct LoadSchedule {
   struct Limits {
     /// Concurrent loads for clients.
     var urgent: Int = 256
-    /// Concurrent other loads while no load for a client runs.
-    var background: Int = 128
-    /// Concurrent other loads while a load for a client runs. It is above zero, so that replication never starves.
-    var yielding: Int = 16
+    /// Concurrent other loads while no client waits. A client that arrives shares the stores with this many.
+    var background: Int = 64
+    /// Concurrent other loads while a client waits. It is above zero, so that replication never starves.
+    var yielding: Int = 8
     /// The time after which a load no longer counts: topics whose bookies are down must not block the others.
-    var stallTime: TimeAmount = .seconds(2)
+    var stallTime: TimeAmount = .seconds(5)
   }
 
   private let limits: Limits
@@ -78,7 +78,8 @@ struct LoadSchedule {
       urgent[ticket] = now + limits.stallTime
       started.append(ticket)
     }
-    let width: Int = urgent.isEmpty ? limits.background : limits.yielding
+    // A client's load that no longer counts may be slow because of overload, which more loads would make worse.
+    let width: Int = clients.isEmpty ? limits.background : limits.yielding
     while background.count < width, let ticket = backgroundQueue.popFirst() {
       guard dequeue(ticket) else { continue }
       background[ticket] = now + limits.stallTime

@@ -26,8 +26,20 @@ import Testing
     schedule.finish(tickets[2])
     #expect(schedule.start(now: now) == [tickets[3]])
     schedule.finish(urgent)
+    schedule.clientLeft(topics[7])
     #expect(schedule.start(now: now) == Array(tickets[4...]))
     #expect(schedule.nextStall == nil)
+  }
+
+  @Test func otherLoadsYieldToAClientWhoseLoadIsSlow() {
+    var schedule: LoadSchedule = LoadSchedule(limits: limits)
+    schedule.clientArrived(for: topics[0])
+    let tickets: [LoadSchedule.Ticket] = topics.map { schedule.add($0) }
+    #expect(schedule.start(now: now) == Array(tickets[..<2]))
+    let later: NIODeadline = now + limits.stallTime
+    #expect(schedule.nextStall == later)
+    schedule.dropStalled(now: later)
+    #expect(schedule.start(now: later) == [tickets[2]])
   }
 
   @Test func aQueuedLoadIsPromotedAndStartsOnce() {
@@ -51,7 +63,8 @@ import Testing
   }
 
   @Test(.virtualTime) func stalledLoadsDoNotBlockTheQueueAndClosingFailsTheRest() async throws {
-    let queue: TopicLoadQueue = TopicLoadQueue(limits: .init(background: 1), on: testLoops.next())
+    let queue: TopicLoadQueue = TopicLoadQueue(
+      limits: .init(background: 1, stallTime: .seconds(2)), on: testLoops.next())
     let start: NIODeadline = .now()
     for topic in topics.prefix(3) { _ = try await queue.enter(topic) }
     #expect(NIODeadline.now() - start >= .seconds(4))
