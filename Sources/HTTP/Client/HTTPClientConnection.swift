@@ -113,7 +113,13 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
       guard data.readableBytes <= maximumAnswer - body.readableBytes else {
         throw HTTPError(502, "the response is larger than \(maximumAnswer) bytes")
       }
+      let isFirst: Bool = body.readableBytes == 0
       body.append(data)
+      // Without this, a large body is copied each time its buffer grows.
+      if isFirst, let length = head?.headers["Content-Length"].flatMap({ Int($0) }), length > body.readableBytes {
+        body.discardReadBytes()
+        body.reserveCapacity(min(length, maximumAnswer, 64 << 20))
+      }
     case .end:
       guard let head else { return }
       let isReusable = head.isKeepAlive && connection.isActive && !parser.hasUnexpectedBytes
