@@ -220,6 +220,7 @@ let targets: [Target] = [
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
   tests("TopicLog", ["Ledgers", "Bookie", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
+  tests("ObjectStore", ["HTTP", "Transport"] + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(
     "Broker",
