@@ -20,7 +20,9 @@ TOPIC: str = "persistent/public/default/keys"
 
 
 def resident_mib(region: Any, field: str) -> int:
-    return int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{region.process.pid}/status").read_text())[0]) >> 10
+    return (
+        int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{region.process.pid}/status").read_text())[0]) >> 10
+    )
 
 
 def publish(region: Any, keys: int, updates: int) -> None:

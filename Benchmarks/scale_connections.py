@@ -135,7 +135,7 @@ def kinds(run: Run) -> None:
     """The memory of idle connections that have a producer, have a consumer, or use TLS."""
     require_descriptors(run.count)
     run.settings = {"keepAliveIntervalSeconds": "3600", "maxTlsHandshakesPerSecondPerIp": "0"} | run.settings
-    with Region(run, "us") as us:
+    with Region(run, "us", brokers=1) as us:
         us.start()
         broker = us.brokers[0]
         tls = ssl.create_default_context(cafile=us.directory / "certs/ca.crt")

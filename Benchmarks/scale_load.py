@@ -18,6 +18,10 @@ PONG: bytes = wire.frame(wire.PONG, {})
 PAYLOAD = b"m" * 100
 
 
+class Rejected(Stopped):
+    """The broker answered with an error."""
+
+
 def subscribe(topic: str, subscription: str, consumer: int = 0, permits: int = 1000) -> tuple[bytes, bytes]:
     """The SUBSCRIBE command of a shared subscription, and the FLOW command that follows its answer."""
     fields = {1: topic, 2: subscription, 3: SHARED, 4: consumer, 5: consumer, 13: EARLIEST}
@@ -79,7 +83,7 @@ class Session:
                 if command[1] == answer:
                     return command
                 if command[1] in (wire.ERROR, wire.SEND_ERROR):
-                    raise Stopped(f"the broker rejected a request: {command!r}")
+                    raise Rejected(f"the broker rejected a request: {command!r}")
             self.run.check(f"waiting for a command of type {answer}")
 
     def __enter__(self) -> "Session":

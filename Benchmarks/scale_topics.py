@@ -3,7 +3,7 @@
 import itertools
 import time
 
-from scale_load import Publisher, Session, read_first_messages
+from scale_load import Publisher, Rejected, Session, read_first_messages
 from scale_regions import Broker, Region, command, cpu_cores, join
 from scale_run import Run, Stopped
 
@@ -93,7 +93,8 @@ def restart(run: Run, broker: Broker, topic: int) -> None:
         try:
             with Session(run, broker.port) as session:
                 return Publisher(session, PREFIX, closes=True).publish_all(range(topic, topic + 1), "restarting")
-        except ConnectionError:
+        except (ConnectionError, Rejected):
+            # A broker rejects clients until the lease of its previous process has expired.
             broker.check()
             run.check("restarting")
             time.sleep(0.02)

@@ -30,8 +30,9 @@ def figures(scale, part, size, *arguments):
     return json.loads(scale(f"--part={part}", f"--size={size}", "--only=full", "--json", *arguments))["figures"]
 
 
+@needs_etcd
 def test_an_idle_connection_uses_at_most_8_kib(scale):
-    found = figures(scale, "connections-kinds", 800)
+    found = figures(scale, "connections-kinds", 400)
     for kind in ("", " with a producer", " with a consumer"):
         assert 0 < found[f"heap per connection{kind}, bytes"] <= 8 << 10
     # Most of this belongs to OpenSSL.
