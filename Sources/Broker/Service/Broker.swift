@@ -132,7 +132,9 @@ public final class Broker: Sendable {
     }
     let caretaker = Task(on: group.next()) { [weak self] in
       guard let self else { return }
+      async let unloading: Void = keepUnloading()
       await keepIdleTopics()
+      await unloading
     }
     let exchanger = Task(on: group.next()) { [weak self] in
       guard let self else { return }

@@ -160,6 +160,11 @@ package final class TopicDirectory: Sendable {
     await task?.value
   }
 
+  /// Forgets that the topic was requested: see ``remove(_:unlessWanted:_:)``.
+  func clearWanted(_ name: TopicName) {
+    state.withLockedValue { if $0.slots[name]?.loaded != nil { $0.slots[name]?.isWanted = false } }
+  }
+
   /// From now on nothing is loaded.
   func close() {
     state.withLockedValue { $0.isClosed = true }

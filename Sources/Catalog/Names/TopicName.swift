@@ -157,7 +157,11 @@ public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible
   }
 
   /// By full name.
-  public static func < (a: TopicName, b: TopicName) -> Bool { Name(a.description) < Name(b.description) }
+  public static func < (a: TopicName, b: TopicName) -> Bool {
+    // Sorting a large namespace must not build two full names for each comparison.
+    guard a.domain == b.domain, a.namespace == b.namespace else { return Name(a.description) < Name(b.description) }
+    return Name(a.localName) < Name(b.localName)
+  }
 
   private static func partitionIndex(of localName: String) -> Int? {
     var digits: [UInt8] = []

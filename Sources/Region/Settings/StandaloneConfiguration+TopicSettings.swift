@@ -73,6 +73,14 @@ extension StandaloneConfiguration {
     .flag(
       "forceDeleteTenantAllowed", \.broker.forceDeleteTenantAllowed,
       "Allow force-deleting a tenant together with its contents."),
+    .seconds(
+      "topicIdleUnloadSeconds", \.broker.topicIdleUnloadTime,
+      "Time, in seconds, after which a topic without producers and consumers is unloaded, unless it is replicated. 0 disables it."
+    ),
+    .limit(
+      "maxLoadedTopics", \.broker.maxLoadedTopics,
+      "Number of loaded topics above which the broker unloads idle topics early, least recently used first. 0 means no limit."
+    ),
     .duration(
       "retentionCheckIntervalInSeconds", \.broker.retentionCheckInterval, .seconds(1), 1,
       "Interval, in seconds, between checks for data that has exceeded its retention limits."),

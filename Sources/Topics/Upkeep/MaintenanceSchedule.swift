@@ -24,6 +24,8 @@ package struct MaintenanceSchedule: Sendable {
 
   func isRunning(_ job: Job) -> Bool { running & (1 << job.rawValue) != 0 }
 
+  var hasRunningJob: Bool { running != 0 }
+
   /// Whether what was last done at `lastMs` is due again. A clock that was set back does not stop it.
   static func isDue(_ lastMs: Int64, everyMs interval: Int64, nowMs: Int64) -> Bool {
     nowMs - lastMs >= interval || nowMs < lastMs

@@ -41,6 +41,31 @@ import TopicLog
     }
   }
 
+  @Test func aTopicWithoutClientsIsUnloadedAndKeepsItsBacklog() async throws {
+    let (idle, busy) = (try TopicName("idle"), try TopicName("busy"))
+    try await restarted({ $0.topicIdleUnloadTime = .seconds(1) }, { _ in }) { region in
+      let broker = region.broker
+      let client = try await region.connect()
+      try await client.producer(busy.description)
+      try await broker.createSubscription("s", on: idle, at: .earliest)
+      try await publish(region, 3, to: idle)
+      await eventually {
+        await broker.idleTopicStats()[idle]?.subscriptions["s"]?.msgBacklog == 3
+      }
+      #expect(broker.loadedTopics == [busy])
+      #expect(try await broker.topicStats(idle).subscriptions["s"]?.msgBacklog == 3)
+      try await client.close()
+    }
+  }
+
+  @Test func theLeastRecentlyUsedTopicsAreUnloadedAboveTheLimit() async throws {
+    let names = try ["a", "b", "c"].map { try TopicName($0) }
+    try await restarted({ $0.maxLoadedTopics = 1 }, { _ in }) { region in
+      for name in names { try await region.broker.createSubscription("s", on: name, at: .earliest) }
+      await eventually { region.broker.loadedTopics == [names[2]] }
+    }
+  }
+
   @Test func aBacklogIsShownWithoutLoadingItsTopic() async throws {
     let name = try TopicName("t")
     try await restarted { region in
