@@ -25,8 +25,10 @@ EVERYTHING: dict[str, int] = {"ledgerId": 2**62, "entryId": 0}
 
 
 def fill(region: OffloadingRegion, topic: str, ledgers: int) -> None:
-    with_size = ["--size", MESSAGE_BYTES, "--count", ledgers * LEDGER_MESSAGES + 1, "--no-batching"]
+    with_size = ["--size", MESSAGE_BYTES, "--count", ledgers * LEDGER_MESSAGES, "--no-batching"]
     run("produce", topic, *with_size, "--service-url", region.url)
+    # This closes the last ledger.
+    region.admin("PUT", f"persistent/{topic}/unload")
 
 
 def is_offloading(region: OffloadingRegion, topic: str) -> bool:
@@ -85,7 +87,7 @@ def reading(region: OffloadingRegion, store: S3Server, bucket: str, topics: list
 
     def left_bookies(topic: str) -> bool:
         listed = region.admin("GET", f"persistent/{topic}/internalStats")["ledgers"]
-        return all(ledger.get("bookkeeperDeleted") for ledger in listed[:ledgers])
+        return all(ledger.get("bookkeeperDeleted") for ledger in listed if ledger["size"])
 
     eventually(lambda: all(map(left_bookies, topics)), within=60, what="the ledgers left the bookies")
     region.stop()

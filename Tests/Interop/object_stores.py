@@ -80,14 +80,23 @@ class S3Server:
 class Moto(S3Server):
     """Checks the signature of every request after the three that create its user."""
 
+    RIGHTS = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]})
+
+    def session(self):
+        """Temporary credentials, which are valid only with their session token."""
+        iam, name = self.service("iam"), f"role-{next(self.numbers)}"
+        trust = {"Statement": [{"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": "sts:AssumeRole"}]}
+        role = iam.create_role(RoleName=name, AssumeRolePolicyDocument=json.dumps(trust))["Role"]
+        iam.put_role_policy(RoleName=name, PolicyName="all", PolicyDocument=self.RIGHTS)
+        return self.service("sts").assume_role(RoleArn=role["Arn"], RoleSessionName="broker")["Credentials"]
+
     def start(self):
         command = [sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(self.port)]
         self.launch(command, INITIAL_NO_AUTH_ACTION_COUNT="3")
         self.key = self.secret = "setup"
         iam = self.service("iam")
         iam.create_user(UserName="broker")
-        rights = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
-        iam.put_user_policy(UserName="broker", PolicyName="all", PolicyDocument=json.dumps(rights))
+        iam.put_user_policy(UserName="broker", PolicyName="all", PolicyDocument=self.RIGHTS)
         created = iam.create_access_key(UserName="broker")["AccessKey"]
         self.key, self.secret = created["AccessKeyId"], created["SecretAccessKey"]
         self.s3 = self.service("s3")

@@ -253,8 +253,9 @@ class CredentialService(http.server.BaseHTTPRequestHandler):
 
     def fields(self, token_name):
         end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
-        store = self.server.store
-        return {"AccessKeyId": store.key, "SecretAccessKey": store.secret, token_name: "session", "Expiration": end}
+        fields = self.server.session | {"Expiration": end}
+        fields[token_name] = fields.pop("SessionToken")
+        return fields
 
     def do_PUT(self):
         self.answer("imds-token")
@@ -271,11 +272,11 @@ class CredentialService(http.server.BaseHTTPRequestHandler):
         self.answer(text)
 
 
-@pytest.mark.skipif("MERIDIAN_WEED" in os.environ, reason="SeaweedFS rejects the mock's session token")
+@pytest.mark.skipif("MERIDIAN_WEED" in os.environ, reason="the session comes from moto")
 @pytest.mark.parametrize("source", ["instance", "web-identity"])
 def test_temporary_credentials(store, tmp_path, source):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), CredentialService) as service:
-        service.store, url = store, f"http://127.0.0.1:{service.server_port}"
+        service.session, url = store.session(), f"http://127.0.0.1:{service.server_port}"
         threading.Thread(target=service.serve_forever, daemon=True).start()
         (tmp_path / "token").write_text("identity")
         settings = EAGER | store.settings(store.bucket()) | {"managedLedgerOffloadAutoTriggerSizeThresholdBytes": 0}
