@@ -300,7 +300,9 @@ public final class TopicCursor: @unchecked Sendable {
     }
     let before = savedMarkDelete
     savedMarkDelete = mark
-    if before.ledgerID != mark.ledgerID || log.chain.segment(mark.ledgerID)?.lastPosition == mark { log.trimmer.trimSoon() }
+    if before.ledgerID != mark.ledgerID || log.chain.segment(mark.ledgerID)?.lastPosition == mark {
+      log.trimmer.trimSoon()
+    }
   }
 
   /// Saves the state where the next owner finds it without recovering a ledger. The last call.
