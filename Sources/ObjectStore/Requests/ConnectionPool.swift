@@ -54,20 +54,20 @@ final class ConnectionPool: Sendable {
     let bytes: Int = request.workSize + (request.body?.readableBytes ?? 0)
     let limit: TimeAmount = timeout + .seconds(Int64(bytes / Self.slowestRate))
     let deadline: NIODeadline = .now() + limit
-    let alarm: Scheduled<Void> = connection.eventLoop.scheduleTask(in: limit) { connection.close() }
+    let alarm: Scheduled<Void> = connection.eventLoop.scheduleTask(in: limit) { connection.abort() }
     defer { alarm.cancel() }
     do {
       let answer: HTTPAnswer = try await withTaskCancellationHandler {
         try await connection.send(request.head(for: endpoint), body: request.body)
       } onCancel: {
-        connection.close()
+        connection.abort()
       }
       // A server can reject a request before it has read the body, which then still occupies the connection.
       let isDrained: Bool = request.body == nil || answer.head.status < 300
-      if answer.isReusable, isDrained { keep(connection) } else { connection.close() }
+      if answer.isReusable, isDrained { keep(connection) } else { connection.abort() }
       return answer
     } catch {
-      connection.close()
+      connection.abort()
       guard NIODeadline.now() >= deadline else { throw error }
       throw ObjectStoreError(
         .unavailable, "\(endpoint.authority) did not respond within \(limit.nanoseconds / 1_000_000) ms")
