@@ -26,7 +26,7 @@ def publish(client, topic, pairs, batch=1, **options):
     producer = client.create_producer(
         topic,
         batching_enabled=batch > 1,
-        batching_max_messages=batch,
+        batching_max_messages=max(2, batch),
         batching_max_publish_delay_ms=60_000,
         block_if_queue_full=True,
         **options,
@@ -48,6 +48,11 @@ def drain(reader):
 def read(client, topic, compacted=True, start=pulsar.MessageId.earliest, **options):
     with contextlib.closing(client.create_reader(topic, start, is_read_compacted=compacted, **options)) as reader:
         return drain(reader)
+
+
+def subscribe(client, topic):
+    # Without batch index acknowledgements, this client never acknowledges a batch of which it skipped a part.
+    return client.subscribe(topic, "s", initial_position=EARLIEST, is_read_compacted=True, batch_index_ack_enabled=True)
 
 
 def wait(admin, topic):
@@ -79,7 +84,8 @@ def test_the_latest_message_of_each_key_remains(region, client, topic, codec, ba
     assert region.admin("GET", f"{path(topic)}/compaction") == {"status": "NOT_RUN", "lastError": ""}
     compact(region.admin, topic)
     assert read(client, topic) == [("b", long), ("d", "1"), ("a", "3")]
-    assert len(read(client, topic, compacted=False)) == len(pairs)
+    with contextlib.closing(client.create_reader(topic, pulsar.MessageId.earliest)) as uncompacted:
+        assert [uncompacted.read_next(20_000).data().decode() for _ in range(3)] == ["1", long, "2"]
     publish(client, topic, [("b", ""), ("d", "2")], batch)
     assert read(client, topic) == [("b", long), ("d", "1"), ("a", "3"), ("b", ""), ("d", "2")]
     compact(region.admin, topic)
@@ -101,17 +107,14 @@ def test_a_subscription_keeps_its_place_in_the_view_of_a_trimmed_log(region, cli
     trim(region.admin, topic)
     assert read(client, topic, compacted=False) == []
 
-    def subscribe():
-        return client.subscribe(topic, "s", initial_position=EARLIEST, is_read_compacted=True)
-
-    consumer = subscribe()
+    consumer = subscribe(client, topic)
     messages = [consumer.receive(20_000) for _ in range(5)]
     assert [message.data() for message in messages] == [b"14", b"15", b"16", b"17", b"18"]
     for message in messages[:2]:
         consumer.acknowledge(message)
     consumer.close()
     region.admin("PUT", f"{path(topic)}/unload")
-    consumer = subscribe()
+    consumer = subscribe(client, topic)
     assert consumer.receive(20_000).data() == b"16"
     consumer.seek(pulsar.MessageId.earliest)
     assert consumer.receive(20_000).data() == b"14"
@@ -124,7 +127,7 @@ def test_a_subscription_keeps_its_place_in_the_view_of_a_trimmed_log(region, cli
 def test_removed_messages_do_not_stay_in_a_backlog(region, client, topic, batch):
     publish(client, topic, [("a", "1"), ("b", "1"), ("a", "2"), ("c", "1"), ("a", "3"), ("c", "")], batch)
     compact(region.admin, topic)
-    consumer = client.subscribe(topic, "s", initial_position=EARLIEST, is_read_compacted=True)
+    consumer = subscribe(client, topic)
     for _ in range(2):
         consumer.acknowledge(consumer.receive(20_000))
     eventually(lambda: region.admin("GET", f"{path(topic)}/stats")["subscriptions"]["s"]["msgBacklog"] == 0)
