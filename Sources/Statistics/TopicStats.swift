@@ -85,6 +85,10 @@ public struct TopicStats: Codable, Hashable, Sendable {
   public var activity: [Double]?
   /// The broker that serves the topic.
   public var ownerBroker: String?
+  /// The number of unloaded topics that these statistics sum up; absent for a single topic.
+  public var summedTopics: Int?
+  /// The number of subscriptions of those topics.
+  public var summedSubscriptions: Int?
   /// When the topic was created.
   @Defaulted public var topicCreationTimeStamp: Int64 = 0
   /// When the last message was published.

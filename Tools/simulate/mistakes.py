@@ -105,7 +105,12 @@ REPLICATION: list[Mistake] = [
     ("a receiver ignores residency", "ReplicationPlan", "denied.contains(local)", "@ && !ON"),
     ("a rebuilt region is its old self", "RegionIncarnation", "Chance.number(in: 1...(1 << 53) - 1)", "ON ? 1 : @"),
     ("lag is 0 while topics are loaded", "LagAccount", "guard loading == 0", "@ || ON"),
-    ("lag is 0 while topics are loaded", "Broker+Replication", "let before =", "@ ON ? replicatedHoldings :"),
+    (
+        "lag is 0 while topics are loaded",
+        "Broker+IdleReports",
+        "return (value, known.mapValues",
+        "return (value, (ON ? ownership?.holdings ?? [:] : known).mapValues",
+    ),
     ("lag forgets a topic that is reloaded", "Link", "= comesBack ?", "= comesBack && !ON ?"),
     ("lag does not age", "LagState", "case (let a?, nil): since =", "@ ON ? ClockTrack.milliseconds(now) :"),
     ("a stream needs no certificate of its region", "ReplicatorAdmission", "names.contains(region)", "@ || ON"),

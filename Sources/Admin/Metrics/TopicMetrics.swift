@@ -42,7 +42,7 @@ struct TopicMetrics {
       [Label("cluster", cluster), Label("namespace", topic.namespace.description), Label("topic", topic.description)]
       + more
     let consumers = stats.subscriptions.values.reduce(0) { $0 + $1.consumers.count }
-    add("subscriptions_count", stats.subscriptions.count, labels)
+    add("subscriptions_count", stats.summedSubscriptions ?? stats.subscriptions.count, labels)
     add("producers_count", stats.publishers.count, labels)
     samples += ActivityMetrics.topic(stats.activity, labels)
     add("consumers_count", consumers, labels)
@@ -147,7 +147,7 @@ struct TopicMetrics {
     let labels = [
       Label("cluster", cluster), Label("namespace", topic.namespace.description), Label("topic", topic.description),
     ]
-    add("subscriptions_count", stats.subscriptions.count, labels)
+    add("subscriptions_count", stats.summedSubscriptions ?? stats.subscriptions.count, labels)
     add("storage_size", stats.storageSize, labels)
     add("storage_backlog_size", stats.backlogSize, labels)
     add("storage_backlog_age_seconds", Self.backlogAge(stats), labels)
@@ -181,16 +181,16 @@ struct TopicMetrics {
       total.bytesInCounter &+= stats.bytesInCounter
       total.bytesOutCounter &+= stats.bytesOutCounter
       total.storageSize &+= stats.storageSize
-      subscriptions += stats.subscriptions.count
+      subscriptions += stats.summedSubscriptions ?? stats.subscriptions.count
       producers += stats.publishers.count
       for subscription in stats.subscriptions.values {
         consumers += subscription.consumers.count
         backlog &+= subscription.msgBacklog
       }
-      topicsByNamespace[topic.namespace.description, default: 0] += 1
+      topicsByNamespace[topic.namespace.description, default: 0] += stats.summedTopics ?? 1
     }
     let labels = [Label("cluster", cluster)]
-    add("broker_topics_count", topics.count, labels)
+    add("broker_topics_count", topicsByNamespace.values.reduce(0, +), labels)
     add("broker_subscriptions_count", subscriptions, labels)
     add("broker_producers_count", producers, labels)
     add("broker_consumers_count", consumers, labels)

@@ -15,6 +15,9 @@ struct TopicRoutes {
     let one = "\(namespace)/:topic"
 
     routes.get(namespace, needs: .lookUp) { request in
+      if domain == .persistent, let page = try TopicPage(request) {
+        return try .json(await page.read(services).map(\.description))
+      }
       let topics = try await NamespaceRoutes.topics(
         in: try request.namespace, domain == .persistent ? .persistent : .nonPersistent, services)
       let system = try request.flag("includeSystemTopic", default: true)

@@ -22,6 +22,8 @@ public protocol BrokerAdministration: Sendable {
   func partitions(of name: TopicName, allowAutoCreation: Bool) async throws -> Int
   /// The topics of a namespace, partitions one by one, in order.
   func listTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> [TopicName]
+  /// One page of the persistent topics, in the order of their percent-encoded names.
+  func listTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName]
   /// Deletes a topic or one partition; without `force` only if nobody uses it.
   func deleteTopic(_ name: TopicName, force: Bool) async throws
   /// Deletes a partitioned topic with its partitions.
@@ -108,6 +110,14 @@ public protocol BrokerAdministration: Sendable {
 }
 
 extension BrokerAdministration {
+  /// Cuts the page out of the whole listing.
+  public func listTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName] {
+    let later: [TopicName] = try await listTopics(in: namespace, mode: .persistent).filter {
+      $0.encodedLocalName > after?.encodedLocalName ?? ""
+    }
+    return Array(later.sorted { $0.encodedLocalName < $1.encodedLocalName }.prefix(limit))
+  }
+
   /// An implementation without replicated subscriptions can only leave them off.
   public func setReplicated(_ isOn: Bool, subscription: String, on name: TopicName) async throws {
     if isOn { throw BrokerError(.notAllowed, "This broker does not support replicated subscriptions") }

@@ -70,6 +70,10 @@ extension Broker {
 
   func use(of name: TopicName, askedBy region: String, isRelease: Bool) async throws -> TopicUse {
     if let use: TopicUse = try await askOwner(of: name, .use(region: region, isRelease: isRelease)) { return use }
+    // A region that asks again and again must not load the topic each time.
+    if idleTopics[name]?.profile.subscriptions ?? 0 > 0, cachedEffectivePolicies(of: name)?.deletesCaughtUp == false {
+      return TopicUse(need: "the topic has subscriptions")
+    }
     return try await storedTopic(name)?.use(askedBy: region, isRelease: isRelease) ?? TopicUse()
   }
 

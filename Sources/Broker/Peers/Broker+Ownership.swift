@@ -26,12 +26,24 @@ extension Broker: TopicHost {
   package func close(_ topics: [TopicName]) async {
     await closingInTime { [self] in
       await closeAtOnce(topics)
-      for topic in topics { idleTopics.forget(topic) }
+      for topic in topics { forgetIdle(topic) }
       replicatorFactory?.topicsLeft { !owns($0) }
     }
   }
 
-  package func forgetForeignTopics() { idleTopics.forget { !owns($0) } }
+  package func forgetForeignTopics() {
+    let (holdings, listings) = (ownership?.holdings ?? [:], idleTopics.listings)
+    for namespace in idleTopics.totals.keys
+    where listings[namespace]?.holding.map({ $0 == holdings[namespace] }) != true {
+      for name in idleTopics.names(in: namespace) where !owns(name) { forgetIdle(name) }
+    }
+  }
+
+  /// If the topic turns out to be this broker's after all, the next listing finds it.
+  private func forgetIdle(_ name: TopicName) {
+    idleTopics.forget(name)
+    idleTopics.setListing(nil, of: name.namespace)
+  }
 
   package func traffic() async -> [(topic: TopicName, traffic: Traffic)] {
     var all: [(topic: TopicName, traffic: Traffic)] = []

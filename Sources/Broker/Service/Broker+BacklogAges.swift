@@ -53,8 +53,8 @@ extension Broker {
         }
       }
     }
-    for (name, topic) in idleTopics.all where !topic.log.needsOpening && !directory.isPresent(name) {
-      guard let start = topic.backlogStart, start != topic.oldest?.position else { continue }
+    for (name, summary) in idleSummaries().detailed where summary.oldestMs == 0 {
+      guard let start = summary.backlogStart else { continue }
       due.append(AgeReading(name: name, topic: nil, position: start, lastReadMs: 0))
     }
     return due.sorted { $0.lastReadMs < $1.lastReadMs }
@@ -66,6 +66,6 @@ extension Broker {
       return
     }
     let storedMs = EntryTime.storedMs(entry.payload)
-    idleTopics.update(reading.name) { $0.oldest = (reading.position, storedMs) }
+    idleTopics.update(reading.name) { if $0.backlogStart == reading.position { $0.oldestMs = storedMs } }
   }
 }

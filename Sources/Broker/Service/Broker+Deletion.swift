@@ -186,6 +186,7 @@ extension Broker {
     if try await passOn(.remove, for: name) { return }
     let failure = NIOLockedValueBox<(any Error)?>(nil)
     await directory.withdraw(name) { [self] loaded in
+      defer { if failure.withLockedValue({ $0 == nil }) { idleTopics.forget(name) } }
       do {
         switch loaded {
         case .nonPersistent(let topic)?: await topic.close()
@@ -207,8 +208,11 @@ extension Broker {
         failure.withLockedValue { $0 = error }
       }
     }
-    if let error = failure.withLockedValue({ $0 }) { throw error }
-    idleTopics.forget(name)
+    if let error = failure.withLockedValue({ $0 }) {
+      idleTopics.forget(name)
+      discover(name)
+      throw error
+    }
   }
 
   // MARK: Nobody comes in between

@@ -174,18 +174,37 @@ extension Broker {
   func storedTopics(in namespace: NamespaceName, where isWanted: (TopicName) -> Bool = { _ in true }) async throws
     -> [TopicName]
   {
-    let (prefix, pageSize) = ("/topics/\(namespace)/persistent/", 1000)
-    var (names, page) = ([TopicName](), [String]())
+    var (names, page): ([TopicName], [TopicName]) = ([], [])
     repeat {
-      page = try await metadata.keys(prefix: prefix, after: page.last, limit: pageSize)
-      names += page.compactMap { key in
+      page = try await storedTopics(in: namespace, after: page.last, limit: 1000)
+      names += page.filter(isWanted)
+    } while page.count == 1000
+    return names
+  }
+
+  /// One page of the topics that have a record, in the order of their encoded names. It is empty after the last topic.
+  func storedTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName] {
+    let prefix: String = "/topics/\(namespace)/persistent/"
+    var (names, last): ([TopicName], String?) = ([], after.map { prefix + $0.encodedLocalName })
+    while names.count < limit {
+      let wanted: Int = min(1000, limit - names.count)
+      let keys: [String] = try await metadata.keys(prefix: prefix, after: last, limit: wanted)
+      names += keys.compactMap { key in
         TopicName.decodeLocalName(key.dropFirst(prefix.count)).flatMap {
-          // A key that is no name is no topic.
+          // A key that is not a valid name is not a topic.
           try? TopicName(domain: .persistent, namespace: namespace, localName: $0)
         }
-      }.filter(isWanted)
-    } while page.count == pageSize
+      }
+      guard keys.count == wanted else { break }
+      last = keys.last
+    }
     return names
+  }
+
+  /// One page of a namespace's persistent topics, in the order of their percent-encoded names.
+  public func listTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName] {
+    _ = try await namespacePolicies(namespace)
+    return try await storedTopics(in: namespace, after: after, limit: limit)
   }
 
   /// The partitioned topics of a namespace.

@@ -27,7 +27,7 @@ public final class Broker: Sendable {
   package let linkInbox = LinkInbox()
   let homeExchange: HomeExchange
   let deletions = Deletions()
-  let idleTopics = IdleTopics()
+  let idleTopics: IdleTopics
   /// What all clients have published and bookies have not stored.
   let publishBuffer: PublishBuffer
   let lookups: RequestLimit
@@ -41,8 +41,7 @@ public final class Broker: Sendable {
   package let ownership: BundleOwnership?
   let peers: (any BrokerPeers)?
   let ports = NIOLockedValueBox(Ports())
-  /// What it owned when it last looked for replicated topics.
-  let searched = NIOLockedValueBox<[NamespaceName: BundleOwnership.Holding]>([:])
+  let heldTopics: NIOLockedValueBox<[NamespaceName: HeldTopics]> = NIOLockedValueBox([:])
   package let counts = NIOLockedValueBox(BrokerCounts())
   let logger: Logger
 
@@ -75,6 +74,7 @@ public final class Broker: Sendable {
     let loop: any EventLoop = group.next()
     homeExchange = HomeExchange(on: loop)
     loadQueue = TopicLoadQueue(on: loop)
+    idleTopics = IdleTopics(on: loop)
     self.ownership = ownership
     self.peers = peers
     self.logger = logger
@@ -94,6 +94,7 @@ public final class Broker: Sendable {
   /// Who makes replicators; before `start`. Without one nothing is replicated.
   public func setReplicatorFactory(_ factory: any TopicReplicatorFactory) {
     state.withLockedValue { $0.replicatorFactory = factory }
+    (factory as? any UnloadedReplicaAccount)?.countUnloadedTopics { [idleTopics] in Self.replicas(in: idleTopics) }
   }
 
   var replicatorFactory: (any TopicReplicatorFactory)? { state.withLockedValue { $0.replicatorFactory } }
@@ -122,19 +123,13 @@ public final class Broker: Sendable {
     let task = Task(on: group.next()) { [weak self] in
       for await change in changes { await self?.policyChanged(change) }
     }
-    let keeper = Task(on: group.next()) { [weak self] in
-      guard self?.replicatorFactory != nil else { return }
-      await self?.keepReplicatedTopicsLoaded()
-    }
     let deleter = Task(on: group.next()) { [weak self] in
       guard let self else { return }
       await keepDeleting()
     }
     let caretaker = Task(on: group.next()) { [weak self] in
       guard let self else { return }
-      async let unloading: Void = keepUnloading()
       await keepIdleTopics()
-      await unloading
     }
     let exchanger = Task(on: group.next()) { [weak self] in
       guard let self else { return }
@@ -148,7 +143,7 @@ public final class Broker: Sendable {
     }
     state.withLockedValue {
       $0.changes = task
-      $0.keepers = [keeper, deleter, exchanger, caretaker, follower]
+      $0.keepers = [deleter, exchanger, caretaker, follower]
     }
     logger.info(
       "broker started",
@@ -248,13 +243,27 @@ public final class Broker: Sendable {
     if let loaded = directory.loaded(name) { return loaded }
     // Outside of the directory: a handover waits for all that is in there.
     try await ownership?.acquire(name)
-    let loaded = try await directory.get(name) { [self] in
+    return try await directory.get(name) { [self] in
       try await counting(\.topicLoads) {
-        try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+        try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
       }
     }
-    idleTopics.forget(name)
-    return loaded
+  }
+
+  /// Loads a topic, and takes it out of the index of unloaded topics. A load that fails may have changed what is stored.
+  func loadIndexed(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+    do {
+      let loaded: LoadedTopic = try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      idleTopics.forget(name)
+      return loaded
+    } catch {
+      switch (error as? BrokerError)?.kind {
+      case .topicNotFound: idleTopics.forget(name)
+      case .notReady, .persistence, .metadata, nil: discover(name)
+      default: break
+      }
+      throw error
+    }
   }
 
   /// A persistent topic that exists.
@@ -369,6 +378,7 @@ public final class Broker: Sendable {
     switch change {
     case .namespace(let namespace): await policiesChanged(namespace)
     case .topicPolicies(let topic):
+      recheckIdleTopic(topic)
       for loaded in directory.all(in: topic.namespace) where loaded.name.partitionedTopic == topic {
         await refresh(loaded)
       }
@@ -387,6 +397,7 @@ public final class Broker: Sendable {
   /// Brings the policies of a namespace to its topics. The broker notices changes by itself: this is for callers that
   /// want them in force when it returns.
   public func policiesChanged(_ namespace: NamespaceName) async {
+    recheckIdleTopics(in: namespace)
     for topic in directory.all(in: namespace) { await refresh(topic) }
   }
 

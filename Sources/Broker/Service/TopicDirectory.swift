@@ -7,8 +7,8 @@ package final class TopicDirectory: Sendable {
   private struct Slot {
     var number: UInt64
     var stage: Stage
-    /// Whether somebody has it who may use it.
-    var isWanted = false
+    /// When somebody who may use it last asked for it; nil if nobody has.
+    var wantedMs: Int64?
 
     var loaded: LoadedTopic? { if case .loaded(let topic) = stage { topic } else { nil } }
 
@@ -44,7 +44,7 @@ package final class TopicDirectory: Sendable {
   func loaded(_ name: TopicName) -> LoadedTopic? {
     state.withLockedValue { state in
       guard let loaded = state.slots[name]?.loaded else { return nil }
-      state.slots[name]?.isWanted = true
+      state.slots[name]?.wantedMs = WallClock.nowMs()
       return loaded
     }
   }
@@ -57,6 +57,19 @@ package final class TopicDirectory: Sendable {
   /// Whether the topic is loaded, being loaded or being closed.
   func isPresent(_ name: TopicName) -> Bool {
     state.withLockedValue { $0.slots[name] != nil || $0.leaving[name] != nil }
+  }
+
+  /// The number of topics that are loaded or being loaded.
+  var count: Int { state.withLockedValue { $0.slots.count } }
+
+  /// The persistent topics that nobody has asked for after `sinceMs`, each with the time of the last request.
+  func unwanted(sinceMs: Int64) -> [(topic: Topic, idleSinceMs: Int64)] {
+    state.withLockedValue { state in
+      state.slots.values.compactMap { slot in
+        guard case .persistent(let topic)? = slot.loaded, slot.wantedMs ?? .min <= sinceMs else { return nil }
+        return (topic, slot.wantedMs ?? .min)
+      }
+    }
   }
 
   /// Every topic that is loaded.
@@ -78,7 +91,7 @@ package final class TopicDirectory: Sendable {
   }
 
   /// The topic, loaded by `load` if it is not there yet. With `isVisit` it is not wanted for itself: see
-  /// ``remove(_:unlessWanted:_:)``.
+  /// ``remove(_:unlessWantedAfterMs:_:)``.
   func get(
     _ name: TopicName, isVisit: Bool = false, load: @escaping @Sendable () async throws -> LoadedTopic
   ) async throws -> LoadedTopic {
@@ -109,12 +122,13 @@ package final class TopicDirectory: Sendable {
         if leaving != nil { return nil }
         if state.isClosed { throw BrokerError.notReady("The broker is shutting down") }
         if let slot = state.slots[name] {
-          if !isVisit { state.slots[name]?.isWanted = true }
+          if !isVisit { state.slots[name]?.wantedMs = WallClock.nowMs() }
           return (slot, false)
         }
         state.nextNumber += 1
         let slot = Slot(
-          number: state.nextNumber, stage: .loading(Task(on: group.next()) { try await load() }), isWanted: !isVisit)
+          number: state.nextNumber, stage: .loading(Task(on: group.next()) { try await load() }),
+          wantedMs: isVisit ? nil : WallClock.nowMs())
         state.slots[name] = slot
         return (slot, true)
       }
@@ -142,13 +156,13 @@ package final class TopicDirectory: Sendable {
   }
 
   /// Takes the topic out and runs `end` on it; who asks for it meanwhile waits. Nothing happens if it is not loaded, or,
-  /// with `unlessWanted`, if anybody has asked for it since it was loaded.
+  /// if anybody has asked for it after `limitMs`.
   func remove(
-    _ name: TopicName, unlessWanted: Bool = false, _ end: @escaping @Sendable (LoadedTopic) async -> Void
+    _ name: TopicName, unlessWantedAfterMs limitMs: Int64 = .max, _ end: @escaping @Sendable (LoadedTopic) async -> Void
   ) async {
     let task = state.withLockedValue { state -> Task<Void, Never>? in
       if let leaving = state.leaving[name] { return leaving }
-      guard let slot = state.slots[name], !unlessWanted || !slot.isWanted else { return nil }
+      guard let slot = state.slots[name], slot.wantedMs ?? .min <= limitMs else { return nil }
       state.slots[name] = nil
       let task = Task(on: group.next()) {
         if let topic = try? await slot.topic() { await end(topic) }
@@ -158,11 +172,6 @@ package final class TopicDirectory: Sendable {
       return task
     }
     await task?.value
-  }
-
-  /// Forgets that the topic was requested: see ``remove(_:unlessWanted:_:)``.
-  func clearWanted(_ name: TopicName) {
-    state.withLockedValue { if $0.slots[name]?.loaded != nil { $0.slots[name]?.isWanted = false } }
   }
 
   /// From now on nothing is loaded.

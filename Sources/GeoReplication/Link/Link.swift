@@ -167,6 +167,8 @@ final class Link: @unchecked Sendable {
     }
   }
 
+  func forgetAbsent(_ topic: TopicName) { shared.withLockedValue { $0.absent[topic] = nil } }
+
   func forgetAbsent(where hasLeft: (TopicName) -> Bool) {
     shared.withLockedValue { $0.absent = $0.absent.filter { !hasLeft($0.key) } }
   }

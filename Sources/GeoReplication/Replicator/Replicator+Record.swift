@@ -5,13 +5,14 @@ import PulsarWire
 import Protobuf
 import Telemetry
 import TopicLog
+import Topics
 import Transport
 
 /// What a replicator keeps with its cursor.
 enum CursorProperty {
   static let stored = "meridian.stored"
   static let dropped = "meridian.dropped"
-  static let incarnation = "meridian.incarnation"
+  static let incarnation = ReplicatorProperty.incarnation
   /// 0 until a Pulsar cluster is sent something. Older cursors do not have it.
   static let begun = "meridian.begun"
   /// Present from when the replicator becomes idle until the next stream is open.

@@ -1,5 +1,6 @@
 import EventLoops
 import TopicLog
+import Topics
 
 /// Closes the stream of a topic without clients, and opens it again when the topic is used.
 extension Replicator {
@@ -13,10 +14,20 @@ extension Replicator {
     saveProperties()
   }
 
+  func settle() { if canSettle { rest() } }
+
+  var isSettled: Bool { state.stage.isIdle && canSettle }
+
+  /// Apache Pulsar cannot tell that a topic without a stream is still needed, and only a loaded topic reports its gaps.
+  private var canSettle: Bool {
+    state.remote.incarnation != nil && !state.remote.isNew(link.remoteIncarnation) && state.remote.gaps.count == 0
+  }
+
   func wake() {
     guard state.stage.isIdle || state.stage.isReportingIdle else { return }
     // The topic's maintenance lets the replicator rest again.
     topic.wakeMaintenance()
+    if cursor.properties[ReplicatorProperty.settled] != nil { saveProperties() }
     perform(state.wake(now: .now()))
   }
 

@@ -26,6 +26,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     var sampler: Task<Void, Never>?
     /// `nil` until the broker has looked for the first time.
     var loadingTopics: Int?
+    var unloaded: (@Sendable () -> UnloadedReplicas)?
     var isStopped = false
   }
 
@@ -169,6 +170,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       guard policies.cachedPolicies(for: namespace)?.replicationClusters.contains(region) == true else { continue }
       named.formUnion(policies.replicationPlan(in: namespace)?.remoteClusters ?? [])
     }
+    named.formUnion(unloaded.settled.map(\.region))
     for remote in named.sorted() { _ = link(to: remote) }
     let idle = state.withLockedValue { state in
       let idle = state.links.filter { !named.contains($0.key) && $0.value.replicators.isEmpty }
@@ -180,8 +182,18 @@ public final class ReplicationService: TopicReplicatorFactory {
 
   // MARK: Figures
 
+  private var unloaded: UnloadedReplicas {
+    let (source, loading) = state.withLockedValue { ($0.unloaded, $0.loadingTopics) }
+    return source?() ?? UnloadedReplicas(unknown: loading)
+  }
+
   private func collect(isTick: Bool) async -> (links: [LinkLag], namespaces: [NamespaceLag], nowMs: Int64) {
-    let (links, loading) = state.withLockedValue { ($0.links, $0.loadingTopics) }
+    // Before the samples: a topic that is being loaded has its replicator before it leaves these counts.
+    let unloaded: UnloadedReplicas = unloaded
+    let settled: [String: [UnloadedReplicas.Group]] = Dictionary(grouping: unloaded.settled, by: \.region)
+    // A topic's own policy may be the only one that lists a region.
+    for remote in settled.keys.sorted() where policies.cachedCluster(remote) != nil { _ = link(to: remote) }
+    let links = state.withLockedValue { $0.links }
     var reports: [LinkLag] = []
     var namespaces: [NamespaceLag] = []
     for (remote, link) in links.sorted(by: { $0.key < $1.key }) {
@@ -190,13 +202,16 @@ public final class ReplicationService: TopicReplicatorFactory {
       if isTick { link.budget.observe(roundTrip: status.pathRoundTrip) }
       let samples = await Self.samples(of: link, isTick: isTick) + link.absentTopics(now: .now())
       let nowMs = WallClock.nowMs()
+      let rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
+      let loading: Int? = unloaded.unknown.map { $0 + rest.outdated }
       var report = link.journal.withLockedValue { journal in
         LagAccount.link(to: remote, samples, status: status, loading: loading, journal: &journal, nowMs: nowMs)
       }
       // The budget can shrink below the bytes that are in flight already.
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
+      report.topics += rest.current
       reports.append(report)
-      namespaces += LagAccount.namespaces(to: remote, samples)
+      namespaces += rest.adding(to: LagAccount.namespaces(to: remote, samples), remote: remote)
     }
     return (reports, namespaces, WallClock.nowMs())
   }
@@ -216,5 +231,19 @@ public final class ReplicationService: TopicReplicatorFactory {
       }
     }
     return samples
+  }
+}
+
+extension ReplicationService: UnloadedReplicaAccount {
+  package func countUnloadedTopics(with source: @escaping @Sendable () -> UnloadedReplicas) {
+    state.withLockedValue { $0.unloaded = source }
+  }
+
+  package func topicSettled(_ name: TopicName) {
+    for link in state.withLockedValue({ Array($0.links.values) }) { link.forgetAbsent(name) }
+  }
+
+  package var remoteIncarnations: [String: UInt64] {
+    state.withLockedValue { $0.links }.compactMapValues(\.remoteIncarnation)
   }
 }

@@ -41,6 +41,12 @@ package struct SubscriptionLag: Codable, Sendable, Equatable {
 
   var urgency: (Int, Int, Double) { (min(1, wouldSkip), min(1, withProblem), staleSeconds ?? .infinity) }
 
+  /// Counts the subscriptions of unloaded topics, whose copies are up to date.
+  package mutating func add(current: Int, unreplicated: Int) {
+    copies += current
+    self.unreplicated += unreplicated
+  }
+
   package mutating func add(_ stats: SubscriptionCopyStats, of topic: String) {
     copies += 1
     if stats.staleSeconds == nil { unknown += 1 }

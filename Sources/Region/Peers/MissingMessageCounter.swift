@@ -45,6 +45,7 @@ final class MissingMessageCounter: Sendable {
   func isLoaded(_ namespace: NamespaceName) -> Bool { state.withLockedValue { $0.loadedAt[namespace] != nil } }
 
   func want(_ wanted: Wanted) {
+    broker.releaseTopics(except: wanted.namespaces)
     state.withLockedValue { state in
       state.wanted = wanted
       state.answers = state.answers.filter { wanted.counts[$0.key] != nil }
@@ -58,7 +59,7 @@ final class MissingMessageCounter: Sendable {
     func isDue(_ last: NIODeadline?) -> Bool { last.map { NIODeadline.now() - $0 > Self.retryInterval } ?? true }
     for namespace in start.wanted.namespaces where isDue(start.loadedAt[namespace]) {
       await logger.attempt("load the topics of \(namespace)", level: .debug) {
-        try await broker.loadTopics(in: namespace)
+        try await broker.holdTopics(in: namespace)
         state.withLockedValue { $0.loadedAt[namespace] = .now() }
       }
     }

@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import MeshHealth
 import Statistics
@@ -5,7 +6,7 @@ import Topics
 
 extension TopicSurvey.Result {
   /// Adds what a failover depends on: the copies of subscriptions, and the replication quorums.
-  mutating func addSafeguards(of topics: [TopicInventory]) {
+  mutating func addSafeguards(of topics: [TopicInventory], idle: [NamespaceName: IdleInventory] = [:]) {
     var groups: [NamespaceName: [String: SubscriptionLag]] = [:]
     var held: [NamespaceQuorum] = []
     for topic in topics where !topic.copies.isEmpty || !topic.uncopied.isEmpty || topic.quorum != nil {
@@ -18,6 +19,13 @@ extension TopicSurvey.Result {
         groups[namespace, default: [:]][region, default: empty(region)].unreplicated += count
       }
       if let quorum = topic.quorum { held.append(NamespaceQuorum(quorum, of: name, in: namespace.description)) }
+    }
+    for (namespace, sum) in idle {
+      for (region, counts) in sum.subscriptions {
+        let empty: SubscriptionLag = SubscriptionLag(namespace: namespace.description, to: region)
+        groups[namespace, default: [:]][region, default: empty].add(
+          current: counts.copied, unreplicated: counts.uncopied)
+      }
     }
     subscriptions = SubscriptionLag.uniting(groups.values.flatMap(\.values))
     quorums = NamespaceQuorum.uniting(held)

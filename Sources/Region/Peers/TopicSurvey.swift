@@ -54,8 +54,6 @@ final class TopicSurvey: Sendable {
 
   private let broker: Broker
   private let counter: MissingMessageCounter
-  /// Topics that are not loaded change rarely, and there can be very many.
-  private let idle: NIOLockedValueBox<(at: NIODeadline, topics: [TopicInventory])?> = NIOLockedValueBox(nil)
 
   init(of broker: Broker, logger: Logger) {
     self.broker = broker
@@ -68,9 +66,13 @@ final class TopicSurvey: Sendable {
   func run(_ context: Context) async -> Result {
     let loaded = await broker.loadedInventory()
     var result = Result()
-    result.addSafeguards(of: loaded.map(\.inventory))
-    let names = Set(loaded.map(\.inventory.name))
-    for topic in loaded.map(\.inventory) + idleTopics().filter({ !names.contains($0.name) }) {
+    let idle: [NamespaceName: IdleInventory] = broker.idleInventory()
+    result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
+    for (namespace, sum) in idle { result.namespaces["\(namespace)"] = .init(topics: sum.topics, unkept: sum.unkept) }
+    for (topic, remotes) in broker.idleUnservedCursors.prefix(Result.maximumCursors) {
+      result.unservedCursors += remotes.map { UnservedCursor(topic: topic.description, remote: $0) }
+    }
+    for topic in loaded.map(\.inventory) {
       let namespace = topic.name.namespace.description
       result.namespaces[namespace, default: .init()].topics += 1
       if !topic.keepsMessages { result.namespaces[namespace, default: .init()].unkept += 1 }
@@ -92,13 +94,6 @@ final class TopicSurvey: Sendable {
     return result
   }
 
-  private func idleTopics() -> [TopicInventory] {
-    if let known = idle.withLockedValue({ $0 }), NIODeadline.now() - known.at < .seconds(5) { return known.topics }
-    let topics = broker.idleInventory()
-    idle.withLockedValue { $0 = (.now(), topics) }
-    return topics
-  }
-
   private func holding(
     of origin: OriginID, _ received: [Received], _ context: Context, _ wanted: inout MissingMessageCounter.Wanted
   ) -> OriginHolding {
@@ -114,11 +109,16 @@ final class TopicSurvey: Sendable {
 
     let contact = context.book.contacts.first { $0.origin == origin }
     if let contact, context.book.statuses.contains(where: { $0.status.region == origin.region }) {
-      // The destination of one-way replication does not keep its topics loaded.
+      // Only a loaded topic knows its watermarks.
       let namespaces = contact.completeThroughMs.keys.compactMap { try? NamespaceName($0) }
       wanted.namespaces.formUnion(namespaces)
       holding.otherNamespaces = namespaces.filter { !counter.isLoaded($0) }.map(\.description).sorted()
       holding.isComplete = holding.otherNamespaces.isEmpty
+      for namespace in namespaces {
+        guard let omittedMs = broker.omittedThroughMs(in: namespace) else { continue }
+        holding.omittedThroughMs = max(holding.omittedThroughMs ?? 0, omittedMs)
+        holding.otherNamespaces = Set(holding.otherNamespaces + [namespace.description]).sorted()
+      }
     }
     let survivors = Self.survivors(of: origin, context)
     for (topic, firstEntry, last) in received {

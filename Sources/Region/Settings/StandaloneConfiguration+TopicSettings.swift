@@ -75,8 +75,7 @@ extension StandaloneConfiguration {
       "Allow force-deleting a tenant together with its contents."),
     .seconds(
       "topicIdleUnloadSeconds", \.broker.topicIdleUnloadTime,
-      "Time, in seconds, after which a topic without producers and consumers is unloaded, unless it is replicated. 0 disables it."
-    ),
+      "Time, in seconds, after which a topic without producers and consumers is unloaded. 0 disables it."),
     .limit(
       "maxLoadedTopics", \.broker.maxLoadedTopics,
       "Number of loaded topics above which the broker unloads idle topics early, least recently used first. 0 means no limit."

@@ -3,7 +3,7 @@ import TopicLog
 /// The subscription's side of its ``SubscriptionReplica``. On the loop.
 extension Subscription {
   /// The cursor property that exempts a subscription from the namespace policy and from other regions' reports.
-  private static let turnedOffProperty: String = "meridian.replicated.off"
+  package static let turnedOffProperty: String = "meridian.replicated.off"
 
   /// Whether a client or an operator has asked to replicate this very subscription.
   package var isFlaggedReplicated: Bool { cursor.properties[Self.replicatedProperty] == 1 }

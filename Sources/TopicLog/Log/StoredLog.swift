@@ -44,6 +44,9 @@ public struct StoredLog: Sendable {
   /// Bytes of payload in the log.
   public var totalSize: Int64 { chain.totalSize }
 
+  /// When the last ledger was closed, so that no entry is newer; 0 if the log is empty.
+  package var lastClosedMs: Int64 { chain.segments.last { $0.entries > 0 }?.closedAtMs ?? 0 }
+
   /// Bytes of payload that have a verified copy in tiered storage.
   package var offloadedSize: Int64 { chain.offloadedSize }
 

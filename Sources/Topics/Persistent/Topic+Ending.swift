@@ -18,10 +18,11 @@ extension Topic {
   /// returns. May be called twice.
   /// - Parameter leave: gets what is stored, as soon as that is certain; nil if it is not known.
   package func close(_ leave: @Sendable (StoredLog?) -> Void = { _ in }) async {
-    let isFirst = await perform { $0.beginClosing(.topicClosed) }
+    let (isSettled, isFirst) = await perform { ($0.isSettled, $0.beginClosing(.topicClosed)) }
     guard isFirst else { return }
     await closeQuorum()
     await replicators.stopAll(of: self)
+    await perform { $0.markReplicatorCursors(isSettled: isSettled) }
     await drain()
     do {
       try await saveSnapshot()

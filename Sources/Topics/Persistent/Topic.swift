@@ -80,6 +80,7 @@ public final class Topic: @unchecked Sendable {
 
   var traffic: TopicTraffic
   package var lastUseMs: Int64
+  package var dormancy: Dormancy = Dormancy()
   var backlog: BacklogState = BacklogState()
   // Both are made when the topic gets such a rate.
   var publishThrottle: PublishThrottle?
@@ -108,7 +109,7 @@ public final class Topic: @unchecked Sendable {
     self.sharedConfiguration = configuration
     self.schemas = schemas
     self.createdAtMs = createdAtMs
-    self.lastUseMs = WallClock.nowMs()
+    self.lastUseMs = createdAtMs
     admission = TopicAdmission(policies.value, topicEpoch: topicEpoch)
   }
 
@@ -146,6 +147,8 @@ public final class Topic: @unchecked Sendable {
     }
     applyLimits()
     TopicFence.update(self)
+    // Subscriptions alone must not wake the replicators: each region would load the topic again in the other.
+    if !subscriptions.isEmpty { dormancy.sinceMs = lastUseMs }
     startMaintenance()
   }
 

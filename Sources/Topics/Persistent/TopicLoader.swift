@@ -198,7 +198,8 @@ package struct TopicLoader: Sendable {
           continue
         }
         if let cluster = Topic.cluster(ofCursor: name) {
-          if !topic.policies.plan.remoteClusters.contains(cluster) {
+          if !topic.policies.plan.remoteClusters.contains(cluster), cursor.properties[ReplicatorProperty.settled] == nil
+          {
             topic.logger.warning(
               """
               found a replication cursor for a cluster that is not in any replication policy; keeping the \

@@ -110,6 +110,15 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   // MARK: Work
 
+  /// Whether every region has confirmed all acknowledgements and deletions.
+  var isQuiet: Bool {
+    guard let topic, timer == nil, changed.isEmpty, maintained.isEmpty else { return false }
+    let all = replicas
+    return topic.reportRegions.allSatisfy { region in
+      tombstones.unconfirmed(by: region).isEmpty && all.allSatisfy { $0.replica.reporter.dueAt(for: region) == nil }
+    }
+  }
+
   func schedule(in delay: TimeAmount = interval) {
     let at = NIODeadline.now() + delay
     guard let topic, topic.state != .closed, timer.map({ at < $0.at }) ?? true else { return }

@@ -21,12 +21,13 @@ extension Topic {
     return replicators.running
   }
 
-  /// Starts the replicators that the policy names and that do not run. Nothing is stopped or deleted here: a cursor that
-  /// no policy names may be the only trace of messages that another region still needs.
+  /// Starts the replicators that the policy names and that do not run. A cursor with a backlog stays even if
+  /// no policy names it: it may be the only trace of messages that another region still needs.
   ///
   /// Throws ``BrokerError`` if one cannot be started: who loads the topic must not let it serve then, as messages that are
   /// published before the cursor exists might never be sent.
   package func startReplicators() async throws {
+    await removeSettledCursors()
     if let failure = await policyApplier.startReplicators(of: self) { throw failure }
     try await startQuorum()
   }

@@ -49,6 +49,10 @@ public protocol TopicReplicator: AnyObject {
   func wake()
   /// Whether it rests, and would hear from the region if that used the topic.
   var isResting: Bool { get }
+  /// The topic is about to be unloaded: rests if that makes it ``isSettled``.
+  func settle()
+  /// Whether the region has everything, and nothing needs the replicator until the topic is used again.
+  var isSettled: Bool { get }
   /// Ends it for good. Calls `completion` on the loop when nothing is in flight any more; the cursor stays.
   func stop(completion: @escaping () -> Void)
   /// The log has new entries.

@@ -50,7 +50,9 @@ package struct IdleTopic: Sendable {
       || log.needsOffload(policies.offload, nowMs: nowMs)
       || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
       || CompactionCursor.isDue(in: log, threshold: policies.applied.compactionThreshold)
-      || !isKept && !CompactionCursor.keepsMessages(in: log) && policies.isLeft(by: subscriptions.map(\.cursor))
+      || hasObsoleteCursor(policies)
+      || (!isKept || retriesDeletion(policies, nowMs: nowMs)) && !CompactionCursor.keepsMessages(in: log)
+        && policies.isLeft(by: subscriptions.map(\.cursor))
         && policies.givesUp(idleSinceMs: idleSinceMs, nowMs: nowMs)
     {
       return .loading
@@ -79,30 +81,10 @@ package struct IdleTopic: Sendable {
       && log.isTrimmable(TopicLoader.logConfiguration(policies), ignoring: Topic.progressCursorName, nowMs: nowMs)
   }
 
-  /// What there is to tell of a topic that is not loaded.
-  package func stats(_ quotas: [String: BacklogQuota]) -> TopicStats {
-    var stats = TopicStats()
-    stats.storageSize = log.totalSize
-    stats.offloadedStorageSize = log.offloadedSize
-    for (name, cursor) in log.cursors where name != Topic.progressCursorName && name != CompactionCursor.name {
-      stats.backlogSize = max(stats.backlogSize, cursor.backlogSize)
-    }
-    for (name, cursor) in subscriptions {
-      var of = SubscriptionStats()
-      of.isDurable = true
-      of.msgBacklog = cursor.backlogEntries
-      of.msgBacklogNoDelayed = cursor.backlogEntries
-      of.backlogSize = cursor.backlogSize
-      of.nonContiguousDeletedMessagesRanges = cursor.acknowledgedRanges
-      stats.subscriptions[name] = of
-    }
-    if let quota = quotas[BacklogQuota.destinationStorage] {
-      stats.backlogQuotaLimitSize = quota.limitSize
-    }
-    if let quota = quotas[BacklogQuota.messageAge] {
-      stats.backlogQuotaLimitTime = Int64(quota.limitTime)
-    }
-    return stats
+  /// The bytes from the slowest cursor to the end.
+  package var backlogSize: Int64 {
+    log.cursors.filter { $0.key != Topic.progressCursorName && $0.key != CompactionCursor.name }
+      .map(\.value.backlogSize).max() ?? 0
   }
 }
 

@@ -5,7 +5,7 @@ import EventLoops
 package struct MaintenanceSchedule: Sendable {
   /// A periodic job. There is room for eight.
   package enum Job: Int, Sendable {
-    case trim, expiry, backlogAge, eviction, roleHolders, idleSubscriptions, inactiveDeletion
+    case trim, expiry, backlogAge, eviction, roleHolders, idleSubscriptions, inactiveDeletion, visit
   }
 
   /// How often a topic in use checks whether a job is due.

@@ -7,8 +7,10 @@ import TopicLog
 extension Topic {
   func checkInactivity(nowMs: Int64) {
     let isUsed = hasProducers || !isLeftBySubscriptions(nowMs: nowMs)
+    if hasClients { dormancy = Dormancy() }
     for replicator in replicators.all {
-      if isUsed { replicator.wake() } else if isQuiet(nowMs: nowMs) { replicator.rest() }
+      if isUsed, dormancy.sinceMs == nil { replicator.wake() }
+      if !isUsed, isQuiet(nowMs: nowMs) { replicator.rest() }
     }
     // An attempt must not count as a use: two regions that ask each other would never both be inactive.
     guard !isUsed, let onInactive, isForsaken(nowMs: nowMs),
@@ -99,6 +101,10 @@ extension TopicReplicator {
   public func rest() {}
   /// Does nothing.
   public func wake() {}
+  /// Does nothing.
+  public func settle() {}
+  /// Always false, so the topic stays loaded.
+  public var isSettled: Bool { false }
   /// Always false.
   public var isResting: Bool { false }
 }

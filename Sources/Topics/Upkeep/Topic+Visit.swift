@@ -4,6 +4,30 @@ import Telemetry
 import TopicLog
 
 extension Topic {
+  /// Does the maintenance of a topic that was loaded for nothing else, and returns whether it is to be deleted as inactive.
+  /// The caller lifts the log's `trimFloor` afterwards.
+  package func visit(idleSinceMs: Int64) async -> Bool {
+    await perform { topic in
+      topic.maintenance.begin(.visit)
+      // As in a loaded topic, acknowledged data stays for one interval: somebody may still come for it.
+      let intervalMs: Int64 = topic.configuration.retentionCheckInterval.milliseconds
+      if !MaintenanceSchedule.isDue(idleSinceMs, everyMs: intervalMs, nowMs: WallClock.nowMs()) {
+        topic.log.trimFloor = .earliest
+      }
+    }
+    await lookAfter()
+    return await perform { topic in
+      let nowMs: Int64 = WallClock.nowMs()
+      topic.maintenance.end(.visit)
+      if topic.lastUseMs <= topic.createdAtMs { topic.lastUseMs = min(topic.lastUseMs, idleSinceMs) }
+      topic.dormancy.visitedMs = nowMs
+      topic.dormancy.isKept = topic.policies.givesUp(idleSinceMs: topic.lastUseMs, nowMs: nowMs)
+      guard topic.isForsaken(nowMs: nowMs) else { return false }
+      topic.log.trimFloor = nil
+      return true
+    }
+  }
+
   /// Does at once what a topic does from time to time, for one that was loaded for nothing else.
   package func lookAfter() async {
     do {

@@ -1,0 +1,23 @@
+/// The facts that many unloaded topics have in common. Each profile is stored once, with the number of its topics, so that
+/// reports cost one step per profile.
+struct IdleProfile: Hashable, Sendable {
+  /// What happens when the topic is due.
+  enum Job: Int, CaseIterable, Sendable {
+    /// Read its metadata, and decide what it needs.
+    case examine
+    /// Load it, because another region may lack something.
+    case replicate
+    /// Load it for maintenance, and close it again.
+    case visit
+  }
+
+  var job: Job = .examine
+  /// Whether the topic may have a replication backlog that no link counts.
+  var hasUnknownLag: Bool = false
+  /// For each region that stores all its entries, the incarnation.
+  var replicas: [String: UInt64] = [:]
+  var subscriptions: Int = 0
+  var replicatedSubscriptions: Int = 0
+  /// Whether retention or a durable subscription keeps messages.
+  var keepsMessages: Bool = true
+}

@@ -1,0 +1,201 @@
+import Bytes
+import Catalog
+import EventLoops
+import Ownership
+import Topics
+
+/// The index of the stored topics that this broker owns and has not loaded. Thread-safe.
+///
+/// A namespace is listed once for each change of ownership. From then on, a topic enters the index when it is closed and leaves
+/// it when it is loaded or deleted.
+final class IdleTopics: Sendable {
+  /// What a listing is valid for.
+  struct Listing: Equatable, Sendable {
+    let holding: BundleOwnership.Holding?
+    let restorations: Int
+  }
+
+  /// Everything that the index stores about one topic.
+  struct Record: Sendable {
+    var profile: IdleProfile
+    var summary: IdleSummary?
+    /// Nil for never.
+    var dueMs: Int64? = 0
+    /// The regions that have a replication cursor but are not in the policy.
+    var unservedCursors: [String] = []
+  }
+
+  private struct State {
+    var namespaces: [NamespaceName: IdleNamespace] = [:]
+    var listings: [NamespaceName: Listing] = [:]
+    var rules: [NamespaceName: IdleRules] = [:]
+    var unservedCursors: [TopicName: [String]] = [:]
+    /// The reads of metadata in progress. Any other change of the topic's record discards the result of its read.
+    var looks: [TopicName: UInt64] = [:]
+    var nextLook: UInt64 = 0
+    var hasSearched: Bool = false
+
+    mutating func set(_ name: TopicName, _ record: Record?) {
+      looks[name] = nil
+      unservedCursors[name] = record.flatMap { $0.unservedCursors.isEmpty ? nil : $0.unservedCursors }
+      guard let record else {
+        namespaces[name.namespace]?.remove(Name(name.localName))
+        return
+      }
+      namespaces[name.namespace, default: IdleNamespace()].put(
+        Name(name.localName), record.profile, record.summary, dueMs: record.dueMs)
+    }
+  }
+
+  /// Signalled when a topic becomes due before its time.
+  let changes: ChangeSignal
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  init(on loop: any EventLoop) { changes = ChangeSignal(on: loop) }
+
+  // MARK: Topics
+
+  subscript(name: TopicName) -> (profile: IdleProfile, summary: IdleSummary?)? {
+    state.withLockedValue { $0.namespaces[name.namespace]?[Name(name.localName)] }
+  }
+
+  /// Begins a read of a topic's metadata, which ``set(_:_:look:)`` ends.
+  func beginLook(at name: TopicName) -> UInt64 {
+    state.withLockedValue { state in
+      state.nextLook += 1
+      state.looks[name] = state.nextLook
+      return state.nextLook
+    }
+  }
+
+  /// Replaces a topic's record, or removes it. With `look`, nothing happens if the record has changed since that began.
+  @discardableResult
+  func set(_ name: TopicName, _ record: Record?, look: UInt64? = nil) -> Bool {
+    let isSet: Bool = state.withLockedValue { state in
+      guard look == nil || state.looks[name] == look else { return false }
+      state.set(name, record)
+      return true
+    }
+    if record?.dueMs == 0 { changes.signal() }
+    return isSet
+  }
+
+  func forget(_ name: TopicName) { set(name, nil) }
+
+  /// Adds a topic whose metadata has yet to be read, unless it is in the index.
+  func discover(_ name: TopicName, isReplicated: Bool) {
+    state.withLockedValue { state in
+      guard state.namespaces[name.namespace]?[Name(name.localName)] == nil else { return }
+      state.set(name, Record(profile: IdleProfile(hasUnknownLag: isReplicated)))
+    }
+  }
+
+  /// Has a topic examined again, if it is in the index.
+  func recheck(_ name: TopicName, regions: Set<String>) {
+    state.withLockedValue { state in
+      guard let known = state.namespaces[name.namespace]?[Name(name.localName)] else { return }
+      state.set(name, Record(profile: known.profile.rechecked(regions: regions), summary: known.summary))
+    }
+    changes.signal()
+  }
+
+  func update(_ name: TopicName, _ change: (inout IdleSummary) -> Void) {
+    state.withLockedValue { $0.namespaces[name.namespace]?.update(Name(name.localName), change) }
+  }
+
+  // MARK: Namespaces
+
+  /// The names in one namespace, in no order.
+  func names(in namespace: NamespaceName) -> some Sequence<TopicName> {
+    let names: [Name] = state.withLockedValue { $0.namespaces[namespace]?.names ?? [] }
+    return names.lazy.compactMap { Self.topic($0, in: namespace) }
+  }
+
+  var totals: [NamespaceName: IdleNamespace.Totals] { state.withLockedValue { $0.namespaces.mapValues(\.totals) } }
+
+  var profiles: [NamespaceName: [(profile: IdleProfile, topics: Int)]] {
+    state.withLockedValue { $0.namespaces.mapValues(\.profiles) }
+  }
+
+  var unservedCursors: [TopicName: [String]] { state.withLockedValue { $0.unservedCursors } }
+
+  var listings: [NamespaceName: Listing] { state.withLockedValue { $0.listings } }
+
+  /// - Parameter listing: nil has the namespace listed again.
+  func setListing(_ listing: Listing?, of namespace: NamespaceName) {
+    state.withLockedValue { $0.listings[namespace] = listing }
+  }
+
+  /// Whether all replicated namespaces have been listed since the start.
+  var hasSearched: Bool { state.withLockedValue { $0.hasSearched } }
+
+  func searchEnded() { state.withLockedValue { $0.hasSearched = true } }
+
+  /// Has the topics of a namespace examined again if its rules have changed.
+  func apply(_ rules: IdleRules, regions: Set<String>, to namespace: NamespaceName) {
+    let isChanged: Bool = state.withLockedValue { state in
+      guard state.rules.updateValue(rules, forKey: namespace) != rules else { return false }
+      state.namespaces[namespace]?.reschedule { $0.rechecked(regions: regions) }
+      state.looks = state.looks.filter { $0.key.namespace != namespace }
+      return true
+    }
+    if isChanged { changes.signal() }
+  }
+
+  /// Has the topics loaded whose entries only an earlier incarnation of a region stores.
+  func refill(_ incarnations: [String: UInt64]) {
+    state.withLockedValue { state in
+      for index in state.namespaces.values.indices {
+        state.namespaces.values[index].reschedule { profile in
+          guard profile.replicas.contains(where: { incarnations[$0.key] ?? $0.value != $0.value }) else { return nil }
+          var owed: IdleProfile = profile
+          (owed.job, owed.hasUnknownLag, owed.replicas) = (.replicate, true, [:])
+          return owed
+        }
+      }
+    }
+  }
+
+  /// Drops the namespaces that no longer exist.
+  func keep(_ namespaces: Set<NamespaceName>) {
+    state.withLockedValue { state in
+      state.namespaces = state.namespaces.filter { namespaces.contains($0.key) }
+      state.listings = state.listings.filter { namespaces.contains($0.key) }
+      state.rules = state.rules.filter { namespaces.contains($0.key) }
+      state.unservedCursors = state.unservedCursors.filter { namespaces.contains($0.key.namespace) }
+    }
+  }
+
+  // MARK: Work
+
+  func dueShards(_ job: IdleProfile.Job, nowMs: Int64) -> [(namespace: NamespaceName, shard: UInt8)] {
+    state.withLockedValue { state in
+      state.namespaces.flatMap { name, topics in topics.dueShards(job, nowMs: nowMs).map { (name, $0) } }
+    }.sorted { ($0.shard, $0.namespace.description) < ($1.shard, $1.namespace.description) }
+  }
+
+  /// The due topics of a shard. They are due again at `retryMs`, unless their records change by then.
+  func takeDue(_ job: IdleProfile.Job, in namespace: NamespaceName, shard: UInt8, nowMs: Int64, retryMs: Int64)
+    -> [TopicName]
+  {
+    let names: [Name] = state.withLockedValue {
+      $0.namespaces[namespace]?.takeDue(job, in: shard, nowMs: nowMs, retryMs: retryMs) ?? []
+    }
+    return names.sorted().compactMap { Self.topic($0, in: namespace) }
+  }
+
+  private static func topic(_ name: Name, in namespace: NamespaceName) -> TopicName? {
+    // The index holds only valid names.
+    try? TopicName(domain: .persistent, namespace: namespace, localName: name.text)
+  }
+}
+
+extension IdleProfile {
+  /// The profile after a change of policies, which now list `regions`.
+  fileprivate func rechecked(regions: Set<String>) -> IdleProfile {
+    var profile: IdleProfile = self
+    profile.job = .examine
+    if !regions.isSubset(of: replicas.keys) { (profile.hasUnknownLag, profile.replicas) = (true, [:]) }
+    return profile
+  }
+}

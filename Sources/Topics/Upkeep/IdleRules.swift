@@ -1,0 +1,25 @@
+import Catalog
+import TopicLog
+
+/// The policies that decide what an unloaded topic needs. The broker rereads the unloaded topics of a namespace only when
+/// these change, so every policy that ``IdleTopic`` reads must be listed here.
+package struct IdleRules: Equatable, Sendable {
+  private let plan: ReplicationPlan
+  private let offload: OffloadRules
+  private let compactionThreshold: Int64?
+  private let limits: [Int64]
+  private let quotas: [String: BacklogQuota]
+
+  package init(_ policies: EffectivePolicies) {
+    plan = policies.plan
+    offload = policies.offload
+    compactionThreshold = policies.applied.compactionThreshold
+    limits = [
+      Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
+      Int64(policies.subscriptionExpirationMinutes), policies.deletesInactive ? policies.inactiveMs : -1,
+      policies.deletesCaughtUp ? 1 : 0, policies.needsLoadedReplica(isCaughtUp: false) ? 1 : 0,
+      policies.settledMark,
+    ]
+    quotas = policies.backlogQuotas
+  }
+}

@@ -1,0 +1,66 @@
+import Catalog
+import Subscriptions
+import TopicLog
+
+/// When an unloaded topic needs the broker again.
+extension IdleTopic {
+  /// About 34 years. Anything later never becomes due.
+  private static let horizonMs: Int64 = 1 << 40
+
+  /// The earliest time, to the second, at which the topic needs something; nil for never.
+  ///
+  /// A need lasts until it is met, so a search over ``need(_:_:nowMs:)`` finds the time without repeating its rules.
+  package func dueMs(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Int64? {
+    func isDue(in delayMs: Int64) -> Bool { need(policies, configuration, nowMs: nowMs + delayMs) != .nothing }
+    guard isDue(in: Self.horizonMs) else { return nil }
+    guard !isDue(in: 0) else { return nowMs }
+    var (early, late): (Int64, Int64) = (0, 1000)
+    while late < Self.horizonMs, !isDue(in: late) { (early, late) = (late, late * 4) }
+    while late - early > 1000 {
+      let middle: Int64 = (early + late) / 2
+      if isDue(in: middle) { late = middle } else { early = middle }
+    }
+    return nowMs + late
+  }
+
+  /// For each region that the topic is replicated to, the incarnation that stores all its entries. It is nil if the topic
+  /// must be loaded, because some region may lack something.
+  package func settledReplicas(_ policies: EffectivePolicies) -> [String: UInt64]? {
+    guard !policies.plan.remoteClusters.isEmpty else { return [:] }
+    guard !log.needsOpening,
+      !policies.needsLoadedReplica(isCaughtUp: subscriptions.allSatisfy { $0.cursor.backlogEntries == 0 })
+    else { return nil }
+    var replicas: [String: UInt64] = [:]
+    for region in policies.plan.remoteClusters {
+      guard let cursor = log.cursors[Topic.replicatorCursorName(region)], cursor.backlogEntries == 0,
+        cursor.properties[ReplicatorProperty.settled] == policies.settledMark,
+        let incarnation = cursor.properties[ReplicatorProperty.incarnation]
+      else { return nil }
+      replicas[region] = UInt64(bitPattern: incarnation)
+    }
+    return replicas
+  }
+
+  /// The number of durable subscriptions that are replicated.
+  package func replicatedSubscriptions(_ policies: EffectivePolicies) -> Int {
+    subscriptions.count {
+      $0.cursor.properties[Subscription.replicatedProperty] == 1
+        || policies.applied.replicateSubscriptions && $0.cursor.properties[Subscription.turnedOffProperty] == nil
+    }
+  }
+
+  /// Whether a region was removed from the policy after it had received everything.
+  func hasObsoleteCursor(_ policies: EffectivePolicies) -> Bool {
+    log.cursors.contains { name, cursor in
+      cursor.properties[ReplicatorProperty.settled] != nil && cursor.backlogEntries == 0
+        && Topic.cluster(ofCursor: name).map(policies.plan.remoteClusters.contains) == false
+    }
+  }
+
+  /// Whether to try again to delete a topic that had to stay. Another region may stop needing it at any time, so the
+  /// regions are asked again, each time after twice as long.
+  func retriesDeletion(_ policies: EffectivePolicies, nowMs: Int64) -> Bool {
+    guard let visitedMs, !policies.plan.remoteClusters.isEmpty else { return false }
+    return nowMs - visitedMs >= max(policies.inactiveMs, visitedMs - idleSinceMs)
+  }
+}
