@@ -131,6 +131,10 @@ def test_pulsars_dashboards_have_data(prometheus):
 
 def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     us = regions[0]
+    # Only a compacted topic has the metrics of compaction.
+    compaction = "persistent/demo/orders/t1/compaction"
+    us.admin("PUT", compaction)
+    eventually(lambda: us.admin("GET", compaction)["status"] == "SUCCESS", within=60, what="compaction")
     brokers = [f"{ports[2]}/metrics{query}" for ports in us.ports[:2] for query in ("", "?scope=region")]
     others = [f"{port}/metrics" for port in (us.http_ports[0], us.proxy("described")[2])]
     page = (ROOT / "docs/reference/metrics.md").read_text()
