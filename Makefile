@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-subscriptions bench-offload bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -104,6 +104,10 @@ bench-subscriptions: build ## Measure the staleness, traffic and memory of a rep
 bench-offload: build ## Measure cold reads from tiered storage, and publish latency during an offload (about two minutes)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/offload.py
+
+bench-compaction: build ## Measure the time and peak memory of compacting a topic with ten million keys, or with KEYS
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/compaction.py $(if $(KEYS),--keys $(KEYS))
 
 bench-io-uring: ## Measure COUNT synced writes of SIZE bytes in DIRECTORY, with and without io_uring (needs liburing-dev and a C compiler)
 	@mkdir -p .build && $(CC) -O2 -Wall -Wextra -o .build/io-uring Benchmarks/io_uring.c -luring && .build/io-uring $(DIRECTORY) $(SIZE) $(COUNT)
