@@ -52,6 +52,8 @@ final class History {
   let policies: PolicyOperator
   /// Whether the last region still refuses the stuck topic.
   var isRefusing = true
+  /// Whether each region has producers and consumers that stay connected.
+  var hasApplications: Bool
   /// Is called when a producer gets a receipt.
   var onReceipt: (Record) -> Void = { _ in }
   /// Is called when an order reaches a bookie.
@@ -71,6 +73,7 @@ final class History {
     self.stage = stage
     self.shape = shape
     policies = PolicyOperator(stage)
+    hasApplications = shape.scenario != .unloading
   }
 
   func add(_ kind: MeshShape.Kind, from origin: RegionLife, by publisher: Machine, only: [String]?) -> Record {
@@ -241,7 +244,12 @@ final class History {
   }
 
   /// The first thing that still has to happen to a message; nil if all are everywhere.
-  var missing: String? {
+  var missing: String? { missing(countingDelivery: true) }
+
+  /// Like ``missing``, for regions without consumers.
+  var unstored: String? { missing(countingDelivery: false) }
+
+  private func missing(countingDelivery: Bool) -> String? {
     for record in records where !record.origin.isLost {
       guard record.acknowledgedAt != nil else {
         if record.publisher.isDead || record.isRejected { continue }
@@ -250,7 +258,7 @@ final class History {
       for life in lives where !life.isLost && record.regions.contains(life.name) && !isRefused(record, by: life.name) {
         if record.gaps.contains(life.name) { continue }
         if !record.isStored(in: life.name) { return "R1: \(record) is not stored in \(life.name)" }
-        if record.kind != .expiring, !record.consumed.contains(life.number) {
+        if countingDelivery, record.kind != .expiring, !record.consumed.contains(life.number) {
           return "R1: \(record) is not delivered in \(life.name)"
         }
       }

@@ -41,6 +41,9 @@ struct MeshShape {
   /// Of the plain topic.
   var quorum: ReplicationQuorum?
 
+  /// How long faults and messages keep coming, in milliseconds. Unloading needs pauses between the messages.
+  var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
+
   /// The topics that faults aim at.
   var targets: [Kind] { scenario == .failover ? [.moving] : topics }
 

@@ -4,9 +4,6 @@ import EventLoops
 /// Two to four whole regions in one thread from one seed: the real brokers, bookies, links and clients, over simulated networks,
 /// disks and metadata. Applications publish and consume under faults; then the faults stop, and everything must finish.
 public final class TopicSimulation {
-  /// How long faults and messages keep coming, in milliseconds.
-  private static let stormMs = 4000
-
   let stage: Stage
   let history: History
   let shape: MeshShape
@@ -71,7 +68,7 @@ public final class TopicSimulation {
   private func scheduleStorm(_ scenario: (any Scenario)?) -> NIODeadline {
     let dice = stage.dice
     let selective = shape.scenario == nil ? 10 : 25
-    let bursts = (0..<dice.number(6...12)).map { _ in stage.milliseconds(0...Self.stormMs) }
+    let bursts = (0..<dice.number(6...12)).map { _ in stage.milliseconds(0...shape.stormMs) }
     for time in bursts {
       stage.after(time) { [self] in
         guard scenario?.burst() != true else { return }
@@ -82,17 +79,17 @@ public final class TopicSimulation {
       }
     }
     for _ in 0..<(shape.syncsPolicies ? dice.number(8...16) : 0) {
-      stage.after(dice.percent(50) ? dice.pick(bursts) : stage.milliseconds(0...Self.stormMs)) { [self] in
+      stage.after(dice.percent(50) ? dice.pick(bursts) : stage.milliseconds(0...shape.stormMs)) { [self] in
         history.policies.change(in: dice.pick(regions))
       }
     }
-    var end = TimeAmount.milliseconds(Int64(Self.stormMs))
+    var end = TimeAmount.milliseconds(Int64(shape.stormMs))
     for _ in 0..<dice.number(3...7) {
       // Mostly while a message is on its way to the bookies, here or there.
       let way = dice.pick([0, shape.roundTrip.nanoseconds / 2])
       let time =
         dice.percent(70)
-        ? dice.pick(bursts) + .nanoseconds(way) + stage.microseconds(0...4000) : stage.milliseconds(0...Self.stormMs)
+        ? dice.pick(bursts) + .nanoseconds(way) + stage.microseconds(0...4000) : stage.milliseconds(0...shape.stormMs)
       let length = stage.milliseconds(100...3000)
       stage.after(time) { [self] in dice.pick(Fault.allCases).inject(into: self, dice.pick(regions), for: length) }
       end = max(end, time + length)
@@ -144,7 +141,7 @@ public final class TopicSimulation {
 
   // MARK: What is waited for
 
-  private var unready: String? {
+  var unready: String? {
     regions.first { !$0.isSetUp || $0.application?.isReady != true }.map { "\($0.name) does not serve" }
   }
 
@@ -155,7 +152,7 @@ public final class TopicSimulation {
     .map { "R6: \($0.name) does not say why its topic is stuck" }
   }
 
-  private var unsettled: String? {
+  var unsettled: String? {
     for region in regions {
       guard let broker = region.owner(), let links = broker.lag?.links else { return "\(region.name) has no broker" }
       if let link = links.first(where: { $0.behindMessages != 0 }) {

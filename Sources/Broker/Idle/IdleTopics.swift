@@ -34,6 +34,17 @@ final class IdleTopics: Sendable {
     var looks: [TopicName: UInt64] = [:]
     var nextLook: UInt64 = 0
     var hasSearched: Bool = false
+    /// The sum of all steps by which the wall clock was set back. Due times are stored with it added, so that a step back
+    /// postpones no job.
+    var setBackMs: Int64 = 0
+    var lastMs: Int64 = 0
+
+    mutating func steadyMs(at nowMs: Int64) -> Int64 {
+      // Smaller differences come from callers that read the clock at slightly different times.
+      if lastMs - nowMs > 1000 { setBackMs += lastMs - nowMs }
+      lastMs = nowMs
+      return nowMs + setBackMs
+    }
 
     mutating func set(_ name: TopicName, _ record: Record?) {
       looks[name] = nil
@@ -42,8 +53,9 @@ final class IdleTopics: Sendable {
         namespaces[name.namespace]?.remove(Name(name.localName))
         return
       }
+      let dueMs: Int64? = record.dueMs.map { $0 == 0 ? 0 : $0 + setBackMs }
       namespaces[name.namespace, default: IdleNamespace()].put(
-        Name(name.localName), record.profile, record.summary, dueMs: record.dueMs)
+        Name(name.localName), record.profile, record.summary, dueMs: dueMs)
     }
   }
 
@@ -169,17 +181,21 @@ final class IdleTopics: Sendable {
   // MARK: Work
 
   func dueShards(_ job: IdleProfile.Job, nowMs: Int64) -> [(namespace: NamespaceName, shard: UInt8)] {
-    state.withLockedValue { state in
-      state.namespaces.flatMap { name, topics in topics.dueShards(job, nowMs: nowMs).map { (name, $0) } }
-    }.sorted { ($0.shard, $0.namespace.description) < ($1.shard, $1.namespace.description) }
+    let due: [(namespace: NamespaceName, shard: UInt8)] = state.withLockedValue { state in
+      let steadyMs: Int64 = state.steadyMs(at: nowMs)
+      return state.namespaces.flatMap { name, topics in topics.dueShards(job, nowMs: steadyMs).map { (name, $0) } }
+    }
+    return due.sorted { ($0.shard, $0.namespace.description) < ($1.shard, $1.namespace.description) }
   }
 
   /// The due topics of a shard. They are due again at `retryMs`, unless their records change by then.
   func takeDue(_ job: IdleProfile.Job, in namespace: NamespaceName, shard: UInt8, nowMs: Int64, retryMs: Int64)
     -> [TopicName]
   {
-    let names: [Name] = state.withLockedValue {
-      $0.namespaces[namespace]?.takeDue(job, in: shard, nowMs: nowMs, retryMs: retryMs) ?? []
+    let names: [Name] = state.withLockedValue { state in
+      let steadyMs: Int64 = state.steadyMs(at: nowMs)
+      return state.namespaces[namespace]?.takeDue(job, in: shard, nowMs: steadyMs, retryMs: steadyMs + retryMs - nowMs)
+        ?? []
     }
     return names.sorted().compactMap { Self.topic($0, in: namespace) }
   }

@@ -13,6 +13,7 @@ final class Application: @unchecked Sendable {
   init(_ region: RegionLife) {
     self.region = region
     machine = Machine("\(region.name)-application", in: region.name, region.internet)
+    guard region.history.hasApplications else { return }
     Self.connect(machine, to: region) { [self] client in
       for kind in region.shape.topics {
         machine.persist { try await self.openProducer(kind, client) }
@@ -44,7 +45,7 @@ final class Application: @unchecked Sendable {
   private var stage: Stage { region.stage }
 
   /// Whether it can publish to every topic.
-  var isReady: Bool { producers.count == region.shape.topics.count }
+  var isReady: Bool { !region.history.hasApplications || producers.count == region.shape.topics.count }
 
   /// Publishes one message, to the regions in `only` or to all.
   @discardableResult

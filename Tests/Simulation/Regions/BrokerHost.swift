@@ -148,6 +148,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.brokerDeduplicationEntriesInterval = 4
       broker.maxHeldReceiptsPerTopic = QuorumScenario.maxHeldReceipts
       if region.shape.topics.contains(.bystander) { broker.maxPendingPublishBytesPerConnection = 300 }
+      if region.shape.scenario == .unloading { broker.topicIdleUnloadTime = .seconds(1) }
       broker.retentionCheckInterval = .seconds(2)
       broker.messageExpiryCheckInterval = .seconds(2)
       broker.defaults.persistence.bookkeeperEnsemble = min(3, region.shape.bookies)

@@ -25,13 +25,14 @@ extension Scenario {
 
 /// The scenario of a seed. `Tools/simulate/mutants.py` relies on the assignment.
 enum ScenarioKind {
-  case subscriptions, quorum, failover
+  case subscriptions, quorum, failover, unloading
 
   init?(seed: UInt64) {
     switch seed % 6 {
     case 1: self = .subscriptions
     case 3: self = .quorum
     case 5: self = .failover
+    case 4 where seed % 12 == 10: self = .unloading
     default: return nil
     }
   }
@@ -41,6 +42,7 @@ enum ScenarioKind {
     case .subscriptions: SubscriptionScenario(mesh)
     case .quorum: mesh.shape.quorum.map { QuorumScenario(mesh, $0) }
     case .failover: FailoverScenario(mesh)
+    case .unloading: UnloadingScenario(mesh)
     }
   }
 }

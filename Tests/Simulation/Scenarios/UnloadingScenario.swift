@@ -1,0 +1,126 @@
+import Broker
+import Catalog
+import EventLoops
+import PulsarClient
+
+/// Clients come and go, and the brokers unload the topic in between. Without any client, every message must still reach every
+/// region, and then all regions must unload the topic and leave it unloaded.
+final class UnloadingScenario: Scenario, @unchecked Sendable {
+  /// A replicated subscription, which visitors consume in any region.
+  private static let roaming: String = "roaming"
+
+  private let mesh: TopicSimulation
+  private var visitors: [Machine] = []
+
+  init(_ mesh: TopicSimulation) { self.mesh = mesh }
+
+  private var stage: Stage { mesh.stage }
+
+  func start() throws {
+    consume(in: stage.dice.pick(mesh.regions))
+    try stage.run(atMost: .seconds(30)) { visiting ?? loaded }
+  }
+
+  func burst() -> Bool {
+    let region: RegionLife = stage.dice.pick(mesh.regions)
+    if stage.dice.percent(75) { publish(in: region) } else { consume(in: region) }
+    return true
+  }
+
+  func recover() throws {
+    try stage.run(atMost: .seconds(60)) { visiting ?? mesh.history.unstored }
+    // A clock that was set back postpones unloading.
+    if !mesh.history.lives.contains(where: \.hadWrongClock) {
+      try waitForRest()
+      // A rebuilt region lacks the messages of its earlier life, so it cannot acknowledge them for the others.
+      if mesh.history.lives.count == mesh.regions.count {
+        consume(in: stage.dice.pick(mesh.regions))
+        try waitForRest()
+        try checkRoamingBacklogs()
+      }
+    }
+    mesh.history.hasApplications = true
+    for region in mesh.regions { region.application = Application(region) }
+    try stage.run(atMost: .seconds(60)) { mesh.unready }
+  }
+
+  func finish() {}
+
+  // MARK: Rules
+
+  private var visiting: String? { visitors.first { !$0.isDead }.map { "\($0.name) has not finished" } }
+
+  private var loaded: String? {
+    mesh.regions.flatMap(\.brokers).first { !$0.topics.isEmpty }.map { "\($0.name) keeps an idle topic loaded" }
+  }
+
+  /// Waits until no region has loaded the topic for five seconds, and every lag is known to be 0.
+  private func waitForRest() throws {
+    var since: NIODeadline = stage.now
+    try stage.run(atMost: .seconds(90)) {
+      if let reason = visiting ?? loaded ?? mesh.unsettled {
+        since = stage.now
+        return reason
+      }
+      return stage.now - since < .seconds(5) ? "the regions load the idle topic again and again" : nil
+    }
+    stage.tally.note("topics at rest in all regions")
+  }
+
+  private func checkRoamingBacklogs() throws {
+    for region in mesh.regions {
+      try region.operateAndWait("read the statistics of unloaded topics") { [stage] broker in
+        let stats = await broker.idleTopicStats()[MeshShape.Kind.plain.name]?.subscriptions[Self.roaming]
+        guard stats?.msgBacklog != 0 else { return }
+        stage.fail("R11: \(region.name) has unloaded a copy with a backlog of \(stats?.msgBacklog ?? -1)")
+      }
+    }
+  }
+
+  // MARK: Visitors
+
+  /// Runs `body` in a new client process, which then ends.
+  private func visit(_ region: RegionLife, _ body: @escaping @Sendable (PulsarClient, Machine) async throws -> Void) {
+    let machine = Machine("\(region.name)-visitor-\(visitors.count)", in: region.name, region.internet)
+    visitors.append(machine)
+    region.guests.append(machine)
+    Application.connect(machine, to: region) { [stage] client in
+      try await body(client, machine)
+      stage.after(.zero) { machine.crash() }
+    }
+  }
+
+  private func publish(in region: RegionLife) {
+    let (count, history) = (stage.dice.number(1...3), OneThread(mesh.history))
+    visit(region) { client, machine in
+      var configuration = ProducerConfiguration()
+      configuration.sendTimeout = nil
+      let producer = try await client.producer(topic: MeshShape.Kind.plain.topic, configuration: configuration)
+      for _ in 0..<count {
+        let record = history.value.add(.plain, from: region, by: machine, only: nil)
+        history.value.acknowledged(record, at: try await producer.send(Message(History.payload(record.number))))
+      }
+      await producer.close()
+    }
+  }
+
+  private func consume(in region: RegionLife) {
+    visit(region) { client, _ in
+      var configuration = ConsumerConfiguration()
+      (configuration.subscriptionType, configuration.initialPosition) = (.shared, .earliest)
+      configuration.replicateSubscriptionState = true
+      let consumer = try await client.consumer(
+        topic: MeshShape.Kind.plain.topic, subscription: Self.roaming, configuration: configuration)
+      do {
+        while let message = try await consumer.receive(timeout: .milliseconds(500)) {
+          _ = region.history.delivered(message, of: .plain, in: region)
+          try await consumer.acknowledgeAndWait(message)
+        }
+      } catch {
+        await consumer.close()
+        throw error
+      }
+      await consumer.close()
+    }
+  }
+}
