@@ -16,6 +16,8 @@ struct Batch {
 
   /// A batch that is larger when decompressed is not opened.
   private static let maxSize: Int = 64 << 20
+  /// Nor is one with more messages: listing them would take several times the batch's size.
+  static let maxMessages: Int = 1 << 20
   /// Takes the place of a removed message, so that the others keep their ids: `payload_size = 0, compacted_out = true`.
   private static let placeholder: [UInt8] = [0, 0, 0, 4, 24, 0, 32, 1]
 
@@ -27,8 +29,8 @@ struct Batch {
 
   /// Nil if the batch cannot be read.
   init?(_ header: EntryHeader, _ facts: MessageFacts) {
-    guard let payload: ByteBuffer = Self.decompress(header.payload, facts),
-      let count: Int32 = facts.numMessagesInBatch, count > 0,
+    guard let count: Int32 = facts.numMessagesInBatch, count > 0, count <= Self.maxMessages,
+      let payload: ByteBuffer = Self.decompress(header.payload, facts),
       let messages: [Message] = try? payload.withUnsafeReadableBytes({ try Self.split($0, count: Int(count)) })
     else { return nil }
     self.payload = payload

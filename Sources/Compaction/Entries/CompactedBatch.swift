@@ -5,7 +5,10 @@ import PulsarWire
 package enum CompactedBatch {
   /// The remaining messages as set bits, in the form of an `ack_set`; nil if the entry does not list them.
   package static func remainingBits(of entry: ByteBuffer, messages: Int) -> [Int64]? {
-    guard messages > 1, let header: EntryHeader = try? EntryHeader.parse(entry) else { return nil }
+    // A producer can send the list too, and the bits take memory in proportion to the highest index.
+    guard messages > 1, messages <= Batch.maxMessages, let header: EntryHeader = try? EntryHeader.parse(entry) else {
+      return nil
+    }
     let indexes: [UInt64] = MetadataField.compactedBatchIndexes.values(in: header.metadata)
     guard let last: UInt64 = indexes.max(), last < messages else { return nil }
     var bits: [Int64] = Array(repeating: 0, count: Int(last) / 64 + 1)

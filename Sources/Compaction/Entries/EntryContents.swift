@@ -10,8 +10,8 @@ enum EntryContents {
   case opaque(batchSize: Int32?)
   /// - Parameter batchSize: 1 for an encrypted batch of one message, whose key is on the outside.
   case single(key: ByteBuffer?, isTombstone: Bool, batchSize: Int32?)
-  /// - Parameter message: the same for all chunks of a message.
-  case chunk(key: ByteBuffer?, message: String, isLast: Bool)
+  /// - Parameter message: the same for all chunks of a message, and for no other message.
+  case chunk(key: ByteBuffer?, message: [UInt8], isLast: Bool)
   case batch(Batch)
 
   init(_ entry: ByteBuffer) {
@@ -26,7 +26,10 @@ enum EntryContents {
       self = .marker
     } else if facts.isChunk, let uuid: String = metadata.uuid {
       let isLast: Bool = facts.chunkID ?? 0 >= (facts.numChunksFromMessage ?? 0) - 1
-      self = .chunk(key: metadata.keyBytes, message: uuid, isLast: isLast)
+      // The uuid is the producer's name and sequence id, which repeat when a named producer restarts.
+      var message: [UInt8] = Array("\(facts.publishTimeMs) \(uuid.utf8.count) \(uuid)".utf8)
+      if let key: ByteBuffer = metadata.keyBytes { message += key.readableBytesView }
+      self = .chunk(key: metadata.keyBytes, message: message, isLast: isLast)
     } else if let count: Int32 = facts.numMessagesInBatch {
       if !facts.isEncrypted, let batch: Batch = Batch(header, facts) {
         self = .batch(batch)

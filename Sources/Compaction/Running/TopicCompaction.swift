@@ -40,6 +40,9 @@ package final class TopicCompaction: @unchecked Sendable {
       state = try CompactionState(attachment: cursor?.attachment)
       if let missing: Int64 = state.ledgerIDs.subtracting(log.sideLedgers.ids).min() {
         damage = .damaged("the topic's record does not list its ledger \(missing)")
+      } else if state.run != nil, let cursor, cursor.markDelete < log.trimmedThrough {
+        // The cursor's ledger was lost. Resuming would replace the view with one that lacks the trimmed messages.
+        damage = .damaged("its state is older than the log, which is trimmed through \(log.trimmedThrough)")
       }
     } catch {
       damage = error
@@ -160,6 +163,9 @@ package final class TopicCompaction: @unchecked Sendable {
 
   private func begin() async throws {
     try await openCursor()
+    // A pass reads the log twice and must find the same entries. The cursor is ahead of the view if a deletion of the view
+    // was interrupted, or if it was an ordinary subscription in an earlier release.
+    if state.run == nil { cursor?.rewind(to: view.horizon.successor) }
     state.request(through: log.lastConfirmed, nowMs: WallClock.nowMs())
     try await save()
   }

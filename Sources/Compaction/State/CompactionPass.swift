@@ -140,7 +140,7 @@ struct CompactionPass: Sendable {
     return batch.payload.withUnsafeReadableBytes { table.digest(UnsafeRawBufferPointer(rebasing: $0[key])) }
   }
 
-  private func digest(chunked message: String) -> KeyTable.Digest {
-    Array(message.utf8).withUnsafeBytes { table.digest($0, .chunkedMessage) }
+  private func digest(chunked message: [UInt8]) -> KeyTable.Digest {
+    message.withUnsafeBytes { table.digest($0, .chunkedMessage) }
   }
 }

@@ -73,7 +73,10 @@ extension Subscription {
 
   /// Whether a reader that trimming overtakes continues in the view.
   func continuesInView(overtakenThrough last: Position) -> Bool {
-    guard let compacted, compacted.isActive || consumers.isEmpty, last <= compacted.compaction.view.horizon else {
+    // `isActive` is not set before the consumer's first permits.
+    guard let compacted, activeConsumer?.options.wantsCompacted ?? consumers.isEmpty,
+      last <= compacted.compaction.view.horizon
+    else {
       return false
     }
     compacted.start = compacted.start ?? log.position(after: cursor.markDelete)

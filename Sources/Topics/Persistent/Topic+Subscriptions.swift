@@ -127,6 +127,8 @@ extension Topic {
         topic: topic.name, name: spec.subscription, log: topic.log, start: start,
         configuration: topic.subscriptionLimits(),
         properties: spec.properties, wallClockMs: { WallClock.nowMs() })
+      // The log may be trimmed before the consumer is added.
+      if spec.options.wantsCompacted { subscription.useCompaction(topic.useCompaction()) }
       topic.subscriptions[spec.subscription] = subscription
       topic.limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }

@@ -1,5 +1,6 @@
 import Access
 import Catalog
+import Compaction
 import EventLoops
 import PulsarWire
 import Statistics
@@ -43,7 +44,7 @@ extension IdleTopic {
   /// Watermarks are not included, because they are known only once the topic is loaded.
   package func inventory(_ name: TopicName, plan: ReplicationPlan?, hasRetention: Bool) -> TopicInventory {
     TopicInventory(
-      name: name, keepsMessages: hasRetention || !subscriptions.isEmpty,
+      name: name, keepsMessages: hasRetention || !subscriptions.isEmpty || log.cursors[CompactionCursor.name] != nil,
       unservedCursors: log.cursors.compactMap { Topic.cluster(ofCursor: $0.key) }.filter {
         plan?.remoteClusters.contains($0) == false
       })

@@ -1,13 +1,15 @@
 import Bytes
+import Catalog
 import Compression
 import EventLoops
 import PulsarWire
 import TestSupport
 import Testing
-import TopicLog
 
 @testable import Compaction
 @testable import Subscriptions
+@testable import TopicLog
+@testable import Topics
 
 @Suite(.oneCore) struct CompactionTests {
   private typealias Pair = (key: String, value: String)
@@ -38,6 +40,28 @@ import TopicLog
       (configuration.maxKeysPerPass, configuration.checkpointBytes) = (maxKeys, 1)
       return TopicCompaction(log: harness.log, configuration: configuration, slots: CompactionSlots(count: 1))
     }
+  }
+
+  private static func compact(_ harness: SubscriptionHarness) async throws -> TopicCompaction {
+    let compaction = try await open(harness)
+    try await compaction.request()
+    await compaction.finish()
+    return compaction
+  }
+
+  /// A stopped compaction saves a request, but does not run it.
+  private static func leaveRunUnfinished(_ harness: SubscriptionHarness) async throws {
+    let compaction = try await open(harness)
+    try await harness.on { compaction.stop() }
+    try await compaction.request()
+  }
+
+  private static func trim(_ harness: SubscriptionHarness) async throws {
+    try await harness.on {
+      (harness.log.configuration.retentionTime, harness.log.configuration.retentionSize) = (.zero, 0)
+    }
+    try await harness.log.trim()
+    try #require(try await harness.on { harness.log.trimmedThrough } > .earliest)
   }
 
   private static func read(_ compaction: TopicCompaction, from: Position = .earliest) async throws -> [LogEntry] {
@@ -138,6 +162,93 @@ import TopicLog
         await compaction.finish()
         #expect(try await Self.values(of: compaction) == expected)
       }
+    }
+  }
+
+  @Test func chunkedMessagesWithTheSameUUIDAreToldApart() async throws {
+    try await SubscriptionHarness.with { harness in
+      for (text, key, timeMs) in [("a", "a", 1), ("old", "b", 1), ("new", "b", 2)] {
+        try await harness.append(
+          (0..<2).map { (id: Int32) in
+            try StoredEntry.make("\(text)\(id)", key: key, publishTimeMs: Int64(timeMs), chunks: 2) {
+              ($0.uuid, $0.chunkID) = ("producer-0", id)
+            }
+          })
+      }
+      #expect(try await Self.values(of: Self.compact(harness)) == ["a0", "a1", "new0", "new1"])
+    }
+  }
+
+  @Test func aReaderKeepsTheViewIfTheLogIsTrimmedBeforeItsFirstPermits() async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 2) { harness in
+      try await harness.append((0..<5).map { try StoredEntry.make("\($0)", key: "k\($0)") })
+      let compaction = try await Self.compact(harness)
+      let (subscription, sink) = (try await harness.reader(.earliest), RecordingSink())
+      let consumer = try await harness.on {
+        var options = ConsumerOptions(consumerID: 1, name: "c", priorityLevel: 0)
+        options.wantsCompacted = true
+        subscription.useCompaction(compaction)
+        return try subscription.addConsumer(options, type: .exclusive, sink: sink)
+      }
+      try await Self.trim(harness)
+      try await harness.on { consumer.flow(permits: 100) }
+      await harness.wait(sink, count: 5)
+      #expect(try await harness.texts(sink) == ["0", "1", "2", "3", "4"])
+    }
+  }
+
+  @Test func aRunProtectsItsInputIfTheCursorWasAheadOfTheView() async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 2) { harness in
+      try await harness.append((0..<5).map { try StoredEntry.make("\($0)", key: "k\($0)") })
+      _ = try await harness.log.openCursor(CompactionCursor.name, initial: .latest)
+      try await Self.leaveRunUnfinished(harness)
+      try await harness.on {
+        (harness.log.configuration.retentionTime, harness.log.configuration.retentionSize) = (.zero, 0)
+      }
+      try await harness.log.trim()
+      #expect(try await Self.values(of: Self.compact(harness)) == ["0", "1", "2", "3", "4"])
+    }
+  }
+
+  @Test func aLostCursorLedgerIsReportedAndTheViewIsNotDeleted() async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 2) { harness in
+      try await harness.append((0..<5).map { try StoredEntry.make("\($0)", key: "k\($0)") })
+      let first = try await Self.compact(harness)
+      try await Self.trim(harness)
+      try await harness.ledgers.delete(try await harness.on { first.cursor?.stats.cursorLedger ?? -1 })
+      let log = try await TopicLog.open(
+        name: harness.log.name, provider: harness.ledgers, metadata: harness.log.metadata, configuration: .init(),
+        cache: EntryCacheBudget(limit: 0), on: harness.loop, logger: harness.log.logger)
+      let second = try await harness.on {
+        let second = TopicCompaction(
+          log: log, configuration: CompactionConfiguration(), slots: CompactionSlots(count: 1))
+        second.check(threshold: 0)
+        return second
+      }
+      await second.finish()
+      try await harness.on {
+        #expect(second.damage != nil)
+        #expect(log.sideLedgers.ids == first.view.segments.map(\.ledgerID))
+      }
+      try await log.close()
+    }
+  }
+
+  @Test func aBatchOfTooManyMessagesIsNotOpened() throws {
+    let count = Batch.maxMessages + 1
+    var entry = try StoredEntry.make(messages: count) { $0.compactedBatchIndexes = [Int32(count - 1)] }
+    entry.writeBytes([UInt8](repeatElement([0, 0, 0, 2, 24, 0] as [UInt8], count: count).joined()))
+    let isOpaque = if case .opaque = EntryContents(entry) { true } else { false }
+    #expect(isOpaque)
+    #expect(CompactedBatch.remainingBits(of: entry, messages: count)?.count == nil)
+  }
+
+  @Test func anUnloadedTopicWithAViewKeepsMessages() async throws {
+    try await SubscriptionHarness.with { harness in
+      try await harness.append(0..<1, key: "k")
+      _ = try await Self.compact(harness)
+      let topic = IdleTopic(try #require(try await harness.on { harness.log.stored }), idleSinceMs: 0)
+      #expect(try topic.inventory(TopicName("t"), plan: nil, hasRetention: false).keepsMessages)
     }
   }
 
