@@ -60,6 +60,9 @@ struct NamespaceRoutes {
       default: shown = .persistent
       }
       let system = try request.flag("includeSystemTopic")
+      if shown == .persistent, let page = try TopicPage(request, includesSystemTopics: system) {
+        return try .json(await page.read(services).map(\.description))
+      }
       let topics = try await Self.topics(in: try request.namespace, shown, services)
       return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
     }

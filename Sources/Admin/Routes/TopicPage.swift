@@ -10,12 +10,12 @@ struct TopicPage {
   private let includesSystemTopics: Bool
 
   /// Nil if the request has neither `limit` nor `after`.
-  init?(_ request: AdminRequest) throws {
+  init?(_ request: AdminRequest, includesSystemTopics: Bool) throws {
     guard request.query["limit"] != nil || request.query["after"] != nil else { return nil }
     namespace = try request.namespace
     limit = try request.queryNumber("limit") ?? 1000
     after = try request.query["after"].map { try TopicName($0) }
-    includesSystemTopics = try request.flag("includeSystemTopic", default: true)
+    self.includesSystemTopics = includesSystemTopics
     guard Self.limits.contains(limit) else {
       throw BrokerError.badRequest("invalid limit \(limit): expected 1 to \(Self.limits.upperBound)")
     }
@@ -31,7 +31,10 @@ struct TopicPage {
       let page: [TopicName] = try await services.broker.listTopics(
         in: namespace, after: last, limit: limit - topics.count)
       guard !page.isEmpty else { break }
-      topics += page.filter { includesSystemTopics || !$0.localName.hasPrefix("__") }
+      topics += page.filter { name in
+        (includesSystemTopics || !name.localName.hasPrefix("__"))
+          && (name.partition == nil || !services.policies.isBeingDeleted(name))
+      }
       last = page.last
     }
     return topics

@@ -15,12 +15,12 @@ struct TopicRoutes {
     let one = "\(namespace)/:topic"
 
     routes.get(namespace, needs: .lookUp) { request in
-      if domain == .persistent, let page = try TopicPage(request) {
+      let system: Bool = try request.flag("includeSystemTopic", default: true)
+      if domain == .persistent, let page = try TopicPage(request, includesSystemTopics: system) {
         return try .json(await page.read(services).map(\.description))
       }
       let topics = try await NamespaceRoutes.topics(
         in: try request.namespace, domain == .persistent ? .persistent : .nonPersistent, services)
-      let system = try request.flag("includeSystemTopic", default: true)
       return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
     }
     routes.get("\(namespace)/partitioned", needs: .lookUp) { request in

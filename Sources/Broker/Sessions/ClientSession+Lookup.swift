@@ -77,13 +77,15 @@ extension ClientSession {
         case .nonPersistent: .nonPersistent
         case .all: .all
         }
-      return try await self.broker.listTopics(in: namespace, mode: mode)
+      // The rest of the frame takes less than 64 bytes.
+      let limit: Int = self.broker.configuration.maxMessageSize + PulsarProtocol.frameOverhead - 64
+      return try await self.broker.topicNamesForOneFrame(in: namespace, mode: mode, limit: limit)
     } then: { session, result in
       switch result {
       case .success(let topics):
         var response = ProtoCommandGetTopicsOfNamespaceResponse()
         response.requestID = requestID
-        response.topics = topics.map(\.description)
+        response.topics = topics
         session.send(ProtoBaseCommand(response))
       case .failure(let error): session.send(.error(requestID, error))
       }

@@ -74,7 +74,7 @@ struct NamespacesCommand: AsyncParsableCommand {
     func call() -> AdminCall { .delete(target.path, query: Arguments.force(force)) }
   }
 
-  struct Topics: AdminList {
+  struct Topics: AdminPagedList {
     static let configuration = CommandConfiguration.verb(
       "topics", "List the topics of a namespace.", example: "namespaces topics demo/orders")
     @OptionGroup var target: NamespaceTarget

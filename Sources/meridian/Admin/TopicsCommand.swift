@@ -22,7 +22,7 @@ struct TopicsCommand: AsyncParsableCommand {
     BacklogQuotaVerbs<TopicTarget>.all,
   ]
 
-  struct List: AdminList {
+  struct List: AdminPagedList {
     static let configuration = CommandConfiguration.verb(
       "list", "List the topics of a namespace.", example: "topics list demo/orders")
     @OptionGroup var target: NamespaceTarget

@@ -105,6 +105,15 @@ extension AdminList {
   }
 }
 
+/// A verb that prints a list of names which the region serves in pages.
+protocol AdminPagedList: AdminList {}
+
+extension AdminPagedList {
+  func run(_ session: AdminSession) async throws {
+    try await session.printPagedNames(call, json: target.options.json, title: title)
+  }
+}
+
 /// A verb that prints one object, as rows of field and value.
 protocol AdminShow: AdminVerb {
   var call: AdminCall { get }

@@ -18,7 +18,9 @@ enum Output {
   }
 
   /// Prints a JSON document on standard output.
-  static func json(_ document: String) { Swift.print(document.printableJSON) }
+  static func json(_ document: String, terminator: String = "\n") {
+    Swift.print(document.printableJSON, terminator: terminator)
+  }
 
   /// Prints lines that contain color codes. The caller has escaped their text.
   static func styled(_ lines: [String]) {
