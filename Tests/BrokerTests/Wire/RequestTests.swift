@@ -46,6 +46,29 @@ import Testing
     }
   }
 
+  @Test func aListOfTopicsThatExceedsAFrameIsRefused() async throws {
+    try await TestRegion.with(links: false, { $0.maxMessageSize = 1024 }) { region in
+      let client = try await region.connect()
+      var list = ProtoCommandGetTopicsOfNamespace()
+      (list.requestID, list.namespace) = (1, "public/default")
+      // Each name takes 231 bytes, and a frame has at most 11,264.
+      let names = try (10..<59).map { try TopicName("\($0)" + String(repeating: "x", count: 198)) }
+      for name in names.dropLast() { try await region.broker.createTopic(name, properties: [:]) }
+      try await client.send(ProtoBaseCommand(list))
+      let topics = try await client.receive(.getTopicsOfNamespaceResponse).getTopicsOfNamespaceResponse.topics
+      #expect(topics == names.dropLast().map(\.description))
+
+      try await region.broker.createTopic(names[48], properties: [:])
+      try await client.send(ProtoBaseCommand(list))
+      let error = try await client.receive(.error).error
+      #expect(error.error == .notAllowedError && error.message.contains("maxMessageSize"))
+      list.mode = .nonPersistent
+      try await client.send(ProtoBaseCommand(list))
+      #expect(try await client.receive(.getTopicsOfNamespaceResponse).getTopicsOfNamespaceResponse.topics.isEmpty)
+      try await client.close()
+    }
+  }
+
   @Test func namesAndPropertiesThatAreTooLongAreRefusedAtTheDoor() async throws {
     try await TestRegion.with { region in
       let client = try await region.connect()

@@ -25,13 +25,14 @@ struct GeoPair: Sendable {
   static func with(
     namespaceInUS: @escaping (inout NamespacePolicies) -> Void = { _ in },
     delay: TimeAmount? = nil,
+    configureUS: @escaping @Sendable (inout BrokerConfiguration) -> Void = { _ in },
     configureEU: @escaping @Sendable (inout BrokerConfiguration) -> Void = { _ in },
     _ configure: @escaping @Sendable (inout ReplicationConfiguration) -> Void = { _ in },
     body: (GeoPair) async throws -> Void
   ) async throws {
     try await TemporaryDirectory.with { directory in
       let authority = try CertificateAuthority()
-      let us = try await GeoRegion("us", in: directory, authority: authority, configure)
+      let us = try await GeoRegion("us", in: directory, authority: authority, configureBroker: configureUS, configure)
       let eu = try await GeoRegion("eu", in: directory, authority: authority, configureBroker: configureEU, configure)
       let pair = GeoPair(
         us: us, eu: eu, toEU: try await TCPRelay.start(to: eu.tlsPort, delay: delay),
