@@ -126,9 +126,10 @@ extension Broker {
   package var idleUnservedCursors: [TopicName: [String]] { idleTopics.unservedCursors }
 
   /// Loads this broker's topics of a namespace, so that their watermarks are known, and keeps them loaded until
-  /// ``releaseTopics(except:)``. It holds at most half of `maxLoadedTopics`, and prefers the topics that were written last.
-  package func holdTopics(in namespace: NamespaceName) async throws {
-    let limit: Int = configuration.maxLoadedTopics > 0 ? max(1, configuration.maxLoadedTopics / 2) : .max
+  /// ``releaseTopics(except:)``. The namespaces share half of `maxLoadedTopics` equally, and each prefers the topics that
+  /// were written last.
+  package func holdTopics(in namespace: NamespaceName, among namespaces: Int) async throws {
+    let limit: Int = configuration.maxLoadedTopics > 0 ? max(1, configuration.maxLoadedTopics / 2 / namespaces) : .max
     guard heldTopics.withLockedValue({ $0[namespace]?.names.count ?? 0 }) < limit else { return }
     var topics: [(name: TopicName, lastMs: Int64)] = try await storedTopics(in: namespace) { name in
       owns(name) && !policies.isBeingDeleted(name)
@@ -152,7 +153,7 @@ extension Broker {
     heldTopics.withLockedValue { $0 = $0.filter { namespaces.contains($0.key) } }
   }
 
-  /// A time after which none of the topics that ``holdTopics(in:)`` left out was written; nil if it left out none.
+  /// A time after which none of the topics that ``holdTopics(in:among:)`` left out was written; nil if it left out none.
   package func omittedThroughMs(in namespace: NamespaceName) -> Int64? {
     heldTopics.withLockedValue { $0[namespace]?.omittedThroughMs }
   }

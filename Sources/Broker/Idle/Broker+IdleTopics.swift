@@ -19,7 +19,11 @@ extension Broker {
       tasks.addTask { await self.keepUnloading() }
       tasks.addTask { await self.keepDoing(.examine, width: 32) { await self.examine($0) } }
       tasks.addTask { await self.keepDoing(.replicate, width: 128) { await self.loadForReplication($0) } }
-      tasks.addTask { await self.keepDoing(.visit, width: 16) { await self.visit($0) } }
+      tasks.addTask { await self.keepDoing(.visit, width: 16) { await self.visit($0, including: []) } }
+      tasks.addTask {
+        await self.keepDoing(.offload, width: 4) { await self.visit($0, including: [.offload, .compaction]) }
+      }
+      tasks.addTask { await self.keepDoing(.compact, width: 2) { await self.visit($0, including: [.compaction]) } }
     }
   }
 
@@ -48,7 +52,7 @@ extension Broker {
     let effective: EffectivePolicies = loader.policies(
       namespace: own, topic: TopicPolicies(), limits: policies.cachedLimits(for: namespace))
     let regions: Set<String> = replicatorFactory == nil ? [] : effective.plan.remoteClusters
-    idleTopics.apply(IdleRules(effective), regions: regions, to: namespace)
+    idleTopics.apply(IdleRules(effective, namespace: own), regions: regions, to: namespace)
   }
 
   /// Applies a change of a topic's own policies to it, or to its partitions.
@@ -187,7 +191,8 @@ extension Broker {
     if let replicas = replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
       record.profile.replicas = replicas
       if topic.need(effective, configuration, nowMs: nowMs) == .loading {
-        record.profile.job = .visit
+        let slow: Set<IdleTopic.SlowWork> = topic.slowWork(effective, nowMs: nowMs)
+        record.profile.job = slow.contains(.offload) ? .offload : slow.isEmpty ? .visit : .compact
       } else {
         // Topics become due together, so that a shard is scanned once in an interval.
         let step: Int64 = idleCheckIntervalMs
@@ -217,7 +222,7 @@ extension Broker {
   }
 
   /// Loads a topic, does its maintenance, and closes it unless it is needed.
-  private func visit(_ name: TopicName) async {
+  private func visit(_ name: TopicName, including slow: Set<IdleTopic.SlowWork>) async {
     let idleSinceMs: Int64 = idleTopics[name]?.summary?.idleSinceMs ?? WallClock.nowMs()
     let loaded: LoadedTopic
     do {
@@ -229,7 +234,7 @@ extension Broker {
         "failed to load a topic for maintenance", metadata: ["topic": "\(name)", "reason": "\(error)"])
     }
     guard case .persistent(let topic) = loaded else { return }
-    if await topic.visit(idleSinceMs: idleSinceMs) { await deleteInactive(topic) }
+    if await topic.visit(idleSinceMs: idleSinceMs, including: slow) { await deleteInactive(topic) }
     if await topic.perform({ $0.prepareUnloading(nowMs: WallClock.nowMs()) }) == .ready {
       await directory.remove(name, unlessWantedAfterMs: .min) { await self.close($0) }
     }

@@ -9,6 +9,10 @@ struct IdleProfile: Hashable, Sendable {
     case replicate
     /// Load it for maintenance, and close it again.
     case visit
+    /// Like `visit`, and offload its ledgers. The job has its own slots, so that a slow store delays no other topic.
+    case offload
+    /// Like `visit`, and compact it.
+    case compact
   }
 
   var job: Job = .examine

@@ -59,7 +59,7 @@ final class MissingMessageCounter: Sendable {
     func isDue(_ last: NIODeadline?) -> Bool { last.map { NIODeadline.now() - $0 > Self.retryInterval } ?? true }
     for namespace in start.wanted.namespaces where isDue(start.loadedAt[namespace]) {
       await logger.attempt("load the topics of \(namespace)", level: .debug) {
-        try await broker.holdTopics(in: namespace)
+        try await broker.holdTopics(in: namespace, among: start.wanted.namespaces.count)
         state.withLockedValue { $0.loadedAt[namespace] = .now() }
       }
     }

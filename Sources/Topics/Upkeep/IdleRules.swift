@@ -5,13 +5,18 @@ import TopicLog
 /// these change, so every policy that ``IdleTopic`` reads must be listed here.
 package struct IdleRules: Equatable, Sendable {
   private let plan: ReplicationPlan
+  /// These can change the plan of a topic with its own replication clusters, and leave that of the namespace as it is.
+  private let regionLimits: RegionLimits
+  private let regionRules: [Set<String>]
   private let offload: OffloadRules
   private let compactionThreshold: Int64?
   private let limits: [Int64]
   private let quotas: [String: BacklogQuota]
 
-  package init(_ policies: EffectivePolicies) {
+  package init(_ policies: EffectivePolicies, namespace: NamespacePolicies) {
     plan = policies.plan
+    regionLimits = policies.limits
+    regionRules = [Set(namespace.residencyDeny), Set(namespace.allowedClusters)]
     offload = policies.offload
     compactionThreshold = policies.applied.compactionThreshold
     limits = [

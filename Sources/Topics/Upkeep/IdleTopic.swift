@@ -16,6 +16,11 @@ package struct IdleTopic: Sendable {
     case loading
   }
 
+  /// Maintenance that can take minutes.
+  package enum SlowWork: Hashable, Sendable {
+    case offload, compaction
+  }
+
   /// What is stored.
   package let log: StoredLog
   /// Since when nobody has used it, at least.
@@ -47,9 +52,8 @@ package struct IdleTopic: Sendable {
     }
     let subscriptions = subscriptions
     if log.needsOpening || isTrimmable(policies, configuration, nowMs: nowMs)
-      || log.needsOffload(policies.offload, nowMs: nowMs)
+      || !slowWork(policies, nowMs: nowMs).isEmpty
       || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
-      || CompactionCursor.isDue(in: log, threshold: policies.applied.compactionThreshold)
       || hasObsoleteCursor(policies)
       || (!isKept || retriesDeletion(policies, nowMs: nowMs)) && !CompactionCursor.keepsMessages(in: log)
         && policies.isLeft(by: subscriptions.map(\.cursor))
@@ -67,6 +71,13 @@ package struct IdleTopic: Sendable {
     else { return .nothing }
     guard let oldest, oldest.position == next else { return .age(of: next) }
     return nowMs - oldest.storedMs >= limitMs ? .loading : .nothing
+  }
+
+  package func slowWork(_ policies: EffectivePolicies, nowMs: Int64) -> Set<SlowWork> {
+    var due: Set<SlowWork> = []
+    if log.needsOffload(policies.offload, nowMs: nowMs) { due.insert(.offload) }
+    if CompactionCursor.isDue(in: log, threshold: policies.applied.compactionThreshold) { due.insert(.compaction) }
+    return due
   }
 
   /// Whether acknowledged data may be deleted. As in a topic that is loaded, that waits: somebody may still come for it.

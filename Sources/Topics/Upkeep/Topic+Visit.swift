@@ -6,7 +6,7 @@ import TopicLog
 extension Topic {
   /// Does the maintenance of a topic that was loaded for nothing else, and returns whether it is to be deleted as inactive.
   /// The caller lifts the log's `trimFloor` afterwards.
-  package func visit(idleSinceMs: Int64) async -> Bool {
+  package func visit(idleSinceMs: Int64, including slow: Set<IdleTopic.SlowWork>) async -> Bool {
     await perform { topic in
       topic.maintenance.begin(.visit)
       // As in a loaded topic, acknowledged data stays for one interval: somebody may still come for it.
@@ -15,7 +15,7 @@ extension Topic {
         topic.log.trimFloor = .earliest
       }
     }
-    await lookAfter()
+    await lookAfter(including: slow)
     return await perform { topic in
       let nowMs: Int64 = WallClock.nowMs()
       topic.maintenance.end(.visit)
@@ -29,7 +29,7 @@ extension Topic {
   }
 
   /// Does at once what a topic does from time to time, for one that was loaded for nothing else.
-  package func lookAfter() async {
+  private func lookAfter(including slow: Set<IdleTopic.SlowWork>) async {
     do {
       let nowMs = WallClock.nowMs()
       for expired in try await onLoop({ $0.expiredSubscriptions(nowMs: nowMs) }) {
@@ -42,12 +42,12 @@ extension Topic {
       if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0 {
         try await evictBacklog(keeping: quota.limitSize)
       }
-      await compactIfDue()
+      if slow.contains(.compaction) { await compactIfDue() }
       // What all have acknowledged is deleted once that is saved.
       try await saveSnapshot()
       for subscription in subscriptions { try await subscription.cursor.flush() }
       try await log.trim()
-      await log.offloadDue()
+      if slow.contains(.offload) { await log.offloadDue() }
     } catch {
       logger.debug("topic maintenance failed", metadata: ["reason": "\(error)"])
     }

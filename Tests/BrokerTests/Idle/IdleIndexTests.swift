@@ -27,7 +27,8 @@ import Topics
     namespace.retentionPolicies = RetentionPolicies(retentionTimeInMinutes: retentionMinutes, retentionSizeInMB: -1)
     return IdleRules(
       EffectivePolicies(
-        configuration: BrokerConfiguration(clusterName: "us"), namespace: namespace, topic: TopicPolicies()))
+        configuration: BrokerConfiguration(clusterName: "us"), namespace: namespace, topic: TopicPolicies()),
+      namespace: namespace)
   }
 
   @Test func lagIsUnknownUntilEveryReplicatedTopicIsExamined() {
