@@ -28,7 +28,8 @@ extension Broker {
   private func unloadIdleTopics(idleMs: Int64) async {
     let nowMs: Int64 = WallClock.nowMs()
     // A tenth more than necessary, so that the next new topic does not start another round.
-    var excess: Int = isAboveTopicLimit ? directory.count - configuration.maxLoadedTopics / 10 * 9 : 0
+    let target: Int = configuration.maxLoadedTopics - configuration.maxLoadedTopics / 10
+    var excess: Int = isAboveTopicLimit ? directory.count - target : 0
     let candidates: [Candidate] = await candidates(idleSinceMs: nowMs - (excess > 0 ? Self.minimumIdleMs : idleMs))
     await withTaskGroup(of: Void.self) { tasks in
       var started: Int = 0
