@@ -73,6 +73,9 @@ final class RocksHandle {
     rocksdb_options_set_wal_recovery_mode(options, recovery.rawValue)
     rocksdb_options_set_create_if_missing(options, settings.createIfMissing ? 1 : 0)
     rocksdb_options_set_write_buffer_size(options, settings.writeBufferSize)
+    // Every few flushes rewrite the whole first level, so its size must follow that of a flush.
+    rocksdb_options_set_max_bytes_for_level_base(options, UInt64(16 * settings.writeBufferSize))
+    rocksdb_options_set_target_file_size_base(options, UInt64(4 * settings.writeBufferSize))
     rocksdb_options_set_max_write_buffer_number(options, Int32(clamping: settings.maxWriteBuffers))
     rocksdb_options_set_max_background_jobs(options, Int32(clamping: settings.maxBackgroundJobs))
     rocksdb_options_set_max_open_files(options, Int32(clamping: settings.maxOpenFiles))
