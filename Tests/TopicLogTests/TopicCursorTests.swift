@@ -93,9 +93,11 @@ struct TopicCursorTests {
     try await log.close()
   }
 
-  @Test("a crash costs at most what was acknowledged in the last interval")
-  func crash() async throws {
-    let (log, positions) = try await filled(50) { $0.markDeleteInterval = .milliseconds(10) }
+  @Test("a crash costs at most what was acknowledged in the last interval", arguments: [0, 1, 5])
+  func crash(savesWithoutLedger: Int) async throws {
+    let (log, positions) = try await filled(50) {
+      ($0.markDeleteInterval, $0.cursorSavesWithoutLedger) = (.milliseconds(10), savesWithoutLedger)
+    }
     let cursor = try await log.openCursor("s", initial: .earliest)
     try await log.on { cursor.acknowledgeCumulative(positions[10]) }
     await eventually(on: log.eventLoop) { cursor.safeMarkDelete == positions[10] }
@@ -119,9 +121,27 @@ struct TopicCursorTests {
     try await third.close()
   }
 
+  @Test("creates a ledger only when it is saved often or its state is large")
+  func lateLedger() async throws {
+    let (log, positions) = try await filled(10)
+    let busy = try await log.openCursor("busy", initial: .earliest)
+    for index in 0..<5 { try await busy.setMarkDelete(positions[index], attachment: nil) }
+    #expect(ledgers.existing.count == 1)
+    try await busy.setMarkDelete(positions[5], attachment: nil)
+    #expect(ledgers.existing.count == 2)
+    let large = try await log.openCursor("large", initial: .earliest)
+    try await large.setMarkDelete(positions[1], attachment: [UInt8](repeating: 1, count: 4096))
+    try await large.setMarkDelete(positions[2], attachment: [1])
+    #expect(ledgers.existing.count == 3)
+    let next = try await TopicLog.fake(ledgers, metadata)
+    #expect(try await next.on { next.cursors["busy"]?.markDelete } == positions[5])
+    #expect(try await next.on { next.cursors["large"]?.markDelete } == positions[2])
+    try await next.close()
+  }
+
   @Test("falls back to the metadata store when its ledger is lost, and never forward")
   func lostLedger() async throws {
-    let (log, positions) = try await filled(10)
+    let (log, positions) = try await filled(10) { $0.cursorSavesWithoutLedger = 0 }
     let cursor = try await log.openCursor("s", initial: .earliest)
     try await cursor.setMarkDelete(positions[2], attachment: nil)
     try await cursor.setMarkDelete(positions[6], attachment: nil)

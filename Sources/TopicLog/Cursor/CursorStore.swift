@@ -4,13 +4,16 @@ import Ledgers
 import MetadataStore
 import Telemetry
 
-/// Keeps one cursor's state: in a ledger of its own while the log is open, in the metadata store after a graceful close.
+/// Keeps one cursor's state: in a ledger of its own while the cursor is busy, and in the metadata store before that and after a
+/// graceful close.
 ///
 /// The metadata record names the ledger and holds the state as it was when the ledger was started, without bitmaps. Confined
 /// to the log's loop; one call at a time.
 final class CursorStore: @unchecked Sendable {
   /// Bytes of bitmaps and packed batches that the metadata store takes: etcd refuses values of 1.5 MiB.
   private static let maximumMetadataBytes = 512 << 10
+  /// A larger state starts a ledger at once.
+  private static let maximumDirectBytes: Int = 2048
 
   private let cursor: String
   private unowned let log: TopicLog
@@ -18,6 +21,8 @@ final class CursorStore: @unchecked Sendable {
   private let createdAtMs: Int64
   private var version: MetadataVersion?
   private var writer: SegmentWriter?
+  /// How many more saves may go to the metadata store before the cursor gets a ledger.
+  private var directSaves: Int
   private var openedAt = NIODeadline.now()
   /// The ledger that the record names.
   @Rare private var listedLedger: Int64?
@@ -29,8 +34,12 @@ final class CursorStore: @unchecked Sendable {
     self.log = log
     self.version = version
     self.createdAtMs = createdAtMs
+    directSaves = log.configuration.cursorSavesWithoutLedger
     listedLedger = ledger
   }
+
+  /// Has all later saves use a ledger.
+  func requireLedger() { directSaves = 0 }
 
   /// The ledger that holds the newest state, or -1.
   var ledgerID: Int64 { listedLedger ?? -1 }
@@ -40,10 +49,20 @@ final class CursorStore: @unchecked Sendable {
     try await putRecord(snapshot, ledger: nil)
   }
 
-  /// Saves the state: as one more record of the cursor ledger, or of a new one, or, without bookies, in the metadata store.
+  /// Saves the state in the cursor ledger. The first saves, and those without bookies, go to the metadata store.
   /// Returns whether all of it is saved: the metadata store does not take the largest bitmaps.
   func save(_ snapshot: CursorSnapshot) async throws -> Bool {
     let bytes = ByteBuffer(bytes: try snapshot.serializedBytes() as [UInt8])
+    if directSaves > 0, bytes.readableBytes <= Self.maximumDirectBytes {
+      directSaves -= 1
+      // No ledger fences a former owner here. The first check keeps it from writing, and the second one proves that the next
+      // owner will read this state.
+      try await requireOwnership()
+      try await putRecord(snapshot, ledger: nil)
+      try await requireOwnership()
+      return true
+    }
+    requireLedger()
     if let writer, lastEntry + 1 < log.configuration.cursorMaxEntriesPerLedger,
       NIODeadline.now() - openedAt < TimeAmount(log.configuration.cursorRolloverTime)
     {
@@ -52,7 +71,7 @@ final class CursorStore: @unchecked Sendable {
         return true
       } catch LedgerError.fenced {
         // Whoever fenced it owns the topic now, unless the record says otherwise.
-        guard try await log.record.confirmOwnership() else { throw TopicLogError.fenced(topic: log.name) }
+        try await requireOwnership()
       } catch {
         log.logger.warning(
           "cursor ledger failed; replacing it",
@@ -60,6 +79,10 @@ final class CursorStore: @unchecked Sendable {
       }
     }
     return try await startLedger(snapshot, bytes)
+  }
+
+  private func requireOwnership() async throws {
+    guard try await log.record.confirmOwnership() else { throw TopicLogError.fenced(topic: log.name) }
   }
 
   private func startLedger(_ snapshot: CursorSnapshot, _ bytes: ByteBuffer) async throws -> Bool {

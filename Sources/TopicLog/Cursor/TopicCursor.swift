@@ -223,6 +223,10 @@ public final class TopicCursor: @unchecked Sendable {
     }
   }
 
+  /// Has all later saves use a cursor ledger, which a new owner fences. It is for state that a former owner's delayed write
+  /// must not replace.
+  package func requireLedger() { store?.requireLedger() }
+
   /// Saves what changed; durable when it returns.
   public func flush() async throws {
     try await log.eventLoop.run {

@@ -36,6 +36,9 @@ public struct TopicLogConfiguration: Equatable, Sendable {
   public var cursorMaxEntriesPerLedger: Int64 = 50_000
   /// Age at which a cursor ledger is replaced (`managedLedgerCursorRolloverTimeInSeconds`).
   public var cursorRolloverTime: Duration = .seconds(14_400)
+  /// How often a cursor saves a small state in the metadata store before it creates a ledger. Creating and deleting a ledger
+  /// costs about as many metadata writes, and the cursors of a rarely used topic never get that far.
+  package var cursorSavesWithoutLedger: Int = 5
 
   /// Age at which an entry leaves the tail cache (`managedLedgerCacheEvictionTimeThresholdMillis`).
   public var cacheEvictionTime: Duration = .seconds(1)
