@@ -98,6 +98,7 @@ extension Subscription {
   /// - Returns: how many there were.
   @discardableResult
   package func skip(_ count: Int) async throws -> Int {
+    try await eventLoop.submit { try self.requireNextInLog() }.get()
     let (position, skipped) = try await unacknowledged(number: count)
     guard let position else { return 0 }
     try await advance(to: position, isEviction: false)

@@ -123,6 +123,20 @@ def test_a_subscription_keeps_its_place_in_the_view_of_a_trimmed_log(region, cli
         assert len(drain(reader)) == 5
 
 
+def test_a_reset_by_time_reaches_the_view_and_a_skip_does_not_drop_it(region, client, topic):
+    publish(client, topic, [("a", "1"), ("b", "2")])
+    compact(region.admin, topic)
+    trim(region.admin, topic)
+    client.subscribe(topic, "s").close()
+    publish(client, topic, [("c", "3")])
+    region.admin("PUT", f"{path(topic)}/unload")
+    region.admin("POST", f"{path(topic)}/subscription/s/resetcursor/1")
+    refusal = region.admin("POST", f"{path(topic)}/subscription/s/skip/1", ok=range(400, 500))
+    assert "compacted view" in refusal["reason"]
+    consumer = subscribe(client, topic)
+    assert [consumer.receive(20_000).data() for _ in range(3)] == [b"1", b"2", b"3"]
+
+
 @pytest.mark.parametrize("batch", [1, 3])
 def test_removed_messages_do_not_stay_in_a_backlog(region, client, topic, batch):
     publish(client, topic, [("a", "1"), ("b", "1"), ("a", "2"), ("c", "1"), ("a", "3"), ("c", "")], batch)

@@ -218,6 +218,21 @@ def test_a_damaged_object_is_named_and_never_skipped(broker, tmp_path):
         assert [reader.read_next(30_000).data() for _ in payloads] == payloads
 
 
+def test_a_fully_compacted_topic_is_read_without_the_store(broker, tmp_path):
+    topic = "public/default/compacted"
+    with contextlib.closing(broker.client()) as client:
+        client.create_producer(topic).send(b"1", partition_key="a")
+    cli(broker, "topics", "compact", topic)
+    cli(broker, "topics", "compaction-status", topic, "-w")
+    broker.admin("PUT", f"persistent/{topic}/unload")
+    broker.admin("POST", f"persistent/{topic}/offloadPolicies", directory_policy(tmp_path) | AT_ONCE)
+    wait_until_only_offloaded(broker, topic, count=1)
+    next(tmp_path.rglob("*.ledger")).unlink()
+    with contextlib.closing(broker.client()) as client:
+        reader = client.create_reader(topic, pulsar.MessageId.earliest, is_read_compacted=True)
+        assert reader.has_message_available() and reader.read_next(20_000).data() == b"1"
+
+
 def test_sigkill_during_and_after_an_upload_loses_nothing(store, tmp_path):
     topic, bucket = "public/default/killed", store.bucket()
     file = tmp_path / "credentials"

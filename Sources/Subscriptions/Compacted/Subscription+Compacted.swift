@@ -5,7 +5,7 @@ import TopicLog
 
 /// Exclusive and Failover subscriptions whose active consumer reads compacted.
 extension Subscription {
-  /// Call it before adding a consumer that asks for `readCompacted`. On the loop.
+  /// Call it before adding a consumer that asks for `readCompacted`, and before a seek by time. On the loop.
   package func useCompaction(_ compaction: TopicCompaction) {
     if compacted == nil { compacted = CompactedDelivery(compaction, cursor: cursor) }
   }
@@ -17,6 +17,15 @@ extension Subscription {
   }
 
   var activeCompacted: CompactedDelivery? { compacted?.isActive == true ? compacted : nil }
+
+  /// Refuses to skip entries of the log while older ones in the view are unread: they would all be skipped too.
+  func requireNextInLog() throws(SubscriptionError) {
+    guard CompactedStart.position(of: cursor) != nil, activeConsumer?.options.wantsCompacted ?? consumers.isEmpty
+    else { return }
+    throw .notAllowed(
+      "Cannot skip by count: subscription \(name) continues with messages that remain only in the compacted view. "
+        + "Reset its cursor or clear its backlog instead.")
+  }
 
   /// Reads again when the active consumer wants the other form of the topic.
   func followActiveConsumer(_ compacted: CompactedDelivery) {

@@ -88,12 +88,20 @@ extension Topic {
 
   /// The last message that a `readCompacted` consumer receives; entry -1 if there is none.
   package func lastCompactedMessageID() async throws -> MessageIDData {
+    // The view is asked first, because the log's last entry may be in tiered storage.
+    if let view: CompactedView = await perform({ $0.view(covering: $0.log.lastConfirmed) }) {
+      return lastMessageID(in: view)
+    }
     let inLog: MessageIDData = try await lastMessageID()
     let end: Position = Position(ledgerID: inLog.ledgerID, entryID: inLog.entryID)
-    let view: CompactedView? = await perform { topic in
-      topic.compaction.flatMap { $0.view.horizon >= end ? $0.view : nil }
-    }
-    guard let view else { return inLog }
+    return await perform { $0.view(covering: end) }.map(lastMessageID(in:)) ?? inLog
+  }
+
+  private func view(covering position: Position) -> CompactedView? {
+    compaction.flatMap { $0.view.horizon >= position ? $0.view : nil }
+  }
+
+  private func lastMessageID(in view: CompactedView) -> MessageIDData {
     var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(name.partition ?? -1))
     guard let last: CompactedView.LastMessage = view.lastMessage else { return id }
     (id.ledgerID, id.entryID) = (last.position.ledgerID, last.position.entryID)

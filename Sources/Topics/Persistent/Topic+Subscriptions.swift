@@ -259,6 +259,8 @@ extension Topic {
       guard let subscription = topic.subscriptions[name], !subscription.isClosed else {
         throw BrokerError.subscriptionNotFound(name, topic.name)
       }
+      // A reset must reach the view even if no `readCompacted` consumer has connected since the topic was loaded.
+      if subscription.isDurable, let compaction = topic.compaction { subscription.useCompaction(compaction) }
       return subscription
     }
   }
