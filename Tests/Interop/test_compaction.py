@@ -247,3 +247,21 @@ def test_each_region_compacts_by_itself_and_replication_loses_nothing(mesh, orde
         assert "__compaction" not in eu("GET", f"{path(orders)}/subscriptions")
         compact(eu, orders)
         assert read(far, orders) == pairs[-3:]
+
+
+def test_grouped_acknowledgements_of_the_view_are_replicated(mesh, orders):
+    def backlog():
+        return mesh.admin("eu", "GET", f"{path(orders)}/stats")["subscriptions"].get("s", {}).get("msgBacklog")
+
+    with contextlib.closing(mesh.client("us")) as near, contextlib.closing(mesh.client("eu")) as far:
+        options = {"initial_position": EARLIEST, "replicate_subscription_state_enabled": True}
+        near.subscribe(orders, "s", **options).close()
+        publish(near, orders, [(f"k{number // 2}", str(number)) for number in range(6)])
+        eventually(lambda: backlog() == 6, what="eu has the subscription and the messages")
+        compact(lambda *arguments: mesh.admin("us", *arguments), orders)
+        consumer = near.subscribe(orders, "s", is_read_compacted=True, **options)
+        for message in [consumer.receive(20_000) for _ in range(3)]:
+            consumer.acknowledge(message)
+        eventually(lambda: backlog() == 3, what="eu has the acknowledgements")
+        consumer = far.subscribe(orders, "s", **options)
+        assert [consumer.receive(20_000).data() for _ in range(3)] == [b"0", b"2", b"4"]

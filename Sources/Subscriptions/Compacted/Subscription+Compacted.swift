@@ -73,10 +73,9 @@ extension Subscription {
   /// Acknowledges the entries that compaction removed between those that the consumer has acknowledged.
   func settleCompacted() {
     guard let compacted: CompactedDelivery = activeCompacted else { return }
-    let before: Position = cursor.markDelete
-    compacted.settle(frontier: readAhead.frontier)
+    let passed: [PositionSpan] = compacted.settle(frontier: readAhead.frontier, isReplicated: replica != nil)
     // Other regions compact by themselves, and may still need these entries.
-    if cursor.markDelete > before { replica?.expired(after: before, through: cursor.markDelete) }
+    if !passed.isEmpty { replica?.passedCompacted(passed) }
     if isTerminated { checkEndOfTopic() }
   }
 

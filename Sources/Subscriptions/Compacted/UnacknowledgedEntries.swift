@@ -16,7 +16,9 @@ struct UnacknowledgedEntries {
 
   private let capacity: Int
   private var entries: Deque<Entry> = Deque()
-  /// Entries delivered while the list was full. Only a cumulative acknowledgement passes them.
+  /// The entries in the list that are done, but follow one that is not.
+  private var doneCount: Int = 0
+  /// Entries delivered while the list was full. Only a cumulative acknowledgement or the cursor passes them.
   private var untracked: ClosedRange<Position>?
 
   init(capacity: Int = 100_000) { self.capacity = capacity }
@@ -25,11 +27,20 @@ struct UnacknowledgedEntries {
   var first: Position? { entries.first?.position ?? untracked?.lowerBound }
 
   mutating func delivered(_ position: Position, remaining: [Int64]?) {
+    // Waiting for a tenth keeps the cost per entry constant.
+    if entries.count >= capacity, doneCount > capacity / 10 { removeDone() }
     if untracked == nil, entries.count < capacity {
       entries.append(Entry(position: position, remaining: remaining))
     } else {
       untracked = min(position, untracked?.lowerBound ?? position)...position
     }
+  }
+
+  private mutating func removeDone() {
+    for _ in 0..<entries.count {
+      if let entry: Entry = entries.popFirst(), !entry.isDone { entries.append(entry) }
+    }
+    doneCount = 0
   }
 
   /// - Parameter ackSet: the messages that remain unacknowledged; nil for none.
@@ -39,14 +50,18 @@ struct UnacknowledgedEntries {
       let middle: Int = (low + high) / 2
       if entries[middle].position < position { low = middle + 1 } else { high = middle }
     }
-    guard low < entries.count, entries[low].position == position else { return }
+    guard low < entries.count, entries[low].position == position, !entries[low].isDone else { return }
     let bits: [Int64] = ackSet ?? []
     entries[low].remaining = entries[low].remaining.map { zip($0, bits).map { $0 & $1 } } ?? bits
+    if entries[low].isDone { doneCount += 1 }
   }
 
   /// Forgets the leading entries that are acknowledged here or by the cursor.
   mutating func removeAcknowledged(orWhere isAcknowledged: (Position) -> Bool) {
-    while let entry: Entry = entries.first, entry.isDone || isAcknowledged(entry.position) { _ = entries.popFirst() }
+    while let entry: Entry = entries.first, entry.isDone || isAcknowledged(entry.position) {
+      if entry.isDone { doneCount -= 1 }
+      _ = entries.popFirst()
+    }
   }
 
   mutating func removeAll(before next: Position) {

@@ -68,6 +68,13 @@ struct ReplicaRecord: Hashable, Sendable {
     hasPassedUnacknowledged = true
   }
 
+  /// The cursor has passed entries that compaction removed. Beyond the limit, the last span grows instead, so the
+  /// acknowledgements in between are not reported.
+  mutating func passCompacted(_ span: PositionSpan) {
+    let isFull: Bool = expired.spans.count >= Self.maximumSpans
+    expire(after: isFull ? min(span.after, expired.last ?? span.after) : span.after, through: span.last)
+  }
+
   /// Moves `translated` over entries that expired; returns whether there were any.
   mutating func skipExpired() -> Bool {
     guard let span = expired.spans.first, span.after <= translated else { return false }

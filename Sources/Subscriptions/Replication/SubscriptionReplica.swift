@@ -70,6 +70,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     reporter.changed()
   }
 
+  func passedCompacted(_ spans: [PositionSpan]) {
+    for span in spans { record.passCompacted(span) }
+    save()
+    reporter.changed()
+  }
+
   /// The cursor was just reset. Both changes are saved in one record.
   func wasReset(nowMs: Int64) {
     let isEarliest = index.log.position(before: cursor.markDelete.advanced(by: 1)) == nil

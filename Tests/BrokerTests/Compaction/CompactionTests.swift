@@ -299,6 +299,19 @@ import Testing
     #expect(entries.first == nil)
   }
 
+  @Test func oneUnacknowledgedEntryDoesNotExhaustTheTrackingLimit() {
+    let positions: [Position] = (0..<100).map { Position(ledgerID: 1, entryID: 2 * $0) }
+    var entries: UnacknowledgedEntries = UnacknowledgedEntries(capacity: 10)
+    for position in positions {
+      entries.delivered(position, remaining: nil)
+      if position != positions[0] { entries.acknowledge(position, ackSet: nil) }
+    }
+    #expect(entries.first == positions[0])
+    entries.acknowledge(positions[0], ackSet: nil)
+    entries.removeAcknowledged { _ in false }
+    #expect(entries.first == nil)
+  }
+
   @Test func snappyDecodesOverlappingCopiesAndRefusesDamage() {
     let bytes: [UInt8] = [10, 0b100, 97, 98, 0b10001, 2]
     #expect(Snappy.decompress(ByteBuffer(bytes: bytes), uncompressedSize: 10) == ByteBuffer(string: "ababababab"))
