@@ -114,19 +114,23 @@ extension Subscription {
   /// - Returns: the number of entries that expired.
   @discardableResult
   package func expireMessages(storedBeforeMs cutoffMs: Int64) async throws -> Int64 {
-    // A binary search looks at the entries on both sides of the border: the last one it finds too old is the border.
-    let lastExpired = NIOLockedValueBox<Position?>(nil)
+    let whole: Int64 = try await expireLedgers(closedBeforeMs: cutoffMs)
+    let start: Position = await eventLoop.perform { self.cursor.markDelete }
     do {
-      _ = try await log.findPosition { entry in
-        guard EntryTime.storedMs(entry.payload) < cutoffMs else { return false }
-        lastExpired.withLockedValue { $0 = max($0 ?? entry.position, entry.position) }
-        return true
+      let border: Position? = try await log.lastPosition(after: start, storedBeforeMs: cutoffMs) {
+        EntryTime.storedMs($0.payload)
       }
+      return try await whole + expire { _ in border }
     } catch {
       throw Self.translated(error)
     }
-    let border = lastExpired.withLockedValue { $0 }
-    return try await expire { _ in border }
+  }
+
+  /// Acknowledges the ledgers that were closed before `cutoffMs`, without reading them.
+  /// - Returns: the number of entries that expired.
+  @discardableResult
+  package func expireLedgers(closedBeforeMs cutoffMs: Int64) async throws -> Int64 {
+    try await expire { $0.lastPosition(closedBeforeMs: cutoffMs) }
   }
 
   /// Acknowledges everything up to a position, with `isExcluded` what is before it.

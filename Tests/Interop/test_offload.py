@@ -233,6 +233,21 @@ def test_a_fully_compacted_topic_is_read_without_the_store(broker, tmp_path):
         assert reader.has_message_available() and reader.read_next(20_000).data() == b"1"
 
 
+def test_an_unloaded_topic_with_damaged_objects_expires_and_is_trimmed(broker, tmp_path):
+    namespace, topic = "namespaces/public/expiring", "public/expiring/t"
+    broker.admin("PUT", namespace, {"offload_policies": directory_policy(tmp_path) | AT_ONCE})
+    with contextlib.closing(broker.client()) as client:
+        client.subscribe(topic, "s").close()
+    publish(broker, topic)
+    wait_until_only_offloaded(broker, topic)
+    for file in tmp_path.rglob("*.ledger"):
+        file.write_bytes(b"damaged")
+    broker.admin("PUT", f"persistent/{topic}/unload")
+    broker.admin("POST", f"{namespace}/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0})
+    broker.admin("POST", f"{namespace}/messageTTL", 1)
+    eventually(lambda: not list(tmp_path.rglob("*.ledger")), what="the expired ledgers are deleted")
+
+
 def test_sigkill_during_and_after_an_upload_loses_nothing(store, tmp_path):
     topic, bucket = "public/default/killed", store.bucket()
     file = tmp_path / "credentials"

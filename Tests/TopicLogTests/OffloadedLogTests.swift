@@ -77,6 +77,34 @@ struct OffloadedLogTests {
     #expect(site.objects.isEmpty && site.garbage.isEmpty)
   }
 
+  @Test("finds expired ledgers and trims while the store hangs")
+  func expiryDuringOutage() async throws {
+    try await offloaded().close()
+    try await pause(for: .seconds(1))
+    let broker: OffloadingBroker = OffloadingBroker(site)
+    let objects: SimulatedObjectStore = site.stores[0].hooked { _, _ in try await pause(for: .minutes(10)) }
+    let archive: ObjectArchive = OffloadEngine(incarnation: 1, on: testLoops).archive(in: objects, store: "sim://a")
+    var configuration: TopicLogConfiguration = TopicLogConfiguration()
+    (configuration.retentionTime, configuration.retentionSize) = (nil, nil)
+    let log: TopicLog = try await TopicLog.open(
+      name: OffloadSite.topic, provider: broker, metadata: site.metadata, configuration: configuration,
+      cache: EntryCacheBudget(limit: 0), on: testLoops.next(), logger: quiet, archives: OneArchive(archive: archive))
+    func search(after start: Position, beforeMs: Int64) async throws -> Position? {
+      try await log.eventLoop.run(withinSeconds: 5) {
+        try await log.lastPosition(after: start, storedBeforeMs: beforeMs) { _ in 0 }
+      }
+    }
+    let end: Position = try await log.on { log.lastConfirmed }
+    #expect(try await log.on { log.lastPosition(closedBeforeMs: WallClock.nowMs()) } == end)
+    #expect(try await search(after: end, beforeMs: .max) == nil)
+    #expect(try await search(after: .earliest, beforeMs: 1) == nil)
+    await #expect(throws: StorageTimeout.self) { try await search(after: .earliest, beforeMs: .max) }
+    try await log.on { (log.configuration.retentionTime, log.configuration.retentionSize) = (.zero, 0) }
+    try await log.trim()
+    #expect(try await log.on { log.totalEntries } == 0)
+    try await log.close()
+  }
+
   @Test("sweeps a superseded copy after the grace period, and nothing of other regions or other programs")
   func sweep() async throws {
     try await offloaded().close()

@@ -67,6 +67,11 @@ public struct StoredLog: Sendable {
     chain.contains(position) ? chain.segment(position.ledgerID)?.createdAtMs : nil
   }
 
+  /// When the entry's ledger was closed; nil if it is open or does not exist.
+  package func closedAtMs(_ position: Position) -> Int64? {
+    chain.segment(position.ledgerID).flatMap { $0.closedAtMs > 0 ? $0.closedAtMs : nil }
+  }
+
   /// Whether there are ledgers that every cursor has passed, but for one that moves when the log is opened, and that
   /// retention gives up.
   public func isTrimmable(_ configuration: TopicLogConfiguration, ignoring ignored: String, nowMs: Int64) -> Bool {

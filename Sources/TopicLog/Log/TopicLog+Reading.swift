@@ -52,5 +52,40 @@ extension TopicLog {
     }
   }
 
+  /// The last entry of the leading ledgers that were closed before `cutoffMs`. On the loop.
+  package func lastPosition(closedBeforeMs cutoffMs: Int64) -> Position? {
+    chain.segments.prefix { $0.closedAtMs > 0 && $0.closedAtMs < cutoffMs }.last { $0.entries > 0 }?.lastPosition
+  }
+
+  /// The last entry after `start` that was stored before `cutoffMs`, by binary search; nil if there is none.
+  ///
+  /// It reads no offloaded ledger that was created since the cutoff, and does not hold back trimming.
+  package func lastPosition(
+    after start: Position, storedBeforeMs cutoffMs: Int64, storedMs: @Sendable (LogEntry) -> Int64
+  ) async throws -> Position? {
+    try await eventLoop.run {
+      try requireOpen()
+      // Indexes into a copy stay valid while the log is trimmed.
+      let searched: LedgerChain = chain
+      var (low, high): (Int64, Int64) = (
+        searched.totalEntries - searched.entryCount(after: start), searched.totalEntries
+      )
+      var found: Position?
+      while low < high {
+        let middle: Int64 = low + (high - low) / 2
+        guard let position = searched.position(atIndex: middle), let segment = searched.segment(position.ledgerID)
+        else { break }
+        let isNewer: Bool = segment.location.isOffloaded && segment.createdAtMs >= cutoffMs
+        if !isNewer, let entry: LogEntry = try await readEntry(position), storedMs(entry) < cutoffMs {
+          (found, low) = (position, middle + 1)
+        } else {
+          high = middle
+        }
+        try Task.checkCancellation()
+      }
+      return found
+    }
+  }
+
   func dropCaches() { reader.dropCaches() }
 }

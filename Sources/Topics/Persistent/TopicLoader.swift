@@ -99,8 +99,10 @@ package struct TopicLoader: Sendable {
 
   /// Reads one entry of a topic that is not loaded; nil if it does not exist.
   package func readStored(_ position: Position, of name: TopicName, on loop: any EventLoop) async throws -> LogEntry? {
-    try await TopicLog.readStored(
-      position, of: name.storagePath, metadata: metadata, ledgers: ledgers, archives: archives, on: loop)
+    try await loop.run(withinSeconds: Topic.maintenanceReadSeconds) { [metadata, ledgers, archives] in
+      try await TopicLog.readStored(
+        position, of: name.storagePath, metadata: metadata, ledgers: ledgers, archives: archives, on: loop)
+    }
   }
 
   package static func logConfiguration(_ policies: EffectivePolicies) -> TopicLogConfiguration {

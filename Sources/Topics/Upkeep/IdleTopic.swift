@@ -69,6 +69,8 @@ package struct IdleTopic: Sendable {
     guard let limitMs = policies.oldestBacklogMs, let next = subscriptions.compactMap(\.cursor.next).min(),
       let storedAfterMs = log.storedAfterMs(next), nowMs - storedAfterMs >= limitMs
     else { return .nothing }
+    // A whole ledger expires even if its entries cannot be read.
+    if let closedAtMs: Int64 = log.closedAtMs(next), nowMs - closedAtMs > limitMs { return .loading }
     guard let oldest, oldest.position == next else { return .age(of: next) }
     return nowMs - oldest.storedMs >= limitMs ? .loading : .nothing
   }

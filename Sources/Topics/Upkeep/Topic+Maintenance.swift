@@ -1,9 +1,13 @@
 import Compaction
 import EventLoops
+import Subscriptions
 import Telemetry
 import TopicLog
 
 extension Topic {
+  /// How long maintenance waits for entries. A store that hangs fails a read only after minutes.
+  static let maintenanceReadSeconds: Int64 = 5
+
   func startMaintenance() {
     eventLoop.assertInEventLoop()
     let nowMs = WallClock.nowMs()
@@ -170,16 +174,36 @@ extension Topic {
     maintenance.begin(.expiry)
     let all = durableSubscriptions
     Task(on: eventLoop) { [self] in
-      for subscription in all {
-        do {
-          try await subscription.expireMessages(storedBeforeMs: cutoffMs)
-        } catch {
-          logger.debug(
-            "failed to expire messages", metadata: ["subscription": "\(subscription.name)", "reason": "\(error)"])
-        }
-      }
+      await expireMessages(of: all, before: cutoffMs)
       await perform { $0.maintenance.end(.expiry) }
     }
+  }
+
+  /// Logs failures. All subscriptions search the same ledger, so after one has failed, the rest expire only whole ledgers.
+  func expireMessages(of subscriptions: [Subscription], before cutoffMs: Int64) async {
+    var isReadable: Bool = true
+    for subscription in subscriptions {
+      do {
+        if isReadable {
+          _ = try await eventLoop.run(withinSeconds: Self.maintenanceReadSeconds) {
+            try await subscription.expireMessages(storedBeforeMs: cutoffMs)
+          }
+        } else {
+          try await subscription.expireLedgers(closedBeforeMs: cutoffMs)
+        }
+      } catch SubscriptionError.fenced, SubscriptionError.closed {
+        // It is being reset, or is gone.
+      } catch {
+        isReadable = false
+        await reportFailure(to: "expire messages", error)
+      }
+    }
+  }
+
+  /// A failure is expected if the topic was closed meanwhile.
+  func reportFailure(to action: String, _ error: any Error) async {
+    let isOpen: Bool = await perform { $0.state == .open }
+    logger.log(level: isOpen ? .warning : .debug, "failed to \(action)", metadata: ["reason": "\(error)"])
   }
 }
 

@@ -30,26 +30,29 @@ extension Topic {
 
   /// Does at once what a topic does from time to time, for one that was loaded for nothing else.
   private func lookAfter(including slow: Set<IdleTopic.SlowWork>) async {
-    do {
-      let nowMs = WallClock.nowMs()
+    let nowMs: Int64 = WallClock.nowMs()
+    await step("delete expired subscriptions") {
       for expired in try await onLoop({ $0.expiredSubscriptions(nowMs: nowMs) }) {
         try await deleteSubscription(expired.name, force: false)
       }
-      let (policies, subscriptions) = try await onLoop { ($0.policies, $0.durableSubscriptions) }
-      if let limitMs = policies.oldestBacklogMs {
-        for subscription in subscriptions { try await subscription.expireMessages(storedBeforeMs: nowMs - limitMs) }
-      }
-      if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0 {
-        try await evictBacklog(keeping: quota.limitSize)
-      }
-      if slow.contains(.compaction) { await compactIfDue() }
+    }
+    let (policies, subscriptions) = await perform { ($0.policies, $0.durableSubscriptions) }
+    if let limitMs = policies.oldestBacklogMs { await expireMessages(of: subscriptions, before: nowMs - limitMs) }
+    if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage], quota.evicts, quota.limitSize >= 0 {
+      await step("evict backlog") { try await evictBacklog(keeping: quota.limitSize) }
+    }
+    if slow.contains(.compaction) { await compactIfDue() }
+    await step("trim the topic's old ledgers") {
       // What all have acknowledged is deleted once that is saved.
       try await saveSnapshot()
       for subscription in subscriptions { try await subscription.cursor.flush() }
       try await log.trim()
-      if slow.contains(.offload) { await log.offloadDue() }
-    } catch {
-      logger.debug("topic maintenance failed", metadata: ["reason": "\(error)"])
     }
+    if slow.contains(.offload) { await log.offloadDue() }
+  }
+
+  /// A step that fails does not prevent the next ones.
+  private func step(_ action: String, _ body: () async throws -> Void) async {
+    do { try await body() } catch { await reportFailure(to: action, error) }
   }
 }
