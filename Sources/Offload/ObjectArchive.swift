@@ -52,3 +52,7 @@ package struct ObjectArchive: LedgerArchive {
     LedgerObject(ledger: ledger, key: engine.keys.key(of: ledger), store: objects)
   }
 }
+
+extension ObjectStoreError: ArchiveFailure {
+  package var isOutage: Bool { kind == .unavailable }
+}

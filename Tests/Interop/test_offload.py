@@ -94,6 +94,7 @@ def test_offload_by_command_is_invisible_to_readers(broker, store):
     topic, bucket = "public/default/command", broker.settings["s3ManagedLedgerOffloadBucket"]
     payloads = publish(broker, topic)
     assert status(broker, topic)["status"] == "NOT_RUN"
+    assert "no offload has run" in cli(broker, "topics", "offload-status", topic, "-w", code=1)
     assert "Nothing to offload" in cli(broker, "topics", "offload", topic, "--size-threshold", "1M")
     assert "triggered" in cli(broker, "topics", "offload", topic, "--size-threshold", "0")
     assert "success" in cli(broker, "topics", "offload-status", topic, "-w")

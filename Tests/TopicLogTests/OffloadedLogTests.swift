@@ -81,14 +81,7 @@ struct OffloadedLogTests {
   func expiryDuringOutage() async throws {
     try await offloaded().close()
     try await pause(for: .seconds(1))
-    let broker: OffloadingBroker = OffloadingBroker(site)
-    let objects: SimulatedObjectStore = site.stores[0].hooked { _, _ in try await pause(for: .minutes(10)) }
-    let archive: ObjectArchive = OffloadEngine(incarnation: 1, on: testLoops).archive(in: objects, store: "sim://a")
-    var configuration: TopicLogConfiguration = TopicLogConfiguration()
-    (configuration.retentionTime, configuration.retentionSize) = (nil, nil)
-    let log: TopicLog = try await TopicLog.open(
-      name: OffloadSite.topic, provider: broker, metadata: site.metadata, configuration: configuration,
-      cache: EntryCacheBudget(limit: 0), on: testLoops.next(), logger: quiet, archives: OneArchive(archive: archive))
+    let log: TopicLog = try await open(archives { _, _ in try await pause(for: .minutes(10)) })
     func search(after start: Position, beforeMs: Int64) async throws -> Position? {
       try await log.eventLoop.run(withinSeconds: 5) {
         try await log.lastPosition(after: start, storedBeforeMs: beforeMs) { _ in 0 }
@@ -103,6 +96,36 @@ struct OffloadedLogTests {
     try await log.trim()
     #expect(try await log.on { log.totalEntries } == 0)
     try await log.close()
+  }
+
+  @Test("finishes a failed request, even under the next owner, unless the policy is removed", arguments: [false, true])
+  func failedRequest(isRemoved: Bool) async throws {
+    try await site.fill()
+    let first: TopicLog = try await open(archives { _, _ in throw ObjectStoreError(.denied, "injected") })
+    _ = try await first.on { try first.startOffload(before: .latest) }
+    await first.offloadDue()
+    try await first.close()
+    let second: TopicLog = try await open(OneArchive(archive: OffloadingBroker(site).archive(0), hasPolicy: !isRemoved))
+    await second.offloadDue()
+    #expect(site.objects.count == (isRemoved ? 0 : 2))
+    #expect(try await second.readAll() == site.messages)
+    try await second.close()
+    let stored: StoredLog? = try await StoredLog.read(name: OffloadSite.topic, metadata: site.metadata)
+    #expect(stored?.needsOffload(OffloadRules(), nowMs: WallClock.nowMs()) == false)
+  }
+
+  @Test("deletes the other copies after a refusal, but not during an outage", arguments: [false, true])
+  func undeletable(isOutage: Bool) async throws {
+    let failure: NIOLockedValueBox<ObjectStoreError?> = .init(.init(isOutage ? .unavailable : .denied, "injected"))
+    let garbage: OffloadGarbage = OffloadGarbage(
+      metadata: site.metadata,
+      archives: archives { _, _ in if let error = failure.withLockedValue({ $0.take() }) { throw error } })
+    for id: Int64 in 1...3 {
+      try await garbage.add(
+        .init(topic: OffloadSite.topic, ledgerID: id, entries: 1, size: 1, token: 1, store: "sim://a"))
+    }
+    await #expect(throws: ObjectStoreError.self) { try await garbage.collect() }
+    #expect(site.garbage.count == (isOutage ? 3 : 1))
   }
 
   @Test("sweeps a superseded copy after the grace period, and nothing of other regions or other programs")
@@ -149,10 +172,30 @@ struct OffloadedLogTests {
     #expect(site.objects == objects)
   }
 
+  private func archives(_ hook: @escaping @Sendable (SimulatedObjectStore.Request, Bool) async throws -> Void)
+    -> OneArchive
+  {
+    let engine: OffloadEngine = OffloadEngine(incarnation: 1, on: testLoops)
+    return OneArchive(archive: engine.archive(in: site.stores[0].hooked(hook), store: "sim://a"))
+  }
+
+  /// The log retains everything, and has no offload threshold.
+  private func open(_ archives: OneArchive) async throws -> TopicLog {
+    var configuration: TopicLogConfiguration = TopicLogConfiguration()
+    (configuration.retentionTime, configuration.retentionSize) = (nil, nil)
+    return try await TopicLog.open(
+      name: OffloadSite.topic, provider: site.ledgers, metadata: site.metadata, configuration: configuration,
+      cache: EntryCacheBudget(limit: 0), on: testLoops.next(), logger: quiet, archives: archives)
+  }
+
   private struct OneArchive: LedgerArchives {
     let archive: ObjectArchive
+    var hasPolicy: Bool = true
 
-    func destination(of topic: String) async throws -> any LedgerArchive { archive }
+    func destination(of topic: String) async throws -> any LedgerArchive {
+      guard hasPolicy else { throw NoOffloadDestination("no policy") }
+      return archive
+    }
     func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive { archive }
   }
 }

@@ -59,11 +59,13 @@ extension TieredStorage: LedgerArchives {
   func destination(of path: String) async throws -> any LedgerArchive {
     let topic: TopicName = try TopicName(storagePath: path)
     // The cache may lack a policy that was just set through another broker.
-    let target: OffloadPolicy.Target = try await OffloadPolicy(
+    let policy: OffloadPolicy = try await OffloadPolicy(
       topic: policies.topicPolicies(for: topic).effective, namespace: policies.policies(for: topic.namespace),
-      broker: defaults
-    ).target()
-    guard try await allows(target, in: topic.namespace) else { throw RegionError(Self.unapproved(target)) }
+      broker: defaults)
+    if let problem: String = try await problem(with: policy, in: topic.namespace) {
+      throw NoOffloadDestination(problem)
+    }
+    let target: OffloadPolicy.Target = try policy.target()
     let archive: ObjectArchive = try archive(at: target.place, key: target.key)
     try await registry.add(target, in: topic.namespace)
     return MeteredArchive(archive: archive, counts: counts)

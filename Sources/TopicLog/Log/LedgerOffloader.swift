@@ -12,7 +12,7 @@ final class LedgerOffloader: @unchecked Sendable {
   private unowned let log: TopicLog
   private var round: Task<Void, Never>?
   /// Ledgers with a lower id were requested by an operator.
-  private var requested: Int64 = -1
+  private(set) var requested: Int64 = -1
   private(set) var status: OffloadStatus = .notRun
   private(set) var history: OffloadHistory = OffloadHistory()
 
@@ -27,6 +27,7 @@ final class LedgerOffloader: @unchecked Sendable {
   /// Starts a round unless one is running, and returns it.
   @discardableResult
   func start() -> Task<Void, Never> {
+    if status == .notRun, next != nil { status = .running }
     let task: Task<Void, Never> = round ?? Task(on: log.eventLoop) { [log] in await log.offloader?.run() }
     round = task
     return task
@@ -49,8 +50,9 @@ final class LedgerOffloader: @unchecked Sendable {
       status = .failed("\(error)")
       history.failureMs = WallClock.nowMs()
       guard log.endReason == nil, !log.isClosing else { return }
+      let outlook: String = error is NoOffloadDestination ? "data stays on the bookies" : "retrying later"
       log.logger.warning(
-        "failed to offload ledgers; retrying later", metadata: ["topic": "\(log.name)", "error": "\(error)"])
+        "failed to offload ledgers; \(outlook)", metadata: ["topic": "\(log.name)", "error": "\(error)"])
     }
   }
 
@@ -63,7 +65,13 @@ final class LedgerOffloader: @unchecked Sendable {
       throw TopicLogError.metadata(topic: log.name, reason: "this broker has no tiered storage")
     }
     let id: Int64 = segment.ledgerID
-    let archive: any LedgerArchive = try await archives.destination(of: log.name)
+    let archive: any LedgerArchive
+    do {
+      archive = try await archives.destination(of: log.name)
+    } catch let error as NoOffloadDestination {
+      try await abandonUploads()
+      throw error
+    }
     try log.requireOpen()
     guard log.chain.segment(id) != nil else { return }
     var copy: LedgerLocation.Copy = .init(store: archive.store, token: Chance.number(in: 1 ... .max))
@@ -73,6 +81,7 @@ final class LedgerOffloader: @unchecked Sendable {
       log.record.condemn(abandoned)
     }
     log.chain.move(id, to: .uploading(copy))
+    recordRequest(in: archive.store)
     guard let ledger = log.chain.segment(id)?.archived(in: log.name) else { return }
     try await log.record.save()
     do {
@@ -87,6 +96,26 @@ final class LedgerOffloader: @unchecked Sendable {
     } else {
       log.chain.move(id, to: .both(copy, verifiedAtMs: WallClock.nowMs()))
       try await log.record.save()
+    }
+    try await log.record.releaseCondemnedCopies()
+  }
+
+  /// Marks all requested ledgers as uploading, so that the next owner finishes the request.
+  private func recordRequest(in store: String) {
+    for segment in log.chain.segments.prefix(while: { $0.ledgerID < requested })
+    where segment.location == .bookies && segment.closedAtMs > 0 && segment.entries > 0 {
+      log.chain.move(segment.ledgerID, to: .uploading(.init(store: store, token: Chance.number(in: 1 ... .max))))
+    }
+  }
+
+  /// Drops the request and the unverified copies. A later upload gets a new token, so their deletion cannot affect it.
+  private func abandonUploads() async throws {
+    try log.requireOpen()
+    requested = -1
+    for segment in log.chain.segments where !segment.location.isOffloaded {
+      guard let copy: ArchivedLedger = segment.archived(in: log.name) else { continue }
+      log.record.condemn(copy)
+      log.chain.move(segment.ledgerID, to: .bookies)
     }
     try await log.record.releaseCondemnedCopies()
   }
@@ -142,7 +171,8 @@ extension TopicLog {
   /// Starts whatever the rules make due, in the background.
   package func offloadSoon() {
     guard archives != nil, endReason == nil, !isClosing else { return }
-    let next: LedgerChain.Segment? = chain.nextToOffload(configuration.offload, requested: -1, nowMs: WallClock.nowMs())
+    let next: LedgerChain.Segment? = chain.nextToOffload(
+      configuration.offload, requested: offloader?.requested ?? -1, nowMs: WallClock.nowMs())
     if next != nil || !releasableLedgers.isEmpty { makeOffloader().start() }
   }
 

@@ -1,4 +1,5 @@
-/// Where the entries of a ledger are stored. A ledger only moves forward through these cases.
+/// Where the entries of a ledger are stored. A ledger only moves forward through these cases, unless its upload is
+/// abandoned.
 enum LedgerLocation: Hashable, Sendable {
   struct Copy: Hashable, Sendable {
     let store: String

@@ -36,9 +36,22 @@ package protocol LedgerArchive: Sendable {
   func delete(_ ledger: ArchivedLedger) async throws
 }
 
+/// An archive's error that may concern the whole store.
+package protocol ArchiveFailure: Error {
+  /// False if the store has refused only this object or these credentials.
+  var isOutage: Bool { get }
+}
+
+/// No complete and allowed offload policy applies to a topic.
+package struct NoOffloadDestination: Error, CustomStringConvertible {
+  package let description: String
+
+  package init(_ reason: String) { description = reason }
+}
+
 /// Finds the archives of a broker's topics. Errors are shown to operators.
 package protocol LedgerArchives: Sendable {
-  /// Where the log's ledgers are offloaded to now. Throws if no complete offload policy applies.
+  /// Where the log's ledgers are offloaded to now. Throws ``NoOffloadDestination`` if there is no such place.
   func destination(of topic: String) async throws -> any LedgerArchive
   /// The archive that holds a copy, even if the policy has changed or the topic is gone.
   func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive

@@ -8,6 +8,8 @@ package struct OffloadGarbage: Sendable {
   /// Followed by the time at which the deletion is due.
   private static let repeatPrefix: String = prefix + "at-"
   static let repeatAfterMs: Int64 = 15 * 60_000
+  /// For each namespace and store in one collection. Revoked credentials would otherwise cost a request for every copy.
+  private static let maximumRefusals: Int = 100
   private let metadata: any MetadataStore
   private let archives: (any LedgerArchives)?
 
@@ -54,19 +56,28 @@ package struct OffloadGarbage: Sendable {
     return false
   }
 
-  /// Tries to delete every copy, and throws the first failure. A store that fails is not asked again in the same call.
+  /// Tries to delete every copy, and throws the first failure. An unavailable store is not asked again in the same call.
   package func collect() async throws {
-    var failures: [(store: String, error: any Error)] = []
+    var firstFailure: (any Error)?
+    var unavailable: Set<String> = []
+    var refusals: [[Substring]: Int] = [:]
     var page: [String] = []
     repeat {
       page = try await metadata.keys(prefix: Self.prefix, after: page.last, limit: 1000)
       for key in page where isDue(key) {
         guard let stored = try await metadata.get(key) else { continue }
         let copy: ArchivedLedger = try ArchivedLedgerRecord(serializedBytes: stored.value).ledger
-        guard !failures.contains(where: { $0.store == copy.store }) else { continue }
-        do { try await delete(copy, at: key) } catch { failures.append((copy.store, error)) }
+        let scope: [Substring] = [copy.store[...]] + copy.topic.split(separator: "/").prefix(2)
+        guard !unavailable.contains(copy.store), refusals[scope, default: 0] < Self.maximumRefusals else { continue }
+        do {
+          try await delete(copy, at: key)
+        } catch {
+          firstFailure = firstFailure ?? error
+          refusals[scope, default: 0] += 1
+          if (error as? any ArchiveFailure)?.isOutage == true { unavailable.insert(copy.store) }
+        }
       }
     } while !page.isEmpty
-    if let failure = failures.first { throw failure.error }
+    if let firstFailure { throw firstFailure }
   }
 }

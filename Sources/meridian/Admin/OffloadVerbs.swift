@@ -51,6 +51,9 @@ enum OffloadVerbs {
       case "ERROR": throw CommandFailure("offload failed: \(answer["lastError"].text)")
       case "RUNNING": text = "Offload is currently running"
       case "SUCCESS": text = "Offload was a success"
+      case _ where waitComplete:
+        throw CommandFailure(
+          "no offload has run since the topic was loaded; check `topics stats-internal`, or run `topics offload` again")
       default: text = "Offload has not been run since the topic was loaded"
       }
       if !target.options.json { print(text) }
