@@ -39,6 +39,13 @@ package struct ObjectArchive: LedgerArchive {
     try await objects.delete(object.key)
   }
 
+  /// Throws unless the store accepts the credentials for a listing within a few seconds.
+  package func checkAccess() async throws {
+    _ = try await engine.group.next().run(withinSeconds: 5) {
+      try await objects.list(prefix: engine.keys.prefix, page: nil)
+    }
+  }
+
   /// Deletes this region's objects and unfinished uploads that their topics' records show to be obsolete. It lists all of
   /// the region's objects, so one broker calls it, and rarely.
   package func sweep(metadata: any MetadataStore) async throws -> SweepReport {

@@ -188,6 +188,28 @@ def test_an_incomplete_policy_is_reported_and_loses_nothing(broker, name, policy
     assert not any(ledger["offloaded"] for ledger in ledgers(broker, topic))
 
 
+@pytest.mark.skipif("MERIDIAN_WEED" in os.environ, reason="the second key comes from moto")
+def test_a_rotated_key_is_remembered_and_a_wrong_one_is_not(broker, store):
+    topic, policy, iam = "public/default/rotated", store.policy(store.bucket()) | AT_ONCE, store.service("iam")
+    path, secret = f"persistent/{topic}/offloadPolicies", "s3ManagedLedgerOffloadCredentialSecret"
+    old = iam.create_access_key(UserName="broker")["AccessKey"]
+    old_fields = {"s3ManagedLedgerOffloadCredentialId": old["AccessKeyId"], secret: old["SecretAccessKey"]}
+    broker.admin("POST", path, policy | old_fields)
+    payloads = publish(broker, topic)
+    wait_until_only_offloaded(broker, topic)
+    broker.admin("POST", path, policy)
+    iam.delete_access_key(UserName="broker", AccessKeyId=old["AccessKeyId"])
+
+    answer = requests.post(f"{broker.admin_url}/admin/v2/{path}", json=policy | {secret: "mistyped"}, timeout=30)
+    assert "Failed to verify" in answer.headers["Warning"]
+    payloads += publish(broker, topic)
+    eventually(lambda: status(broker, topic)["status"] == "ERROR")
+    # An incomplete policy, so that the failed upload does not move to the broker's bucket.
+    broker.admin("POST", path, {"managedLedgerOffloadDriver": "filesystem"})
+    broker.admin("PUT", f"persistent/{topic}/unload")
+    assert read(broker, topic, len(payloads)) == payloads
+
+
 def test_the_sweep_removes_an_abandoned_upload_and_keeps_foreign_objects(broker, store):
     topic, bucket = "public/default/sweep", store.bucket()
     broker.admin("POST", f"persistent/{topic}/offloadPolicies", store.settings(bucket) | AT_ONCE)

@@ -37,9 +37,17 @@ extension AdminServices {
     try await authority.approve(target, in: namespace)
   }
 
-  /// A warning if the offload settings that now apply ask for offloading, but cannot have that effect.
-  func offloadWarning(in namespace: NamespaceName, topic: TopicName? = nil) async throws -> String? {
+  /// Remembers the key of the offload settings that now apply. Returns a warning if they cannot take effect.
+  func offloadPolicyChanged(in namespace: NamespaceName, topic: TopicName? = nil) async throws -> String? {
     let policy: OffloadPolicy = try await offloadPolicy(in: namespace, topic: topic)
-    return try await sources.offload?.problem(with: policy, in: namespace).map { "Nothing is offloaded: \($0)" }
+    if let problem: String = try await sources.offload?.problem(with: policy, in: namespace) {
+      return "Nothing is offloaded: \(problem)"
+    }
+    do {
+      try await sources.offload?.rememberKey(of: policy.target(), in: namespace)
+      return nil
+    } catch {
+      return "Failed to verify the new credentials: \(error)"
+    }
   }
 }

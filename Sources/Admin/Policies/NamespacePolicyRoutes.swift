@@ -44,7 +44,9 @@ struct NamespacePolicyRoutes {
           $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
-        if endpoint.path.hasPrefix("offload") { warning = try await services.offloadWarning(in: request.namespace) }
+        if endpoint.path.hasPrefix("offload") {
+          warning = try await services.offloadPolicyChanged(in: request.namespace)
+        }
         return warning == nil ? services.stored(endpoint.facts) : .noContent(warning: warning)
       }
       routes.delete("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) {

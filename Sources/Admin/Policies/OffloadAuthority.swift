@@ -8,6 +8,8 @@ package protocol OffloadAuthority: Sendable {
   func allows(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws -> Bool
   /// Records that a superuser has chosen the target.
   func approve(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws
+  /// Replaces the remembered key of a place that the namespace has used. Throws if the store does not accept the new key.
+  func rememberKey(of target: OffloadPolicy.Target, in namespace: NamespaceName) async throws
   /// Why the policy offloads nothing; nil if it is complete and allowed. The store itself is not asked.
   func problem(with policy: OffloadPolicy, in namespace: NamespaceName) async throws -> String?
 }

@@ -118,7 +118,8 @@ struct TopicPolicyRoutes {
         $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
       }
       guard endpoint.path == "offloadPolicies" else { return services.stored(endpoint.facts) }
-      return .noContent(warning: try await services.offloadWarning(in: request.namespace, topic: request.topic(domain)))
+      return .noContent(
+        warning: try await services.offloadPolicyChanged(in: request.namespace, topic: request.topic(domain)))
     }
   }
 }

@@ -44,7 +44,7 @@ struct NamespaceRoutes {
       if let offload = body.offloadPolicies { try await services.authorize(offload: offload, request) }
       try await policies.createNamespace(try request.namespace, body)
       if body.offloadPolicies != nil, warning == nil {
-        warning = try await services.offloadWarning(in: request.namespace)
+        warning = try await services.offloadPolicyChanged(in: request.namespace)
       }
       return .noContent(warning: warning)
     }

@@ -9,7 +9,7 @@ struct OffloadPlaceRegistry: Sendable {
     let namespace: String
     /// An `OffloadPlace.identifier`.
     let place: String
-    /// The key that was last used; nil for the broker's credentials.
+    /// The key that the store last accepted, or else the first one; nil for the broker's credentials.
     var key: OffloadPolicy.Key?
     /// Whether a superuser has chosen the place.
     var isApproved: Bool = false
@@ -27,10 +27,12 @@ struct OffloadPlaceRegistry: Sendable {
   func all() async throws -> [Record] { try await metadata.list(prefix: Self.prefix).map { try Self.decode($0) } }
 
   /// Records a target that is allowed. One that needs a superuser counts as approved from now on.
-  func add(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws {
+  /// - Parameter isAccepted: whether the store has accepted the key. Only such a key replaces the recorded one.
+  func add(_ target: OffloadPolicy.Target, in namespace: NamespaceName, isAccepted: Bool = false) async throws {
     func changed(_ present: Record?) -> Record {
       Record(
-        namespace: "\(namespace)", place: target.place.identifier, key: target.key,
+        namespace: "\(namespace)", place: target.place.identifier,
+        key: isAccepted || present == nil ? target.key : present?.key,
         isApproved: target.needsSuperuser || present?.isApproved == true)
     }
     let present: Record? = try await record(of: target.place, in: namespace)

@@ -28,6 +28,7 @@ struct OffloadUpkeep: Sendable {
     let tasks: [Task<Void, Never>] = [
       reports,
       asLeader("delete offloaded ledgers", first: interval, every: interval, on: group) { try await collect() },
+      asLeader("check offload credentials", first: interval, every: interval, on: group) { try await rememberKeys() },
       // A broker that restarts often must sweep too.
       asLeader("sweep tiered storage", first: min(sweepInterval, .seconds(600)), every: sweepInterval, on: group) {
         try await sweep()
@@ -62,6 +63,27 @@ struct OffloadUpkeep: Sendable {
     }
     storage.counts.withLockedValue { $0.ineffectivePolicies = problems.count }
     return problems
+  }
+
+  /// Replaces remembered keys that no policy has any more. The admin API does so at once, but not for a policy that
+  /// inherits its key, comes from another region, or was set while the store was unavailable.
+  private func rememberKeys() async throws {
+    var targets: [String: Set<OffloadPolicy.Target>] = [:]
+    for (_, namespace, policy) in broker.policies.requestedOffloadPolicies(broker: storage.defaults) {
+      // An incomplete policy is reported elsewhere.
+      guard let target = try? policy.target() else { continue }
+      targets["\(namespace) \(target.place.identifier)", default: []].insert(target)
+    }
+    guard !targets.isEmpty else { return }
+    for record in try await storage.registry.all() {
+      let current: Set<OffloadPolicy.Target> = targets["\(record.namespace) \(record.place)"] ?? []
+      guard !current.contains(where: { $0.key == record.key }) else { continue }
+      for target in current {
+        await logger.attempt("verify the new offload credentials of \(record.namespace)") {
+          try await storage.rememberKey(of: target, in: NamespaceName(record.namespace))
+        }
+      }
+    }
   }
 
   /// Forgets the places of deleted namespaces, with their credentials, once nothing is left to delete there. Then it

@@ -68,6 +68,8 @@ extension TieredStorage: LedgerArchives {
     let target: OffloadPolicy.Target = try policy.target()
     let archive: ObjectArchive = try archive(at: target.place, key: target.key)
     try await registry.add(target, in: topic.namespace)
+    // The upload reports a key that does not work.
+    try? await rememberKey(of: target, in: topic.namespace)
     return MeteredArchive(archive: archive, counts: counts)
   }
 
@@ -96,6 +98,14 @@ extension TieredStorage: OffloadAuthority {
 
   func approve(_ target: OffloadPolicy.Target, in namespace: NamespaceName) async throws {
     try await registry.add(target, in: namespace)
+  }
+
+  func rememberKey(of target: OffloadPolicy.Target, in namespace: NamespaceName) async throws {
+    guard let record = try await registry.record(of: target.place, in: namespace), record.key != target.key,
+      try await allows(target, in: namespace)
+    else { return }
+    try await archive(at: target.place, key: target.key).checkAccess()
+    try await registry.add(target, in: namespace, isAccepted: true)
   }
 
   func problem(with policy: OffloadPolicy, in namespace: NamespaceName) async throws -> String? {
