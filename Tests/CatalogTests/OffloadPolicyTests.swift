@@ -44,5 +44,24 @@ struct OffloadPolicyTests {
     namespace.offloadThreshold = 7
     namespace.alignOffloadPolicy(changedAt: "offloadThreshold")
     #expect(try threshold() == 7)
+    namespace.offloadThreshold = -1
+    namespace.alignOffloadPolicy(changedAt: "offloadThreshold")
+    #expect(try threshold() == 100)
+  }
+
+  @Test(
+    "Secrets in addresses and free-form settings are hidden, and survive being written back",
+    arguments: [
+      ("s3ManagedLedgerOffloadServiceEndpoint", "http://user:hush@127.0.0.1"),
+      ("managedLedgerOffloadServiceEndpoint", "http://127.0.0.1/?sig=hush"),
+      ("managedLedgerOffloadBucket", "container?sig=hush"), ("AZURE_STORAGE_ACCESS_KEY", "hush"),
+      ("AZURE_STORAGE_KEY", "hush"), ("fs.azure.account.key.name", "hush"), ("other", "AccountName=a;AccountKey=hush"),
+    ])
+  func secrets(key: String, value: String) {
+    let plain: JSONValue = .string("http://127.0.0.1:9000")
+    let policy: JSONValue = .object([key: .string(value), "endpoint": plain])
+    #expect(policy.hidingSecrets == .object([key: .string("***"), "endpoint": plain]))
+    #expect(policy.hidingSecrets.keepingSecrets(of: policy) == policy)
+    do { _ = try target([key: value]) } catch { #expect(!"\(error)".contains("hush")) }
   }
 }

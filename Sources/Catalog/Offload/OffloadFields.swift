@@ -64,7 +64,9 @@ extension NamespacePolicies {
     default: return
     }
     guard case .object(var fields)? = self.offloadPolicies, fields[change.key] != nil else { return }
-    fields[change.key] = change.number.map(JSONValue.integer)
+    // In the policy, a threshold of -1 would mean "never" instead of "not set".
+    let isUnset: Bool = change.number == -1 && change.key != OffloadFields.deletionLagMs
+    fields[change.key] = isUnset ? nil : change.number.map(JSONValue.integer)
     self.offloadPolicies = .object(fields)
   }
 }

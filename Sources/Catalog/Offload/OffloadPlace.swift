@@ -11,10 +11,10 @@ package struct OffloadPlace: Hashable, Sendable, CustomStringConvertible {
   /// A bucket or container. Its name and region become part of a host name, so only a few characters are allowed.
   init(_ driver: OffloadDriver, bucket: String, region: String?, endpoint: String?) throws(InputError) {
     guard Self.isLabel(bucket, punctuation: "-._") else {
-      throw InputError("invalid bucket \(bucket.shown): expected letters, digits and -._")
+      throw InputError("invalid bucket \(bucket.shownUnlessSecret): expected letters, digits and -._")
     }
     if let region, !Self.isLabel(region, punctuation: "-_") {
-      throw InputError("invalid region \(region.shown): expected letters, digits and -_")
+      throw InputError("invalid region \(region.shownUnlessSecret): expected letters, digits and -_")
     }
     (self.driver, self.container, self.region) = (driver, bucket, region)
     self.endpoint = try endpoint.map(Self.checked(endpoint:))
@@ -24,7 +24,8 @@ package struct OffloadPlace: Hashable, Sendable, CustomStringConvertible {
   package init(fileSystemURI uri: String) throws(InputError) {
     let segments: [Substring] = uri.dropFirst("file://".count).split(separator: "/")
     guard uri.hasPrefix("file:///"), !segments.isEmpty, !segments.contains(".."), !uri.utf8.contains(0) else {
-      throw InputError("invalid fileSystemURI \(uri.shown): expected a directory such as file:///mnt/offload")
+      throw InputError(
+        "invalid fileSystemURI \(uri.shownUnlessSecret): expected a directory such as file:///mnt/offload")
     }
     (driver, container, region, endpoint) = (.filesystem, "/" + segments.joined(separator: "/"), nil, nil)
   }

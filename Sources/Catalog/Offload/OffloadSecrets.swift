@@ -1,4 +1,5 @@
 import Bytes
+import Inputs
 import JSONCoding
 
 /// Offload policies contain the credentials of an object store. The admin API accepts them but never returns them.
@@ -8,36 +9,51 @@ extension JSONValue {
 
   /// Drivers take free-form settings too, so secrets are recognized by the words in their keys.
   private static func isSecret(_ key: String) -> Bool {
-    let key = Array(key.lowercased().utf8)
-    let words = ["secret", "password", "token", "accountkey", "account.key", "privatekey", "private_key"]
-    return words.contains { word in key.indices.contains { key[$0...].starts(with: word.utf8) } }
-      || key.suffix(10).elementsEqual("credential".utf8) || key.suffix(11).elementsEqual("credentials".utf8)
+    let name: String = key.lowercased().filter(\.isLetter)
+    let words: [String] = [
+      "secret", "password", "passwd", "token", "accountkey", "privatekey", "connectionstring", "signature", "azuresas",
+    ]
+    // A key file is a path.
+    return !name.hasSuffix("keyfile") && words.contains { name.contains($0) }
+      || ["key", "sas", "credential", "credentials"].contains { name.hasSuffix($0) }
+  }
+
+  /// Whether a value is an address with a user or a query, or a connection string.
+  static func containsSecret(_ text: String) -> Bool {
+    let text: String = text.lowercased()
+    guard !text.hasPrefix("file:///") else { return false }
+    return text.contains("@") && text.contains(":") || ["?", "sig=", "accountkey="].contains { text.contains($0) }
   }
 
   /// The value with `***` in place of each secret.
   package var hidingSecrets: JSONValue {
     switch self {
+    case .string(let text): return Self.containsSecret(text) ? Self.hidden : self
     case .array(let items): return .array(items.map(\.hidingSecrets))
     case .object(var fields):
-      for (key, value) in fields {
-        // A key file is a path.
-        let isSecret = Self.isSecret(key) && !key.hasSuffix("KeyFile") && value != .null && value != .string("")
-        fields[key] = isSecret ? Self.hidden : value.hidingSecrets
-      }
+      for (key, value) in fields { fields[key] = value.shown(under: key) }
       return .object(fields)
     default: return self
     }
+  }
+
+  private func shown(under key: String) -> JSONValue {
+    Self.isSecret(key) && self != .null && self != .string("") ? Self.hidden : hidingSecrets
   }
 
   /// The value with each `***` replaced by the stored secret, so that a policy can be read, changed and written back.
   package func keepingSecrets(of stored: JSONValue?) -> JSONValue {
     guard case .object(var fields) = self, case .object(let known)? = stored else { return self }
     for (key, value) in fields {
-      fields[key] =
-        value == Self.hidden && Self.isSecret(key) ? known[key] ?? value : value.keepingSecrets(of: known[key])
+      fields[key] = value == known[key]?.shown(under: key) ? known[key] : value.keepingSecrets(of: known[key])
     }
     return .object(fields)
   }
+}
+
+extension String {
+  /// A policy's value as errors show it.
+  var shownUnlessSecret: String { (JSONValue.containsSecret(self) ? "***" : self).shown }
 }
 
 extension NamespacePolicies {
