@@ -1,14 +1,16 @@
 """Topic compaction with the real client and real processes."""
 
 import contextlib
+import os
 import subprocess
 
 import pulsar
 import pytest
 
-from meridian import BINARY, Region, eventually
+from meridian import BINARY, Region, eventually, quiet
 from processes import run
 
+EARLIER = os.environ.get("MERIDIAN_EARLIER")
 EARLIEST = pulsar.InitialPosition.Earliest
 
 
@@ -220,6 +222,36 @@ def test_a_killed_compaction_is_invisible_and_resumes(tmp_path, topic):
         region.start(f"--config={settings}")
         with contextlib.closing(region.client()) as client:
             assert read(client, topic) == pairs[-5000:]
+    finally:
+        region.stop()
+
+
+@pytest.mark.skipif(not EARLIER, reason="MERIDIAN_EARLIER is not set")
+def test_the_earlier_release_stores_a_threshold_and_then_refuses_the_compacted_topic(tmp_path, topic):
+    pairs = [(f"k{number % 3}", str(number)) for number in range(30)]
+    region = Region(tmp_path).start(binary=EARLIER)
+    try:
+        with contextlib.closing(region.client()) as client:
+            client.subscribe(topic, "keep").close()
+            publish(client, topic, pairs)
+        region.admin("POST", f"{path(topic)}/compactionThreshold", 100)
+        region.stop()
+
+        region.start()
+        eventually(lambda: region.admin("GET", f"{path(topic)}/internalStats")["compactedLedger"]["entries"] == 3)
+        region.stop()
+
+        region.start(binary=EARLIER)
+        for method, end in [("GET", "/internalStats"), ("POST", "/trim"), ("DELETE", "?force=true")]:
+            region.admin(method, path(topic) + end, ok=range(400, 600))
+        client = pulsar.Client(region.url, operation_timeout_seconds=1, logger=quiet())
+        with contextlib.closing(client), pytest.raises(pulsar.PulsarException):
+            client.create_producer(topic)
+        region.stop()
+
+        with contextlib.closing(region.start().client()) as client:
+            assert read(client, topic) == pairs[-3:]
+            assert read(client, topic, compacted=False) == pairs
     finally:
         region.stop()
 

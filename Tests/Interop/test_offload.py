@@ -145,6 +145,23 @@ def test_policies_override_by_field_and_data_outlives_them(broker, store, tmp_pa
     eventually(lambda: not store.objects(bucket) and not list(tmp_path.rglob("*.ledger")), what="retention applies")
 
 
+def test_the_google_cloud_storage_driver(broker, store):
+    topic, bucket = "public/default/gcs", store.bucket()
+    policy = {
+        "managedLedgerOffloadDriver": "google-cloud-storage",
+        "gcsManagedLedgerOffloadBucket": bucket,
+        "managedLedgerOffloadServiceEndpoint": store.url,
+    }
+    broker.admin("POST", f"persistent/{topic}/offloadPolicies", policy | AT_ONCE)
+    payloads = publish(broker, topic)
+    wait_until_only_offloaded(broker, topic)
+    assert len(store.objects(bucket)) == 3
+    broker.admin("PUT", f"persistent/{topic}/unload")
+    assert read(broker, topic, len(payloads)) == payloads
+    broker.admin("DELETE", f"persistent/{topic}?force=true")
+    eventually(lambda: not store.objects(bucket), what="the topic's objects are deleted")
+
+
 def test_a_rejected_signature_is_reported_and_the_right_key_recovers(broker, store):
     topic, bucket = "public/default/signature", store.bucket()
     policy = store.policy(bucket) | AT_ONCE
