@@ -24,6 +24,13 @@ import Transport
     }
   }
 
+  @Test(arguments: [
+    "key = a#b;c:=", "key: a#b;c:=", "export KEY=\"a#b;c:=\"", "key='a#b;c:=' # new", "key=a#b;c:=\t; new",
+  ])
+  func readsTheUsualFormsOfAValue(line: String) {
+    #expect(CredentialsFile.values(in: line, profile: "default") == ["key": "a#b;c:="])
+  }
+
   @Test func anEmptyEnvironmentSendsNoRequest() async throws {
     try await MockService.with([]) { mock in
       let store: any ObjectStore = try mock.s3 { $0.credentials = .environment }

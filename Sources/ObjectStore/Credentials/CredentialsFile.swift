@@ -11,11 +11,24 @@ enum CredentialsFile {
       if line.first == "[" {
         section = line.dropFirst().prefix { $0 != "]" }.trimmed
         if section.hasPrefix("profile ") { section = section.dropFirst(8).trimmed }
-      } else if section == profile, let equals = line.firstIndex(of: "=") {
-        values[line[..<equals].trimmed.lowercased()] = String(line[equals...].dropFirst().trimmed)
+      } else if section == profile, let sign = line.firstIndex(where: { $0 == "=" || $0 == ":" }) {
+        var name: Substring = line[..<sign].trimmed
+        if name.hasPrefix("export ") { name = name.dropFirst(7).trimmed }
+        values[name.lowercased()] = value(in: line[sign...].dropFirst().trimmed)
       }
     }
     return values
+  }
+
+  /// Removes enclosing quotes, and a comment that follows a space.
+  private static func value(in text: Substring) -> String {
+    if let quote = text.first, quote == "\"" || quote == "'", let end = text.dropFirst().firstIndex(of: quote) {
+      return String(text[..<end].dropFirst())
+    }
+    let comment: Substring.Index? = zip(text.indices, text.dropFirst()).first { index, next in
+      text[index].isWhitespace && (next == "#" || next == ";")
+    }?.0
+    return String(text[..<(comment ?? text.endIndex)].trimmed)
   }
 
   /// Reads a file off the event loops.
