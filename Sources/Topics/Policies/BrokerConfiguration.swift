@@ -124,7 +124,7 @@ public struct BrokerConfiguration: Sendable {
   /// How long a topic without clients stays loaded (`topicIdleUnloadSeconds`); zero for no limit.
   public var topicIdleUnloadTime: Duration = .seconds(300)
   /// The number of loaded topics above which idle ones are unloaded early (`maxLoadedTopics`); 0 for no limit.
-  public var maxLoadedTopics: Int = 20_000
+  public var maxLoadedTopics: Int = 5000
   /// How often acknowledged data is trimmed (`retentionCheckIntervalInSeconds`).
   public var retentionCheckInterval: Duration = .seconds(120)
   /// How often expired messages are dropped from subscriptions (`messageExpiryCheckIntervalInMinutes`).

@@ -66,6 +66,21 @@ import TopicLog
     }
   }
 
+  @Test func theLastTopicUsedStaysWhenTopicsWithClientsFillTheLimit() async throws {
+    let idle = try ["a", "b", "c"].map { try TopicName($0) }
+    let busy = try (0..<10).map { try TopicName("t\($0)") }
+    try await restarted({ $0.maxLoadedTopics = 10 }, { _ in }) { region in
+      var clients: [WireClient] = []
+      for name in busy {
+        clients.append(try await region.connect())
+        _ = try await clients.last?.producer(name.description)
+      }
+      for name in idle { try await region.broker.createSubscription("s", on: name, at: .earliest) }
+      await eventually { region.broker.loadedTopics == [idle[2]] + busy }
+      for client in clients { try await client.close() }
+    }
+  }
+
   @Test func aBacklogIsShownWithoutLoadingItsTopic() async throws {
     let name = try TopicName("t")
     try await restarted { region in
