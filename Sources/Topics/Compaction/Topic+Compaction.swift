@@ -29,9 +29,9 @@ extension Topic {
 
   /// Whether ``checkCompaction(nowMs:)`` may find something to do without a further change to the topic.
   var awaitsCompaction: Bool {
-    guard policies.applied.compactionThreshold > 0 else { return compaction?.isUnfinished ?? false }
+    guard sharedPolicies.value.compactionThreshold > 0 else { return compaction?.isUnfinished ?? false }
     return compaction?.isUnfinished == true
-      || compaction?.cursor?.backlogSize ?? .max > policies.applied.compactionThreshold
+      || compaction?.cursor?.backlogSize ?? .max > sharedPolicies.value.compactionThreshold
   }
 
   func checkCompaction(nowMs: Int64) {
@@ -39,7 +39,7 @@ extension Topic {
       MaintenanceSchedule.isDue(
         compaction?.lastCheckMs ?? 0, everyMs: configuration.compaction.monitorInterval.milliseconds, nowMs: nowMs)
     else { return }
-    useCompaction().check(threshold: policies.applied.compactionThreshold)
+    useCompaction().check(threshold: sharedPolicies.value.compactionThreshold)
   }
 
   /// Does the compaction that is due and waits for it, for a topic that was loaded only for maintenance.

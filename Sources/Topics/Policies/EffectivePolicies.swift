@@ -55,6 +55,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var bookieAffinity: BookieAffinity?
   /// When ledgers move to tiered storage.
   package let offload: OffloadRules
+  /// The uncompacted bytes that start topic compaction; 0 for never.
+  let compactionThreshold: Int64
   /// What goes to each other region; nil for no limit.
   public var replicatorDispatchRate: DispatchRate?
   /// Whether a topic without clients and backlog is deleted, and after how many seconds.
@@ -76,6 +78,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     plan = ReplicationPlan(namespace: namespace, topic: topic, limits: limits, local: local)
     self.limits = limits
     offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))
+    compactionThreshold = applied.compactionThreshold
     replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled
     let (defaults, delay) = (configuration.defaults, applied.delayedDeliveryPolicies)

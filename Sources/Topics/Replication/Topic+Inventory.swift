@@ -60,12 +60,13 @@ extension Topic {
   package var inventory: TopicInventory {
     eventLoop.assertInEventLoop()
     let watermarks = progress.judge.origins
-    let served = replicators.clusters.union(sharedPolicies.value.plan.remoteClusters)
     var inventory = TopicInventory(
       name: name,
       keepsMessages: sharedPolicies.value.retentionTimeMinutes != 0
         || subscriptions.values.contains(where: \.isDurable) || hasCompactionCursor,
-      unservedCursors: log.cursors.compactMap { Self.cluster(ofCursor: $0.key) }.filter { !served.contains($0) },
+      unservedCursors: log.cursors.values.compactMap { Self.cluster(ofCursor: $0.name) }.filter {
+        !sharedPolicies.value.plan.remoteClusters.contains($0) && !replicators.clusters.contains($0)
+      },
       origins: watermarks.persisted.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, position in
         .init(
           key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs,

@@ -67,8 +67,9 @@ extension Topic {
       due(maintenance.lastMs(.idleSubscriptions), everyMs: Self.idlenessCheckMs)
     }
     if !hasProducers, subscriptions.isEmpty || policies.deletesCaughtUp {
-      if policies.deletesCaughtUp || replicators.all.contains(where: { !$0.isResting }) {
-        return MaintenanceSchedule.tickMs
+      if policies.deletesCaughtUp { return MaintenanceSchedule.tickMs }
+      if replicators.all.contains(where: { !$0.isResting }) {
+        due(max(lastUseMs, traffic.lastPublishMs), everyMs: policies.inactiveMs)
       }
       if policies.givesUp(idleSinceMs: 0, nowMs: .max) {
         due(max(lastUseMs, maintenance.lastMs(.inactiveDeletion)), everyMs: policies.inactiveMs)
