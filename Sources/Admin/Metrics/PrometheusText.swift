@@ -1,3 +1,5 @@
+import Bytes
+
 /// The text format that Prometheus reads: a `# HELP` and a `# TYPE` line for each metric, then its samples.
 enum PrometheusText {
   static let contentType = "text/plain; version=0.0.4; charset=utf-8"
@@ -5,28 +7,28 @@ enum PrometheusText {
   /// Renders the samples; those of one metric stand together, in order of first appearance. Samples whose name or label name
   /// is not allowed are left out.
   static func render(_ samples: [MetricSample]) -> String {
-    var order: [String] = []
-    var byName: [String: [MetricSample]] = [:]
+    var families: [String] = []
+    var places: [String: Int] = [:]
+    // Dozens of samples in a row have the labels of one topic.
+    var last: (labels: [MetricSample.Label], text: String) = ([], " ")
     for sample in samples where isName(sample.name, colon: true) {
-      let family = sample.family ?? sample.name
-      if byName[family] == nil { order.append(family) }
-      byName[family, default: []].append(sample)
-    }
-    var text = ""
-    for name in order {
-      let samples = byName[name] ?? []
-      if let help = MetricGroup.help[name] { text += "# HELP \(name) \(help)\n" }
-      text += "# TYPE \(name) \(samples.first?.kind.rawValue ?? "gauge")\n"
-      for sample in samples {
-        text += sample.name
-        let labels = validLabels(sample.labels)
-        if !labels.isEmpty {
-          text += "{" + labels.map { "\($0.name)=\"\(escape($0.value))\"" }.joined(separator: ",") + "}"
-        }
-        text += " \(number(sample.value))\n"
+      let family: String = sample.family ?? sample.name
+      let place: Int = places[family] ?? families.count
+      if place == families.count {
+        places[family] = place
+        let help: String = MetricGroup.help[family].map { "# HELP \(family) \($0)\n" } ?? ""
+        families.append("\(help)# TYPE \(family) \(sample.kind.rawValue)\n")
       }
+      if !sample.labels.elementsEqual(last.labels, by: { $0.name == $1.name && Name($0.value) == Name($1.value) }) {
+        let pairs: [String] = validLabels(sample.labels).map { "\($0.name)=\"\(escape($0.value))\"" }
+        last = (sample.labels, pairs.isEmpty ? " " : "{\(pairs.joined(separator: ","))} ")
+      }
+      families[place] += sample.name
+      families[place] += last.text
+      families[place] += number(sample.value)
+      families[place] += "\n"
     }
-    return text
+    return families.joined()
   }
 
   /// Topic properties can become labels, and one repeated or reserved name makes Prometheus reject the whole scrape. Of two

@@ -217,7 +217,6 @@ struct TopicMetrics {
       var series = sample
       series.value = 0
       series.labels.removeAll { !["cluster", "namespace", "remote_cluster"].contains($0.name) }
-      guard !["_timestamp", "_average_", "_quota_"].contains(where: { sample.name.contains($0) }) else { continue }
       guard let place = places[series] else {
         places[series] = sums.count
         series.value = sample.value
@@ -228,6 +227,6 @@ struct TopicMetrics {
       let isMaximum = sample.name.hasSuffix("_seconds") && !sample.value.isNaN && !sums[place].value.isNaN
       sums[place].value = isMaximum ? max(sums[place].value, sample.value) : sums[place].value + sample.value
     }
-    return sums
+    return sums.filter { sum in !["_timestamp", "_average_", "_quota_"].contains { sum.name.contains($0) } }
   }
 }

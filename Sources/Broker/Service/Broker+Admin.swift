@@ -42,11 +42,17 @@ extension Broker {
 
   /// The statistics of every topic that is loaded, by name.
   public func loadedTopicStats(_ options: StatsOptions = StatsOptions()) async -> [TopicName: TopicStats] {
-    var all: [TopicName: TopicStats] = [:]
-    for topic in directory.all {
-      if let stats = try? await topic.stats(options) { all[topic.name] = stats }
+    // Concurrently: on a busy broker, each visit to a topic's loop waits for milliseconds.
+    await withTaskGroup(of: (TopicName, TopicStats?).self) { tasks in
+      var all: [TopicName: TopicStats] = [:]
+      for (index, topic) in directory.all.enumerated() {
+        if index >= 128, let (name, stats) = await tasks.next() { all[name] = stats }
+        // A topic that has closed meanwhile is left out.
+        tasks.addTask { (topic.name, try? await topic.stats(options)) }
+      }
+      for await (name, stats) in tasks { all[name] = stats }
+      return all
     }
-    return all
   }
 
   /// The storage of a topic. Throws `topicNotFound`.

@@ -7,6 +7,11 @@ import Testing
 
 @Suite("Prometheus text", .oneCore)
 struct PrometheusTextTests {
+  @Test func equivalentSpellingsOfALabelStayApart() {
+    let text = PrometheusText.render(["\u{e9}", "e\u{301}"].map { MetricSample("m", 1, labels: [.init("t", $0)]) })
+    #expect(Array(text.utf8) == Array("# TYPE m gauge\nm{t=\"\u{e9}\"} 1\nm{t=\"e\u{301}\"} 1\n".utf8))
+  }
+
   @Test("Types once, labels escaped, bad names left out")
   func rendering() {
     let text = PrometheusText.render([
