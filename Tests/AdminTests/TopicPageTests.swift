@@ -3,6 +3,8 @@ import JSONCoding
 import TestSupport
 import Testing
 
+@testable import Admin
+
 @Suite(.oneCore) struct TopicPageTests {
   private static let routes = ["/admin/v2/persistent/public/default", "/admin/v2/namespaces/public/default/topics"]
   private let prefix = "persistent://public/default/"
@@ -54,5 +56,11 @@ import Testing
       #expect(await admin.status("GET", "\(route)?limit=100000") == 200)
       #expect(await admin.status("GET", route.replacing("default", with: "missing") + "?limit=1") == 404)
     }
+  }
+
+  @Test(arguments: [0, 1, 5000, 15_001]) func aWholeListingIsOneArray(count: Int) async throws {
+    let names = try (0..<count).map { try TopicName($0 / 5000 == 1 ? "__\($0)" : "t\"\($0)") }
+    let response = try await AdminResponse.topics(names, includingSystemTopics: false)
+    #expect(try response.body == PolicyJSON.encode(names.filter { $0.localName.hasPrefix("t") }))
   }
 }

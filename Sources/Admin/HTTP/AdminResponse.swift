@@ -1,5 +1,6 @@
 import AdminAPI
 import Catalog
+import EventLoops
 
 /// What a handler answers.
 struct AdminResponse: Sendable {
@@ -16,6 +17,21 @@ struct AdminResponse: Sendable {
   /// 200 with JSON.
   static func json(_ value: some Encodable, status: Int = 200) throws -> AdminResponse {
     AdminResponse(status: status, contentType: "application/json", body: try PolicyJSON.encode(value))
+  }
+
+  /// 200 with a JSON array of names. It is encoded in pieces, because a million names would block the loop for seconds.
+  static func topics(_ names: [TopicName], includingSystemTopics: Bool) async throws -> AdminResponse {
+    var body: [UInt8] = [UInt8(ascii: "[")]
+    for start in stride(from: 0, to: names.count, by: 5000) {
+      if start > 0 { try await pause(for: .milliseconds(1)) }
+      let piece: [TopicName] = names[start...].prefix(5000).filter {
+        includingSystemTopics || !$0.localName.hasPrefix("__")
+      }
+      if body.count > 1, !piece.isEmpty { body.append(UInt8(ascii: ",")) }
+      body += try PolicyJSON.encode(piece.map(\.description)).dropFirst().dropLast()
+    }
+    body.append(UInt8(ascii: "]"))
+    return AdminResponse(status: 200, contentType: "application/json", body: body)
   }
 
   /// 200 with JSON, or 204 when there is no value: what Pulsar answers for a policy that is not set.

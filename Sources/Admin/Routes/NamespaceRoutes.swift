@@ -64,7 +64,7 @@ struct NamespaceRoutes {
         return try .json(await page.read(services).map(\.description))
       }
       let topics = try await Self.topics(in: try request.namespace, shown, services)
-      return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
+      return try await .topics(topics, includingSystemTopics: system)
     }
     routes.get("\(one)/bundles", needs: .lookUp) { request in
       try .json(

@@ -21,7 +21,7 @@ struct TopicRoutes {
       }
       let topics = try await NamespaceRoutes.topics(
         in: try request.namespace, domain == .persistent ? .persistent : .nonPersistent, services)
-      return try .json(topics.filter { system || !$0.localName.hasPrefix("__") }.map(\.description))
+      return try await .topics(topics, includingSystemTopics: system)
     }
     routes.get("\(namespace)/partitioned", needs: .lookUp) { request in
       let name = try request.namespace

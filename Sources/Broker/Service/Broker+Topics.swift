@@ -146,19 +146,16 @@ extension Broker {
   /// The topics of a namespace, partitions by themselves.
   public func listTopics(in namespace: NamespaceName, mode: TopicListMode = .all) async throws -> [TopicName] {
     let known = try await knownTopics(in: namespace, mode: mode)
-    return try await known.union(mode == .persistent ? [] : loadedElsewhere(in: namespace).filter { !$0.isPersistent })
-      .sorted()
+    var elsewhere: Set<TopicName> = []
+    if mode != .persistent { elsewhere = Set(try await loadedElsewhere(in: namespace).filter { !$0.isPersistent }) }
+    elsewhere.subtract(known.lazy.filter { !$0.isPersistent })
+    // The stored names are almost in order, which makes this fast.
+    return (known + elsewhere).sorted()
   }
 
-  func knownTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> Set<TopicName> {
+  func knownTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> [TopicName] {
     _ = try await namespacePolicies(namespace)
     var names: Set<TopicName> = []
-    if mode != .nonPersistent {
-      names.formUnion(
-        try await storedTopics(in: namespace).filter {
-          $0.partition == nil || !policies.isBeingDeleted($0)
-        })
-    }
     if mode != .persistent {
       names.formUnion(directory.all(in: namespace).map(\.name).filter { !$0.isPersistent })
 
@@ -167,8 +164,12 @@ extension Broker {
         names.formUnion((0..<count).map { whole.partition($0) })
       }
     }
-    return names
+    guard mode != .nonPersistent else { return Array(names) }
+    return try await storedTopics(in: namespace) { $0.partition == nil || !policies.isBeingDeleted($0) } + names
   }
+
+  /// etcd's cost for a page grows with the number of keys after it, so pages are large.
+  private static let topicPageSize: Int = 10_000
 
   /// The topics that have a record, page by page: a loop that went through 100,000 at once would stand still.
   func storedTopics(in namespace: NamespaceName, where isWanted: (TopicName) -> Bool = { _ in true }) async throws
@@ -176,9 +177,9 @@ extension Broker {
   {
     var (names, page): ([TopicName], [TopicName]) = ([], [])
     repeat {
-      page = try await storedTopics(in: namespace, after: page.last, limit: 1000)
+      page = try await storedTopics(in: namespace, after: page.last, limit: Self.topicPageSize)
       names += page.filter(isWanted)
-    } while page.count == 1000
+    } while page.count == Self.topicPageSize
     return names
   }
 
@@ -187,10 +188,10 @@ extension Broker {
     let prefix: String = "/topics/\(namespace)/persistent/"
     var (names, last): ([TopicName], String?) = ([], after.map { prefix + $0.encodedLocalName })
     while names.count < limit {
-      let wanted: Int = min(1000, limit - names.count)
+      let wanted: Int = min(Self.topicPageSize, limit - names.count)
       let keys: [String] = try await metadata.keys(prefix: prefix, after: last, limit: wanted)
       names += keys.compactMap { key in
-        TopicName.decodeLocalName(key.dropFirst(prefix.count)).flatMap {
+        TopicName.decodeLocalName(Substring(key.utf8.dropFirst(prefix.utf8.count))).flatMap {
           // A key that is not a valid name is not a topic.
           try? TopicName(domain: .persistent, namespace: namespace, localName: $0)
         }

@@ -86,7 +86,7 @@ public final class EtcdStore: MetadataStore {
 
   private func scan(_ prefix: String, _ after: String?, _ limit: Int, keysOnly: Bool) async throws -> [EtcdKeyValue] {
     var found: [EtcdKeyValue] = []
-    var page = 1000
+    var page = keysOnly ? 10_000 : 1000
     var (from, end) = keys.range(prefix: prefix, after: after)
     while found.count < limit, from.lexicographicallyPrecedes(end) {
       var request = EtcdRangeRequest()
