@@ -25,6 +25,17 @@ struct MassGuardTests {
     #expect(guarding.check([1, 2, 3, 4], of: 6, confirmed: 4) == .refuse)
   }
 
+  @Test("A listing spares the lookups of dense ledgers that exist, and of no others")
+  func listing() async throws {
+    try await BookieHarness.with { _ in
+    } _: { harness in
+      let metadata = harness.metadata
+      let ledgers = Array(Int64(7900)..<8100) + [12_000]
+      for id in ledgers + [79_500] where id != 7950 && id != 8000 { try await metadata.put("/ledgers/\(id)", [1]) }
+      #expect(try await GarbageCollector.unlisted(ledgers, in: metadata) == [7950, 8000, 12_000])
+    }
+  }
+
   @Test("A mass delete that was refused is made when its number is confirmed")
   func confirmedDeletion() async throws {
     try await BookieHarness.with {

@@ -52,7 +52,8 @@ actor GarbageCollector {
     let start = storage.environment.now()
     let local = storage.ledgerIDs
     let metadata = metadata
-    let missing = Set(try await filter(local) { try await metadata.get("/ledgers/\($0)") == nil })
+    let missing = Set(
+      try await filter(Self.unlisted(local, in: metadata)) { try await metadata.get("/ledgers/\($0)") == nil })
     // Who deletes a ledger says so before.
     let deleted = try await DeletedLedgers.among(missing, in: metadata)
     let spent = (storage.environment.now() - start).nanoseconds
@@ -83,6 +84,19 @@ actor GarbageCollector {
     }
     await tell(orphans, isMass: isMass)
     return gone.count
+  }
+
+  /// Leaves out the ledgers that a listing shows to exist, which saves a request for each. The others may exist too.
+  static func unlisted(_ ledgers: [Int64], in metadata: any MetadataStore) async throws -> [Int64] {
+    var rest: [Int64] = []
+    for (thousand, ids) in Dictionary(grouping: ledgers, by: { $0 / 1000 }).sorted(by: { $0.key < $1.key }) {
+      // Listing a thousand keys costs about as much as reading fifty.
+      let keys: [String] =
+        ids.count < 50 ? [] : try await metadata.keys(prefix: "/ledgers/\(thousand)", after: nil, limit: 2000)
+      let listed: Set<String> = Set(keys)
+      rest += ids.filter { !listed.contains("/ledgers/\($0)") }
+    }
+    return rest
   }
 
   /// Tells the cluster, and who reads the log, of ledgers that no metadata name, if they are others than before.
