@@ -30,7 +30,9 @@ struct SpreadPlacement: Sendable {
     // Taking one place after the other can paint itself into a corner; other draws seldom do.
     var best: [String]?
     var bestAdherence = PlacementAdherence.violated
-    for _ in 0..<(domains.isEmpty ? 1 : 8) {
+    // In a single domain, all draws are equally good.
+    let hasChoice: Bool = domains.first.map { Set(candidates.map($0)).count > 1 } ?? false
+    for _ in 0..<(hasChoice ? 8 : 1) {
       var places = [String?](repeating: nil, count: size)
       for slot in 0..<size {
         places[slot] = pick(
