@@ -35,7 +35,9 @@ import Testing
         stage.world.advanceTime(by: .milliseconds(100))
         waitedMs += 100
       }
-      #expect(waitedMs <= 9000, "\(owner.name)")
+      // The heartbeat timeout; a second each for its check, the link's retry and the lookup's; and eight round trips each for
+      // the control connection and the stream's.
+      #expect(waitedMs <= 5000 + 3 * 1000 + 16 * 120, "\(owner.name)")
       machine.process.isStopped = false
     }
     #expect(frozen.count == 2)
