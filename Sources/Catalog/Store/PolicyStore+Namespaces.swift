@@ -1,3 +1,5 @@
+import EventLoops
+
 extension PolicyStore {
   /// Bundles of a namespace whose creator names no number (`defaultNumberOfNamespaceBundles`).
   public static let defaultNumberOfNamespaceBundles = 4
@@ -150,6 +152,14 @@ extension PolicyStore {
 
   /// The namespaces of which a topic may go to another region, in order.
   package func replicatedNamespaces() -> [NamespaceName] {
+    let revision: UInt64 = revision
+    if let last = lastReplicated.withLockedValue({ $0 }), last.revision == revision { return last.names }
+    let names: [NamespaceName] = findReplicatedNamespaces()
+    lastReplicated.withLockedValue { $0 = (revision, names) }
+    return names
+  }
+
+  private func findReplicatedNamespaces() -> [NamespaceName] {
     let byTopics = Set(
       allTopicPolicies().lazy.filter { self.replicationPlan(of: $0.key)?.remoteClusters.isEmpty == false }.map(
         \.key.namespace))

@@ -41,6 +41,8 @@ public final class PolicyStore: Sendable {
   }
 
   private let state = NIOLockedValueBox(State())
+  /// The last result of ``replicatedNamespaces()``, which reads the policies of every topic.
+  let lastReplicated: NIOLockedValueBox<(revision: UInt64, names: [NamespaceName])?> = NIOLockedValueBox(nil)
 
   private init(metadata: any MetadataStore, localCluster: String, syncClock: StoredSyncClock, logger: Logger) {
     self.metadata = metadata
