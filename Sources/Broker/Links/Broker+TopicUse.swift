@@ -25,6 +25,7 @@ extension Broker {
       try await deletions.questions.withSlot {
         let waiting = try await requireUnneeded(topic.name, in: regions, isRelease: false, messenger)
         try await requireStillInactive(topic, regions)
+        for region in waiting { try await topic.allowDeletion(in: region) }
         _ = try await requireUnneeded(topic.name, in: waiting, isRelease: true, messenger)
       }
       try await requireStillInactive(topic, regions)

@@ -31,7 +31,7 @@ extension Replicator {
   private func fill(_ stream: ReplicatorStream) {
     guard stream.mode == .watermark else { return begin(stream) }
     guard state.lastStored != nil else { return opened(stream, at: nil) }
-    if state.remote.wasIdle, !isRemoteNew(stream) {
+    if state.remote.wasIdle, !state.remote.expectsCopy, !isRemoteNew(stream) {
       state.forgetStored()
       return opened(stream, at: nil)
     }

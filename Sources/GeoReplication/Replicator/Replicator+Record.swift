@@ -15,13 +15,14 @@ enum CursorProperty {
   static let incarnation = ReplicatorProperty.incarnation
   /// 0 until a Pulsar cluster is sent something. Older cursors do not have it.
   static let begun = "meridian.begun"
-  /// Present from when the replicator becomes idle until the next stream is open.
+  /// Present from when the replicator becomes idle until the next stream is open. It is 2 with ``RemoteRecord/expectsCopy``.
   static let rested: String = "meridian.rested"
 
   static func remoteRecord(from properties: [String: Int64], region: String) -> RemoteRecord {
     RemoteRecord(
       incarnation: properties[incarnation].map { UInt64(bitPattern: $0) }, hasBegun: properties[begun] != 0,
-      wasIdle: properties[rested] != nil, gaps: ReplicationGaps(properties: properties, region: region))
+      wasIdle: properties[rested] != nil, expectsCopy: properties[rested] == 2,
+      gaps: ReplicationGaps(properties: properties, region: region))
   }
 
   static func read(_ name: String, from properties: [String: Int64]) -> Position? {
@@ -85,7 +86,7 @@ extension Replicator {
     CursorProperty.write(state.dropped, as: CursorProperty.dropped, to: &properties)
     properties[CursorProperty.incarnation] = state.remote.incarnation.map { Int64(bitPattern: $0) }
     properties[CursorProperty.begun] = state.remote.hasBegun ? 1 : 0
-    if state.remote.wasIdle { properties[CursorProperty.rested] = 1 }
+    if state.remote.wasIdle { properties[CursorProperty.rested] = state.remote.expectsCopy ? 2 : 1 }
     state.remote.gaps.write(into: &properties, region: link.remote)
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
     if cursor.properties != properties { cursor.properties = properties }

@@ -6,15 +6,24 @@ import Topics
 extension Replicator {
   var isResting: Bool { state.stage.isIdle && link.status.isUp && !state.remote.isNew(link.remoteIncarnation) }
 
-  func rest() {
+  func rest() { rest(expectsCopy: false) }
+
+  private func rest(expectsCopy: Bool) {
     eventLoop.assertInEventLoop()
     let actions = state.rest(head: topic.log.lastConfirmed)
     guard !actions.isEmpty else { return }
+    state.expectCopy(expectsCopy)
     perform(actions)
     saveProperties()
   }
 
-  func settle() { if canSettle { rest() } }
+  func settle() { if canSettle { rest(expectsCopy: topic.needsCopies) } }
+
+  func allowDeletion() {
+    guard state.remote.expectsCopy else { return }
+    state.expectCopy(false)
+    saveProperties()
+  }
 
   var isSettled: Bool { state.stage.isIdle && canSettle }
 

@@ -379,6 +379,9 @@ public struct ReplicatorState: Sendable {
     return becomeIdle(IdleReportSchedule())
   }
 
+  /// Sets ``RemoteRecord/expectsCopy``.
+  public mutating func expectCopy(_ isExpected: Bool) { remote.expectsCopy = isExpected }
+
   /// The topic has clients or new entries, or the remote was rebuilt.
   public mutating func wake(now: NIODeadline) -> [Action] {
     if stage.isIdle { return leaveIdle(.replicate, now: now) }

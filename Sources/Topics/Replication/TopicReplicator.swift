@@ -51,6 +51,8 @@ public protocol TopicReplicator: AnyObject {
   var isResting: Bool { get }
   /// The topic is about to be unloaded: rests if that makes it ``isSettled``.
   func settle()
+  /// The region may delete its copy as inactive, so a missing copy is not a gap. The caller flushes the cursor.
+  func allowDeletion()
   /// Whether the region has everything, and nothing needs the replicator until the topic is used again.
   var isSettled: Bool { get }
   /// Ends it for good. Calls `completion` on the loop when nothing is in flight any more; the cursor stays.

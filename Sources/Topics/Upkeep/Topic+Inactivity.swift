@@ -103,6 +103,8 @@ extension TopicReplicator {
   public func wake() {}
   /// Does nothing.
   public func settle() {}
+  /// Does nothing.
+  public func allowDeletion() {}
   /// Always false, so the topic stays loaded.
   public var isSettled: Bool { false }
   /// Always false.

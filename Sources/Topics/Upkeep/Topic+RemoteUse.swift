@@ -51,7 +51,21 @@ extension Topic {
       return use
     }
     if isRelease { try await progressCursor.flush() }
+    if use.need == nil { try await allowDeletion(in: region) }
     return use
+  }
+
+  /// Whether this region would refuse to let another one delete its copy. On the topic's loop.
+  package var needsCopies: Bool { need(nowMs: WallClock.nowMs()) != nil }
+
+  /// Records durably that a region may delete its copy as inactive.
+  package func allowDeletion(in region: String) async throws {
+    let cursor: TopicCursor? = try await onLoop { topic in
+      try topic.requireOpen()
+      topic.replicators.running[region]?.allowDeletion()
+      return topic.log.cursors[Self.replicatorCursorName(region)]
+    }
+    try await cursor?.flush()
   }
 
   /// Whether a region that only sends to this one has deleted its copy, and has opened no stream since.
