@@ -16,6 +16,8 @@ struct ReportOutbox: Sendable {
   private(set) var needsResync: Bool = true
   /// Whether the region is to save its cursor before it confirms.
   private(set) var wantsSave: Bool = false
+  /// Whether the region was sent acknowledgements that it may have only in memory.
+  private(set) var hasUnsaved: Bool = false
   private var unsent: MessageSet = MessageSet()
   /// The blocks of the log in which individual acknowledgements have changed.
   private var blocks: Set<Position> = []
@@ -89,9 +91,11 @@ struct ReportOutbox: Sendable {
   mutating func finish(_ reply: SubscriptionReply, isComplete: Bool, now: NIODeadline) {
     let sent = inFlight
     (inFlight, problem) = ((MessageSet(), [], false), nil)
+    if !sent.spans.isEmpty || !sent.blocks.isEmpty { hasUnsaved = true }
     if case .applied = reply {
       failures = 0
       guard isComplete, !needsResync else { return }
+      if sent.saves { hasUnsaved = false }
       (staleSince, wasCurrent, wantsSave) = (changedAt, true, wantsSave && !sent.saves)
       return
     }

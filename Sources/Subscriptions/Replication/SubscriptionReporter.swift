@@ -77,6 +77,20 @@ package final class SubscriptionReporter: @unchecked Sendable {
 
   package func awaitsSave(in region: String) -> Bool { peers[region]?.outbox.wantsSave == true }
 
+  /// Asks the regions that have confirmed everything to save it, unless they have done so.
+  package func requestFinalSaves() {
+    for (region, peer) in peers where peer.outbox.hasUnsaved && dueAt(for: region) == nil {
+      requestSave(in: region)
+      wake()
+    }
+  }
+
+  /// Whether a region has saved every acknowledgement, and its copy would skip no message.
+  package func isSettled(_ subscription: Subscription, in region: String) -> Bool {
+    dueAt(for: region) == nil && peers[region]?.outbox.hasUnsaved != true
+      && stats(of: subscription, in: region)?.wouldSkip != true
+  }
+
   /// Hands consumers' changes to the outboxes. The next change calls `onChange` again.
   package func collect() {
     guard let time = changedAt.take() else { return }

@@ -61,7 +61,14 @@ struct QuorumActivation: Sendable {
 
 extension ReplicationQuorum {
   /// The strictest quorum that both this one and `other` guarantee.
-  func weakened(to other: ReplicationQuorum) -> ReplicationQuorum {
+  package func weakened(to other: ReplicationQuorum) -> ReplicationQuorum {
     ReplicationQuorum(regions: min(regions, other.regions), maxLagMs: max(maxLagMs, other.maxLagMs))
+  }
+
+  /// Why a topic with this many destinations refuses producers; nil if they are enough.
+  package func refusal(destinations: Int) -> String? {
+    guard destinations < regions - 1 else { return nil }
+    return "the replication quorum needs \(regions) regions, but the topic has \(destinations + 1): add a region, "
+      + "or lower or remove the quorum"
   }
 }

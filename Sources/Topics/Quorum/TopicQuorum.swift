@@ -153,10 +153,7 @@ final class TopicQuorum: @unchecked Sendable {
 
   /// Why the topic takes no messages from clients; nil if it does.
   var refusal: String? {
-    if gate.hasTooFewRegions {
-      return "the replication quorum needs \(gate.activation.wanted.regions) regions, but the topic has "
-        + "\(gate.copies.count + 1): add a region, or lower or remove the quorum"
-    }
+    if gate.hasTooFewRegions { return gate.activation.wanted.refusal(destinations: gate.copies.count) }
     guard gate.heldCount > 0, let limit = topic?.configuration.maxHeldReceiptsPerTopic, gate.heldCount >= limit else {
       return nil
     }

@@ -110,12 +110,13 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   // MARK: Work
 
-  /// Whether every region has confirmed all acknowledgements and deletions.
+  /// Whether every region has saved all acknowledgements and deletions, and there is no problem to report.
   var isQuiet: Bool {
     guard let topic, timer == nil, changed.isEmpty, maintained.isEmpty else { return false }
     let all = replicas
     return topic.reportRegions.allSatisfy { region in
-      tombstones.unconfirmed(by: region).isEmpty && all.allSatisfy { $0.replica.reporter.dueAt(for: region) == nil }
+      tombstones.unconfirmed(by: region).isEmpty
+        && all.allSatisfy { $0.replica.reporter.isSettled($0.subscription, in: region) }
     }
   }
 

@@ -28,7 +28,10 @@ extension Topic {
   /// published before the cursor exists might never be sent.
   package func startReplicators() async throws {
     await removeSettledCursors()
+    try await clearSettledMarks()
     if let failure = await policyApplier.startReplicators(of: self) { throw failure }
+    // Reports that were due before the replicators existed could not open a stream.
+    await perform { $0.replicatedSubscriptions?.schedule(in: .zero) }
     try await startQuorum()
   }
 

@@ -10,6 +10,7 @@ package struct IdleRules: Equatable, Sendable {
   private let regionRules: [Set<String>]
   private let offload: OffloadRules
   private let compactionThreshold: Int64?
+  private let quorum: ReplicationQuorum?
   private let limits: [Int64]
   private let quotas: [String: BacklogQuota]
 
@@ -19,11 +20,12 @@ package struct IdleRules: Equatable, Sendable {
     regionRules = [Set(namespace.residencyDeny), Set(namespace.allowedClusters)]
     offload = policies.offload
     compactionThreshold = policies.applied.compactionThreshold
+    quorum = policies.replicationQuorum
     limits = [
       Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
       Int64(policies.subscriptionExpirationMinutes), policies.deletesInactive ? policies.inactiveMs : -1,
-      policies.deletesCaughtUp ? 1 : 0, policies.needsLoadedReplica(isCaughtUp: false) ? 1 : 0,
-      policies.settledMark,
+      policies.deletesCaughtUp ? 1 : 0, policies.failoverEpoch, policies.applied[PolicyTable.shared.home]?.sinceMs ?? 0,
+      policies.settledMark(hasReplicatedSubscriptions: false),
     ]
     quotas = policies.backlogQuotas
   }

@@ -30,10 +30,17 @@ extension IdleTopic {
     guard !log.needsOpening,
       !policies.needsLoadedReplica(isCaughtUp: subscriptions.allSatisfy { $0.cursor.backlogEntries == 0 })
     else { return nil }
+    // Only a loaded topic brings a quorum into force.
+    if let wanted = policies.replicationQuorum, wanted.regions <= policies.plan.remoteClusters.count + 1,
+      quorum?.weakened(to: wanted) != wanted
+    {
+      return nil
+    }
+    let mark: Int64 = policies.settledMark(hasReplicatedSubscriptions: replicatedSubscriptions(policies) > 0)
     var replicas: [String: UInt64] = [:]
     for region in policies.plan.remoteClusters {
       guard let cursor = log.cursors[Topic.replicatorCursorName(region)], cursor.backlogEntries == 0,
-        cursor.properties[ReplicatorProperty.settled] == policies.settledMark,
+        cursor.properties[ReplicatorProperty.settled] == mark,
         let incarnation = cursor.properties[ReplicatorProperty.incarnation]
       else { return nil }
       replicas[region] = UInt64(bitPattern: incarnation)
@@ -43,11 +50,21 @@ extension IdleTopic {
 
   /// The number of durable subscriptions that are replicated.
   package func replicatedSubscriptions(_ policies: EffectivePolicies) -> Int {
-    subscriptions.count {
-      $0.cursor.properties[Subscription.replicatedProperty] == 1
-        || policies.applied.replicateSubscriptions && $0.cursor.properties[Subscription.turnedOffProperty] == nil
-    }
+    subscriptions.count { policies.replicates($0.cursor.properties) }
   }
+
+  /// The replication quorum that is in force; nil if there is none, or the topic must be recovered to know it.
+  package var quorum: ReplicationQuorum? { log.needsOpening ? nil : QuorumRecord(properties: progress)?.quorum }
+
+  /// Whether the topic must be loaded before the next failover epoch begins, to bring its sequence IDs up to date.
+  package func mustEnterEpoch(_ policies: EffectivePolicies) -> Bool {
+    guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home], home.epoch > 0 else {
+      return false
+    }
+    return log.needsOpening || !EpochEntry.isSaved(for: home, in: progress)
+  }
+
+  private var progress: [String: Int64] { log.cursors[Topic.progressCursorName]?.properties ?? [:] }
 
   /// Whether a region was removed from the policy after it had received everything.
   func hasObsoleteCursor(_ policies: EffectivePolicies) -> Bool {

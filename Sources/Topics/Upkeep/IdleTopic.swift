@@ -39,8 +39,11 @@ package struct IdleTopic: Sendable {
 
   /// The durable subscriptions.
   package var subscriptions: [(name: String, cursor: StoredLog.Cursor)] {
-    log.cursors.filter { $0.key != Topic.progressCursorName && !Topic.isReplicatorCursor($0.key) }
-      .filter { $0.key != CompactionCursor.name }.map { (name: $0.key, cursor: $0.value) }
+    log.cursors.filter { Self.isSubscription($0.key) }.map { (name: $0.key, cursor: $0.value) }
+  }
+
+  static func isSubscription(_ cursor: String) -> Bool {
+    cursor != Topic.progressCursorName && !Topic.isReplicatorCursor(cursor) && cursor != CompactionCursor.name
   }
 
   package func need(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Need {

@@ -39,7 +39,10 @@ extension Topic {
 
   /// Closes the streams to the regions that have every entry, and says whether the topic can be closed. On the topic's loop.
   package func prepareUnloading(nowMs: Int64) -> Readiness {
-    guard state == .open, !hasClients, !isWorking, !mustStayLoaded else { return .busy }
+    guard state == .open, !hasClients, !isWorking else { return .busy }
+    // An unloaded topic would not repeat the acknowledgements that another region loses in a crash.
+    for (_, replica) in replicatedSubscriptions?.replicas ?? [] { replica.reporter.requestFinalSaves() }
+    guard !mustStayLoaded else { return .busy }
     let sinceMs: Int64 = dormancy.sinceMs ?? nowMs
     dormancy.sinceMs = sinceMs
     for replicator in replicators.all { replicator.settle() }
@@ -69,10 +72,36 @@ extension Topic {
 
   /// Records in the cursors of the stopped replicators whether the topic may stay unloaded.
   func markReplicatorCursors(isSettled: Bool) {
+    let settled: Int64 = sharedPolicies.value.settledMark(hasReplicatedSubscriptions: hasReplicatedCursors)
     for region in sharedPolicies.value.plan.remoteClusters {
       guard let cursor = log.cursors[Self.replicatorCursorName(region)] else { continue }
-      let mark: Int64? = isSettled && replicators.factory != nil ? sharedPolicies.value.settledMark : nil
+      let mark: Int64? = isSettled && replicators.factory != nil ? settled : nil
       if cursor.properties[ReplicatorProperty.settled] != mark { cursor.properties[ReplicatorProperty.settled] = mark }
+    }
+  }
+
+  /// Durably removes the settled marks of a topic with replicated subscriptions, before it serves. After a crash, nothing else
+  /// would show that a subscription has changed. Other topics need no write: a new entry or a first replicated subscription
+  /// invalidates their marks.
+  func clearSettledMarks() async throws {
+    let cleared: [TopicCursor] = await perform { topic in
+      guard topic.hasReplicatedCursors else { return [] }
+      let marked: [TopicCursor] = topic.sharedPolicies.value.plan.remoteClusters.sorted()
+        .compactMap { topic.log.cursors[Self.replicatorCursorName($0)] }
+        .filter { $0.properties[ReplicatorProperty.settled] != nil }
+      topic.markReplicatorCursors(isSettled: false)
+      return marked
+    }
+    do {
+      for cursor in cleared { try await cursor.flush() }
+    } catch {
+      throw BrokerError.notReady("Failed to save a replication cursor of topic \(name): \(error)")
+    }
+  }
+
+  private var hasReplicatedCursors: Bool {
+    log.cursors.contains { name, cursor in
+      cursor.isDurable && IdleTopic.isSubscription(name) && sharedPolicies.value.replicates(cursor.properties)
     }
   }
 
@@ -91,15 +120,23 @@ extension Topic {
 }
 
 extension EffectivePolicies {
-  /// The value of ``ReplicatorProperty/settled``. It changes with the policies that give a settled replicator new work.
-  var settledMark: Int64 {
-    Int64(truncatingIfNeeded: applied[PolicyTable.shared.home]?.epoch ?? 0) &* 2
+  var failoverEpoch: Int64 { Int64(applied[PolicyTable.shared.home]?.epoch ?? 0) }
+
+  /// The value of ``ReplicatorProperty/settled``. It changes when a settled topic has new work. A failover counts only with
+  /// deduplication, where ``TopicFence`` must see every epoch to know whether the sequence IDs are still valid.
+  func settledMark(hasReplicatedSubscriptions: Bool) -> Int64 {
+    (isDeduplicationEnabled ? failoverEpoch : 0) &* 4 &+ (hasReplicatedSubscriptions ? 2 : 0)
       &+ (applied.replicateSubscriptions ? 1 : 0)
   }
 
-  /// Whether a replicated topic must be loaded: during a failover, and while the regions agree on deleting it together with its
-  /// subscriptions.
+  /// Whether the subscription with these cursor properties is replicated.
+  func replicates(_ properties: [String: Int64]) -> Bool {
+    properties[Subscription.replicatedProperty] == 1
+      || applied.replicateSubscriptions && properties[Subscription.turnedOffProperty] == nil
+  }
+
+  /// Whether a replicated topic must be loaded, so that the regions can agree on deleting it together with its subscriptions.
   func needsLoadedReplica(isCaughtUp: @autoclosure () -> Bool) -> Bool {
-    applied[PolicyTable.shared.home]?.transition != nil || deletesCaughtUp && isCaughtUp()
+    deletesCaughtUp && givesUp(idleSinceMs: 0, nowMs: .max) && isCaughtUp()
   }
 }

@@ -200,4 +200,21 @@ private func applied(_ record: ReplicaRecord, onlyForAP: Int64? = nil) -> [Int64
       #expect(isInside, "seed \(seed)")
     }
   }
+
+  @Test func confirmedAcknowledgementsAreUnsavedUntilASaveIsConfirmed() {
+    var outbox: ReportOutbox = ReportOutbox(now: .now())
+    func report() {
+      for block in outbox.begin(everything: { (MessageSet(), []) }) { outbox.take(block: block) }
+      outbox.finish(.applied(backlogEntries: 0, excluded: [:]), isComplete: true, now: .now())
+    }
+    report()
+    #expect(!outbox.hasUnsaved)
+    outbox.changed(blocks: [.earliest], at: .now())
+    report()
+    #expect(outbox.hasUnsaved && outbox.dueAt == nil)
+    outbox.requestSave(now: .now())
+    #expect(outbox.hasUnsaved)
+    report()
+    #expect(!outbox.hasUnsaved)
+  }
 }
