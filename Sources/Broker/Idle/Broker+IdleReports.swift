@@ -11,13 +11,8 @@ package struct IdleInventory: Sendable {
   package var unkept: Int = 0
   /// For each destination, the number of durable subscriptions with a copy there, and without one.
   package var subscriptions: [String: (copied: Int, uncopied: Int)] = [:]
-}
-
-/// The topics of a namespace that stay loaded for the report on a lost region.
-struct HeldTopics: Sendable {
-  var names: Set<TopicName> = []
-  /// No topic that was left unloaded has a newer entry.
-  var omittedThroughMs: Int64?
+  /// The states of the namespace's replication quorum, each with the number of its topics.
+  package var quorums: [(state: ReplicationQuorumStats, topics: Int)] = []
 }
 
 /// Reports on unloaded topics, without loading them.
@@ -59,8 +54,23 @@ extension Broker {
       all[name] = summary.stats
       all[name]?.summedTopics = totals.topics
       all[name]?.summedSubscriptions = totals.subscriptions
+      if totals.backlogEntries > 0, let sinceMs = await backlogSinceMs(in: namespace) {
+        all[name]?.oldestBacklogMessageAgeSeconds = max(0, WallClock.nowMs() - sinceMs) / 1000
+      }
     }
     return all
+  }
+
+  /// No unacknowledged entry of a namespace's unloaded topics is older than this.
+  private func backlogSinceMs(in namespace: NamespaceName) async -> Int64? {
+    var oldestMs: Int64?
+    for shard in 0..<IdleNamespace.shardCount {
+      idleTopics.scan(namespace, shard: shard) { _, times in
+        if let sinceMs = times?.backlogSinceMs, sinceMs != 0 { oldestMs = min(oldestMs ?? .max, sinceMs) }
+      }
+      await Task.yield()
+    }
+    return oldestMs
   }
 
   /// The topics of the smallest namespaces, and the sums of the others.
@@ -86,7 +96,10 @@ extension Broker {
     var replicas: UnloadedReplicas = UnloadedReplicas(unknown: index.hasSearched ? 0 : nil)
     for (namespace, profiles) in index.profiles {
       for (profile, topics) in profiles {
-        if profile.hasUnknownLag { replicas.unknown? += topics }
+        if profile.hasUnknownLag {
+          replicas.unknown? += topics
+          replicas.unknownNamespaces.insert(namespace)
+        }
         replicas.settled += profile.replicas.map {
           UnloadedReplicas.Group(namespace: namespace, region: $0.key, incarnation: $0.value, topics: topics)
         }
@@ -100,7 +113,8 @@ extension Broker {
     let (listings, profiles) = (idleTopics.listings, idleTopics.profiles)
     let value: Value = await measure()
     let known = (ownership?.holdings ?? [:]).filter { name, holding in
-      listings[name]?.holding == holding && profiles[name]?.contains(where: \.profile.hasUnknownLag) != true
+      listings[name]?.holding?.lastGain == holding.lastGain
+        && profiles[name]?.contains(where: \.profile.hasUnknownLag) != true
     }
     return (value, known.mapValues(\.ranges))
   }
@@ -108,10 +122,12 @@ extension Broker {
   // MARK: Health
 
   package func idleInventory() -> [NamespaceName: IdleInventory] {
-    idleTopics.profiles.filter { !$0.value.isEmpty }.mapValues { profiles in
-      profiles.reduce(into: IdleInventory()) { sum, part in
+    idleTopics.profiles.filter { !$0.value.isEmpty }.reduce(into: [:]) { all, namespace in
+      let quorum: ReplicationQuorum? = policies.cachedPolicies(for: namespace.key)?.replicationQuorum
+      all[namespace.key] = namespace.value.reduce(into: IdleInventory()) { sum, part in
         let (profile, topics) = part
         sum.topics += topics
+        if let quorum { sum.quorums.append((profile.state(of: quorum), topics)) }
         if !profile.keepsMessages { sum.unkept += topics }
         for region in profile.replicas.keys where profile.subscriptions > 0 {
           sum.subscriptions[region, default: (0, 0)].copied += profile.replicatedSubscriptions * topics
@@ -124,37 +140,14 @@ extension Broker {
 
   /// For each unloaded topic that has any, the regions with a replication cursor that no policy lists.
   package var idleUnservedCursors: [TopicName: [String]] { idleTopics.unservedCursors }
+}
 
-  /// Loads this broker's topics of a namespace, so that their watermarks are known, and keeps them loaded until
-  /// ``releaseTopics(except:)``. The namespaces share half of `maxLoadedTopics` equally, and each prefers the topics that
-  /// were written last.
-  package func holdTopics(in namespace: NamespaceName, among namespaces: Int) async throws {
-    let limit: Int = configuration.maxLoadedTopics > 0 ? max(1, configuration.maxLoadedTopics / 2 / namespaces) : .max
-    guard heldTopics.withLockedValue({ $0[namespace]?.names.count ?? 0 }) < limit else { return }
-    var topics: [(name: TopicName, lastMs: Int64)] = try await storedTopics(in: namespace) { name in
-      owns(name) && !policies.isBeingDeleted(name)
-    }.map { ($0, idleTopics[$0]?.summary?.lastClosedMs ?? WallClock.nowMs()) }
-    topics.sort { $0.lastMs > $1.lastMs }
-    let held: HeldTopics = HeldTopics(
-      names: Set(topics.prefix(limit).map(\.name)), omittedThroughMs: topics.dropFirst(limit).first?.lastMs)
-    heldTopics.withLockedValue { $0[namespace] = held }
-    do {
-      for (name, _) in topics.prefix(limit) {
-        try Task.checkCancellation()
-        _ = try await topic(name, createIfMissing: false)
-      }
-    } catch {
-      heldTopics.withLockedValue { $0[namespace] = nil }
-      throw error
-    }
-  }
-
-  package func releaseTopics(except namespaces: Set<NamespaceName>) {
-    heldTopics.withLockedValue { $0 = $0.filter { namespaces.contains($0.key) } }
-  }
-
-  /// A time after which none of the topics that ``holdTopics(in:among:)`` left out was written; nil if it left out none.
-  package func omittedThroughMs(in namespace: NamespaceName) -> Int64? {
-    heldTopics.withLockedValue { $0[namespace]?.omittedThroughMs }
+extension IdleProfile {
+  fileprivate func state(of wanted: ReplicationQuorum) -> ReplicationQuorumStats {
+    var state: ReplicationQuorumStats = ReplicationQuorumStats(regions: wanted.regions, maxLagMs: wanted.maxLagMs)
+    let refusal: String? = destinations.flatMap { wanted.refusal(destinations: $0.count) }
+    (state.isInForce, state.refusesProducers) = (quorum?.weakened(to: wanted) == wanted, refusal != nil)
+    state.reason = refusal ?? (state.isInForce ? nil : "the broker has not checked them yet")
+    return state
   }
 }

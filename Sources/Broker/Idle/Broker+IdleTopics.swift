@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import LinkWire
 import Ownership
 import Subscriptions
 import Telemetry
@@ -92,7 +93,14 @@ extension Broker {
     }
   }
 
-  /// Lists the namespaces whose ownership has changed since their last listing.
+  /// What this broker owns of a namespace; nil unless each of those topics is in the index or in the directory.
+  func currentListing(of namespace: NamespaceName) -> IdleTopics.Listing? {
+    let now: IdleTopics.Listing = IdleTopics.Listing(
+      holding: ownership?.holdings[namespace], restorations: metadata.restorations)
+    return idleTopics.listings[namespace]?.covers(now) == true ? now : nil
+  }
+
+  /// Lists the namespaces in which this broker may have gained topics since their last listing.
   private func listNewNamespaces() async throws {
     let (holdings, known) = (ownership?.holdings, idleTopics.listings)
     func listing(_ name: NamespaceName) -> IdleTopics.Listing {
@@ -100,7 +108,7 @@ extension Broker {
     }
     let all: [NamespaceName] = policies.namespaces()
     idleTopics.keep(Set(all))
-    let new: [NamespaceName] = all.filter { known[$0] != listing($0) }
+    let new: [NamespaceName] = all.filter { known[$0]?.covers(listing($0)) != true }
     let replicated: Set<NamespaceName> = new.isEmpty ? [] : Set(policies.replicatedNamespaces())
     for name in new where replicated.contains(name) { try await list(name, as: listing(name)) }
     idleTopics.searchEnded()
@@ -111,9 +119,13 @@ extension Broker {
     recheckIdleTopics(in: namespace)
     var after: TopicName?
     while ownership == nil || listing.holding != nil {
-      let page: [TopicName] = try await storedTopics(in: namespace, after: after, limit: 1000)
+      // The pages are large, because etcd's cost for each one grows with the number of keys after it.
+      let page: [TopicName] = try await storedTopics(in: namespace, after: after, limit: 10_000)
       guard let last = page.last else { break }
-      for name in page where !directory.isLoaded(name) { discover(name) }
+      for (index, name) in page.enumerated() {
+        if !directory.isLoaded(name) { discover(name) }
+        if index % 1000 == 999 { await Task.yield() }
+      }
       idleTopics.changes.signal()
       after = last
     }
@@ -129,22 +141,42 @@ extension Broker {
       var started: Int = 0
       while !Task.isCancelled {
         let seen: Int = idleTopics.changes.count
-        for (namespace, shard) in idleTopics.dueShards(job, nowMs: WallClock.nowMs()) {
+        var (queue, refreshAt, down): (IdleJobQueue, NIODeadline, Set<String>) = (IdleJobQueue(), .now(), [])
+        while true {
           let nowMs: Int64 = WallClock.nowMs()
-          for name in idleTopics.takeDue(job, in: namespace, shard: shard, nowMs: nowMs, retryMs: nowMs + Self.retryMs)
-          {
-            if started >= width { await tasks.next() }
-            // Loads slow down but never stop, because the loaded topics may be waiting for another link.
-            if job != .examine, isAboveTopicLimit { await pauseUnlessCancelled(for: .milliseconds(5)) }
-            guard !Task.isCancelled else { return }
-            started += 1
-            tasks.addTask { if self.claim(name, for: job) { await body(name) } }
+          if .now() >= refreshAt {
+            let due: [(namespace: NamespaceName, shard: UInt8)] = idleTopics.dueShards(job, nowMs: nowMs)
+            queue.add(due)
+            if job == .replicate, !due.isEmpty { down = unreachableDestinations }
+            refreshAt = .now() + .milliseconds(250)
           }
+          // A topic that can send nothing would stay loaded until a link returns.
+          let postponed: Set<String> = isAboveTopicLimit ? down : []
+          let next: TopicName? = queue.next {
+            idleTopics.takeDue(job, in: $0, shard: $1, nowMs: nowMs, retryMs: nowMs + Self.retryMs, down: postponed)
+          }
+          guard let name = next else { break }
+          if !postponed.isEmpty, idleTopics[name]?.profile.replicatesOnly(to: postponed) == true { continue }
+          if started >= width { await tasks.next() }
+          // Other loads slow down but never stop, because the loaded topics may be waiting for another link.
+          if job != .examine, isAboveTopicLimit { await pauseUnlessCancelled(for: .milliseconds(5)) }
+          guard !Task.isCancelled else { return }
+          started += 1
+          tasks.addTask { if self.claim(name, for: job) { await body(name) } }
         }
         await pauseUnlessCancelled(for: .milliseconds(20))
         await idleTopics.changes.wait(since: seen, until: .now() + .seconds(1))
       }
     }
+  }
+
+  /// The regions whose links are down, among those that unloaded topics wait to replicate to.
+  private var unreachableDestinations: Set<String> {
+    var regions: Set<String> = []
+    for (profile, _) in idleTopics.profiles.values.joined() where profile.job == .replicate {
+      regions.formUnion(profile.destinations ?? [])
+    }
+    return regions.filter { if case .unreachable? = messenger?.peer($0) { true } else { false } }
   }
 
   /// Whether the job is still to be done. Drops the record of a topic that is loaded or has moved.
@@ -186,10 +218,11 @@ extension Broker {
     var record: IdleTopics.Record = IdleTopics.Record(
       profile: IdleProfile(
         subscriptions: topic.subscriptions.count, replicatedSubscriptions: topic.replicatedSubscriptions(effective),
-        keepsMessages: inventory.keepsMessages),
+        keepsMessages: inventory.keepsMessages, destinations: effective.plan.remoteClusters, quorum: topic.quorum),
       summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors)
     if let replicas = replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
       record.profile.replicas = replicas
+      record.profile.isReadyForFailover = !topic.mustEnterEpoch(effective)
       if topic.need(effective, configuration, nowMs: nowMs) == .loading {
         let slow: Set<IdleTopic.SlowWork> = topic.slowWork(effective, nowMs: nowMs)
         record.profile.job = slow.contains(.offload) ? .offload : slow.isEmpty ? .visit : .compact

@@ -31,7 +31,7 @@ struct IdleNamespace: Sendable {
     var profile: Int32
   }
 
-  private static let shardCount: UInt = 64
+  static let shardCount: UInt = 64
 
   private var shards: [UInt8: [Name: Entry]] = [:]
   /// For each job and shard, a time before which no topic is due.
@@ -44,6 +44,23 @@ struct IdleNamespace: Sendable {
   var profiles: [(profile: IdleProfile, topics: Int)] { table.filter { $0.topics > 0 } }
 
   var names: [Name] { shards.values.flatMap(\.keys) }
+
+  /// Up to `limit` of the topics whose profiles meet a condition, and the number of all such topics.
+  func names(limit: Int, where isWanted: (IdleProfile) -> Bool) -> (names: [Name], total: Int) {
+    let counts: [Int] = table.map { isWanted($0.profile) ? $0.topics : 0 }
+    let total: Int = counts.reduce(0, +)
+    var names: [Name] = []
+    for shard in shards.keys.sorted() where names.count < min(limit, total) {
+      for (name, entry) in shards[shard] ?? [:] where counts[Int(entry.profile)] > 0 && names.count < limit {
+        names.append(name)
+      }
+    }
+    return (names, total)
+  }
+
+  func scan(shard: UInt8, _ visit: (Name, IdleSummary.Times?) -> Void) {
+    for (name, entry) in shards[shard] ?? [:] { visit(name, IdleSummary.times(packed: entry.summary)) }
+  }
 
   subscript(name: Name) -> (profile: IdleProfile, summary: IdleSummary?)? {
     shards[Self.shard(of: name)]?[name].map { (table[Int($0.profile)].profile, IdleSummary(packed: $0.summary)) }
@@ -100,13 +117,17 @@ struct IdleNamespace: Sendable {
   }
 
   /// Returns the due topics of a shard. They are due again at `retryMs`, unless they are replaced or removed by then.
-  mutating func takeDue(_ job: IdleProfile.Job, in shard: UInt8, nowMs: Int64, retryMs: Int64) -> [Name] {
+  /// - Parameter down: the topics that are replicated only to these regions are postponed, and not returned.
+  mutating func takeDue(_ job: IdleProfile.Job, in shard: UInt8, nowMs: Int64, retryMs: Int64, down: Set<String> = [])
+    -> [Name]
+  {
     guard var entries = shards.removeValue(forKey: shard) else { return [] }
     let jobs: [IdleProfile.Job] = table.map(\.profile.job)
+    let isPostponed: [Bool] = table.map { $0.profile.replicatesOnly(to: down) }
     var (due, first): ([Name], UInt32) = ([], .max)
     for index in entries.values.indices where jobs[Int(entries.values[index].profile)] == job {
       if Int64(entries.values[index].due) <= nowMs / 1000 {
-        due.append(entries.keys[index])
+        if !isPostponed[Int(entries.values[index].profile)] { due.append(entries.keys[index]) }
         entries.values[index].due = Self.seconds(retryMs)
       }
       first = min(first, entries.values[index].due)

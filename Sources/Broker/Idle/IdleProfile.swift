@@ -1,3 +1,5 @@
+import Catalog
+
 /// The facts that many unloaded topics have in common. Each profile is stored once, with the number of its topics, so that
 /// reports cost one step per profile.
 struct IdleProfile: Hashable, Sendable {
@@ -24,4 +26,15 @@ struct IdleProfile: Hashable, Sendable {
   var replicatedSubscriptions: Int = 0
   /// Whether retention or a durable subscription keeps messages.
   var keepsMessages: Bool = true
+  /// The regions that the topic is replicated to; nil until it has been examined.
+  var destinations: Set<String>?
+  /// The replication quorum that is in force.
+  var quorum: ReplicationQuorum?
+  /// Whether the topic is settled under the current policies, and has nothing to save before the next failover epoch.
+  var isReadyForFailover: Bool = false
+
+  /// Whether the topic is replicated only to these regions.
+  func replicatesOnly(to regions: Set<String>) -> Bool {
+    destinations.map { !$0.isEmpty && $0.isSubset(of: regions) } ?? false
+  }
 }

@@ -24,6 +24,8 @@ struct IdleSummary: Equatable, Sendable {
   /// When the entry at `backlogStart` was stored; 0 until it has been read.
   var oldestMs: Int64 = 0
   var subscriptions: [Subscription] = []
+  /// No unacknowledged entry is older than this; 0 without a backlog.
+  var backlogSinceMs: Int64 = 0
 
   var stats: TopicStats {
     var stats: TopicStats = TopicStats()
@@ -60,7 +62,8 @@ struct IdleSummary: Equatable, Sendable {
         bytes.append(UInt8(rest))
       }
     }
-    put(idleSinceMs, visitedMs, isKept ? 1 : 0, lastClosedMs, storageSize, offloadedSize, backlogSize, oldestMs)
+    put(lastClosedMs, backlogSinceMs)
+    put(idleSinceMs, visitedMs, isKept ? 1 : 0, storageSize, offloadedSize, backlogSize, oldestMs)
     if let backlogStart { put(1, backlogStart.ledgerID, backlogStart.entryID) } else { put(0) }
     for subscription in subscriptions {
       put(Int64(subscription.name.utf8.count))
@@ -77,6 +80,7 @@ extension IdleSummary {
     (lastClosedMs, storageSize, offloadedSize) = (topic.log.lastClosedMs, topic.log.totalSize, topic.log.offloadedSize)
     (backlogSize, backlogStart) = (topic.backlogSize, topic.backlogStart)
     if let oldest = topic.oldest, oldest.position == backlogStart { oldestMs = oldest.storedMs }
+    backlogSinceMs = max(oldestMs, backlogStart.flatMap(topic.log.storedAfterMs) ?? 0)
     subscriptions = topic.subscriptions.map {
       Subscription(
         name: $0.name, backlogEntries: $0.cursor.backlogEntries, backlogSize: $0.cursor.backlogSize,
@@ -88,16 +92,9 @@ extension IdleSummary {
   init?(packed bytes: [UInt8]) {
     guard !bytes.isEmpty else { return nil }
     var rest: ArraySlice<UInt8> = bytes[...]
-    func next() -> Int64 {
-      var (number, shift): (UInt64, UInt64) = (0, 0)
-      while let byte = rest.popFirst() {
-        number |= UInt64(byte & 0x7f) << shift
-        if byte < 0x80 { break }
-        shift += 7
-      }
-      return Int64(bitPattern: number)
-    }
-    (idleSinceMs, visitedMs, isKept, lastClosedMs) = (next(), next(), next() == 1, next())
+    func next() -> Int64 { Self.takeNumber(from: &rest) }
+    (lastClosedMs, backlogSinceMs) = (next(), next())
+    (idleSinceMs, visitedMs, isKept) = (next(), next(), next() == 1)
     (storageSize, offloadedSize, backlogSize, oldestMs) = (next(), next(), next(), next())
     if next() == 1 { backlogStart = Position(ledgerID: next(), entryID: next()) }
     while !rest.isEmpty {
@@ -107,5 +104,23 @@ extension IdleSummary {
       subscriptions.append(
         Subscription(name: name, backlogEntries: next(), backlogSize: next(), acknowledgedRanges: next()))
     }
+  }
+
+  typealias Times = (lastClosedMs: Int64, backlogSinceMs: Int64)
+
+  /// Reads only the start of ``packed``, for a scan of many topics; nil for an empty array.
+  static func times(packed bytes: [UInt8]) -> Times? {
+    var rest: ArraySlice<UInt8> = bytes[...]
+    return bytes.isEmpty ? nil : (takeNumber(from: &rest), takeNumber(from: &rest))
+  }
+
+  private static func takeNumber(from rest: inout ArraySlice<UInt8>) -> Int64 {
+    var (number, shift): (UInt64, UInt64) = (0, 0)
+    while let byte = rest.popFirst() {
+      number |= UInt64(byte & 0x7f) << shift
+      if byte < 0x80 { break }
+      shift += 7
+    }
+    return Int64(bitPattern: number)
   }
 }

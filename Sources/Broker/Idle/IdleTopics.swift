@@ -6,13 +6,18 @@ import Topics
 
 /// The index of the stored topics that this broker owns and has not loaded. Thread-safe.
 ///
-/// A namespace is listed once for each change of ownership. From then on, a topic enters the index when it is closed and leaves
+/// A namespace is listed whenever the broker gains a part of it. From then on, a topic enters the index when it is closed and leaves
 /// it when it is loaded or deleted.
 final class IdleTopics: Sendable {
   /// What a listing is valid for.
   struct Listing: Equatable, Sendable {
     let holding: BundleOwnership.Holding?
     let restorations: Int
+
+    /// Whether the broker has gained no topics between this listing and a later one.
+    func covers(_ later: Listing) -> Bool {
+      holding?.lastGain == later.holding?.lastGain && restorations == later.restorations
+    }
   }
 
   /// Everything that the index stores about one topic.
@@ -123,6 +128,20 @@ final class IdleTopics: Sendable {
     return names.lazy.compactMap { Self.topic($0, in: namespace) }
   }
 
+  /// Up to `limit` of the topics whose profiles meet a condition, and the number of all such topics.
+  func names(in namespace: NamespaceName, limit: Int, where isWanted: (IdleProfile) -> Bool)
+    -> (names: [TopicName], total: Int)
+  {
+    let found: (names: [Name], total: Int) =
+      state.withLockedValue { $0.namespaces[namespace]?.names(limit: limit, where: isWanted) } ?? ([], 0)
+    return (found.names.compactMap { Self.topic($0, in: namespace) }, found.total)
+  }
+
+  /// Calls `visit` for each topic of one shard, while the index is locked. The times are nil if they are unknown.
+  func scan(_ namespace: NamespaceName, shard: UInt, _ visit: (Name, IdleSummary.Times?) -> Void) {
+    state.withLockedValue { $0.namespaces[namespace]?.scan(shard: UInt8(shard), visit) }
+  }
+
   var totals: [NamespaceName: IdleNamespace.Totals] { state.withLockedValue { $0.namespaces.mapValues(\.totals) } }
 
   var profiles: [NamespaceName: [(profile: IdleProfile, topics: Int)]] {
@@ -162,6 +181,7 @@ final class IdleTopics: Sendable {
           guard profile.replicas.contains(where: { incarnations[$0.key] ?? $0.value != $0.value }) else { return nil }
           var owed: IdleProfile = profile
           (owed.job, owed.hasUnknownLag, owed.replicas) = (.replicate, true, [:])
+          owed.isReadyForFailover = false
           return owed
         }
       }
@@ -189,18 +209,22 @@ final class IdleTopics: Sendable {
   }
 
   /// The due topics of a shard. They are due again at `retryMs`, unless their records change by then.
-  func takeDue(_ job: IdleProfile.Job, in namespace: NamespaceName, shard: UInt8, nowMs: Int64, retryMs: Int64)
+  func takeDue(
+    _ job: IdleProfile.Job, in namespace: NamespaceName, shard: UInt8, nowMs: Int64, retryMs: Int64,
+    down: Set<String> = []
+  )
     -> [TopicName]
   {
     let names: [Name] = state.withLockedValue { state in
       let steadyMs: Int64 = state.steadyMs(at: nowMs)
-      return state.namespaces[namespace]?.takeDue(job, in: shard, nowMs: steadyMs, retryMs: steadyMs + retryMs - nowMs)
+      return state.namespaces[namespace]?.takeDue(
+        job, in: shard, nowMs: steadyMs, retryMs: steadyMs + retryMs - nowMs, down: down)
         ?? []
     }
     return names.sorted().compactMap { Self.topic($0, in: namespace) }
   }
 
-  private static func topic(_ name: Name, in namespace: NamespaceName) -> TopicName? {
+  static func topic(_ name: Name, in namespace: NamespaceName) -> TopicName? {
     // The index holds only valid names.
     try? TopicName(domain: .persistent, namespace: namespace, localName: name.text)
   }
@@ -210,7 +234,7 @@ extension IdleProfile {
   /// The profile after a change of policies, which now list `regions`.
   fileprivate func rechecked(regions: Set<String>) -> IdleProfile {
     var profile: IdleProfile = self
-    profile.job = .examine
+    (profile.job, profile.isReadyForFailover) = (.examine, false)
     if !regions.isSubset(of: replicas.keys) { (profile.hasUnknownLag, profile.replicas) = (true, [:]) }
     return profile
   }

@@ -42,7 +42,7 @@ extension Broker: TopicHost {
   /// If the topic turns out to be this broker's after all, the next listing finds it.
   private func forgetIdle(_ name: TopicName) {
     idleTopics.forget(name)
-    idleTopics.setListing(nil, of: name.namespace)
+    if ownership?.hasLost(name) != true { idleTopics.setListing(nil, of: name.namespace) }
   }
 
   package func traffic() async -> [(topic: TopicName, traffic: Traffic)] {

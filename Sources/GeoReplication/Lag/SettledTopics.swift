@@ -18,6 +18,11 @@ struct SettledTopics {
     }
   }
 
+  func contains(_ namespace: String) -> Bool { namespaces[namespace] != nil }
+
+  /// The namespace has other unloaded topics, whose backlog is unknown.
+  mutating func markUnknown(_ namespace: String) { namespaces[namespace, default: (0, false)].isKnown = false }
+
   /// Adds these topics to the lag of the loaded ones. The result is ordered by namespace.
   func adding(to loaded: [NamespaceLag], remote: String) -> [NamespaceLag] {
     var all: [String: NamespaceLag] = Dictionary(loaded.map { ($0.namespace, $0) }) { first, _ in first }

@@ -194,6 +194,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     // A topic's own policy may be the only one that lists a region.
     for remote in settled.keys.sorted() where policies.cachedCluster(remote) != nil { _ = link(to: remote) }
     let links = state.withLockedValue { $0.links }
+    let unknown: Set<NamespaceName> =
+      unloaded.unknown == nil ? Set(policies.replicatedNamespaces()) : unloaded.unknownNamespaces
     var reports: [LinkLag] = []
     var namespaces: [NamespaceLag] = []
     for (remote, link) in links.sorted(by: { $0.key < $1.key }) {
@@ -202,7 +204,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       if isTick { link.budget.observe(roundTrip: status.pathRoundTrip) }
       let samples = await Self.samples(of: link, isTick: isTick) + link.absentTopics(now: .now())
       let nowMs = WallClock.nowMs()
-      let rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
+      var rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
       let loading: Int? = unloaded.unknown.map { $0 + rest.outdated }
       var report = link.journal.withLockedValue { journal in
         LagAccount.link(to: remote, samples, status: status, loading: loading, journal: &journal, nowMs: nowMs)
@@ -211,7 +213,14 @@ public final class ReplicationService: TopicReplicatorFactory {
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
       report.topics += rest.current
       reports.append(report)
-      namespaces += rest.adding(to: LagAccount.namespaces(to: remote, samples), remote: remote)
+      let loaded: [NamespaceLag] = LagAccount.namespaces(to: remote, samples)
+      for name in unknown
+      where policies.replicationPlan(in: name)?.remoteClusters.contains(remote) == true
+        || rest.contains(name.description) || loaded.contains(where: { $0.namespace == name.description })
+      {
+        rest.markUnknown(name.description)
+      }
+      namespaces += rest.adding(to: loaded, remote: remote)
     }
     return (reports, namespaces, WallClock.nowMs())
   }

@@ -3,16 +3,17 @@ import Statistics
 /// The replication quorum of one namespace in one region, summed over its topics.
 package struct NamespaceQuorum: Codable, Sendable, Equatable {
   package let namespace: String
-  private(set) var topics: Int = 1
+  private(set) var topics: Int
   private(set) var holdingTopics: Int
   package private(set) var topicsNotInForce: Int
   /// The topic that the reason in `state` is about.
   private(set) var worstTopic: String
   package private(set) var state: ReplicationQuorumStats
 
-  package init(_ state: ReplicationQuorumStats, of topic: String, in namespace: String) {
+  package init(_ state: ReplicationQuorumStats, of topic: String, in namespace: String, topics: Int = 1) {
+    self.topics = topics
     (self.namespace, self.state, worstTopic) = (namespace, state, topic)
-    (holdingTopics, topicsNotInForce) = (state.isHoldingProducers ? 1 : 0, state.isInForce ? 0 : 1)
+    (holdingTopics, topicsNotInForce) = (state.isHoldingProducers ? topics : 0, state.isInForce ? 0 : topics)
   }
 
   /// One element for each namespace in `parts`, the worst first.

@@ -50,6 +50,11 @@ package struct OwnerTable: Equatable, Sendable {
 
   var spans: [(range: HashRange, holder: Holder)] { starts.indices.map { (range(at: $0), holders[$0]) } }
 
+  /// The sessions that serve a hash which they did not serve in an earlier table.
+  func gainers(since earlier: OwnerTable) -> Set<BrokerSession.ID> {
+    Set((starts + earlier.starts).filter { self[$0].next == nil && self[$0] != earlier[$0] }.map { self[$0].owner })
+  }
+
   /// The same owners, with a span for each bundle.
   func divided(_ bundles: BundleMap) -> OwnerTable {
     var table = self

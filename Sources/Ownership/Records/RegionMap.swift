@@ -16,6 +16,9 @@ package struct RegionMap: Sendable {
   package internal(set) var rules = PlacementRules()
   /// Of deleted keys too: answers overtake each other, and an older one must not bring a key back.
   private(set) var versions: [String: MetadataVersion] = [:]
+  /// The version of each table in which a session last gained a range. A session sees each of its own losses, because it
+  /// writes the handover itself.
+  private(set) var gains: [NamespaceName: [BrokerSession.ID: MetadataVersion]] = [:]
 
   /// By name.
   package var brokers: [BrokerSession] { sessions.values.sorted { $0.broker < $1.broker } }
@@ -61,7 +64,14 @@ package struct RegionMap: Sendable {
       sessions = sessions.filter { RegionKeys.sessions + $0.value.broker != key }
       if let session { sessions[session.id] = session }
     } else if key.hasPrefix(RegionKeys.owners) {
-      tables[try NamespaceName(String(key.dropFirst(RegionKeys.owners.count)))] = try record.map(OwnerTable.init)
+      let name: NamespaceName = try NamespaceName(String(key.dropFirst(RegionKeys.owners.count)))
+      let table: OwnerTable? = try record.map(OwnerTable.init)
+      let gainers: Set<BrokerSession.ID> = table?.gainers(since: tables[name] ?? OwnerTable()) ?? []
+      let earlier: [BrokerSession.ID: MetadataVersion] = gains[name] ?? [:]
+      gains[name] = table?.spans.map(\.holder.owner).reduce(into: [BrokerSession.ID: MetadataVersion]()) {
+        $0[$1] = gainers.contains($1) ? version : earlier[$1]
+      }
+      tables[name] = table
     }
     versions[key] = version
     return true

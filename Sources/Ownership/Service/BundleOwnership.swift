@@ -8,7 +8,8 @@ package final class BundleOwnership: Sendable {
   /// What a broker serves of one namespace. Two that are equal have had no move between them.
   package struct Holding: Equatable, Sendable {
     package let ranges: [HashRange]
-    let version: MetadataVersion?
+    /// Changes when the broker gains a range, and with its session.
+    package let lastGain: MetadataVersion?
   }
 
   /// What has happened since the start.
@@ -179,12 +180,17 @@ package final class BundleOwnership: Sendable {
 
   package func owns(_ topic: TopicName) -> Bool { watch.map.holder(of: topic).isServed(by: session) }
 
+  /// Whether a topic can return to this broker only with a new ``Holding/lastGain``.
+  package func hasLost(_ topic: TopicName) -> Bool {
+    session.map { !watch.map.holder(of: topic).isServed(by: $0) } ?? false
+  }
+
   package var holdings: [NamespaceName: Holding] {
     let (map, session) = (watch.map, session)
     return map.tables.reduce(into: [:]) { all, table in
       let ranges = table.value.spans.filter { $1.isServed(by: session) }.map(\.range)
       if !ranges.isEmpty {
-        all[table.key] = Holding(ranges: ranges, version: map.versions[RegionKeys.owners(of: table.key)])
+        all[table.key] = Holding(ranges: ranges, lastGain: session.flatMap { map.gains[table.key]?[$0] })
       }
     }
   }

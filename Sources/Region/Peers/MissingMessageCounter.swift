@@ -21,6 +21,8 @@ final class MissingMessageCounter: Sendable {
   struct Wanted: Sendable {
     /// Namespaces whose topics must be loaded.
     var namespaces: Set<NamespaceName> = []
+    /// The lost regions whose watermarks are needed.
+    var lost: Set<OriginKey> = []
     var counts: [Question: (topic: Topic, receivedByMs: Int64?)] = [:]
   }
 
@@ -47,6 +49,7 @@ final class MissingMessageCounter: Sendable {
   func want(_ wanted: Wanted) {
     broker.releaseTopics(except: wanted.namespaces)
     state.withLockedValue { state in
+      if !wanted.lost.isSubset(of: state.wanted.lost) { state.loadedAt = [:] }
       state.wanted = wanted
       state.answers = state.answers.filter { wanted.counts[$0.key] != nil }
       state.failedAt = state.failedAt.filter { wanted.counts[$0.key] != nil }
@@ -58,10 +61,12 @@ final class MissingMessageCounter: Sendable {
     let start = state.withLockedValue { $0 }
     func isDue(_ last: NIODeadline?) -> Bool { last.map { NIODeadline.now() - $0 > Self.retryInterval } ?? true }
     for namespace in start.wanted.namespaces where isDue(start.loadedAt[namespace]) {
+      var loadedAt: NIODeadline?
       await logger.attempt("load the topics of \(namespace)", level: .debug) {
-        try await broker.holdTopics(in: namespace, among: start.wanted.namespaces.count)
-        state.withLockedValue { $0.loadedAt[namespace] = .now() }
+        try await broker.holdTopics(in: namespace, among: start.wanted.namespaces.count, lost: start.wanted.lost)
+        loadedAt = .now()
       }
+      state.withLockedValue { $0.loadedAt[namespace] = $0.wanted.lost.isSubset(of: start.wanted.lost) ? loadedAt : nil }
     }
     for (question, source) in start.wanted.counts where start.answers[question] == nil {
       guard !Task.isCancelled else { return }

@@ -21,6 +21,9 @@ extension TopicSurvey.Result {
       if let quorum = topic.quorum { held.append(NamespaceQuorum(quorum, of: name, in: namespace.description)) }
     }
     for (namespace, sum) in idle {
+      held += sum.quorums.map {
+        NamespaceQuorum($0.state, of: "unloaded topics", in: namespace.description, topics: $0.topics)
+      }
       for (region, counts) in sum.subscriptions {
         let empty: SubscriptionLag = SubscriptionLag(namespace: namespace.description, to: region)
         groups[namespace, default: [:]][region, default: empty].add(

@@ -1,3 +1,4 @@
+import Access
 import Broker
 import Catalog
 import EventLoops
@@ -112,6 +113,7 @@ final class TopicSurvey: Sendable {
       // Only a loaded topic knows its watermarks.
       let namespaces = contact.completeThroughMs.keys.compactMap { try? NamespaceName($0) }
       wanted.namespaces.formUnion(namespaces)
+      wanted.lost.insert(OriginKey(region: origin.region, incarnation: origin.incarnation))
       holding.otherNamespaces = namespaces.filter { !counter.isLoaded($0) }.map(\.description).sorted()
       holding.isComplete = holding.otherNamespaces.isEmpty
       for namespace in namespaces {

@@ -16,6 +16,8 @@ package struct UnloadedReplicas: Sendable {
 
   /// The number of topics whose backlog is unknown; nil until the stored topics have been listed.
   package var unknown: Int?
+  /// The namespaces of those topics.
+  package var unknownNamespaces: Set<NamespaceName> = []
   package var settled: [Group]
 
   package init(unknown: Int?, settled: [Group] = []) { (self.unknown, self.settled) = (unknown, settled) }

@@ -28,6 +28,13 @@ extension IdleSummary {
 }
 
 @Suite(.oneCore) struct IdleSummaryTests {
+  @Test func theTimesCanBeReadAlone() {
+    let summary: IdleSummary = IdleSummary(lastClosedMs: 1 << 40, backlogSinceMs: 300)
+    let times: IdleSummary.Times? = IdleSummary.times(packed: summary.packed)
+    #expect(times?.lastClosedMs == 1 << 40 && times?.backlogSinceMs == 300)
+    #expect(IdleSummary(packed: summary.packed) == summary)
+  }
+
   @Test(arguments: UInt64(1)...4) func packingKeepsEveryField(seed: UInt64) throws {
     var random = SeededGenerator(seed: seed)
     for _ in 0..<250 {

@@ -3,7 +3,8 @@ extension MetricGroup {
     title: "Topics",
     note: """
       Reported by the broker that owns the topic. Topics that are not loaded report only their size, backlog, quotas \
-      and subscriptions. The namespace policy `allowedTopicPropertyKeysForMetrics` adds topic properties as \
+      and subscriptions. Above 10,000 unloaded topics, a broker sums those of its largest namespaces under the topic \
+      name `__unloaded__`. The namespace policy `allowedTopicPropertyKeysForMetrics` adds topic properties as \
       labels.
       """,
     labels: ["cluster", "namespace", "topic"],
