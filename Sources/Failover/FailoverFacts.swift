@@ -52,6 +52,7 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     }
   }
 
+  /// Of the unloaded topics that have nothing to move, each broker lists at most 1,000.
   package var topics: [Topic]
   /// Empty without authentication.
   package var clients: [Client]

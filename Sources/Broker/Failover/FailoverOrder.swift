@@ -3,6 +3,7 @@ import Bytes
 import Catalog
 import EventLoops
 import Failover
+import Ownership
 import TopicLog
 import Topics
 
@@ -18,6 +19,8 @@ package enum FailoverOrder: Codable, Sendable {
 struct FailoverPart: Codable, Sendable {
   /// The topics that the result covers, including those that failed.
   var covered: [TopicName] = []
+  /// The result also covers every topic in these ranges. Absent if the broker runs an earlier release.
+  var ranges: [HashRange]?
   var pending: [String] = []
   var topics: [FailoverFacts.Topic] = []
   var clients: [FailoverFacts.Client] = []
@@ -26,6 +29,7 @@ struct FailoverPart: Codable, Sendable {
 
   mutating func add(_ other: FailoverPart) {
     covered += other.covered
+    if let more = other.ranges { ranges = (ranges ?? []) + more }
     pending += other.pending
     topics += other.topics
     clients += other.clients
@@ -42,9 +46,10 @@ extension FailoverOrder {
     // From the store: another broker may have written it a moment ago.
     let home = try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
     await broker.policiesChanged(namespace)
-    // A topic that is being created has no record yet.
-    let names = Set(broker.directory.names(in: namespace)).union(try await broker.storedTopics(in: namespace))
-      .filter { $0.isPersistent && broker.owns($0) && !broker.policies.isBeingDeleted($0) }.sorted()
+    let (selected, rest): (Set<TopicName>, FailoverPart) = try await select(in: namespace, home, by: broker)
+    let names: [TopicName] = selected.filter {
+      $0.isPersistent && broker.owns($0) && !broker.policies.isBeingDeleted($0)
+    }.sorted()
     let deadline = NIODeadline.now() + .seconds(1)
     var all = await withTaskGroup(of: FailoverPart.self) { group in
       var all = FailoverPart(covered: names)
@@ -63,6 +68,7 @@ extension FailoverOrder {
       for await part in group { all.add(part) }
       return all
     }
+    all.add(rest)
     if case .facts = self {
       for session in broker.openSessions {
         all.clients += await session.eventLoop.perform { session.failoverClients(in: namespace) }

@@ -163,8 +163,15 @@ package struct RegionFailover: FailoverSite {
     }
     try broker.ownership?.requireSession()
     let covered = Set(all.covered)
-    for name in try await broker.storedTopics(in: namespace, where: { !covered.contains($0) })
-    where !broker.policies.isBeingDeleted(name) {
+    let ranges: [HashRange] = all.ranges ?? []
+    var uncovered: [TopicName] = []
+    if !HashRange.coverAll(ranges) {
+      uncovered = try await broker.storedTopics(in: namespace) { name in
+        let hash: UInt32 = name.bundleHash
+        return !covered.contains(name) && !ranges.contains { $0.contains(hash) }
+      }
+    }
+    for name in uncovered where !broker.policies.isBeingDeleted(name) {
       // The lookup assigns an owner.
       _ = try await broker.ownership?.remoteOwner(of: name)
       all.pending.append("\(name): no broker has answered for the topic")

@@ -24,7 +24,7 @@ struct FailoverChecks {
     findings.append(FailoverFinding(severity: severity, code: code, message: message, items: sorted, remedy: remedy))
   }
 
-  mutating func checkSubscriptions(_ facts: FailoverFacts, in source: String) {
+  mutating func checkSubscriptions(_ facts: FailoverFacts, in source: String, isForced: Bool = false) {
     func list(_ condition: (FailoverFacts.Subscription) -> Bool) -> [String] {
       facts.topics.filter(\.isReplicated).flatMap { topic -> [String] in
         topic.subscriptions.filter(condition).map { one -> String in
@@ -33,7 +33,7 @@ struct FailoverChecks {
       }
     }
     add(
-      .problem, .incomplete, "\(source) failed to inspect all topics", items: facts.problems,
+      isForced ? .warning : .problem, .incomplete, "\(source) failed to inspect all topics", items: facts.problems,
       remedy: "Check the region: meridian doctor --context \(source)")
     add(
       .problem, .unreplicatedTopic, "\(source) does not replicate these topics to \(target)",

@@ -56,7 +56,7 @@ package struct FailoverPlan: Encodable, Sendable {
       do {
         facts = try await source.facts(of: namespace, to: to)
         guard let facts, home.isActive(name), survey.states[name]?.destinations.isEmpty == false else { continue }
-        checks.checkSubscriptions(facts, in: name)
+        checks.checkSubscriptions(facts, in: name, isForced: isForced)
         let own: NamespacePolicies = try await source.get(AdminPath.namespace(namespace))
         checks.checkGrants(own.authPolicies ?? AuthPolicies(), facts, in: name, regions: members) {
           access.wouldAllow($0, $1, tenant: tenant, namespace: policies)
@@ -68,7 +68,13 @@ package struct FailoverPlan: Encodable, Sendable {
       }
     }
     let available = state.destinations.count(where: { unreachable[$0] == nil && target.outage(to: $0) == nil })
-    checks.checkTarget(try await target.facts(of: namespace, to: to), policies, available: available + 1)
+    let targetFacts: FailoverFacts
+    do {
+      targetFacts = try await target.facts(of: namespace, to: to)
+    } catch let error where isForced {
+      targetFacts = FailoverFacts(topics: [], clients: [], problems: ["\(error)"])
+    }
+    checks.checkTarget(targetFacts, policies, available: available + 1)
     checkLinks(survey, state, mesh, isForced: isForced, &checks)
     findings = checks.findings.filter { $0.severity == .problem } + checks.findings.filter { $0.severity == .warning }
   }
