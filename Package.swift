@@ -236,8 +236,8 @@ let targets: [Target] = [
   tests(
     "GeoReplication",
     [
-      "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire", "Statistics",
-      "Subscriptions", "TopicLog",
+      "Access", "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire",
+      "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transport",
     ] + ground),
   tests(

@@ -1,9 +1,12 @@
+import Access
 import EventLoops
+import Failover
 import Foundation
 import GeoReplication
 import Statistics
 import TestSupport
 import Testing
+import TopicLog
 import Transport
 
 @testable import Broker
@@ -248,6 +251,201 @@ import Transport
         await eventually { await isCaughtUp(region) }
         #expect(await pair.link(from: region)?.gaps == 0)
       }
+    }
+  }
+
+  private func replicateSubscription(_ pair: GeoPair) async throws {
+    try await pair.us.broker.createSubscription("s", on: topic, at: .earliest, isReplicated: true)
+  }
+
+  private func failOver(to target: GeoRegion, from others: [GeoRegion]) async throws {
+    var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
+    options.isForced = others.isEmpty
+    options.address = BrokerAddress(ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://127.0.0.1:\(target.port)"))
+    var sites: [String: any FailoverSite] = [:]
+    for region in others + [target] { sites[region.name] = region.broker.failover }
+    _ = try await FailoverCoordinator(topic.namespace, sites: sites).run(to: target.name, options)
+  }
+
+  /// Puts topics in the index that are never due.
+  private func index(_ count: Int, _ profile: IdleProfile, _ summary: IdleSummary? = nil, in region: GeoRegion) throws {
+    for number in 0..<count {
+      region.broker.idleTopics.set(
+        try GeoPair.topic("indexed-\(number)"), IdleTopics.Record(profile: profile, summary: summary, dueMs: nil))
+    }
+  }
+
+  @Test(arguments: [false, true]) func aFailoverLoadsNoSettledTopic(isForced: Bool) async throws {
+    try await withUnloadedTopic { pair in
+      try await change(pair.us, pair.eu) { $0.deduplicationEnabled = false }
+      try await replicateSubscription(pair)
+    } body: { pair, producer in
+      let regions: [GeoRegion] = [pair.us, pair.eu]
+      for region in regions {
+        let facts: FailoverFacts = try await region.broker.failover.facts(of: topic.namespace, to: "eu")
+        #expect(facts.problems.isEmpty && facts.topics.map(\.hasRetention) == [true])
+        #expect(facts.topics.first?.backlog?.messages == (region === pair.us ? 0 : nil))
+      }
+      if isForced { try await setLinks(of: pair, areUp: false) }
+      try await failOver(to: pair.eu, from: isForced ? [] : [pair.us])
+      try await always(seconds: 5) { !regions.contains { $0.broker.directory.isPresent(topic) } }
+      guard isForced else {
+        // The send times out.
+        try? await producer.send(1, within: .seconds(1))
+        #expect(producer.acknowledged == 10)
+        return
+      }
+      // The late messages load the topic, which saves its cut first.
+      try await producer.send(3)
+      try await setLinks(of: pair, areUp: true)
+      await eventually(within: .seconds(60)) {
+        await isCaughtUp(pair.us) && pair.us.broker.homeEpoch(of: topic.namespace) == 1
+      }
+      let cuts: [FailoverCut] = try await pair.eu.broker.failover.cuts(of: topic.namespace)
+      #expect(try await pair.us.broker.failover.divergence(of: topic.namespace, cuts: cuts).map(\.messages) == [3])
+    }
+  }
+
+  @Test func aTopicWithDeduplicationEntersEveryEpoch() async throws {
+    try await withUnloadedTopic { pair, _ in
+      try await failOver(to: pair.eu, from: [])
+      try await failOver(to: pair.us, from: [pair.eu])
+      try await TestProducer("us", to: topic, in: pair.us).send(2)
+      #expect(try await pair.us.stored(topic).count == 12)
+    }
+  }
+
+  @Test func uncheckedTopicsAreUnknownAndDoNotStopAForcedFailover() async throws {
+    try await withUnloadedTopic { pair, _ in
+      await eventually { await isCaughtUp(pair.eu) }
+      try index(1005, IdleProfile(hasUnknownLag: true), in: pair.eu)
+      #expect(await pair.eu.replication.lag().namespaces.map(\.behindMessages) == [nil])
+      let facts: FailoverFacts = try await pair.eu.broker.failover.facts(of: topic.namespace, to: "us")
+      #expect(facts.problems == ["5 unloaded topics have not been checked"])
+      try await failOver(to: pair.eu, from: [])
+    }
+  }
+
+  @Test(arguments: [false, true]) func aMissingCopyIsAGapUnlessItsDeletionWasAgreed(isAgreed: Bool) async throws {
+    try await withUnloadedTopic { pair, producer in
+      if isAgreed {
+        try await change(pair.us, pair.eu) { $0.retentionPolicies = nil }
+        for (region, seconds) in [(pair.us, 3600), (pair.eu, 1)] {
+          try await change(region) {
+            $0.inactiveTopicPolicies = InactiveTopicPolicies(
+              inactiveTopicDeleteMode: "delete_when_no_subscriptions", maxInactiveDurationSeconds: seconds,
+              deleteWhileInactive: true)
+          }
+        }
+        await eventually(within: .seconds(60)) { try await !pair.eu.broker.exists(topic) }
+        await unloaded(in: pair.us)
+      } else {
+        try await pair.eu.broker.deleteTopic(topic, force: true)
+      }
+      try await producer.send(1)
+      await eventually { await isCaughtUp(pair.us) }
+      #expect(await pair.link(from: pair.us)?.gaps == (isAgreed ? 0 : 1))
+    }
+  }
+
+  @Test func aCopyThatWouldSkipKeepsTheTopicLoaded() async throws {
+    try await withUnloadedTopic { pair, _ in
+      try await pair.us.broker.createSubscription("s", on: topic, at: .earliest)
+      try await pair.eu.broker.createSubscription("s", on: topic, at: .latest)
+      try await pair.us.broker.setReplicated(true, subscription: "s", on: topic)
+      try await always(seconds: 15) { pair.us.broker.directory.isLoaded(topic) }
+      #expect(await pair.us.broker.loadedInventory().flatMap(\.inventory.copies).map(\.wouldSkip) == [true])
+      try await pair.us.broker.skipAll(of: "s", on: topic)
+      await unloaded(in: pair.us, pair.eu)
+    }
+  }
+
+  @Test func unloadedTopicsReportTheirQuorum() async throws {
+    try await withUnloadedTopic { pair, _ in
+      func state() -> ReplicationQuorumStats? { pair.us.broker.idleInventory()[topic.namespace]?.quorums.first?.state }
+      #expect(state() == nil)
+      try await change(pair.us) { $0.replicationQuorum = ReplicationQuorum(regions: 2) }
+      #expect(state()?.isInForce != true)
+      await eventually { state()?.isInForce == true && state()?.refusesProducers == false }
+      try await pair.us.policies.updateTopicPolicies(topic) { $0.replicationClusters = ["us"] }
+      await eventually { state()?.refusesProducers == true }
+    }
+  }
+
+  @Test(arguments: [false, true]) func aChangedSubscriptionIsNeverStoredAsSettled(isNew: Bool) async throws {
+    try await withUnloadedTopic { pair in
+      if !isNew { try await replicateSubscription(pair) }
+    } body: { pair, _ in
+      let broker: Broker = pair.us.broker
+      func isStoredAsSettled() async throws -> Bool {
+        let log: StoredLog = try #require(await StoredLog.read(name: topic.storagePath, metadata: broker.metadata))
+        let policies: EffectivePolicies = try #require(broker.cachedEffectivePolicies(of: topic))
+        return IdleTopic(log, idleSinceMs: 0).settledReplicas(policies) != nil
+      }
+      #expect(try await isStoredAsSettled())
+      _ = try await broker.existingTopic(topic)
+      #expect(try await isStoredAsSettled() == isNew)
+      if isNew { try await replicateSubscription(pair) }
+      #expect(try await !isStoredAsSettled())
+    }
+  }
+
+  @Test func loadedTopicsDoNotHideALoss() async throws {
+    try await withUnloadedTopic { pair, _ in
+      let broker: Broker = pair.eu.broker
+      let lost: Set<OriginKey> = [OriginKey(region: "us", incarnation: pair.us.incarnation)]
+      func holdOne() async throws { try await broker.holdTopics(in: topic.namespace, among: .max, lost: lost) }
+      for name in ["a", "b"] { try await TestProducer("eu", to: GeoPair.topic(name), in: pair.eu).send(1) }
+      try index(3, IdleProfile(), in: pair.eu)
+      await #expect(throws: BrokerError.self) { try await holdOne() }
+      try index(3, IdleProfile(), IdleSummary(lastClosedMs: 7), in: pair.eu)
+      try await holdOne()
+      #expect(broker.omittedThroughMs(in: topic.namespace) == 7 && broker.directory.isLoaded(topic))
+      try await broker.holdTopics(in: topic.namespace, among: 1, lost: lost)
+      #expect(broker.omittedThroughMs(in: topic.namespace) == nil)
+    }
+  }
+
+  @Test func aboveTheLimitATopicIsNotLoadedForALinkThatIsDown() async throws {
+    try await GeoPair.with(
+      configureUS: { $0.maxLoadedTopics = 1 },
+      body: { pair in
+        try await setLinks(of: pair, areUp: false)
+        for name in ["a", "b", "idle"] { try await TestProducer("us", to: GeoPair.topic(name), in: pair.us).send(1) }
+        try await pair.us.broker.unloadTopic(topic)
+        try await always(seconds: 10) {
+          await pair.link(from: pair.us)?.behindMessages ?? .max >= 3 && !pair.us.broker.directory.isPresent(topic)
+        }
+        try await setLinks(of: pair, areUp: true)
+        await eventually(within: .seconds(60)) { try await pair.eu.stored(topic).count == 1 }
+      })
+  }
+
+  @Test func theCaughtUpModeKeepsNoTopicLoadedThatItCannotDelete() async throws {
+    try await withUnloadedTopic { pair in
+      try await change(pair.us, pair.eu) {
+        $0.inactiveTopicPolicies = InactiveTopicPolicies(
+          inactiveTopicDeleteMode: "delete_when_subscriptions_caught_up", maxInactiveDurationSeconds: 60,
+          deleteWhileInactive: true)
+      }
+    } body: { pair, _ in
+      try await always(seconds: 10) { !pair.us.broker.directory.isPresent(topic) }
+    }
+  }
+
+  @Test func summedTopicsReportTheAgeOfTheirBacklog() async throws {
+    try await withUnloadedTopic(prepare: replicateSubscription) { pair, _ in
+      try index(10_000, IdleProfile(), IdleSummary(), in: pair.us)
+      let sum: TopicStats? = try await pair.us.broker.idleTopicStats()[GeoPair.topic("__unloaded__")]
+      #expect((2...60).contains(sum?.oldestBacklogMessageAgeSeconds ?? -1))
+    }
+  }
+
+  @Test func theReplicatedNamespacesFollowThePolicies() async throws {
+    try await GeoPair.with(namespaceInUS: { $0.replicationClusters = ["us"] }) { pair in
+      #expect(pair.us.policies.replicatedNamespaces().isEmpty)
+      try await pair.us.policies.updateTopicPolicies(topic) { $0.replicationClusters = ["us", "eu"] }
+      #expect(pair.us.policies.replicatedNamespaces() == [topic.namespace])
     }
   }
 }
