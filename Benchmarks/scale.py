@@ -56,7 +56,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--part", action="append", choices=PARTS, help="a part to measure; can be repeated (default: all)")
     add("--size", type=positive, help="the full size (default: that of each part)")
     add("--only", choices=["tenth", "full"], help="measure one of the two sizes")
-    add("--time-limit", type=positive, default=1800, metavar="SECONDS", help="for each part and size (default: 1800)")
+    add("--time-limit", type=positive, default=9000, metavar="SECONDS", help="for each part and size (default: 9000)")
     add("--set", type=setting, action="append", default=[], metavar="KEY=VALUE", help="a broker setting")
     add("--directory", help="where to create the temporary data directories (default: the system's)")
     add("--simulator", default=".build/debug/Simulator", help="the simulator's binary (default: %(default)s)")

@@ -1,5 +1,6 @@
 """The server processes of `make scale`. All listen on the loopback interface."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -159,6 +160,15 @@ class Region:
     @property
     def servers(self) -> list[Server]:
         return [*self.storage, *self.brokers]
+
+    def metadata_bytes(self) -> int:
+        """The size of etcd's database, which its quota limits, or of the embedded store's tables."""
+        total = 0
+        for path in [*self.directory.glob("etcd/member/snap/db"), *self.directory.glob("*/metadata/*.sst")]:
+            # RocksDB can replace a table at any time.
+            with contextlib.suppress(FileNotFoundError):
+                total += path.stat().st_size
+        return total
 
     def start(self) -> None:
         for server in self.servers:

@@ -34,6 +34,7 @@ def measure(run: Run, brokers: int | None) -> None:
         run.note("heap of the origin per topic after the load, bytes", (origin.heap_bytes() - empty) / count)
         for region in (us, eu):
             run.note(f"memory of region {region.name}, MiB", sum(s.resident_bytes() for s in region.servers) >> 20)
+        run.note("metadata files of the origin per topic, bytes", us.metadata_bytes() / count)
 
         listed = run.timed("listing the remote topics, s", lambda: len(remote.admin(f"namespaces/{NAMESPACE}/topics")))
         if listed < count:
@@ -46,6 +47,8 @@ def measure(run: Run, brokers: int | None) -> None:
         run.timed("restart after SIGKILL to first receipt, s", lambda: restart(run, origin, count - 1))
         run.timed("then the lag is OK again after, s", lambda: wait_for_replication(run, origin))
         run.note("heap of the origin per topic after the restart, bytes", (origin.heap_bytes() - empty) / count)
+        # The restart published one more message.
+        run.note("backlog in the origin's metrics, messages", origin.metric("pulsar_broker_msg_backlog"))
         run.note("CPU usage of the origin after the restart, cores", cpu_cores(us.servers, min(5, count / 500)))
 
 
