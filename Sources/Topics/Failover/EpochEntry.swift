@@ -11,8 +11,10 @@ enum EpochEntry {
   }
 
   /// Whether the topic missed an epoch, which may have been a takeover from its region.
-  static func hasMissedEpoch(before home: NamespaceHome, in properties: [String: Int64]) -> Bool {
-    properties[prefix + "epoch", default: 0] < Int64(home.epoch) - 1
+  static func hasMissedEpoch(before home: NamespaceHome, local: String, in properties: [String: Int64]) -> Bool {
+    // A region that stays active after losing the target of a failover skips one epoch on purpose.
+    let step: Int64 = home.region == local && home.previous ?? local == local ? 2 : 1
+    return properties[prefix + "epoch", default: 0] < Int64(home.epoch) - step
   }
 
   /// Replaces the entry of an earlier epoch.

@@ -103,7 +103,7 @@ final class TopicFence: @unchecked Sendable {
     guard entered == home else { return }
     let lost = home.takeover?.regions ?? []
     topic.progress.judge.mirror.forgetEarlierSources()
-    let wasAway = home.region != local && EpochEntry.hasMissedEpoch(before: home, in: topic.progressCursor.properties)
+    let wasAway = EpochEntry.hasMissedEpoch(before: home, local: local, in: topic.progressCursor.properties)
     if wasAway || lost.contains(local) {
       // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
       let limit = topic.progress.judge.deduplication.maximumProducers

@@ -166,3 +166,27 @@ import TopicLog
     }
   }
 }
+
+@Suite(.oneCore) struct IdleTopicEpochTests {
+  /// Whether a topic in us that last saw epoch 1 forgets its producers.
+  private func forgets(at epoch: Int, active: String?, previous: String?) -> Bool {
+    var (home, properties) = (NamespaceHome(), [String: Int64]())
+    home.epoch = 1
+    EpochEntry.write(home, cuts: [:], into: &properties)
+    (home.epoch, home.region, home.previous) = (epoch, active, previous)
+    return EpochEntry.hasMissedEpoch(before: home, local: "us", in: properties)
+  }
+
+  @Test func aTopicThatWasUnloadedThroughAFailoverForgetsItsProducers() {
+    #expect(forgets(at: 3, active: "us", previous: "eu"))
+    #expect(forgets(at: 3, active: "ap", previous: "eu"))
+    #expect(forgets(at: 4, active: "us", previous: nil))
+  }
+
+  @Test func theNextEpochAndOneSkippedByTheActiveRegionKeepThem() {
+    #expect(!forgets(at: 2, active: "us", previous: "eu"))
+    #expect(!forgets(at: 2, active: "eu", previous: "us"))
+    #expect(!forgets(at: 3, active: "us", previous: "us"))
+    #expect(!forgets(at: 3, active: "us", previous: nil))
+  }
+}
