@@ -1,4 +1,4 @@
-"""Many idle client connections: on nine brokers with real sockets, and on one broker in the simulator."""
+"""Many idle client connections: on ten brokers with real sockets, and on one broker in the simulator."""
 
 import contextlib
 import json
@@ -17,7 +17,8 @@ from scale_load import CONNECT, PAYLOAD, PONG, Session, subscribe
 from scale_regions import Broker, Region, command, cpu_cores
 from scale_run import Run, Stopped
 
-BROKERS = 9
+# Of 20,000 file descriptors, a broker reserves 4,096 for storage.
+BROKERS = 10
 KEEP_ALIVE_SECONDS = 30
 IP_BIND_ADDRESS_NO_PORT = 24
 SIMULATOR_FIGURES = {
