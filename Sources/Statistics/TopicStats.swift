@@ -67,6 +67,8 @@ public struct TopicStats: Codable, Hashable, Sendable {
   @Defaulted public var replication: [String: ReplicatorStats] = [:]
   /// The state of the replication quorum; absent if the namespace has none.
   public var replicationQuorum: ReplicationQuorumStats?
+  /// What the topic forwards for other regions; absent without relays or a refill.
+  public var relays: [RelayStats]?
   /// `Enabled` or `Disabled`.
   public var deduplicationStatus: String?
   /// Epoch of exclusive producers.

@@ -16,6 +16,19 @@ public struct ReplicationPlan: Hashable, Sendable {
   /// Whether a residency rule keeps the namespace's messages out of this very region.
   public var isLocalDenied = false
   private let denyingRule: WithholdingCause
+  /// The namespace's relay topology, if it includes this region.
+  public private(set) var relay: RelayTopology?
+  /// The ``remoteClusters`` that are reached only through relays.
+  public private(set) var indirectClusters: Set<String> = []
+  /// The regions that the messages of other origins may be forwarded to from here.
+  package private(set) var forwardableClusters: Set<String> = []
+  /// Whether one of the ``remoteClusters`` lies behind regions that are not among them.
+  package private(set) var lacksPath: Bool = false
+
+  /// The ``remoteClusters`` that this region has a direct link to.
+  public var linkedClusters: Set<String> { remoteClusters.subtracting(indirectClusters) }
+  /// The regions that are linked to this one in the relay topology.
+  public var relayNeighbors: [String] { relay?.links[local] ?? [] }
 
   /// The plan of a topic in the region `local`; without `topic`, that of every topic that leaves it to its namespace.
   ///
@@ -42,6 +55,31 @@ public struct ReplicationPlan: Hashable, Sendable {
       acceptedClusters = named.union(namespace.replicationClusters).union(namespace.allowedClusters)
     }
     isLocalDenied = denied.contains(local)
+    relay = namespace.relay.flatMap { $0.contains(local) ? $0 : nil }
+    forwardableClusters = Set(relayNeighbors + [namespace.refill?.region].compactMap { $0 }).filter { region in
+      !denied.contains(region) && (limits.allowed.isEmpty || limits.allowed.contains(region))
+        && (namespace.allowedClusters.isEmpty || namespace.allowedClusters.contains(region))
+    }
+    guard let relay else { return }
+    indirectClusters = remoteClusters.filter { relay.contains($0) && !relay.isLinked(local, $0) }
+    lacksPath = pathRefusal(replicateTo: nil) != nil
+  }
+
+  /// Why a message with this region list cannot reach all of its regions. A relay stores the message, so it must be one of them.
+  package func pathRefusal(replicateTo: [String]?) -> BrokerError? {
+    guard let relay, !indirectClusters.isEmpty else { return nil }
+    func isFor(_ region: String) -> Bool {
+      remoteClusters.contains(region) && (replicateTo?.isEmpty != false || replicateTo?.contains(region) == true)
+    }
+    let cutOff: String? = indirectClusters.lazy.filter(isFor).filter {
+      relay.path(from: local, to: $0, through: isFor) == nil
+    }.min()
+    guard let cutOff else { return nil }
+    let needed: [String] = (relay.path(from: local, to: cutOff) { _ in true } ?? []).filter { !isFor($0) }
+    return BrokerError(
+      .notAllowed,
+      "The message has no permitted path from \(local) to \(cutOff): it would pass through \(needed.joined(separator: ", ")), "
+        + "which its region list or the topic's policies exclude")
   }
 
   /// Throws ``BrokerError`` unless messages of `topic` can be for each of these regions.

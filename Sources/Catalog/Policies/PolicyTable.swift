@@ -52,6 +52,18 @@ public final class PolicyTable: Sendable {
   .checked(PolicyCheck.itself)
   .verb("replication-quorum", .replicationQuorum, example: "--regions 2 --max-lag 5s")
 
+  package let relay: Policy<RelayTopology> = Policy<RelayTopology>(
+    "the regions and links that messages are relayed over"
+  )
+  .namespace("relay").forSuperusers()
+  .checked(PolicyCheck.itself)
+  .regional()
+
+  package let refill: Policy<RefillOrder> = Policy<RefillOrder>("the refill that is in progress")
+    .namespace("meridian_refill", path: "refill").forSuperusers()
+    .checked(PolicyCheck.itself)
+    .regional()
+
   package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
     .namespace("meridian_home", path: nil)
     .regional()

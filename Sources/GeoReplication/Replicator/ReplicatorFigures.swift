@@ -36,6 +36,8 @@ struct ReplicatorSample: Sendable {
   var sentBytesPerSecond: Double
   var enteredMessagesPerSecond: Double
   var enteredBytesPerSecond: Double
+  /// The relays that the messages pass, in order; empty on the direct link.
+  var via: [String] = []
 }
 
 extension ReplicatorSample {
