@@ -237,7 +237,7 @@ let targets: [Target] = [
     "GeoReplication",
     [
       "Access", "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire",
-      "Statistics", "Subscriptions", "TopicLog",
+      "LinkWire", "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transport",
     ] + ground),
   tests(

@@ -69,6 +69,13 @@ public struct ClusterData: Codable, Hashable, Sendable {
     self.brokerServiceUrlTls = brokerServiceUrlTls
   }
 
+  /// Whether the record has no URL at all. It stands for a region that is reached only through relays.
+  public var hasNoAddress: Bool {
+    [serviceUrl, serviceUrlTls, brokerServiceUrl, brokerServiceUrlTls, proxyServiceUrl].allSatisfy {
+      $0?.trimmed.isEmpty ?? true
+    }
+  }
+
   /// Checks the addresses.
   func validate() throws(PolicyError) {
     try check(serviceUrl, "serviceUrl", schemes: [.init("http", port: 8080)])

@@ -228,6 +228,12 @@ final class Link: @unchecked Sendable {
     for action in actions {
       switch action {
       case .connect(let attempt):
+        record = policies.cachedCluster(remote)
+        guard record?.hasNoAddress != true else {
+          state.suspend(reason: "no direct link: the record of cluster \(remote) has no URL")
+          if control != nil { disconnect(state.reason) }
+          continue
+        }
         connect(attempt)
         scheduleOverlappingAttempt()
       case .disconnect(let reason): disconnect(reason, keepsLiveStreams: keepsLiveStreams)
@@ -264,7 +270,6 @@ final class Link: @unchecked Sendable {
   }
 
   private func connect(_ attempt: UInt64) {
-    record = policies.cachedCluster(remote)
     let previous = shared.withLockedValue { $0.endpoint }
     let record = record
     // Certificates are files, and may have been replaced: a thread that may wait reads them.

@@ -136,6 +136,12 @@ public struct LinkState: Sendable {
     return [.disconnect(reason: reason)] + connect()
   }
 
+  /// The remote has no address. No retry is scheduled; ``addressChanged()`` connects again.
+  mutating func suspend(reason: String) {
+    (phase, self.reason, roundTrip, outstanding) = (.waiting, reason, nil, [])
+    (attempts, accepted, handshakes) = ([], [], 0)
+  }
+
   /// The pause is over, or what is under way has had its time.
   public mutating func retry(now: NIODeadline) -> [Action] {
     guard phase == .waiting || phase == .connecting || isInDoubt(now) else { return [] }

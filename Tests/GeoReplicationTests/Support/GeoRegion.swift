@@ -5,6 +5,7 @@ import Broker
 import EventLoops
 import GeoReplication
 import Ledgers
+import LinkWire
 import MetadataStore
 import Telemetry
 import TestSupport
@@ -18,6 +19,7 @@ final class GeoRegion: Sendable {
     var replication: ReplicationService
     var policies: PolicyStore
     var ledgers: LedgerClient
+    var policySync: PolicySync
   }
 
   let name: String
@@ -74,6 +76,8 @@ final class GeoRegion: Sendable {
   var replication: ReplicationService { current.replication }
   var policies: PolicyStore { current.policies }
 
+  var isRunning: Bool { serving.withLockedValue { $0 != nil } }
+
   private var current: Serving {
     guard let now = serving.withLockedValue({ $0 }) else { preconditionFailure("the broker does not run") }
     return now
@@ -103,10 +107,16 @@ final class GeoRegion: Sendable {
       configuration: configuration, metadata: store, ledgers: ledgers, policies: policies, group: group,
       logger: logger)
     broker.setReplicatorFactory(replication)
+    let policySync = PolicySync(over: replication)
+    broker.linkInbox.register(LinkPolicySync.self) { message, sender in
+      try await policySync.receive(message, from: sender.region) { _ in }
+    }
     try await replication.start()
     try await broker.start()
+    policySync.start()
     serving.withLockedValue {
-      $0 = Serving(broker: broker, replication: replication, policies: policies, ledgers: ledgers)
+      $0 = Serving(
+        broker: broker, replication: replication, policies: policies, ledgers: ledgers, policySync: policySync)
     }
   }
 
@@ -116,6 +126,7 @@ final class GeoRegion: Sendable {
     serving.withLockedValue { $0 = nil }
     try await now.broker.shutdown()
     await now.replication.shutdown()
+    now.policySync.stop()
     now.policies.close()
     try await now.ledgers.shutdown()
   }
