@@ -78,6 +78,18 @@ struct TopicMetrics {
     for (remote, replicator) in stats.replication.sorted(by: { $0.key < $1.key }) {
       add(replicator, labels + [Label("remote_cluster", remote)])
     }
+    for relay in stats.relays.map(RelayStats.uniting) ?? [] {
+      add(relay, labels + [Label("origin_cluster", relay.origin), Label("remote_cluster", relay.to)])
+    }
+  }
+
+  private mutating func add(_ stats: RelayStats, _ labels: [Label]) {
+    samples += [
+      MetricSample("meridian_relay_backlog_bytes", Double(stats.backlogBytes), labels: labels),
+      MetricSample("meridian_relay_blocked", stats.state == .blocked ? 1 : 0, labels: labels),
+      MetricSample("meridian_relay_out_messages_total", Double(stats.msgOutCount), labels: labels, kind: .counter),
+      MetricSample("meridian_relay_out_bytes_total", Double(stats.bytesOutCount), labels: labels, kind: .counter),
+    ]
   }
 
   private mutating func add(_ stats: SubscriptionStats, _ labels: [Label]) {
@@ -216,7 +228,7 @@ struct TopicMetrics {
     for sample in samples {
       var series = sample
       series.value = 0
-      series.labels.removeAll { !["cluster", "namespace", "remote_cluster"].contains($0.name) }
+      series.labels.removeAll { !["cluster", "namespace", "origin_cluster", "remote_cluster"].contains($0.name) }
       guard let place = places[series] else {
         places[series] = sums.count
         series.value = sample.value

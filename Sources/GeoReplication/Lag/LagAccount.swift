@@ -6,7 +6,7 @@ enum LagAccount {
   ///     `nil` if that is not known either.
   static func link(
     to remote: String, _ samples: [ReplicatorSample], status: LinkStatus, loading: Int?, journal: inout LinkJournal,
-    nowMs: Int64
+    nowMs: Int64, paths: PlannedPaths = PlannedPaths()
   ) -> LinkLag {
     let total = figures(samples, loading: loading)
     let blocked = samples.filter(\.isBlocked)
@@ -18,15 +18,25 @@ enum LagAccount {
       case 0: "measuring the backlog"
       case let count?: "loading \(count) topic\(count == 1 ? "" : "s")"
       }
-    let observation = LinkVerdict.Observation(
+    let via: [String]? = samples.relayPath ?? paths.via
+    var observation = LinkVerdict.Observation(
       isUp: status.isUp, wasUp: status.wasUp, linkReason: status.reason, blockedTopics: blocked.count,
       blockedReason: blocked.first.map { "\($0.topic): \($0.reason)" } ?? "", lag: total,
       unknownReason: unknown,
       limiter: limiter(waiting), patience: 1 + 3 * (roundTripMs ?? 0) / 1000)
+    // Confirmations return through each relay at intervals.
+    observation.patience += 1.5 * Double(via?.count ?? 0)
+    if paths.isIndirect { observation.isUp = true }
+    if let problem = paths.problem { (observation.blockedTopics, observation.blockedReason) = (1, problem) }
     let (state, reason) = journal.verdict.judge(observation, nowMs: nowMs)
     journal.note(state, reason, nowMs: nowMs)
 
     var lag = LinkLag(to: remote, state: state, reason: reason, sinceMs: journal.sinceMs, connected: status.isUp)
+    if paths.isIndirect {
+      (lag.isIndirect, lag.via) = (true, via)
+    } else if !status.isUp || samples.allSatisfy({ !$0.via.isEmpty }) {
+      lag.via = samples.relayPath
+    }
     lag.behindSeconds = total?.seconds
     lag.behindMessages = total?.messages
     lag.behindBytes = total?.bytes

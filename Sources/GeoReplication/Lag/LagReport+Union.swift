@@ -28,6 +28,7 @@ extension LinkLag {
   fileprivate init(uniting parts: [LinkLag], missing: String?) {
     self = parts.max { ($0.severity, $1.sinceMs) < ($1.severity, $0.sinceMs) } ?? parts[0]
     connected = parts.allSatisfy(\.connected)
+    if !connected { via = via ?? parts.compactMap(\.via).first }
     let known = missing == nil ? parts : nil
     behindSeconds = known?.all(\.behindSeconds)?.max()
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)
@@ -54,6 +55,7 @@ extension NamespaceLag {
 
   fileprivate init(uniting parts: [NamespaceLag], isComplete: Bool) {
     self = parts.max { $0.trouble < $1.trouble } ?? parts[0]
+    via = via ?? parts.compactMap(\.via).first
     let known = isComplete ? parts : nil
     behindSeconds = known?.all(\.behindSeconds)?.max()
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)

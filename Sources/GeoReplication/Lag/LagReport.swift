@@ -123,6 +123,10 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var gapRecords: [TopicGap]?
   /// The last changes of state, oldest first.
   public var history: [Change]
+  /// The relays that messages pass, in order; absent on the direct link.
+  public var via: [String]?
+  /// True if the relay topologies have no direct link to the remote region. The state is then never `down`.
+  public var isIndirect: Bool?
 
   /// A link of which nothing is known yet.
   public init(to: String, state: State, reason: String, sinceMs: Int64, connected: Bool) {
@@ -168,6 +172,10 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
   public var topics: Int
   /// Of these, the ones that cannot go on now; absent in reports of earlier versions.
   public var blockedTopics: Int?
+  /// The relays that messages pass, in order; absent on the direct link.
+  public var via: [String]?
+  /// True if the namespace's relay topology has no direct link to the remote region.
+  public var isIndirect: Bool?
 
   /// The lag of a namespace.
   public init(

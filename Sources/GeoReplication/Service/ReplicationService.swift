@@ -28,6 +28,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     var loadingTopics: Int?
     var unloaded: (@Sendable () -> UnloadedReplicas)?
     var isStopped = false
+    var relayPlans: (revision: UInt64, plans: [NamespaceName: ReplicationPlan])?
   }
 
   private let state = NIOLockedValueBox(State())
@@ -187,6 +188,19 @@ public final class ReplicationService: TopicReplicatorFactory {
     return source?() ?? UnloadedReplicas(unknown: loading)
   }
 
+  /// The plans of all replicated namespaces; empty if none has relays.
+  private func relayPlans() -> [NamespaceName: ReplicationPlan] {
+    let revision: UInt64 = policies.revision
+    if let cached = state.withLockedValue({ $0.relayPlans }), cached.revision == revision { return cached.plans }
+    var plans: [NamespaceName: ReplicationPlan] = [:]
+    let relayed: [NamespaceName] = policies.namespaces().filter { policies.cachedPolicies(for: $0)?.relay != nil }
+    if !relayed.isEmpty {
+      for name in Set(relayed + policies.replicatedNamespaces()) { plans[name] = policies.replicationPlan(in: name) }
+    }
+    state.withLockedValue { $0.relayPlans = (revision, plans) }
+    return plans
+  }
+
   private func collect(isTick: Bool) async -> (links: [LinkLag], namespaces: [NamespaceLag], nowMs: Int64) {
     // Before the samples: a topic that is being loaded has its replicator before it leaves these counts.
     let unloaded: UnloadedReplicas = unloaded
@@ -196,6 +210,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     let links = state.withLockedValue { $0.links }
     let unknown: Set<NamespaceName> =
       unloaded.unknown == nil ? Set(policies.replicatedNamespaces()) : unloaded.unknownNamespaces
+    let plans: [NamespaceName: ReplicationPlan] = relayPlans()
+    let down: Set<String> = Set(links.mapValues(\.status).filter { !$1.isUp && ($1.wasUp || !$1.reason.isEmpty) }.keys)
     var reports: [LinkLag] = []
     var namespaces: [NamespaceLag] = []
     for (remote, link) in links.sorted(by: { $0.key < $1.key }) {
@@ -206,8 +222,12 @@ public final class ReplicationService: TopicReplicatorFactory {
       let nowMs = WallClock.nowMs()
       var rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
       let loading: Int? = unloaded.unknown.map { $0 + rest.outdated }
+      let used: Set<NamespaceName> =
+        plans.isEmpty ? [] : Set(samples.map(\.topic.namespace) + (settled[remote] ?? []).map(\.namespace))
+      let paths: PlannedPaths = PlannedPaths(from: region, to: remote, plans: plans, used: used, down: down)
       var report = link.journal.withLockedValue { journal in
-        LagAccount.link(to: remote, samples, status: status, loading: loading, journal: &journal, nowMs: nowMs)
+        LagAccount.link(
+          to: remote, samples, status: status, loading: loading, journal: &journal, nowMs: nowMs, paths: paths)
       }
       // The budget can shrink below the bytes that are in flight already.
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
@@ -220,7 +240,11 @@ public final class ReplicationService: TopicReplicatorFactory {
       {
         rest.markUnknown(name.description)
       }
-      namespaces += rest.adding(to: loaded, remote: remote)
+      let relayed: [String: [ReplicatorSample]] = Dictionary(
+        grouping: samples.filter { !$0.via.isEmpty }, by: \.topic.namespace.description)
+      namespaces += rest.adding(to: loaded, remote: remote).map {
+        paths.annotate($0, samples: relayed[$0.namespace] ?? [])
+      }
     }
     return (reports, namespaces, WallClock.nowMs())
   }

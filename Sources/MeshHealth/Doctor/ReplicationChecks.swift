@@ -16,10 +16,14 @@ struct ReplicationChecks {
         advice: "Issue a new certificate with `meridian certs issue`; it is reloaded without a restart.")
     }
     let links = status.report.links.map { link in
-      Finding(
-        of: status.region, check: "link to \(link.to)", found: "\(link.state.rawValue) \(link.reason)",
+      let via: String = link.via.map { " (relayed via \($0.joined(separator: ",")))" } ?? ""
+      let subject: String =
+        link.isIndirect == true ? "each link of the path" : "`meridian clusters get \(link.to)` and the network path"
+      return Finding(
+        of: status.region, check: "\(link.isIndirect == true ? "path" : "link") to \(link.to)",
+        found: "\(link.state.rawValue)\(via) \(link.reason)",
         isWell: link.state == .ok || link.state == .catchingUp,
-        advice: "Check `meridian clusters get \(link.to)` and the network path; `meridian lag` shows the backlog.")
+        advice: "Check \(subject); `meridian lag` shows the backlog.")
     }
     let cursors = status.unservedCursors.map { cursor in
       Finding(
@@ -59,7 +63,30 @@ struct ReplicationChecks {
         hint: "If this is not intended, keep the policies in sync: meridian replication enable \(drift.namespace) "
           + "--regions \(drift.states.keys.sorted().joined(separator: ",")) --from REGION")
     }
-    return losses + retention + withheld + oneSided + drift
+    return losses + relays + retention + withheld + oneSided + drift
+  }
+
+  private var relays: [Finding] {
+    let statuses: [RegionStatus] = view.currentStatuses
+    var differing: [String: Finding] = [:]
+    for source in statuses {
+      for state in source.namespaces {
+        guard let position = state.relay, differing[state.namespace] == nil else { continue }
+        for other in statuses where position.others.contains(other.region) {
+          guard let theirs = other.state(of: state.namespace), theirs.relay?.digest != position.digest else { continue }
+          differing[state.namespace] = Finding(
+            of: state.namespace, check: "relay topology", found: "differs between \(source.region) and \(other.region)",
+            isWell: false,
+            advice:
+              "Compare them with `meridian replication status \(state.namespace)`, and run `meridian replication enable` again."
+          )
+        }
+      }
+    }
+    return differing.sorted { $0.key < $1.key }.map(\.value)
+      + view.blockedRelays.map {
+        Finding(of: $0.relay, check: "relay", found: $0.problem, isWell: false, advice: $0.remedy)
+      }
   }
 
   private var oneSided: [Finding] {

@@ -1,3 +1,4 @@
+import Catalog
 import Statistics
 
 /// Messages of a failed or rebuilt region that one region holds and another lacks.
@@ -17,6 +18,8 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   package var isLowerBound: Bool = false
   /// When the newest missing message was published, by the origin's clock.
   package var newestMs: Int64
+  /// True if relays are expected to deliver the messages without an operator.
+  package var isRelayed: Bool?
 
   var originID: OriginID { OriginID(region: origin, incarnation: incarnation) }
 
@@ -33,7 +36,15 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   }
 
   var remedy: String {
-    "Read the messages in the region that has them. To accept the loss, run: meridian accept-loss \(origin)"
+    let refill: String = Self.refillCommand(namespace, region: missingIn, origin: origin)
+    let start: String =
+      isRelayed == true
+      ? "Relays deliver these messages while a path is up. If they stay missing" : "To copy the messages"
+    return "\(start), run `\(refill)`. To accept the loss, run: meridian accept-loss \(origin)"
+  }
+
+  static func refillCommand(_ namespace: String, region: String, origin: String) -> String {
+    "meridian replication refill \(namespace) --region \(region)"
   }
 }
 
@@ -48,9 +59,28 @@ struct LossDetector {
 
   var losses: [MessageLoss] {
     let all = current.flatMap { holder in holder.origins.flatMap { losses(of: $0, heldBy: holder) } }
-    return all.sorted {
+    return all.map(notingRelays).sorted {
       ($0.origin, $0.namespace, $0.missingIn, $0.heldBy) < ($1.origin, $1.namespace, $1.missingIn, $1.heldBy)
     }
+  }
+
+  private func notingRelays(_ loss: MessageLoss) -> MessageLoss {
+    let others: [String] = current.first { $0.region == loss.heldBy }?.state(of: loss.namespace)?.relay?.others ?? []
+    let isBlocked: Bool = current.flatMap { $0.blockedRelays ?? [] }.contains {
+      $0.namespace == loss.namespace && $0.origin == loss.origin
+    }
+    var loss: MessageLoss = loss
+    if !isBlocked, loss.missingIn != loss.origin, others.contains(loss.origin), isConnected(loss) {
+      loss.isRelayed = true
+    }
+    return loss
+  }
+
+  /// Whether the relay topology leads from the holder to the other region through regions that are running.
+  private func isConnected(_ loss: MessageLoss) -> Bool {
+    var links: [String: [String]] = [:]
+    for status in current { links[status.region] = status.state(of: loss.namespace)?.relay?.neighbors }
+    return RelayTopology(links: links).path(from: loss.heldBy, to: loss.missingIn) { $0 != loss.origin } != nil
   }
 
   private func losses(of holding: OriginHolding, heldBy holder: RegionStatus) -> [MessageLoss] {

@@ -43,12 +43,14 @@ extension NamespaceState {
   /// Sets `policies` and `overrides`. Grants and properties are reduced to one digest each, so that no role names or values
   /// leave the region.
   package mutating func setPolicies(_ values: [String: String], overrides: some Sequence<String>) {
-    policies = Dictionary(grouping: values) { Self.group(of: $0.key) }.mapValues { pairs in
-      // FNV-1a, because Swift's hashes differ between processes.
-      let bytes = pairs.sorted { $0.key < $1.key }.flatMap { Array("\($0.key)\0\($0.value)\0".utf8) }
-      return String(bytes.reduce(UInt32(0x811c_9dc5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 }, radix: 16)
-    }
+    policies = Dictionary(grouping: values) { Self.group(of: $0.key) }.mapValues { Self.digest(of: $0) }
     self.overrides = Set(overrides.map(Self.group(of:))).sorted()
+  }
+
+  /// FNV-1a, because Swift's hashes differ between processes.
+  static func digest(of pairs: [(key: String, value: String)]) -> String {
+    let bytes: [UInt8] = pairs.sorted { $0.key < $1.key }.flatMap { Array("\($0.key)\0\($0.value)\0".utf8) }
+    return String(bytes.reduce(UInt32(0x811c_9dc5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 }, radix: 16)
   }
 
   static func group(of key: String) -> String { String(key.prefix { $0 != "/" }) }

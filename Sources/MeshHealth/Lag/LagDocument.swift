@@ -18,6 +18,7 @@ public struct LagDocument: Encodable, Sendable {
   let silentSources: [SilentSource]
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
+  let blockedRelays: [BlockedRelay]?
   let quorums: [QuorumFinding]?
   let subscriptions: MeshSubscriptions?
 
@@ -31,6 +32,7 @@ public struct LagDocument: Encodable, Sendable {
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
+    blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays
     quorums = lag.quorums.isEmpty ? nil : lag.quorums
     subscriptions = lag.subscriptions
   }

@@ -45,10 +45,15 @@ struct LagFindings {
   }
 
   var losses: [String] {
-    Dictionary(grouping: lag.losses, by: \.origin).sorted { $0.key < $1.key }.flatMap { _, losses in
-      losses.map { "LOSS: \($0.description)." } + [losses[0].remedy]
+    Set(lag.losses.map(\.origin)).sorted().flatMap { origin -> [String] in
+      let losses: [MessageLoss] = lag.losses.filter { $0.origin == origin }
+      let lines: [String] = losses.map { "\($0.isRelayed == true ? "RELAYING" : "LOSS"): \($0.description)." }
+      let worst: MessageLoss = losses.first { $0.isRelayed != true } ?? losses[0]
+      return lines + [worst.remedy]
     }
   }
+
+  var blockedRelays: [String] { lag.blockedRelays.flatMap { ["BLOCKED: \($0.problem).", $0.remedy] } }
 
   var quorums: [String] {
     let (all, limit) = (lag.quorums.compactMap(\.description), max(1, style.namespaces))
@@ -91,7 +96,8 @@ struct LagFindings {
       guard lag.namespace != nil else { return backlog }
       if let own = lag.namespaces.first(where: { $0.from == link.from && $0.lag.to == link.lag.to })?.lag {
         (backlog.seconds, backlog.messages, backlog.bytes) = (own.behindSeconds, own.behindMessages, own.behindBytes)
-        backlog.isStopped = link.isStopped && (link.lag.state == .down || own.blockedTopics != 0)
+        backlog.isStopped =
+          link.isStopped && (link.lag.state == .down && own.isIndirect != true || own.blockedTopics != 0)
       } else if backlog.seconds != nil {
         (backlog.seconds, backlog.messages, backlog.bytes) = (0, 0, 0)
         backlog.isStopped = link.isStopped && link.lag.state == .down

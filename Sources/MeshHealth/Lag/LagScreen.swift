@@ -29,7 +29,11 @@ public struct LagScreen: Sendable {
 
     var arrow: String { unicode ? "→" : "->" }
 
-    func name(of link: MeshLag.Link) -> String { link.from + arrow + link.lag.to }
+    func name(of link: MeshLag.Link) -> String { name(from: link.from, to: link.lag.to, via: link.lag.via) }
+
+    func name(from: String, to: String, via: [String]? = nil) -> String {
+      from + arrow + to + (via.map { " via " + $0.joined(separator: ",") } ?? "")
+    }
   }
 
   private let lag: MeshLag
@@ -59,6 +63,7 @@ public struct LagScreen: Sendable {
     let sections: [[String]] = [
       wrap(headline) + findings.summary.flatMap { wrap($0.printable) },
       findings.quorums.flatMap { wrap($0.printable) },
+      findings.blockedRelays.flatMap { wrap($0.printable) },
       findings.losses.flatMap { wrap($0.printable) },
       tables.matrix, tables.links, style.history ? tables.history : [],
       findings.gaps.flatMap { wrap($0.printable) },

@@ -70,7 +70,13 @@ struct LagTables {
         let seconds = max(0, Double(endMs) - Double(change.atMs)) / 1000
         let time = ISO8601.string(ms: change.atMs) ?? "?"
         rows.append(
-          (change.atMs, [time, Humanize.seconds(seconds), style.name(of: link), change.state.label, change.reason]))
+          (
+            change.atMs,
+            [
+              time, Humanize.seconds(seconds), style.name(from: link.from, to: link.lag.to), change.state.label,
+              change.reason,
+            ]
+          ))
         endMs = change.atMs
       }
     }
@@ -88,7 +94,7 @@ struct LagTables {
       let lag = namespace.lag
       let state = lag.reason.isEmpty ? lag.phase.rawValue : "\(lag.phase.rawValue): \(lag.reason)"
       let topic = lag.behindMessages == 0 ? nil : lag.worstTopic?.split(separator: "/").last.map(String.init)
-      return [lag.namespace, "\(namespace.from)\(style.arrow)\(lag.to)"]
+      return [lag.namespace, style.name(from: namespace.from, to: lag.to, via: lag.via)]
         + backlog(lag.behindSeconds, lag.behindMessages, lag.behindBytes, isCurrent: namespace.isCurrent)
         + [topic ?? "-", namespace.isCurrent ? state : "unknown"]
     }

@@ -109,6 +109,7 @@ public struct MeshLag: Sendable, Equatable {
   package var withheld: [WithheldNotice] = []
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
+  var blockedRelays: [BlockedRelay] = []
   var quorums: [QuorumFinding] = []
   /// Nil unless they were asked for.
   var subscriptions: MeshSubscriptions?
@@ -129,6 +130,7 @@ public struct MeshLag: Sendable, Equatable {
         return hasSource ? region.name == link.from : !region.isIdentified
       }
       copy.losses = losses.filter { $0.missingIn == link.to && [$0.origin, $0.heldBy].contains(link.from) }
+      copy.blockedRelays = blockedRelays.filter { $0.to == link.to && [$0.origin, $0.relay].contains(link.from) }
       copy.withheld = withheld.filter { $0.from == link.from && $0.to == link.to }
       copy.quorums = quorums.filter {
         let awaited = $0.quorum.state.waitingFor
@@ -142,6 +144,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }
+      copy.blockedRelays.removeAll { $0.namespace != namespace }
       copy.withheld.removeAll { $0.namespace != namespace }
       copy.quorums.removeAll { $0.quorum.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
@@ -170,7 +173,8 @@ public struct MeshLag: Sendable, Equatable {
     let all = regions.allSatisfy(\.isCurrent) && !regions.isEmpty ? Verdict.ok : .unknown
     let parts = onlyNamespaces ? namespaces.map { verdict(of: $0, thresholds) } : links.map { $0.verdict(thresholds) }
     let certificates = regions.filter(\.isCurrent).flatMap { $0.certificates ?? [] }
-    let findings = losses.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
+    let findings =
+      losses.isEmpty && blockedRelays.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
     let held = quorums.map { $0.verdict(thresholds) }.max() ?? .ok
     let copies = subscriptions?.verdict(thresholds) ?? .ok
     return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(
@@ -183,7 +187,9 @@ public struct MeshLag: Sendable, Equatable {
     let link = links.first { $0.from == namespace.from && $0.lag.to == namespace.lag.to }
     guard let link, let stopped = link.stoppedSeconds else { return behind }
     // A topic of another namespace can be what blocks the link.
-    guard link.lag.state == .down || namespace.lag.blockedTopics != 0 else { return behind }
+    guard link.lag.state == .down && namespace.lag.isIndirect != true || namespace.lag.blockedTopics != 0 else {
+      return behind
+    }
     return max(behind, thresholds.judge(stopped: stopped))
   }
 

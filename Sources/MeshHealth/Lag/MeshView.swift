@@ -72,6 +72,10 @@ package struct MeshView: Sendable {
       if let position { members[position] = member } else { members.append(member) }
     }
     addUnasked(relays, answers)
+    let broken: BrokenPaths = BrokenPaths(current: currentStatuses)
+    for index in members.indices where members[index].region.isCurrent {
+      members[index].status = members[index].status.map(broken.marking)
+    }
   }
 
   package var currentStatuses: [RegionStatus] { members.filter(\.region.isCurrent).compactMap(\.status) }
@@ -137,6 +141,7 @@ package struct MeshView: Sendable {
     }
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
+    lag.blockedRelays = blockedRelays
     lag.quorums = QuorumFinding.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)

@@ -4,6 +4,8 @@ import GeoReplication
 package struct RelayedStatus: Codable, Sendable, Equatable {
   /// A report older than this does not describe the present.
   package static let currentMs: Int64 = 6000
+  /// The time that is added for each relay after the first, because each region passes reports on at intervals.
+  private static let hopMs: Int64 = 2500
 
   package var status: RegionStatus
   /// The sum of the times that the status spent in each region and on each link. No two clocks are compared.
@@ -15,7 +17,9 @@ package struct RelayedStatus: Codable, Sendable, Equatable {
     (self.status, self.ageMs, self.via) = (status, ageMs, via)
   }
 
-  package var isFresh: Bool { ageMs <= Self.currentMs }
+  package var isFresh: Bool {
+    ageMs <= Self.currentMs || ageMs <= Self.currentMs + Self.hopMs * Int64(status.longestPath - 1)
+  }
 }
 
 /// Everything that one broker knows about its mesh: the answer to `GET /meridian/v1/mesh/reports`.

@@ -18,6 +18,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var subscriptions: [SubscriptionLag]?
   /// The worst first. Nil if no topic has a replication quorum.
   package var quorums: [NamespaceQuorum]?
+  /// Nil if a broker's release does not support relays.
+  package var blockedRelays: [BlockedRelay]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -32,8 +34,12 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     }
     self = try PolicyJSON.decode(Self.self, from: bytes, what: "lag report")
     // These names appear in metadata keys, and in commands that operators copy.
-    let regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
-    let names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
+    var regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
+    var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
+    for blocked in blockedRelays ?? [] {
+      regions += [blocked.origin, blocked.to]
+      names.append(blocked.namespace)
+    }
     guard regions.allSatisfy(NamespaceName.isValidPart),
       names.allSatisfy({ (try? NamespaceName($0)) != nil })
     else { throw PolicyError(.badRequest, "Lag report contains an invalid region or namespace name") }
@@ -70,6 +76,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     report.namespaces = Array(report.namespaces.sorted { urgency($0) > urgency($1) }.prefix(limit))
     namespaces = Array(namespaces.prefix(limit))
     quorums = quorums.map { Array($0.prefix(max(1, limit))) }
+    blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
     unservedCursors = Array(unservedCursors.prefix(limit))
@@ -109,6 +116,8 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var policies: [String: String] = [:]
   /// The policies that are overridden in this region.
   package var overrides: [String] = []
+  /// Nil if relays are off.
+  package var relay: RelayPosition?
 
   package init(namespace: String) { self.namespace = namespace }
 }
@@ -138,7 +147,7 @@ extension [AcceptedLoss] {
   }
 }
 
-/// The last direct contact of a region with one incarnation of another region.
+/// The last contact of a region with one incarnation of another region, directly or through relays.
 package struct SourceContact: Codable, Sendable, Equatable {
   package var origin: OriginID
   /// By the receiver's clock.
@@ -149,13 +158,15 @@ package struct SourceContact: Codable, Sendable, Equatable {
   /// arrived. 0 if that is not known.
   package var completeThroughMs: [String: Int64] = [:]
 
-  /// The contact after region `receiver` got `status` from the origin itself.
+  /// The contact after region `receiver` got `status` from the origin or one of its relays.
   init(_ status: RegionStatus, receiver: String, heardAtMs: Int64, previous: SourceContact?) {
     (origin, self.heardAtMs, reportedAtMs) = (status.origin, heardAtMs, status.report.asOfMs)
     let lags = status.report.namespaces.filter { $0.to == receiver }
     let names = status.namespaces.filter { $0.destinations.contains(receiver) }.map(\.namespace) + lags.map(\.namespace)
     // While the link is down, its figures can refer to an earlier incarnation of the receiver.
-    let linkSeconds = status.report.links.first { $0.to == receiver && $0.connected }?.behindSeconds
+    let linkSeconds = status.report.links.first {
+      $0.to == receiver && ($0.connected || $0.isIndirect == true && $0.state != .blocked)
+    }?.behindSeconds
     let byName = Dictionary(lags.map { ($0.namespace, $0.behindSeconds) }) { first, _ in first }
     for name in names {
       var seconds: Double? = status.isTruncated ? linkSeconds : 0

@@ -64,7 +64,13 @@ package struct ReportBook: Sendable {
   package mutating func receive(_ reports: [RelayedStatus], from sender: OriginID, now: Time) {
     for report in reports {
       guard report.status.region == sender.region else {
-        if isWanted(report) { merge(report, now: now) }
+        guard isWanted(report), merge(report, now: now), report.isFresh, report.status.usesRelays(to: region) else {
+          continue
+        }
+        let previous: SourceContact? = contactsByRegion[report.status.region]?.first {
+          $0.origin == report.status.origin
+        }
+        note(SourceContact(report.status, receiver: region, heardAtMs: now.wallMs, previous: previous))
         continue
       }
       guard report.status.origin == sender, merge(report, now: now) else { continue }

@@ -12,8 +12,10 @@ enum LinkMetrics {
         "out_bytes_per_second": link.outBytesPerSecond, "round_trip_seconds": link.rttMs.map { $0 / 1000 },
         "clock_skew_seconds": link.clockSkewMs.map { $0 / 1000 }, "in_flight_bytes": Double(link.inFlightBytes),
         "topics": Double(link.topics), "blocked_topics": Double(link.blockedTopics), "gaps": Double(link.gaps),
+        "relays": Double(link.via?.count ?? 0),
       ]
-      return figures.map {
+      // A link that is absent by design is neither up nor down.
+      return figures.filter { $0.key != "up" || link.isIndirect != true }.map {
         MetricSample(
           "meridian_link_\($0)", $1 ?? .nan, labels: [.init("cluster", cluster), .init("remote_cluster", link.to)])
       }

@@ -142,6 +142,9 @@ final class MeshReporter: MeshReporting {
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
     status.addSafeguards(of: surveys)
+    if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {
+      status.blockedRelays = BlockedRelay.uniting(surveys.flatMap { $0.blockedRelays ?? [] })
+    }
     for holding in surveys.flatMap(\.origins) {
       if let index = status.origins.firstIndex(where: { $0.origin == holding.origin }) {
         status.origins[index].add(holding)

@@ -19,9 +19,10 @@ final class TopicSurvey: Sendable {
     var namespaces: [String: Count] = [:]
     var origins: [OriginHolding] = []
     var unservedCursors: [UnservedCursor] = []
-    /// These two are absent if the broker runs an earlier release.
+    /// These are absent if the broker runs an earlier release.
     var subscriptions: [SubscriptionLag]?
     var quorums: [NamespaceQuorum]?
+    var blockedRelays: [BlockedRelay]?
   }
 
   /// What is known about the other regions at the time of a survey.
@@ -39,7 +40,9 @@ final class TopicSurvey: Sendable {
       if linked[origin.region] != nil {
         if !isReplaced { return .live }
       } else if let known, !isReplaced {
-        if known.ageMs <= (unreachable.contains(origin.region) ? 2500 : RelayedStatus.currentMs) { return .live }
+        if unreachable.contains(origin.region) && known.via == origin.region ? known.ageMs <= 2500 : known.isFresh {
+          return .live
+        }
       } else if hasStream, known?.isFresh != true {
         // A stream can precede the first report, and an earlier release sends no reports.
         return .live
@@ -69,6 +72,10 @@ final class TopicSurvey: Sendable {
     var result = Result()
     let idle: [NamespaceName: IdleInventory] = broker.idleInventory()
     result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
+    result.blockedRelays = BlockedRelay.uniting(
+      loaded.flatMap { _, topic in
+        topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }
+      })
     for (namespace, sum) in idle { result.namespaces["\(namespace)"] = .init(topics: sum.topics, unkept: sum.unkept) }
     for (topic, remotes) in broker.idleUnservedCursors.prefix(Result.maximumCursors) {
       result.unservedCursors += remotes.map { UnservedCursor(topic: topic.description, remote: $0) }
@@ -135,7 +142,12 @@ final class TopicSurvey: Sendable {
       if !behind.isEmpty, firstEntry != nil {
         let question = MissingMessageCounter.Question(
           topic: topic.name, origin: last.key, last: last.position, firstEntry: firstEntry, watermarks: behind)
-        wanted.counts[question] = (topic, contact.map { max($0.heardAtMs, min(last.storedAtMs, .max / 2)) + 10_000 })
+        // Relays deliver messages even after the last contact with their origin.
+        let lastContact: SourceContact? =
+          broker.policies.cachedPolicies(for: topic.name.namespace)?.relay == nil ? contact : nil
+        wanted.counts[question] = (
+          topic, lastContact.map { max($0.heardAtMs, min(last.storedAtMs, .max / 2)) + 10_000 }
+        )
         let answer = counter.answer(to: question)
         (mark.missing, mark.isPartial) = (answer?.counts, answer?.isExact == false ? true : nil)
       }

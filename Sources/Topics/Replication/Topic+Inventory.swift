@@ -31,6 +31,7 @@ package struct TopicInventory: Sendable {
   /// For each destination, the number of durable subscriptions that have no copy there. Zero is left out.
   package var uncopied: [(region: String, count: Int)] = []
   package var quorum: ReplicationQuorumStats?
+  package var relays: [RelayStats] = []
 }
 
 /// How many of the messages that a topic stores from one origin are missing in other regions.

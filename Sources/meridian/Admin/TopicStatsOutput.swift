@@ -1,5 +1,5 @@
 import JSONCoding
-/// The stats of a topic for a person: totals, then a row for each subscription and each replicator.
+/// The stats of a topic for a person: totals, then a row for each subscription, replicator and relay.
 enum TopicStatsOutput {
   static func print(_ stats: JSONValue, json: Bool) throws {
     if json {
@@ -48,6 +48,19 @@ enum TopicStatsOutput {
           name, value["hasReplicator"] == .bool(false) ? "-" : value["connected"].text,
           value["replicationBacklog"].text, value["replicationDelayInSeconds"].text,
           value["msgRateOut"].text, value["msgRateIn"].text)
+      }
+      table.print()
+    }
+    if !stats["relays"].array.isEmpty {
+      Output.line()
+      var table: Table = Table([
+        ("RELAY FROM", .left), ("TO", .left), ("STATE", .left), ("BACKLOG BYTES", .right), ("MSGS OUT", .right),
+        ("WHY", .left),
+      ])
+      for row in stats["relays"].array {
+        table.add(
+          row["origin"].text, row["to"].text, row["state"].text, row["backlogBytes"].text, row["msgOutCount"].text,
+          row["reason"].text)
       }
       table.print()
     }

@@ -7,7 +7,11 @@ extension MetricGroup {
       """,
     labels: ["cluster", "remote_cluster"],
     metrics: [
-      .gauge("meridian_link_up", "1 if the link to the remote region is connected, otherwise 0."),
+      .gauge(
+        "meridian_link_up",
+        "1 if the link to the remote region is connected, otherwise 0. Absent for a region that is reached only through relays."
+      ),
+      .gauge("meridian_link_relays", "Number of relays on the path to the remote region; 0 on the direct link."),
       .gauge(
         "meridian_link_behind_seconds",
         "Replication lag: age of the oldest message that the remote region has not stored, in seconds."),
@@ -31,6 +35,19 @@ extension MetricGroup {
       .gauge("meridian_link_topics", "Number of topics and partitions that are replicated to the remote region."),
       .gauge("meridian_link_blocked_topics", "Topics and partitions whose replication is blocked."),
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
+    ])
+
+  static let relays: MetricGroup = MetricGroup(
+    title: "Relays",
+    note: "A region that forwards messages reports one series per loaded topic, origin and destination.",
+    labels: ["cluster", "namespace", "topic", "origin_cluster", "remote_cluster"],
+    metrics: [
+      .gauge(
+        "meridian_relay_backlog_bytes",
+        "Size of the topic from the first message of the origin that the remote region may lack."),
+      .gauge("meridian_relay_blocked", "1 if the origin's next message cannot be forwarded, otherwise 0."),
+      .counter("meridian_relay_out_messages_total", "Forwarded messages that the remote region has confirmed."),
+      .counter("meridian_relay_out_bytes_total", "Forwarded bytes that the remote region has confirmed."),
     ])
 
   static let subscriptionCopies: MetricGroup = MetricGroup(

@@ -37,7 +37,8 @@ package struct MetricGroup: Encodable, Sendable {
 
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
-    links, replicators, subscriptionCopies, quorums, topics, topicStorage, subscriptions, consumers, brokerTotals,
+    links, replicators, relays, subscriptionCopies, quorums, topics, topicStorage, subscriptions, consumers,
+    brokerTotals,
     brokerRequests, offload, ownership,
     process,
     proxy, ledgerClient, autoRecovery, bookieRequests, journal, bookieStorage, garbageCollection, bookieHealth,

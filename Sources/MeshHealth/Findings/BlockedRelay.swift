@@ -1,0 +1,55 @@
+import Catalog
+import Statistics
+
+/// The topics of one namespace in which a region cannot forward an origin's messages to a neighbor.
+package struct BlockedRelay: Codable, Sendable, Equatable {
+  /// The most that a region reports.
+  private static let maximumCount: Int = 20
+
+  package var namespace: String
+  package var origin: String
+  /// The region that holds the messages.
+  package var relay: String
+  package var to: String
+  /// The number of topic partitions.
+  package var topics: Int = 1
+  /// One of them, and why it is blocked.
+  package var topic: String
+  package var reason: String
+
+  /// Nil unless the relay is blocked.
+  package init?(_ stats: RelayStats, of topic: TopicName, in region: String) {
+    guard stats.state == .blocked, NamespaceName.isValidPart(stats.origin) else { return nil }
+    (namespace, origin, relay, to) = (topic.namespace.description, stats.origin, region, stats.to)
+    (self.topic, reason) = (topic.description, String(stats.reason.prefix(300)))
+  }
+
+  /// One element for each namespace, origin and destination.
+  package static func uniting(_ parts: [BlockedRelay]) -> [BlockedRelay] {
+    let sums: [BlockedRelay] = Dictionary(grouping: parts) { [$0.namespace, $0.origin, $0.to] }.values.map { group in
+      var sum: BlockedRelay = group.min { $0.topic < $1.topic } ?? group[0]
+      sum.topics = group.reduce(0) { $0 &+ $1.topics }
+      return sum
+    }
+    return Array(sums.sorted { ($0.topic, $0.origin, $0.to) < ($1.topic, $1.origin, $1.to) }.prefix(maximumCount))
+  }
+
+  var problem: String {
+    "\(relay) cannot relay messages of \(origin) to \(to) in \(topic)\(topics > 1 ? " and \(topics - 1) more" : ""): \(reason)"
+  }
+
+  var remedy: String {
+    "If \(origin) will not return, run: \(MessageLoss.refillCommand(namespace, region: to, origin: origin))"
+  }
+}
+
+extension MeshView {
+  /// The blocked relays of lost origins. A running origin reports its own backlog, and may have another path.
+  var blockedRelays: [BlockedRelay] {
+    let all: [BlockedRelay] = currentStatuses.flatMap { $0.blockedRelays ?? [] }
+    guard !all.isEmpty else { return [] }
+    let lost: Set<String> = Set(losses.map(\.origin))
+    let settled: Set<String> = Set(currentStatuses.map(\.region) + acceptedLosses.map(\.origin.region))
+    return all.filter { lost.contains($0.origin) || !settled.contains($0.origin) }
+  }
+}
