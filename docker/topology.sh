@@ -88,11 +88,43 @@ reachable() { # region, list
   echo "$found"
 }
 
+has_relays() { [ "$(values_of relay "$1")" = true ]; } # namespace
+
+# Prints the region itself and those regions of a list that it reaches in a namespace, directly or through relays.
+reachable_in() { # namespace, region, list
+  local other found=$2
+  for other in ${3//,/ }; do
+    if [ "$other" != "$2" ] && { has_relays "$1" || are_linked "$2" "$other"; }; then found+=,$other; fi
+  done
+  echo "$found"
+}
+
+# Prints the regions of a list that a region knows by name only. `relay: false` counts, because the namespace may still list them.
+indirect_peers() { # region, list
+  local name members other
+  while read -r name members _; do
+    [ -n "$(values_of relay "$name")" ] && contains "$members" "$1" || continue
+    for other in ${members//,/ }; do
+      if [ "$other" != "$1" ] && contains "$2" "$other" && ! are_linked "$1" "$other"; then echo "$other"; fi
+    done
+  done < <(items namespace) | sort -u
+}
+
+# Prints the policy `relay` for the regions of a namespace.
+relay_policy() { # list
+  local region peers links=()
+  for region in ${1//,/ }; do
+    peers=$(reachable "$region" "$1") && peers=${peers#*,}
+    links+=("\"$region\":[\"${peers//,/\",\"}\"]")
+  done
+  echo "{\"links\":{$(joined "${links[@]}")}}"
+}
+
 # Prints the regions that a region replicates a namespace to.
 destinations() { # region, namespace, the namespace's sendTo
   local own default
   own=$(region_value "$1" SEND_TO) default=$(region_value "$1" NAMESPACE)
-  if [ -n "$own" ] && [ "$2" = "${default:-demo/orders}" ]; then echo "$own"; else reachable "$1" "$3"; fi
+  if [ -n "$own" ] && [ "$2" = "${default:-demo/orders}" ]; then echo "$own"; else reachable_in "$2" "$1" "$3"; fi
 }
 
 # Prints the exact ports of a region as variables of region.yaml. The brokers' ports follow from those of the proxy.
@@ -114,10 +146,17 @@ provisioning_script() { # region
   local region=$1 other name members send_to deduplication start_at minutes megabytes targets quorum max_lag
   run() { printf '%q ' meridian "$@" && echo '>/dev/null'; }
   unless_found() { printf 'if ! ' && printf '%q ' meridian "$@" && echo '>/dev/null 2>&1; then'; }
+  call() { printf '%q ' send_json "$@" && echo; }
+  declare -f send_json
   for other in "${regions[@]}"; do
-    are_linked "$region" "$other" || continue
+    are_linked "$region" "$other" || [ -n "$(indirect_peers "$region" "$other")" ] || continue
     unless_found clusters get "$other"
-    run clusters create "$other" --url-secure "https://$other-broker-1:8443" --listener mesh --tls-enable \
+    call PUT "/admin/v2/clusters/$other" '{}'
+    echo fi
+    are_linked "$region" "$other" || continue
+    # A record that has an address is kept.
+    printf 'if [[ $(meridian clusters get %q) != *://* ]]; then\n' "$other"
+    run clusters update "$other" --url-secure "https://$other-broker-1:8443" --listener mesh --tls-enable \
       --broker-url-secure "pulsar+ssl://$other-broker-1:6651,$other-broker-2:6651" --tls-trust-certs-filepath /certs/ca.crt \
       --tls-certs-filepath "/certs/$region.crt" --tls-key-filepath "/certs/$region.key" \
       --auth-plugin org.apache.pulsar.client.impl.auth.AuthenticationTls \
@@ -129,7 +168,8 @@ provisioning_script() { # region
     unless_found tenants get "$name"
     run tenants create "$name"
     echo fi
-    run tenants update "$name" --allowed-clusters "$(reachable "$region" "$members")"
+    # shellcheck disable=SC2046
+    run tenants update "$name" --allowed-clusters "$(joined "$(reachable "$region" "$members")" $(indirect_peers "$region" "$members"))"
   done < <(items tenant)
   while read -r name members send_to deduplication start_at minutes megabytes _; do
     contains "$members" "$region" || continue
@@ -145,14 +185,18 @@ provisioning_script() { # region
     fi
     echo fi
     for other in ${members//,/ }; do
-      if [ "$other" != "$region" ] && contains "$(destinations "$other" "$name" "$send_to")" "$region"; then
+      # With relays, every neighbor needs access, and no other region does.
+      if has_relays "$name"; then targets=$(reachable "$other" "$members"); else targets=$(destinations "$other" "$name" "$send_to"); fi
+      if [ "$other" != "$region" ] && contains "$targets" "$region"; then
         run namespaces grant-permission "$name" --role "$other" --actions produce
       fi
     done
     targets=$(destinations "$region" "$name" "$send_to")
     read -r quorum max_lag <<<"$(values_of quorum "$name")"
     if [ "$quorum" = - ]; then run namespaces remove-replication-quorum "$name"; fi
+    if has_relays "$name"; then call POST "/admin/v2/namespaces/$name/relay" "$(relay_policy "$members")"; fi
     run namespaces set-clusters "$name" --clusters "$targets"
+    if [ "$(values_of relay "$name")" = false ]; then call DELETE "/admin/v2/namespaces/$name/relay" ""; fi
     # A region that only receives gets no quorum.
     if [ "${quorum:--}" != - ] && [ "$targets" != "$region" ]; then
       run namespaces set-replication-quorum "$name" --regions "$quorum" --max-lag "${max_lag}ms"
@@ -170,21 +214,21 @@ provisioning_script() { # region
 sync_script() { # region
   local name members sync peers
   while read -r name members _ _ _ _ _ sync; do
-    peers=$(reachable "$1" "$members")
+    peers=$(reachable_in "$name" "$1" "$members")
     if [ "$sync" = true ] && contains "$members" "$1" && [ "$peers" != "$1" ]; then
-      declare -f put_json
-      printf '%q ' put_json "/meridian/v1/namespaces/$name/sync" "{\"regions\":[\"${peers//,/\",\"}\"]}"
+      declare -f send_json
+      printf '%q ' send_json PUT "/meridian/v1/namespaces/$name/sync" "{\"regions\":[\"${peers//,/\",\"}\"]}"
       printf '\necho %q\n' "$1: policy sync enabled for $name"
     fi
   done < <(items namespace)
 }
 
 # Runs in the CLI's container, which has no curl.
-put_json() { # path, body
+send_json() { # method, path, body
   local response
   exec 3<>/dev/tcp/proxy/8080
-  printf 'PUT %s HTTP/1.1\r\nHost: proxy\r\nConnection: close\r\nAuthorization: Bearer %s\r\n' "$1" "$(cat /certs/admin.token)" >&3
-  printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' ${#2} "$2" >&3
+  printf '%s %s HTTP/1.1\r\nHost: proxy\r\nConnection: close\r\nAuthorization: Bearer %s\r\n' "$1" "$2" "$(cat /certs/admin.token)" >&3
+  printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' ${#3} "$3" >&3
   response=$(timeout 60 cat <&3)
-  [[ $response == "HTTP/1.1 2"* ]] || { echo "PUT $1 failed: $response" >&2 && return 1; }
+  [[ $response == "HTTP/1.1 2"* ]] || { echo "$1 $2 failed: $response" >&2 && return 1; }
 }

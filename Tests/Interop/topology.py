@@ -15,7 +15,7 @@ class Topology:
     def __init__(self, name, directory):
         self.name, self.directory = name, directory
         # The ports of a region's processes follow from its first ones.
-        self.base = eventually(lambda: (ports := free_ports(360))[-1] - ports[0] == 359 and ports[0])
+        self.base = eventually(lambda: (ports := free_ports(480))[-1] - ports[0] == 479 and ports[0])
 
     def moved(self, text):
         """The text with this mesh's ports for the usual ones."""
@@ -24,7 +24,7 @@ class Topology:
             number = int(match[2])
             return str(self.base + 120 * (int(match[1]) - 1) + number - (6650 if number < 8000 else 8078))
 
-        return re.sub(r"\b([123])(66\d\d|8[01]\d\d)\b", port, text)
+        return re.sub(r"\b([1234])(66\d\d|8[01]\d\d)\b", port, text)
 
     def shell(self, script):
         script = f'meridian() {{ timeout 60 "{os.path.abspath(BINARY)}" "$@"; }}\n' + self.moved(script)

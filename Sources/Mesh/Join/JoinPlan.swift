@@ -12,6 +12,8 @@ package struct JoinPlan: Sendable {
   /// Sentences for the operator.
   package private(set) var notes: [String] = []
 
+  private let relay: RelayTopology?
+
   package var changes: [RegionChange] { linkChanges + namespaceChanges }
 
   /// The body for a namespace that no region has yet.
@@ -19,10 +21,16 @@ package struct JoinPlan: Sendable {
     var replication_clusters: [String]
   }
 
+  /// - Parameter relay: the topology to set for the namespaces. Pairs that it does not link are not joined.
   /// - Throws: ``MeshError`` if the regions cannot be joined as they are.
-  init(_ regions: [JoiningRegion], namespaces: [NamespaceName]) throws {
+  init(_ regions: [JoiningRegion], namespaces: [NamespaceName], relay: RelayTopology? = nil) throws {
+    self.relay = relay
     for region in regions {
       for other in regions where other.name != region.name {
+        guard relay?.separates(region.name, other.name) != true else {
+          try register(other.name, in: region)
+          continue
+        }
         let plan = try PeerPlan(of: other, in: region, namespaces: namespaces)
         linkChanges += plan.changes
         notes += plan.notes
@@ -48,11 +56,27 @@ package struct JoinPlan: Sendable {
       // A destination gets its policies and grants before the first message is sent to it.
       let source = regions.first { $0.namespaces[namespace] != nil }
       for region in regions {
-        let policies = try region.namespaces[namespace] ?? create(namespace, names, in: region, from: source)
-        try grant(namespace, policies, to: regions.filter { $0.name != region.name }, in: region)
+        let initial: [String] = relay == nil ? names : [region.name]
+        let policies = try region.namespaces[namespace] ?? create(namespace, initial, in: region, from: source)
+        let senders: [JoiningRegion] = regions.filter {
+          $0.name != region.name && relay?.separates(region.name, $0.name) != true
+        }
+        try grant(namespace, policies, to: senders, in: region)
+        if let relay, relay.contains(region.name), policies.relay != relay {
+          namespaceChanges.append(try RegionChange(region.name, relay: relay, of: namespace))
+        }
       }
       for region in regions { try replicate(namespace, names, in: region) }
     }
+  }
+
+  /// Tenants and namespaces can list only clusters that have a record.
+  private mutating func register(_ other: String, in region: JoiningRegion) throws {
+    guard region.clusters[other] == nil else { return }
+    linkChanges.append(
+      try RegionChange(
+        region.name, "new cluster \(other), reached through relays", "PUT", AdminPath.pulsar(["clusters", other]),
+        ClusterData()))
   }
 
   private mutating func allow(_ tenant: String, _ names: [String], in region: JoiningRegion) throws {
@@ -96,7 +120,7 @@ package struct JoinPlan: Sendable {
   }
 
   private mutating func replicate(_ namespace: NamespaceName, _ names: [String], in region: JoiningRegion) throws {
-    guard let known = region.namespaces[namespace]?.replicationClusters else { return }
+    let known: [String] = region.namespaces[namespace]?.replicationClusters ?? (relay == nil ? names : [region.name])
     let wanted = known + names.filter { !known.contains($0) }
     guard wanted != known else { return }
     // The list restricts where data may go, so only an operator extends it.

@@ -16,6 +16,8 @@ package struct LeavePlan: Sendable {
   package private(set) var changes: [RegionChange] = []
   /// One for each direction of each namespace that stops replicating.
   package private(set) var backlogs: [Backlog] = []
+  /// Sentences for the operator.
+  package private(set) var notes: [String] = []
 
   /// Reads the regions and changes nothing.
   /// - Parameters:
@@ -33,6 +35,8 @@ package struct LeavePlan: Sendable {
   }
 
   init(_ regions: [LeavingRegion], namespaces: [NamespaceName]) throws {
+    let relays: RelayRemoval = try RelayRemoval(separating: regions)
+    (changes, notes) = (relays.preparations, relays.notes)
     // Sync ends first, so that the revocations below stay local. Sending ends before access does, so that no link is refused.
     for region in regions { try stopSync(in: region) }
     for region in regions {
@@ -40,6 +44,7 @@ package struct LeavePlan: Sendable {
         try stopSending(name, policies, in: region)
       }
     }
+    changes += relays.changes
     for region in regions {
       for (name, policies) in region.namespaces.sorted(by: { $0.key < $1.key }) {
         try revokeGrants(name, policies, in: region)

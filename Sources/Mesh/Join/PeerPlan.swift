@@ -76,7 +76,7 @@ struct PeerPlan {
   private mutating func setTrust(_ namespaces: [NamespaceName]) throws {
     for name in namespaces.map(\.description) where !peer.namespaces.contains(name) { peer.namespaces.append(name) }
     // An existing link to a region with the same CA keeps its role, and with it its grants.
-    let isNew = region.clusters[other.name] == nil
+    let isNew = region.clusters[other.name]?.isJoined != true
     if Self.storesAuthorities(of: region, in: other)
       || isNew && (other.trust != nil || other.authentication.acceptsCertificates)
     {

@@ -15,9 +15,11 @@ package struct RegionJoiner: Sendable {
 
   private let regions: [RegionAdmin]
   private let namespaces: [NamespaceName]
+  private let relay: RelayTopology?
 
-  package init(regions: [RegionAdmin], namespaces: [NamespaceName]) {
-    (self.regions, self.namespaces) = (regions, namespaces)
+  /// - Parameter relay: the namespaces' relay topology. Pairs that it does not link are neither joined nor tested.
+  package init(regions: [RegionAdmin], namespaces: [NamespaceName], relay: RelayTopology? = nil) {
+    (self.regions, self.namespaces, self.relay) = (regions, namespaces, relay)
   }
 
   /// Changes nothing.
@@ -28,7 +30,7 @@ package struct RegionJoiner: Sendable {
       known.append(try await read(region, listener: listener))
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
-    return try JoinPlan(known, namespaces: namespaces)
+    return try JoinPlan(known, namespaces: namespaces, relay: relay)
   }
 
   /// Has each region connect to each other one. Regions of an earlier release cannot do that and are skipped.
@@ -52,8 +54,23 @@ package struct RegionJoiner: Sendable {
       // Apache Pulsar does not report its links.
       guard let report: LagReport = try await region.find(AdminPath.meridian(["lag"])) else { return [] }
       guard let link = report.links.first(where: { $0.to == other }) else { return ["the link has not started"] }
-      return link.connected ? [] : [link.reason.isEmpty ? link.state.rawValue : link.reason]
+      return link.connected || link.isIndirect == true && relay == nil
+        ? [] : [link.reason.isEmpty ? link.state.rawValue : link.reason]
     }
+  }
+
+  /// A sentence for each namespace whose relay topology does not use a link between these regions.
+  package func relayNotes() async -> [String] {
+    var notes: Set<String> = []
+    for region in regions {
+      for state in (try? await region.ownStatus())?.namespaces ?? [] {
+        guard let relay = state.relay, regions.contains(where: { relay.paths[$0.name] != nil }) else { continue }
+        notes.insert(
+          "\(state.namespace) still uses relays between these regions. To use the direct link, run: meridian replication "
+            + "enable \(state.namespace) --regions \((relay.others + [region.name]).sorted().joined(separator: ","))")
+      }
+    }
+    return notes.sorted()
   }
 
   /// The regions that keep nothing of a namespace.
@@ -75,7 +92,7 @@ package struct RegionJoiner: Sendable {
     let deadline = ContinuousClock.now + time
     return try await withThrowingTaskGroup(of: [String].self) { group in
       for region in regions {
-        for other in regions.map(\.name) where other != region.name {
+        for other in regions.map(\.name) where other != region.name && relay?.separates(region.name, other) != true {
           group.addTask {
             var found = try await faults(region, other)
             while !found.isEmpty, ContinuousClock.now < deadline {

@@ -18,6 +18,10 @@ package struct ReplicationEnabler: Sendable {
     package let differences: [PolicyComparison.Difference]
     package let join: JoinPlan
     package let changes: [RegionChange]
+    /// Nil without relays.
+    package let relay: RelayTopology?
+    /// Sentences for the operator.
+    package let notes: [String]
   }
 
   private static let retentionKey: String = PolicyTable.shared.retentionPolicies.facts.namespace?.syncName ?? ""
@@ -38,11 +42,27 @@ package struct ReplicationEnabler: Sendable {
   ///   - chosen: the cluster name of the region whose values win.
   ///   - retention: the retention for all regions. Without a size, the source's limit stays, or there is none.
   ///   - subscriptions: whether to turn on `replicateSubscriptions`. False keeps the source's value.
+  ///   - relays: whether to turn on relays. False keeps them if they are on.
   /// - Throws: ``Conflict`` or ``MeshError``.
-  package func plan(from chosen: String?, retention: (minutes: Int64, mebibytes: Int64?)?, subscriptions: Bool = false)
+  package func plan(
+    from chosen: String?, retention: (minutes: Int64, mebibytes: Int64?)?, subscriptions: Bool = false,
+    relays: Bool = false
+  )
     async throws -> Plan
   {
-    let reports = try await read()
+    let relay: RelayTopology? = try await RelaySurvey(of: namespace, in: regions, isRequested: relays)?.topology()
+    var (unsynced, notes): (Set<String>, [String]) = ([], [])
+    for region in regions where relay?.contains(region.name) == false {
+      if try await !region.supportsPolicySync() { unsynced.insert(region.name) }
+      notes.append(
+        "\(region.name) runs an earlier release or Apache Pulsar. It is left out of the relays, and uses only its direct links."
+          + (unsynced.contains(region.name)
+            ? " It cannot sync policies either, so set its retention and grants there." : ""))
+    }
+    if let chosen, unsynced.contains(chosen) {
+      throw MeshError("region \(chosen) cannot sync policies, so --from cannot use it")
+    }
+    let reports = try await read(without: unsynced)
     if let chosen, !reports.contains(where: { $0.region == chosen }) {
       throw MeshError("namespace \(namespace) does not exist in \(chosen), so --from cannot use its policies")
     }
@@ -64,12 +84,14 @@ package struct ReplicationEnabler: Sendable {
     if let retention { values[Self.retentionKey] = Self.retention(retention, replacing: values[Self.retentionKey]) }
     if subscriptions { values[Self.subscriptionsKey] = .bool(true) }
     let request = PolicySyncRequest(
-      regions: regions.map(\.name).sorted(), values: values, topics: (start?.topics ?? [:]).mapValues(\.values))
+      regions: regions.map(\.name).filter { !unsynced.contains($0) }.sorted(), values: values,
+      topics: (start?.topics ?? [:]).mapValues(\.values))
 
     // A region that lacks the namespace copies it from the first one that has it.
     let ordered = regions.filter { $0.name == source } + regions.filter { $0.name != source }
-    let join = try await RegionJoiner(regions: ordered, namespaces: [namespace]).plan(listener: nil, linkURLs: [:])
-    let sync = try ordered.compactMap { region -> RegionChange? in
+    let join = try await RegionJoiner(regions: ordered, namespaces: [namespace], relay: relay).plan(
+      listener: nil, linkURLs: [:])
+    let sync = try ordered.filter { !unsynced.contains($0.name) }.compactMap { region -> RegionChange? in
       let present = reports.first { $0.region == region.name }?.report
       if let present, Self.isDone(present, request) { return nil }
       let summary = "\(present?.regions.isEmpty == false ? "updated" : "started") policy sync of \(namespace)"
@@ -78,12 +100,13 @@ package struct ReplicationEnabler: Sendable {
     // A destination gets its retention before the first message is sent to it.
     let startsSending = { (change: RegionChange) in change.path == AdminPath.namespace(namespace, "replication") }
     let changes = join.changes.filter { !startsSending($0) } + sync + join.changes.filter(startsSending)
-    return Plan(source: source, differences: comparison.differences, join: join, changes: changes)
+    return Plan(
+      source: source, differences: comparison.differences, join: join, changes: changes, relay: relay, notes: notes)
   }
 
-  private func read() async throws -> [(region: String, report: PolicySyncReport)] {
+  private func read(without unsynced: Set<String>) async throws -> [(region: String, report: PolicySyncReport)] {
     var reports: [(region: String, report: PolicySyncReport)] = []
-    for region in regions {
+    for region in regions where !unsynced.contains(region.name) {
       guard try await region.supportsPolicySync() else {
         throw MeshError(
           "region \(region.name) runs an earlier release or Apache Pulsar, and cannot sync policies. "

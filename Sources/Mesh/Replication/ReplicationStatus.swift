@@ -22,6 +22,10 @@ package struct ReplicationStatus: Encodable, Sendable {
     package var backlog: [String: UInt64] = [:]
     /// The keys that it overrides; those of a topic follow the topic's name and a space.
     package var overrides: [String] = []
+    /// Its relay topology; nil if relays are off.
+    package var relay: RelayTopology?
+    /// The relays that its messages pass, by destination; nil if all use direct links.
+    package var via: [String: [String]]?
   }
 
   package let namespace: String
@@ -49,11 +53,18 @@ package struct ReplicationStatus: Encodable, Sendable {
       withheld += WithheldNotice.all(causes, of: self.namespace, from: admin.name)
       let plan = ReplicationPlan(namespace: policies, limits: .unlimited, local: admin.name)
       region.sendsTo = plan.remoteClusters.subtracting(causes.keys).sorted()
+      region.relay = policies.relay
+      var via: [String: [String]] = [:]
+      for other in plan.indirectClusters where region.sendsTo.contains(other) {
+        via[other] = plan.relay?.path(from: admin.name, to: other, through: region.sendsTo.contains)
+      }
       region.retention = policies.retentionPolicies
       region.replicateSubscriptions = policies.replicateSubscriptions ?? false
       if let lag: LagReport = try await admin.find(AdminPath.meridian(["lag"])) {
         for other in region.sendsTo { region.backlog[other] = Self.backlog(of: namespace, to: other, in: lag) }
+        for row in lag.namespaces where row.namespace == self.namespace { via[row.to] = row.via ?? via[row.to] }
       }
+      region.via = via.isEmpty ? nil : via
       guard let report = try await admin.policySync(of: namespace) else { continue }
       reports.append((admin.name, report))
       region.syncsWith = report.regions.filter { $0 != admin.name }.sorted()
@@ -64,7 +75,7 @@ package struct ReplicationStatus: Encodable, Sendable {
     regions += unavailable.map { Region(name: $0.name, problem: $0.reason) }
     regions.sort { $0.name < $1.name }
     differences = PolicyComparison(reports).differences
-    notices = withheld.map(\.description)
+    notices = withheld.map(\.description) + relayNotices
     notices += oneSided(\.sendsTo, "replicates to") + oneSided(\.syncsWith, "syncs policies with")
     for source in regions where source.replicateSubscriptions == true {
       notices += regions.filter { source.sendsTo.contains($0.name) && $0.replicateSubscriptions == false }.map {
@@ -75,6 +86,30 @@ package struct ReplicationStatus: Encodable, Sendable {
       let notice = await RetentionNotice.check(namespace: self.namespace, region: admin.name, client: admin.client)
       if let notice { notices.append(notice.description) }
     }
+  }
+
+  /// The relay topology, if all of its regions that answered have the same one.
+  package var commonRelay: RelayTopology? { Set(relayRegions.map(\.relay)).count == 1 ? relayRegions[0].relay : nil }
+
+  private var relayRegions: [Region] {
+    regions.filter { region in region.problem == nil && regions.contains { $0.relay?.contains(region.name) == true } }
+  }
+
+  private var relayNotices: [String] {
+    let pathless: [String] = regions.flatMap { region in
+      region.sendsTo.filter { region.relay?.separates(region.name, $0) == true && region.via?[$0] == nil }.map {
+        "\(region.name) has no permitted path to \($0), so it refuses messages for that region."
+      }
+    }
+    guard !relayRegions.isEmpty, commonRelay == nil else { return pathless }
+    let values: [String] = relayRegions.map { region in
+      "\(region.name): \(region.relay?.linkList ?? "off")"
+        + (region.relay?.maxRetainedBytes.map { ", maxRetainedBytes \($0)" } ?? "")
+    }
+    return pathless + [
+      "The relay topologies differ (\(values.joined(separator: "; "))). Run: meridian replication enable \(namespace) "
+        + "--regions \(regions.map(\.name).joined(separator: ","))"
+    ]
   }
 
   private static func backlog(of namespace: NamespaceName, to other: String, in lag: LagReport) -> UInt64? {
@@ -100,7 +135,8 @@ extension RegionAdmin {
   package func regions(of namespace: NamespaceName) async throws -> [String]? {
     guard let policies: NamespacePolicies = try await find(AdminPath.namespace(namespace)) else { return nil }
     let sync: PolicySyncReport? = try await find(AdminPath.sync(namespace))
-    return Set(policies.replicationClusters + (sync?.regions ?? []) + [name]).sorted()
+    let relays: [String] = policies.relay?.regionNames ?? []
+    return Set(policies.replicationClusters + (sync?.regions ?? []) + relays + [name]).sorted()
   }
 
   /// The namespaces that this region replicates to another.

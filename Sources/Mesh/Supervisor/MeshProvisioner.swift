@@ -16,6 +16,7 @@ struct MeshProvisioner {
     var replication_clusters: [String]
     var deduplicationEnabled: Bool
     var replicationStartAt: String?
+    var relay: RelayTopology?
   }
 
   func provision() async throws {
@@ -59,25 +60,36 @@ struct MeshProvisioner {
       if topology.authenticates { cluster.authenticateByCertificate() }
       try await put(client, "clusters/\(peer)", cluster, updatable: true)
     }
+    let indirect: [String] = topology.indirectPeers(of: region.name)
+    for other in indirect { try await put(client, "clusters/\(other)", ClusterData(), updatable: true) }
     for tenant in topology.tenants where tenant.regions.contains(region.name) {
-      let body = TenantInfo(allowedClusters: reachable(tenant.regions, from: region))
+      // A namespace may still list a region that it reached through relays, and the tenant must allow it until then.
+      let present: TenantInfo? = try? await client.get("/admin/v2/tenants/\(tenant.name)")
+      let known: [String] =
+        [region.name] + topology.peers(of: region.name) + indirect + (present?.allowedClusters ?? [])
+      let body = TenantInfo(allowedClusters: tenant.regions.filter(known.contains))
       try await put(client, "tenants/\(tenant.name)", body, updatable: true)
     }
     for namespace in topology.namespaces where namespace.regions.contains(region.name) {
-      let clusters = reachable(namespace.regions, from: region).filter {
+      let clusters = topology.regions(of: namespace, reachedFrom: region.name).filter {
         $0 == region.name || namespace.flows(from: region.name, to: $0)
       }
       let body = NewNamespace(
         replication_clusters: clusters, deduplicationEnabled: namespace.deduplication,
-        replicationStartAt: namespace.replicationStartAt)
+        replicationStartAt: namespace.replicationStartAt, relay: topology.relayTopology(of: namespace))
       try await put(client, "namespaces/\(namespace.name)", body, updatable: false)
+      if let relay = body.relay { try await send(client, "POST", "namespaces/\(namespace.name)/relay", relay) }
       try await setClusters(clusters, of: namespace, client)
+      if namespace.relay == false { try await client.delete("/admin/v2/namespaces/\(namespace.name)/relay") }
       if let isOn = namespace.replicateSubscriptions {
         try await send(client, "POST", "namespaces/\(namespace.name)/replicateSubscriptions", isOn)
       }
       try await send(client, "POST", "namespaces/\(namespace.name)/deduplication", namespace.deduplication)
+      // Relay neighbors report their progress to each other, even if messages flow in one direction only.
       for peer in topology.peers(of: region.name)
-      where topology.authenticates && namespace.flows(from: peer, to: region.name) {
+      where topology.authenticates
+        && (namespace.flows(from: peer, to: region.name) || body.relay?.contains(peer) == true)
+      {
         try await send(client, "POST", "namespaces/\(namespace.name)/permissions/\(peer)", ["produce"])
       }
       if let retention = namespace.retention {
@@ -106,17 +118,11 @@ struct MeshProvisioner {
 
   private func setSync(_ region: Topology.Region, _ client: AdminClient) async throws {
     for namespace in topology.namespaces where namespace.regions.contains(region.name) {
-      let regions = reachable(namespace.regions, from: region)
+      let regions = topology.regions(of: namespace, reachedFrom: region.name)
       guard let isEnabled = namespace.syncPolicies, regions.count > 1 else { continue }
       let path = "/meridian/v1/namespaces/\(namespace.name)/sync"
       if isEnabled { try await client.put(path, ["regions": regions]) } else { try await client.delete(path) }
     }
-  }
-
-  /// The region itself and those that it has a link with.
-  private func reachable(_ regions: [String], from region: Topology.Region) -> [String] {
-    let peers = topology.peers(of: region.name)
-    return regions.filter { $0 == region.name || peers.contains($0) }
   }
 
   private func put(_ client: AdminClient, _ path: String, _ body: some Encodable, updatable: Bool) async throws {

@@ -80,6 +80,8 @@ public struct Topology: Sendable, Equatable {
     public var replicateSubscriptions: Bool?
     /// The replication quorum; nil leaves the setting as it is.
     public var replicationQuorum: Quorum?
+    /// Whether its regions forward each other's messages; nil leaves the setting as it is.
+    public var relay: Bool?
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {
@@ -97,7 +99,7 @@ public struct Topology: Sendable, Equatable {
 
   /// Regions in the order of the file.
   public var regions: [Region]
-  /// Links; regions without one do not know each other.
+  /// Links; regions without one do not know each other, unless they share a namespace with relays.
   public var links: [Link]
   /// Tenants to create.
   public var tenants: [Tenant]
@@ -121,7 +123,7 @@ public struct Topology: Sendable, Equatable {
   /// What the file may not have meant: namespaces in regions that no link joins, one sentence each.
   public var warnings: [String] {
     var warnings: [String] = []
-    for namespace in namespaces {
+    for namespace in namespaces where namespace.relay != true {
       for (index, one) in namespace.regions.enumerated() {
         for other in namespace.regions.dropFirst(index + 1) where other != one && link(one, other) == nil {
           guard namespace.flows(from: one, to: other) || namespace.flows(from: other, to: one) else { continue }
@@ -132,6 +134,22 @@ public struct Topology: Sendable, Equatable {
       }
     }
     return warnings
+  }
+
+  /// The links between the regions of a namespace; nil unless it has relays.
+  package func relayTopology(of namespace: Namespace) -> RelayTopology? {
+    namespace.relay == true ? RelayTopology(regions: namespace.regions) { link($0, $1) != nil } : nil
+  }
+
+  /// The regions of a namespace that a region reaches, directly or through relays, including itself.
+  func regions(of namespace: Namespace, reachedFrom name: String) -> [String] {
+    namespace.regions.filter { $0 == name || namespace.relay == true || link(name, $0) != nil }
+  }
+
+  /// The regions that a region reaches only through relays.
+  func indirectPeers(of name: String) -> [String] {
+    let relays: [RelayTopology] = namespaces.compactMap(relayTopology)
+    return regions.map(\.name).filter { other in relays.contains { $0.separates(name, other) } }
   }
 
   /// The regions that a region is linked with.

@@ -127,7 +127,7 @@ public struct TopologyFile {
       node, "namespace \(name)",
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
-        "replicateSubscriptions", "replicationQuorum",
+        "replicateSubscriptions", "replicationQuorum", "relay",
       ])
     var deduplication = false
     if let flag = values["deduplication"] {
@@ -158,10 +158,42 @@ public struct TopologyFile {
     if let flag = values["replicateSubscriptions"] {
       namespace.replicateSubscriptions = try value(flag, "replicateSubscriptions", BooleanText.read)
     }
+    if let flag = values["relay"] {
+      namespace.relay = try value(flag, "relay", BooleanText.read)
+      if let relay = topology.relayTopology(of: namespace) { try checkPaths(relay, of: namespace, flag) }
+    }
     if let node = values["replicationQuorum"] {
       namespace.replicationQuorum = try quorum(node, of: namespace, topology)
     }
     return namespace
+  }
+
+  private func checkPaths(_ relay: RelayTopology, of namespace: Topology.Namespace, _ node: YAMLNode) throws {
+    guard (2...RelayTopology.maximumRegions).contains(relay.links.count) else {
+      throw fail(
+        node,
+        "`relay` needs 2 to \(RelayTopology.maximumRegions) regions, but namespace `\(namespace.name)` has \(relay.links.count)"
+      )
+    }
+    if let (one, other) = relay.disconnectedPair {
+      throw fail(
+        node,
+        "namespace `\(namespace.name)` has no path between \(one) and \(other); add a link, or add a region that connects them to the namespace"
+      )
+    }
+    guard let targets = namespace.sendTo else { return }
+    for source in namespace.regions {
+      for target in targets
+      where target != source && relay.path(from: source, to: target, through: targets.contains) == nil {
+        let needed: [String] = (relay.path(from: source, to: target) { _ in true } ?? []).filter {
+          !targets.contains($0)
+        }
+        throw fail(
+          node,
+          "namespace `\(namespace.name)` has no permitted path from \(source) to \(target); a relay stores the messages "
+            + "that it forwards, so add \(needed.joined(separator: ", ")) to `sendTo`")
+      }
+    }
   }
 
   private func quorum(_ node: YAMLNode, of namespace: Topology.Namespace, _ topology: Topology) throws
@@ -182,7 +214,8 @@ public struct TopologyFile {
       quorum.maxLagMs = TimeAmount(duration).nanoseconds / 1_000_000
     }
     let reach: [(region: String, count: Int)] = namespace.regions.map { region in
-      (region, 1 + topology.peers(of: region).count { namespace.flows(from: region, to: $0) })
+      let reached: Set<String> = Set(topology.regions(of: namespace, reachedFrom: region))
+      return (region, 1 + reached.count { $0 != region && namespace.flows(from: region, to: $0) })
     }
     // A region that only receives gets no quorum.
     let senders = reach.filter { $0.count > 1 }

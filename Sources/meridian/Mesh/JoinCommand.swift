@@ -85,6 +85,7 @@ struct JoinCommand: AsyncParsableCommand {
 
     try await admins.apply(plan.linkChanges, progress: plan.changes.show)
     try require(await joiner.checkLinks(withNamespaces: false), "No namespace was changed.")
+    for text in await joiner.relayNotes() { note(text) }
     let names = admins.map(\.name)
     let state = "\(names.joined(separator: " and ")) \(plan.changes.isEmpty ? "were already joined" : "are joined")"
     guard !namespaces.isEmpty else {

@@ -71,6 +71,7 @@ struct LeaveCommand: AsyncParsableCommand {
     }
     let plan = try await LeavePlan(reading: admins, others: others, namespaces: namespaces)
     report(plan.backlogs, skipped: all.filter { $0.admin == nil }.map(\.name))
+    for note in plan.notes { print("Note: \(note)") }
     guard !dryRun else { return plan.changes.showDryRun() }
     guard !plan.changes.isEmpty else { return print("There is nothing to change.") }
     try await admins.apply(plan.changes, progress: plan.changes.show)

@@ -16,8 +16,9 @@ struct MeshDescribeCommand: AsyncParsableCommand {
         namespace NAME REGIONS SEND_TO DEDUPLICATION START_AT MINUTES MEGABYTES SYNC
         subscriptions NAMESPACE REPLICATED
         quorum NAMESPACE REGIONS MAX_LAG_MS
+        relay NAMESPACE ENABLED
 
-      The last two appear only for namespaces with these keys. A quorum that is off has no values.
+      The last three appear only for namespaces with these keys. A quorum that is off has no values.
 
       Example: meridian mesh describe topologies/two-region.yaml
       """)
@@ -40,6 +41,7 @@ struct MeshDescribeCommand: AsyncParsableCommand {
       ]
       print(words.joined(separator: " "))
       if let isOn = namespace.replicateSubscriptions { print("subscriptions \(namespace.name) \(isOn)") }
+      if let isOn = namespace.relay { print("relay \(namespace.name) \(isOn)") }
       switch namespace.replicationQuorum {
       case .required(let quorum): print("quorum \(namespace.name) \(quorum.regions) \(quorum.maxLagMs)")
       case .off: print("quorum \(namespace.name) - -")

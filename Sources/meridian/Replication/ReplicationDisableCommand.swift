@@ -17,6 +17,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
         meridian replication disable acme/orders
         meridian replication disable acme/orders --regions ap
         meridian replication disable acme/orders --subscriptions-only
+        meridian replication disable acme/orders --relay-only
       """)
 
   @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
@@ -29,6 +30,8 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
   var syncOnly = false
   @Flag(help: "Undo `enable --subscriptions` in all regions, but continue to replicate messages and policies.")
   var subscriptionsOnly: Bool = false
+  @Flag(help: "Undo `enable --relay` in all regions. It is refused if a destination has no direct link.")
+  var relayOnly: Bool = false
   @Flag(help: "Skip regions that cannot be reached, and change only the others.") var force = false
   @Flag(help: "Show the planned changes and the number of unreplicated messages, without changing anything.")
   var dryRun = false
@@ -36,6 +39,9 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard regions.map({ Arguments.items([$0]).isEmpty }) != true else { throw ValidationError("--regions is empty") }
+    guard !relayOnly || !subscriptionsOnly && !syncOnly && regions == nil else {
+      throw ValidationError("--relay-only cannot be combined with --subscriptions-only, --sync-only or --regions")
+    }
     guard !subscriptionsOnly || !syncOnly && regions == nil else {
       throw ValidationError("--subscriptions-only cannot be combined with --sync-only or --regions")
     }
@@ -58,7 +64,9 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     func others(of name: String) -> [String] { (leaving.contains(name) ? all : leaving).filter { $0 != name } }
 
     var changes: [RegionChange] = []
-    if subscriptionsOnly {
+    if relayOnly {
+      changes = try await RelayRemoval(turningOff: namespace, in: admins).changes
+    } else if subscriptionsOnly {
       for admin in admins {
         if let change = try await admin.stoppingSubscriptions(of: namespace) { changes.append(change) }
       }
@@ -72,6 +80,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
       let plan = try await LeavePlan(reading: admins, others: others, namespaces: [namespace])
       changes = plan.changes
       plan.backlogs.show()
+      for note in plan.notes { print("Note: \(note)") }
     }
     for region in unavailable {
       print("Region \(region.name) was skipped. If it becomes reachable again, repeat this command to update it too.")
@@ -79,6 +88,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     guard !dryRun else { return changes.showDryRun() }
     guard !changes.isEmpty else { return print("There is nothing to change.") }
     try await admins.apply(changes, progress: changes.show)
+    guard !relayOnly else { return print("Relays are off. \(namespace) is replicated over direct links only.") }
     guard !subscriptionsOnly else {
       return print(
         "Subscriptions of \(namespace) are now replicated only on request. Existing copies were not deleted.")

@@ -19,7 +19,13 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       in sync in every direction. The command needs a superuser credential for each
       region. It can be repeated, for example to add a region.
 
-      Example: meridian replication enable acme/orders --regions us,eu --retention 1d --subscriptions
+      With --relay, regions forward each other's messages, and no further pairs are
+      joined: run `meridian join` first for each pair that should have a direct link.
+      Repeating the command keeps relays on, and updates their topology.
+
+      Examples:
+        meridian replication enable acme/orders --regions us,eu --retention 1d --subscriptions
+        meridian replication enable acme/orders --regions us,eu,ap --retention 1d --relay
       """)
 
   @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
@@ -39,6 +45,8 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   var from: String?
   @Flag(help: "Also replicate every durable subscription, so that consumers keep their position in another region.")
   var subscriptions: Bool = false
+  @Flag(help: "Forward messages through other regions where a direct link is missing or down.")
+  var relay: Bool = false
   @Flag(help: "Show the planned changes without applying them.") var dryRun = false
   @OptionGroup var mesh: MeshOptions
 
@@ -66,10 +74,11 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       print("All regions get the values of \(source):")
       for line in plan.differences.lines { print("  \(line)") }
     }
+    for note in plan.notes { print("Note: \(note)") }
     guard !dryRun else { return plan.changes.showDryRun() }
 
     try await admins.apply(plan.changes, progress: plan.changes.show)
-    let joiner = RegionJoiner(regions: admins, namespaces: [namespace])
+    let joiner = RegionJoiner(regions: admins, namespaces: [namespace], relay: plan.relay)
     var faults = try await joiner.checkLinks(withNamespaces: true)
     if faults.isEmpty { faults = try await joiner.awaitLinks() }
     fflush(nil)
@@ -79,6 +88,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       throw CommandFailure(lines: faults + [remedy])
     }
     print("\(namespace) is replicated between \(admins.map(\.name).joined(separator: ", ")), with policy sync.")
+    if let relay = plan.relay { print("Relays are on, over these links: \(relay.linkList).") }
     if subscriptions {
       print("All of its durable subscriptions are replicated; `meridian lag --subs` shows their state.")
     }
@@ -96,7 +106,8 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
     }
     do {
       let enabler = ReplicationEnabler(regions: admins, namespace: namespace)
-      return try await enabler.plan(from: source, retention: wantedRetention(), subscriptions: subscriptions)
+      return try await enabler.plan(
+        from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay)
     } catch let conflict as ReplicationEnabler.Conflict {
       let remedy = "Nothing was changed. Add --from REGION to give all regions the values of that region."
       let lines = ["the regions have different policies for \(namespace)"] + conflict.differences.lines + [remedy]

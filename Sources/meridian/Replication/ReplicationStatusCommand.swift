@@ -11,7 +11,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
     discussion: """
       Shows, for each region, its destinations, its policy sync, its retention, its
       unreplicated messages, and which subscriptions it replicates.
-      It then lists local overrides and policies that differ.
+      It then lists relay paths, local overrides and policies that differ.
       The exit code does not depend on what is found; use `meridian lag` as a check.
 
       Example: meridian replication status acme/orders
@@ -38,7 +38,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
   private static func lines(of status: ReplicationStatus) -> [String] {
     func list(_ names: [String], or empty: String) -> String { names.isEmpty ? empty : names.joined(separator: ",") }
     var table = Table("REGION", "REPLICATES TO", "POLICY SYNC", "RETENTION", "UNREPLICATED", "SUBSCRIPTIONS")
-    var notes: [String] = []
+    var notes: [String] = status.commonRelay.map { ["Relays are on, over these links: \($0.linkList)."] } ?? []
     for region in status.regions {
       if let problem = region.problem {
         table.add(region.name, "?", "?", "?", "?", "?")
@@ -50,6 +50,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
         region.name, list(region.sendsTo, or: "-"), list(region.syncsWith, or: "off"), text(of: region.retention),
         backlog.isEmpty ? "-" : backlog.joined(separator: ", "),
         region.replicateSubscriptions == true ? "all" : "on request")
+      notes += (region.via ?? [:]).map { "\(region.name)→\($0.key) via \($0.value.joined(separator: ","))" }.sorted()
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }
     if !status.differences.isEmpty {
