@@ -113,6 +113,7 @@ let targets: [Target] = [
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
+  floor("Verification", ["COpenSSL", "Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, cold),
   floor("Failover", ["Catalog", "Statistics", "TopicLog"] + ground, cold),
   floor(
     "Subscriptions", ["Access", "Catalog", "Compaction", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
@@ -126,7 +127,7 @@ let targets: [Target] = [
       "Schemas",
       "Statistics",
       "Subscriptions",
-      "TopicLog", "Transport",
+      "TopicLog", "Transport", "Verification",
     ] + ground, early),
 
   // Floor 10
@@ -136,6 +137,7 @@ let targets: [Target] = [
       "Access", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "MetadataStore",
       "Ownership",
       "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
+      "Verification",
     ] + ground, cold),
 
   floor(
@@ -161,7 +163,7 @@ let targets: [Target] = [
       "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "Failover", "GeoReplication",
       "HTTP",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
-      "Statistics", "TopicLog", "Transport",
+      "Statistics", "TopicLog", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 13
@@ -179,7 +181,7 @@ let targets: [Target] = [
     "Mesh",
     [
       "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
-      "JSONCoding", "MeshHealth", "Region", "Statistics", "TopicLog", "Transport",
+      "JSONCoding", "MeshHealth", "Region", "Statistics", "TopicLog", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 15
@@ -190,6 +192,7 @@ let targets: [Target] = [
         "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
         "Compression", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers", "Mesh",
         "MeshHealth", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Topics", "Transport",
+        "Verification",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests
@@ -238,7 +241,7 @@ let targets: [Target] = [
     [
       "Access", "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire",
       "LinkWire", "Statistics", "Subscriptions", "TopicLog",
-      "Topics", "Transport",
+      "Topics", "Transport", "Verification",
     ] + ground),
   tests(
     "Admin",

@@ -23,7 +23,7 @@ struct Meridian: AsyncParsableCommand {
       MeshCommand.self, JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, FailoverCommand.self,
       StandaloneCommand.self, BrokerCommand.self,
       ProxyCommand.self,
-      BrokersCommand.self, BundlesCommand.self, LagCommand.self, AcceptLossCommand.self,
+      BrokersCommand.self, BundlesCommand.self, LagCommand.self, VerifyCommand.self, AcceptLossCommand.self,
       ClustersCommand.self, TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self,
       SubscriptionsCommand.self, SchemasCommand.self, BookieCommand.self, LedgersCommand.self, AutoRecoveryCommand.self,
       ProduceCommand.self, ConsumeCommand.self, PerfCommand.self, CertsCommand.self, TokensCommand.self,

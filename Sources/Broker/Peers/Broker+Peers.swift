@@ -102,6 +102,8 @@ extension Broker {
     case .open: try await open(name)
     case .unload: try await unloadTopic(name)
     case .trim: try await trimTopic(name)
+    case .verifiedCopy: return try await self.copy(of: name)
+    case .digests(let request): return try await digests(of: name, request)
     case .compact: try await compactTopic(name)
     case .compactionStatus: return try await compactionStatus(of: name)
     case .use(let region, let isRelease): return try await use(of: name, askedBy: region, isRelease: isRelease)

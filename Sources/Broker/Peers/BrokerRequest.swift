@@ -4,6 +4,7 @@ import JSONCoding
 import Ownership
 import Statistics
 import TopicLog
+import Verification
 
 /// What one broker asks of another when a call concerns the topics of several. The names are on the wire: keep them.
 package enum BrokerRequest: Codable, Sendable {
@@ -14,6 +15,8 @@ package enum BrokerRequest: Codable, Sendable {
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
     case readPosition(at: Position)
+    case verifiedCopy
+    case digests(request: DigestRequest)
     case compact, compactionStatus
     case delete(force: Bool)
     case stats(options: StatsOptions)

@@ -74,6 +74,16 @@ public enum MetadataRewriter {
     return Parts(header: header, payload: entry.payload)
   }
 
+  /// The property in which replicators send a message's source position to and from Pulsar clusters.
+  package static let sourcePositionProperty: String = "__MSG_PROP_REPL_SOURCE_POSITION"
+
+  /// Appends the metadata without the fields that replication rewrites. The result is the same in every region.
+  package static func appendCanonical(_ metadata: ByteBuffer, to buffer: inout ByteBuffer) throws(PulsarWireError) {
+    try copyKept(
+      of: metadata, to: &buffer, dropReplicatedFrom: true, dropSchemaVersion: true,
+      dropPropertyKey: sourcePositionProperty)
+  }
+
   /// Appends the stretches of the metadata that stay as they are.
   private static func copyKept(
     of metadata: ByteBuffer, to header: inout ByteBuffer, dropReplicatedFrom: Bool, dropSchemaVersion: Bool,

@@ -5,7 +5,7 @@ import PulsarWire
 /// An application that publishes a message again with the properties it had received leaves an older such property in
 /// front. The replicator appends its own, but looks for the first when a receipt comes: it is answered with that one.
 package struct SourcePositions: Hashable, Sendable {
-  package static let property = "__MSG_PROP_REPL_SOURCE_POSITION"
+  package static let property: String = MetadataRewriter.sourcePositionProperty
 
   /// Where the message is in the source.
   var actual: OriginPosition

@@ -13,7 +13,8 @@ struct ProgressBar {
     isShown = isEnabled && isatty(STDERR_FILENO) == 1
   }
 
-  mutating func update(_ done: Int) {
+  /// - Parameter estimate: replaces a total that was not known at the start.
+  mutating func update(_ done: Int, of estimate: Int? = nil) {
     guard isShown else { return }
     let now = ContinuousClock.now
     guard now - start > .seconds(1), drawn.map({ now - $0 > .milliseconds(200) }) ?? true else { return }
@@ -21,7 +22,7 @@ struct ProgressBar {
     let seconds = (now - start).inSeconds
     let rate = Double(done) / seconds
     var line = "\(done) messages  \(Humanize.fixed(rate, digits: 0))/s"
-    if let total, total > 0 {
+    if let total = estimate ?? total, total > 0 {
       let part = min(1, Double(done) / Double(total))
       let filled = Int(part * 30)
       let bar = String(repeating: "#", count: filled) + String(repeating: ".", count: 30 - filled)

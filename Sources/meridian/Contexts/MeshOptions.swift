@@ -39,6 +39,14 @@ struct MeshOptions: ParsableArguments {
     return [try resolver.region(at: RegionAddress.admin.defaultURL, .admin, preferring: nil)]
   }
 
+  /// A region that another one knows by this name and admin URL.
+  func peer(named name: String, at url: String?) throws -> RegionEndpoint? {
+    if let stored = try region(named: name) { return stored }
+    // Another region may be run by someone else, so it is not sent a credential that was not meant for it.
+    guard let url, let endpoint = try? RegionFinder.region(name: name, adminURL: url) else { return nil }
+    return endpoint.identity.credential == nil ? endpoint : nil
+  }
+
   /// A stored context, or a region of the local mesh in `--data`.
   func region(named name: String) throws -> RegionEndpoint? {
     try RegionFinder.resolver(data: localMesh.data).region(named: name)

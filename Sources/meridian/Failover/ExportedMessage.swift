@@ -27,6 +27,8 @@ struct ExportedMessage: Encodable {
   private var payloadBase64: String?
   /// Pulsar's `MessageMetadata`, if the payload is exported as stored: encrypted, a chunk, or malformed.
   private var metadataBase64: String?
+  /// The regions that lack the message, in the export of `meridian verify`.
+  var missingIn: [String]?
 
   /// The messages of an entry: one, or those of a batch.
   static func all(in entry: DivergencePage.Entry, of topic: String, region: String) throws -> [ExportedMessage] {

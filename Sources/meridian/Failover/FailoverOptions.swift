@@ -12,12 +12,7 @@ struct FailoverOptions: ParsableArguments {
 
   func connect() async throws -> FailoverMesh {
     let endpoints = try mesh.regions(localMeshFirst: true, orLocalhost: true)
-    return try await FailoverMesh(endpoints, timeout: timeout.duration()) { name, url in
-      if let stored = try mesh.region(named: name) { return stored }
-      // Another region may be run by someone else, so it is not sent a credential that was not meant for it.
-      guard let url, let endpoint = try? RegionFinder.region(name: name, adminURL: url) else { return nil }
-      return endpoint.identity.credential == nil ? endpoint : nil
-    }
+    return try await FailoverMesh(endpoints, timeout: timeout.duration(), find: mesh.peer)
   }
 }
 

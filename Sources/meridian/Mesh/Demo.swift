@@ -1,4 +1,5 @@
 import AdminClient
+import Catalog
 import EventLoops
 import Glibc
 import Inputs
@@ -6,8 +7,10 @@ import Mesh
 import MeshHealth
 import PulsarClient
 import Transport
+import Verification
 
 /// The demonstration behind `mesh up --demo`: a paced producer and a consumer in every region, and the live lag.
+/// It ends by verifying the topic.
 struct Demo {
   private static let messagesPerSecond = 50.0
 
@@ -38,6 +41,22 @@ struct Demo {
         throw error
       }
     }
+    try await verify(TopicName(topic))
+  }
+
+  private var endpoints: [RegionEndpoint] {
+    let identity: AdminIdentity = MeshTokens(in: directory).identity
+    return status.regions.map { RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, identity: identity) }
+  }
+
+  private func verify(_ topic: TopicName) async throws {
+    Output.lines(["", "meridian verify \(topic)"])
+    fflush(nil)
+    let mesh: VerifyMesh = try await VerifyMesh(
+      endpoints, requiresAll: false, namespace: topic.namespace, topic: topic, timeout: .seconds(2)
+    ) { _, _ in nil }
+    Output.lines(VerifyOutput(report: try await mesh.verify { $0.wait = .seconds(3) }).lines)
+    fflush(nil)
   }
 
   /// `created` in the first namespace that is replicated.
@@ -50,8 +69,6 @@ struct Demo {
   }
 
   private func show(_ topic: String, _ regions: [DemoRegion]) async {
-    let identity = MeshTokens(in: directory).identity
-    let endpoints = status.regions.map { RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, identity: identity) }
     let mesh = MeshClient(endpoints, timeout: .seconds(2))
     let collector = mesh.collector()
     let terminal = Terminal(isInteractive: Terminal.isOutputTerminal)
@@ -64,7 +81,7 @@ struct Demo {
       let screen = LagScreen(lag: lag, verdict: lag.verdict(), style: style)
       if terminal.isInteractive {
         terminal.draw(
-          ["meridian demo   \(topic)   as of \(Clock.timeOfDay())   Ctrl-C to exit", ""]
+          ["meridian demo   \(topic)   as of \(Clock.timeOfDay())   Ctrl-C to verify and exit", ""]
             + table(regions) + [""] + screen.lines)
         await interrupt.wait(atMost: .seconds(1))
       } else {

@@ -17,7 +17,7 @@ struct MeshUpCommand: AsyncParsableCommand {
   @Argument(help: "Topology file (YAML).") var topology: String
   @OptionGroup var mesh: LocalMeshOptions
   @Flag(help: "Return when the mesh is up, and leave it running.") var detach = false
-  @Flag(help: "Produce and consume in every region, and show the live lag.") var demo = false
+  @Flag(help: "Produce and consume in every region, show the live lag, and verify at the end.") var demo = false
 
   func validate() throws {
     guard !(detach && demo) else { throw ValidationError("--demo shows the lag until Ctrl-C; it cannot be detached") }

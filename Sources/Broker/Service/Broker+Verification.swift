@@ -1,0 +1,53 @@
+import Catalog
+import EventLoops
+import TopicLog
+import Topics
+import Verification
+
+/// Requests are forwarded to the topic's owner, because a distant operator may reach only one address of the region.
+extension Broker: VerifySite {
+  private static let listingSize: Int = 5000
+
+  private var origin: MessageOrigin {
+    MessageOrigin(region: configuration.clusterName, incarnation: configuration.incarnation)
+  }
+
+  /// - Parameter topic: lists only this topic, or its partitions.
+  package func verifyListing(of namespace: NamespaceName, topic: TopicName?, after: TopicName?) async throws
+    -> VerifyListing
+  {
+    var listing: VerifyListing = VerifyListing(origin: origin, clusters: policies.clusters())
+    guard let plan = topic.map(policies.replicationPlan) ?? policies.replicationPlan(in: namespace) else {
+      return listing
+    }
+    listing.destinations = plan.remoteClusters.sorted()
+    guard let topic else {
+      listing.topics = try await storedTopics(in: namespace, after: after, limit: Self.listingSize)
+      listing.next = listing.topics.count == Self.listingSize ? listing.topics.last : nil
+      return listing
+    }
+    if topic.partition == nil, let whole = try await partitionedMetadata(of: topic) {
+      listing.topics = (0..<whole.partitions).map(topic.partition)
+    }
+    if try await exists(topic) { listing.topics.append(topic) }
+    return listing
+  }
+
+  package func copy(of name: TopicName) async throws -> TopicCopy {
+    if try await exists(name) {
+      if let copy: TopicCopy = try await askOwner(of: name, .verifiedCopy) { return copy }
+      return try await existingTopic(name).perform { $0.verifiedCopy }
+    }
+    var copy: TopicCopy = TopicCopy(origin: origin, plan: policies.replicationPlan(of: name))
+    guard let namespace = policies.cachedPolicies(for: name.namespace) else { return copy }
+    var rules: TopicLogConfiguration = TopicLogConfiguration()
+    TopicLoader.apply(try await effectivePolicies(name, namespace), to: &rules)
+    copy.retention = RetentionState(rules, size: 0, trimmedThrough: .earliest, nowMs: WallClock.nowMs())
+    return copy
+  }
+
+  package func digests(of name: TopicName, _ request: DigestRequest) async throws -> DigestPage {
+    if let page: DigestPage = try await askOwner(of: name, .digests(request: request)) { return page }
+    return try await existingTopic(name).digestPage(request)
+  }
+}

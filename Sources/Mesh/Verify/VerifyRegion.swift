@@ -1,0 +1,83 @@
+import AdminAPI
+import AdminClient
+import Catalog
+import EventLoops
+import MeshHealth
+import Verification
+
+/// The verification routes of one region that has answered.
+final class VerifyRegion: VerifySite {
+  /// Long enough for a topic to move to another broker.
+  private static let retryTime: TimeAmount = .seconds(30)
+
+  let endpoint: RegionEndpoint
+  /// With the topics of all pages.
+  let listing: VerifyListing
+  /// The admin URLs that it knows for other regions.
+  let adminURLs: [String: [String]]
+  /// The joined regions that report replicating the namespace to it.
+  let sources: [String]
+  private let client: AdminClient
+  /// Set when retries did not help, so that the remaining topics do not each wait for a region that is down.
+  private let outage: NIOLockedValueBox<AdminClientError?> = NIOLockedValueBox(nil)
+
+  /// - Parameter timeout: for the first answers only. Later calls load topics and read from storage.
+  init(_ endpoint: RegionEndpoint, _ namespace: NamespaceName, topic: TopicName?, timeout: Duration) async throws {
+    let probe: AdminClient = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: timeout)
+    defer { probe.close() }
+    var listing: VerifyListing
+    do {
+      listing = try await probe.get(Self.path(namespace), query: topic.map { ["topic": $0.localName] } ?? [:])
+    } catch {
+      guard error.status == 404 else { throw Self.failure(error) }
+      throw MeshError("\(endpoint.adminURL) does not support verify: it runs Apache Pulsar or an earlier release")
+    }
+    while let after = listing.next {
+      let page: VerifyListing = try await probe.get(Self.path(namespace), query: ["after": after.localName])
+      guard page.next != after else { throw MeshError("\(endpoint.adminURL) repeated a page of topics") }
+      listing.topics += page.topics
+      listing.next = page.next
+    }
+    // A tenant admin may not read the reports, and finds the other regions through contexts.
+    let reports: MeshReports? = try? await probe.get(AdminPath.meridian(["mesh", "reports"]), as: MeshReports.self)
+    (self.endpoint, self.listing, adminURLs) = (endpoint, listing, reports?.adminUrls ?? [:])
+    sources = (reports?.local.contacts ?? []).filter { topic == nil && $0.completeThroughMs["\(namespace)"] != nil }
+      .map(\.origin.region).filter(listing.clusters.contains)
+    client = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: max(timeout, .seconds(30)))
+  }
+
+  func copy(of topic: TopicName) async throws -> TopicCopy {
+    try await call("GET", Self.path(topic.namespace, topic.localName), body: nil)
+  }
+
+  func digests(of topic: TopicName, _ request: DigestRequest) async throws -> DigestPage {
+    try await call("POST", Self.path(topic.namespace, topic.localName, "digests"), body: PolicyJSON.encode(request))
+  }
+
+  private func call<Value: Decodable>(_ method: String, _ path: String, body: [UInt8]?) async throws -> Value {
+    var deadline: NIODeadline?
+    while true {
+      let earlier: AdminClientError? = outage.withLockedValue { $0 }
+      if let earlier, earlier.status == nil { throw Self.failure(earlier) }
+      do {
+        let answer: AdminClient.Response = try await client.send(method, path, body: body)
+        if body != nil { outage.withLockedValue { $0 = nil } }
+        return try PolicyJSON.decode(Value.self, from: answer.body, what: "answer of \(endpoint.adminURL)")
+      } catch let error as AdminClientError {
+        guard earlier == nil, error.status.map({ $0 >= 500 || $0 == 429 }) ?? true else { throw Self.failure(error) }
+        if let deadline, .now() >= deadline { outage.withLockedValue { $0 = error } }
+        deadline = deadline ?? .now() + Self.retryTime
+        try await pause(for: TimeAmount.milliseconds(500))
+      }
+    }
+  }
+
+  private static func path(_ namespace: NamespaceName, _ rest: String...) -> String {
+    AdminPath.meridian(["namespaces", namespace.tenant, namespace.localName, "verify"] + rest)
+  }
+
+  private static func failure(_ error: AdminClientError) -> MeshError {
+    guard error.status == 401 || error.status == 403 else { return MeshError("\(error)") }
+    return MeshError("\(error). Store a tenant admin or superuser credential with `meridian context add`.")
+  }
+}

@@ -1,0 +1,59 @@
+import Access
+import Catalog
+import EventLoops
+import Schemas
+import Statistics
+import TopicLog
+import Verification
+
+/// The topic's side of `meridian verify`.
+extension Topic: DigestSource {
+  package var localOrigin: MessageOrigin { MessageOrigin(region: localCluster, incarnation: incarnation) }
+
+  /// On the topic's loop.
+  package var verifiedCopy: TopicCopy {
+    var copy: TopicCopy = TopicCopy(origin: localOrigin, plan: policies.plan)
+    (copy.exists, copy.end, copy.entries) = (true, log.lastConfirmed, Int(log.totalEntries))
+    (copy.retention, copy.inboundGaps) = (currentRetention, inboundGaps.mapValues(\.records))
+    copy.hasCompactedHistory = hasCompactionCursor && log.trimmedThrough > .earliest
+    copy.watermarks = watermarks.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, mark in
+      TopicCopy.Watermark(
+        MessageOrigin(region: key.region, incarnation: key.incarnation),
+        Position(ledgerID: mark.ledgerID, entryID: mark.entryID))
+    }
+    if localCounters.messages > 0 { copy.watermarks.append(TopicCopy.Watermark(localOrigin, log.lastConfirmed)) }
+    for region in copy.destinations.keys {
+      guard let cursor = log.cursors[Self.replicatorCursorName(region)] else { continue }
+      let progress: ReplicatorProgress? = runningReplicators[region]?.progress
+      var stream: TopicCopy.Destination = TopicCopy.Destination()
+      (stream.passed, stream.confirmed) = (progress?.passed ?? cursor.markDelete, progress?.watermark)
+      stream.gaps = ReplicationGaps(properties: cursor.properties, region: region).records
+      stream.problem = progress.flatMap { $0.reason.isEmpty ? nil : $0.reason }
+      copy.destinations[region] = stream
+    }
+    return copy
+  }
+
+  package func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry] {
+    try await withCheckedThrowingContinuation { continuation in
+      eventLoop.execute { [log] in
+        guard position < log.lastConfirmed else { return continuation.resume(returning: []) }
+        // Reading ahead would push the entries that consumers need out of the cache.
+        log.read(from: log.position(after: position), maxEntries: maxEntries, maxBytes: maxBytes, readAhead: false) {
+          continuation.resume(with: $0.map { Array($0) }.mapError { BrokerError.wrap($0) as any Error })
+        }
+      }
+    }
+  }
+
+  package func retentionState() async -> RetentionState { await eventLoop.perform { self.currentRetention } }
+
+  /// Without the properties, which the registry ignores when it looks for an existing version.
+  package func schemaIdentity(of version: [UInt8]) async throws -> [UInt8] {
+    try await schema(version: version).map { Array("\($0.type.rawValue):".utf8) + $0.data } ?? []
+  }
+
+  private var currentRetention: RetentionState {
+    RetentionState(log.configuration, size: log.totalSize, trimmedThrough: log.trimmedThrough, nowMs: WallClock.nowMs())
+  }
+}

@@ -1,0 +1,69 @@
+import Statistics
+import TopicLog
+
+/// Decides what it means that one region lacks an entry of one origin.
+struct AbsenceRules: Sendable {
+  enum Absence: Equatable, Sendable {
+    case notOwed
+    case unknownDuty
+    case beyondRetention
+    case difference(VerifyReport.Difference.Kind, reason: String?)
+  }
+
+  private let duty: TopicSurvey.Duty
+  private let gaps: [ReplicationGap]
+  private let watermark: Position
+  private let stream: TopicCopy.Destination?
+  private let isOriginAlive: Bool
+  private let hasAdvanced: Bool
+  private let hasTopic: Bool
+  private var start: Position
+  private var retention: RetentionState
+
+  init(_ region: String, _ origin: MessageOrigin, survey: TopicSurvey, scan: ScannedCopy) {
+    (duty, gaps) = (survey.duty(of: region, origin), survey.gaps(of: origin, in: region))
+    watermark = survey.copies[region]?.watermark(of: origin) ?? .earliest
+    (stream, hasAdvanced) = (survey.stream(of: origin, to: region), survey.hasAdvanced(region, origin))
+    (isOriginAlive, hasTopic) = (survey.copies[origin.region]?.origin == origin, survey.copies[region]?.exists == true)
+    (start, retention) = (scan.starts[origin] ?? .latest, scan.retention)
+  }
+
+  /// The region has trimmed the entries before `position` since it was scanned.
+  mutating func narrow(to position: Position, _ retention: RetentionState) {
+    (start, self.retention) = (max(start, position), retention)
+  }
+
+  /// Nil unless the same holds for all entries of the digest.
+  func absence(of digest: OriginDigest) -> Absence? {
+    let (first, last): (Position, Position) = (digest.first.position, digest.last.position)
+    let borders: [Position] = gaps.flatMap {
+      [
+        Position(ledgerID: $0.fromLedgerId, entryID: $0.fromEntryId),
+        Position(ledgerID: $0.throughLedgerId, entryID: $0.throughEntryId),
+      ]
+    }
+    let result: Absence = absence(at: digest.first)
+    return result == absence(at: digest.last) && !borders.contains { first <= $0 && $0 < last } ? result : nil
+  }
+
+  func absence(at place: EntryPlace) -> Absence {
+    guard duty != .notOwed else { return .notOwed }
+    let isAhead: Bool = place.position > watermark
+    let isBacklog: Bool = isAhead && place.position > stream?.passed ?? .latest
+    // A topic that was deleted as inactive has forgotten its watermarks, but a living origin knows what it delivered.
+    let wasDelivered: Bool = !isAhead || isOriginAlive
+    let isReleased: Bool =
+      place.position < start && !isBacklog
+      && (place.storedAtMs <= retention.expiredThroughMs || (retention.isExhausted && wasDelivered))
+    if isReleased, !isAhead, retention.trimmedThrough > .earliest { return .beyondRetention }
+    if let gap = gaps.last(where: { $0.contains(place.position) }) {
+      return .difference(.gap, reason: (gap.reason ?? .lost).rawValue)
+    }
+    if isReleased { return .beyondRetention }
+    guard duty == .owed else { return .unknownDuty }
+    if isAhead, hasAdvanced { return .difference(.catchingUp, reason: stream?.problem) }
+    if isBacklog { return .difference(.stalled, reason: stream?.problem) }
+    guard hasTopic else { return .difference(.missing, reason: "the topic does not exist there") }
+    return .difference(.missing, reason: !isAhead && place.position < start ? "within its retention" : nil)
+  }
+}

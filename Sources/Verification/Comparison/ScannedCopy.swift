@@ -1,0 +1,27 @@
+import TopicLog
+
+/// The digests of one region's log, collected from its pages.
+struct ScannedCopy: Sendable {
+  private(set) var buckets: [DigestBucket: [OriginDigest]] = [:]
+  /// The lowest position of each origin that the region retains.
+  private(set) var starts: [MessageOrigin: Position] = [:]
+  private(set) var misplaced: [MessageOrigin: OriginDigest] = [:]
+  private(set) var newerMessages: Int = 0
+  private(set) var pulsarMessages: [String: Int] = [:]
+  private(set) var retention: RetentionState
+
+  init(retention: RetentionState) { self.retention = retention }
+
+  mutating func add(_ page: DigestPage) {
+    // Otherwise the entries that were trimmed unread would look like a hole.
+    if page.wasOvertaken { (buckets, starts) = ([:], [:]) }
+    for digest in page.digests {
+      buckets[digest.bucket, default: []].merge(digest)
+      starts[digest.origin] = min(starts[digest.origin] ?? .latest, digest.first.position)
+    }
+    misplaced.merge(page.misplaced.map { ($0.origin, $0) }) { first, _ in first }
+    newerMessages += page.newerMessages
+    pulsarMessages.merge(page.pulsarMessages, uniquingKeysWith: +)
+    retention = page.retention
+  }
+}

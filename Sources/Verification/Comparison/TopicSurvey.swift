@@ -1,0 +1,79 @@
+import Statistics
+import TopicLog
+
+/// The copies of one topic partition, and which region should hold whose messages.
+struct TopicSurvey: Sendable {
+  enum Duty: Sendable {
+    case owed
+    case notOwed
+    /// Only the origin knew its destinations, and it cannot be asked.
+    case unknown
+  }
+
+  /// Where the comparison of each origin ends: the highest position that any region had at the start.
+  let ends: [MessageOrigin: Position]
+  private let initial: [String: TopicCopy]
+  /// The latest state, by region.
+  var copies: [String: TopicCopy]
+
+  init(_ copies: [String: TopicCopy]) {
+    (initial, self.copies) = (copies, copies)
+    ends = Dictionary(copies.values.flatMap(\.watermarks).map { ($0.origin, $0.position) }, uniquingKeysWith: max)
+  }
+
+  /// The regions that exchange the topic. An unrelated region can have a topic of the same name.
+  var members: [String] {
+    var names: Set<String> = []
+    for (region, copy) in copies {
+      let peers: Set<String> = Set(copy.destinations.keys).union(copy.watermarks.map(\.origin.region))
+      if !peers.isSubset(of: [region]) { names.formUnion(peers.union([region])) }
+    }
+    return names.intersection(copies.keys).sorted()
+  }
+
+  /// Whether the messages that were in flight at the start have arrived.
+  var isSettled: Bool {
+    ends.allSatisfy { origin, end in
+      copies.allSatisfy { region, copy in
+        let watermark: Position = copy.watermark(of: origin)
+        guard watermark < end, duty(of: region, origin) == .owed else { return true }
+        // The end of the origin's log need not be an entry for this region.
+        guard let stream = stream(of: origin, to: region), let passed = stream.passed else { return false }
+        return passed >= end && watermark >= min(end, stream.confirmed ?? .earliest)
+      }
+    }
+  }
+
+  func duty(of region: String, _ origin: MessageOrigin) -> Duty {
+    guard region != origin.region else { return .owed }
+    guard let copy = copies[region], !copy.isDenied else { return .notOwed }
+    let hasReceived: Bool = copy.watermark(of: origin) > .earliest
+    if let source = copies[origin.region], source.hasNamespace {
+      return source.destinations[region] != nil || (source.origin != origin && hasReceived) ? .owed : .notOwed
+    }
+    if hasReceived || copy.destinations[origin.region] != nil { return .owed }
+    let isPeerOfHolder: Bool = copies.values.contains {
+      $0.watermark(of: origin) > .earliest && $0.destinations[region] != nil
+    }
+    return isPeerOfHolder ? .unknown : .notOwed
+  }
+
+  /// Nil unless the origin is alive and replicates to the region.
+  func stream(of origin: MessageOrigin, to region: String) -> TopicCopy.Destination? {
+    copies[origin.region].flatMap { $0.origin == origin ? $0.destinations[region] : nil }
+  }
+
+  func hasAdvanced(_ region: String, _ origin: MessageOrigin) -> Bool {
+    copies[region]?.watermark(of: origin) ?? .earliest > initial[region]?.watermark(of: origin) ?? .earliest
+  }
+
+  /// The gaps that either side has recorded.
+  func gaps(of origin: MessageOrigin, in region: String) -> [ReplicationGap] {
+    // A receiver's records lack the incarnation. Each incarnation has its own range of ledger IDs.
+    let inbound: [ReplicationGap] = (copies[region]?.inboundGaps[origin.region] ?? []).filter { gap in
+      func distance(_ end: Position) -> UInt64 { (end.ledgerID &- gap.throughLedgerId).magnitude }
+      return ends[origin].map(distance) == ends.filter { $0.key.region == origin.region }.values.map(distance).min()
+    }
+    return inbound + (stream(of: origin, to: region)?.gaps ?? [])
+  }
+}

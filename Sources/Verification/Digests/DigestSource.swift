@@ -1,0 +1,65 @@
+import Bytes
+import EventLoops
+import TopicLog
+
+/// A log that can be digested.
+package protocol DigestSource: Sendable {
+  /// The origin of the entries without a stamp.
+  var localOrigin: MessageOrigin { get }
+  /// At least one entry, unless the log ends at `position`.
+  func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry]
+  func retentionState() async -> RetentionState
+  /// The bytes that identify a schema in every region; empty if the version was removed.
+  func schemaIdentity(of version: [UInt8]) async throws -> [UInt8]
+}
+
+/// One thread, so that verification uses at most one CPU of a broker for hashing, and never an event loop.
+private let hashing: NIOThreadPool = {
+  let pool: NIOThreadPool = NIOThreadPool(numberOfThreads: 1, name: "verify")
+  pool.start()
+  return pool
+}()
+
+extension DigestSource {
+  /// Reads one page, which is limited in bytes, digests and time.
+  package func digestPage(_ request: DigestRequest) async throws -> DigestPage {
+    try request.validate()
+    let deadline: NIODeadline = .now() + .seconds(1)
+    let maxBytes: Int = request.export == nil ? request.maxBytes : min(request.maxBytes, 1 << 20)
+    var digester: PageDigester = PageDigester(request, local: localOrigin)
+    var (after, wasOvertaken): (Position, Bool) = (request.after, false)
+    var (count, bytes): (Int, Int) = (0, 0)
+    repeat {
+      try Task.checkCancellation()
+      var batch: [LogEntry] = []
+      do {
+        batch = try await entries(after: after, maxEntries: 1000, maxBytes: min(maxBytes - bytes, 1 << 20))
+      } catch {
+        guard await retentionState().trimmedThrough > after else { throw error }
+      }
+      let trimmed: Position = await retentionState().trimmedThrough
+      if trimmed > after {
+        (digester, after, wasOvertaken) = (PageDigester(request, local: localOrigin), trimmed, true)
+        continue
+      }
+      after = batch.last?.position ?? request.through
+      batch.removeAll { $0.position > request.through }
+      (count, bytes) = (count + batch.count, batch.reduce(bytes) { $0 + $1.payload.readableBytes })
+      try await add(batch, to: digester)
+    } while after < request.through && bytes < maxBytes && digester.digestCount < 1000 && .now() < deadline
+    var page: DigestPage = digester.result
+    (page.entriesRead, page.bytesRead, page.wasOvertaken) = (count, bytes, wasOvertaken)
+    page.next = after < request.through ? after : nil
+    page.retention = await retentionState()
+    return page
+  }
+
+  private func add(_ batch: [LogEntry], to digester: PageDigester) async throws {
+    var start: Int = 0
+    while let stop = try await hashing.runIfActive({ [start] in try digester.add(batch, from: start) }) {
+      let version: [UInt8] = Array(stop.schema.readableBytesView)
+      try digester.define(schema: ByteBuffer(bytes: version), as: await schemaIdentity(of: version))
+      start = stop.index
+    }
+  }
+}
