@@ -16,4 +16,8 @@ package protocol LinkMessenger: Sendable {
   func peer(_ region: String) -> LinkPeer
   /// Sends a message and returns the reply. Throws if the link is down or the region refuses the message.
   func request<Request: LinkMessage>(_ message: Request, to region: String) async throws -> Request.Reply
+  /// As ``request(_:to:)``, but uses the namespace's relays if the direct link is missing or down.
+  func route<Request: RoutableMessage>(_ message: Request, to region: String) async throws -> Request.Reply
+  /// Sends another region's request to the region at `index` of its path.
+  func passOn(_ message: LinkRouted, to index: Int) async -> LinkRoutedReply
 }

@@ -162,6 +162,20 @@ def test_a_tenant_cannot_choose_its_bookies(us):
     assert [requests.put(url, json=body, headers=owner, timeout=20).status_code for body in bodies] == [403, 204]
 
 
+def test_a_tenant_cannot_enable_relays_or_order_a_refill(us):
+    us.cli("tenants create relaying --admin-roles owner")
+    url, owner = f"{us.admin_url}/admin/v2/namespaces/relaying/n", bearer(token("owner"))
+    relay = {"links": {"us": ["eu"], "eu": ["us"]}}
+    refill = {"id": 1, "purpose": "refill", "region": "eu", "sources": ["us"], "lostRegions": []}
+    refill |= {"holdsProducers": True, "bytesPerSecond": 0}
+    bodies = [{"relay": relay}, {"meridian_refill": refill}]
+    assert [requests.put(url, json=body, headers=owner, timeout=20).status_code for body in bodies] == [403, 204]
+    for path, body in [("relay", relay), ("refill", refill)]:
+        assert requests.post(f"{url}/{path}", json=body, headers=owner, timeout=20).status_code == 403
+        assert requests.delete(f"{url}/{path}", headers=owner, timeout=20).status_code == 403
+    assert not {"relay", "meridian_refill"} & requests.get(url, headers=owner, timeout=20).json().keys()
+
+
 def test_an_issuers_keys_are_kept_until_it_has_a_new_one(us, issuer):
     old = issuer.token()
     assert all(us.get(TOPICS, old).ok for _ in range(5)) and issuer.fetches == 1

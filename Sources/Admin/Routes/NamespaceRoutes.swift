@@ -30,6 +30,11 @@ struct NamespaceRoutes {
         request.isBodyEmpty ? NamespacePolicies() : try request.json(NamespacePolicies.self, "namespace policies")
       // Only a superuser may fail over, and a tenant admin can create namespaces.
       body.home = nil
+      // The body may be a copy of another namespace, whose refill does not apply to this one.
+      body.refill = nil
+      if body.relay != nil {
+        try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
+      }
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {
         guard (1...65_536).contains(bundles) else {
           throw PolicyError(.badRequest, "Invalid number of bundles \(bundles): must be between 1 and 65536")

@@ -18,6 +18,8 @@ final class HomeExchange: Sendable {
   }
 
   private static let pageSize: Int = 200
+  /// How often a region is asked through relays. Its records usually arrive sooner, from the neighbors.
+  private static let relayedInterval: TimeAmount = .seconds(5)
 
   /// Signalled when ``Broker/clientAccess(to:for:)`` may answer differently.
   let changes: ChangeSignal
@@ -90,12 +92,18 @@ final class HomeExchange: Sendable {
 
   private func follow(_ region: String, _ broker: Broker) async {
     var known: (version: UInt64, ownRevision: UInt64, until: NIODeadline)?
+    var relayedAt: NIODeadline = .distantPast
     while !Task.isCancelled, let messenger = broker.messenger {
       var isConnected = true
       switch peers(of: broker).contains(region) ? peer(region, messenger) : nil {
       case .unreachable(let reason)?:
         isConnected = false
         if reason != LinkPeer.connecting { note { $0.failed(region) } }
+        guard reason != LinkPeer.connecting, relayedAt <= .now() else { break }
+        let isComplete: Bool = await fetchThroughRelays(from: region, messenger, broker)
+        if isComplete { note { $0.heard(region) } }
+        let isAwaited: Bool = !isComplete && startupWait.isRunning(at: .now())
+        relayedAt = .now() + (isAwaited ? .milliseconds(200) : Self.relayedInterval)
       case .meridian(let capabilities)? where capabilities.supports(.homes):
         // A change here, or of the permissions there, can make a record acceptable that was left out before.
         let revision = broker.policies.revision
@@ -143,6 +151,31 @@ final class HomeExchange: Sendable {
     }
   }
 
+  /// Returns whether the region has answered for every namespace that is replicated to it.
+  private func fetchThroughRelays(from region: String, _ messenger: any LinkMessenger, _ broker: Broker) async -> Bool {
+    let shared: [NamespaceName] = broker.policies.namespaces().filter { broker.destinations(of: $0).contains(region) }
+    let relayed: [NamespaceName] = shared.filter { broker.needsRelays(to: region, in: $0) }
+    guard !relayed.isEmpty else { return false }
+    return await withTaskGroup(of: Bool.self) { group in
+      for namespace in relayed {
+        group.addTask {
+          do {
+            let home: NamespaceHome = try await messenger.home(of: namespace, in: region)
+            guard home > broker.home(of: namespace) else { return true }
+            try await broker.failover.store(home, of: namespace, learnedFrom: region)
+            return true
+          } catch {
+            broker.logger.debug("failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
+            return false
+          }
+        }
+      }
+      var answered: Int = 0
+      for await isAnswered in group where isAnswered { answered += 1 }
+      return answered == shared.count
+    }
+  }
+
   // MARK: Answering
 
   private func answer(_ request: LinkHomes, from sender: LinkSender, _ broker: Broker) throws -> LinkHomesReply {
@@ -162,6 +195,13 @@ final class HomeExchange: Sendable {
       reply.homes.append(try LinkHome(home, of: namespace))
     }
     return reply
+  }
+}
+
+extension LinkMessenger {
+  /// Reads a region's failover record by sending it the lowest one, which changes nothing there.
+  func home(of namespace: NamespaceName, in region: String) async throws -> NamespaceHome {
+    try await route(LinkHome(NamespaceHome(), of: namespace), to: region).decoded().home
   }
 }
 

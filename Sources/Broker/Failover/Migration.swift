@@ -12,15 +12,15 @@ package struct Migration: Sendable {
   private struct LinkedSite: FailoverSite {
     let region: String
     let target: String
-    let messenger: (any LinkMessenger)?
+    let broker: Broker
 
     func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
       var stored = home
-      if region == target, let messenger {
-        switch messenger.peer(region) {
+      if region == target, let messenger = broker.messenger {
+        switch broker.peer(region, in: namespace, messenger) {
         case .unreachable(let reason): throw BrokerError.notReady(reason)
         case .meridian(let capabilities) where capabilities.supports(.migration):
-          stored = try await messenger.request(LinkHome(home, of: namespace), to: region).decoded().home
+          stored = try await messenger.route(LinkHome(home, of: namespace), to: region).decoded().home
         case .meridian, .pulsar: break
         }
       }
@@ -157,7 +157,7 @@ package struct Migration: Sendable {
   private func coordinator(_ namespace: NamespaceName, target: String) -> FailoverCoordinator {
     var sites: [String: any FailoverSite] = [policies.localCluster: broker.failover]
     for region in broker.destinations(of: namespace) {
-      sites[region] = LinkedSite(region: region, target: target, messenger: broker.messenger)
+      sites[region] = LinkedSite(region: region, target: target, broker: broker)
     }
     var coordinator = FailoverCoordinator(namespace, sites: sites)
     coordinator.stepTimeout = .seconds(10)

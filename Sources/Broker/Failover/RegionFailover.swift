@@ -33,11 +33,26 @@ package struct RegionFailover: FailoverSite {
     let stored = try await store(home, of: namespace)
     // Without the link, nothing says that the target still has what it once confirmed.
     if let target = stored.transition?.to, stored.isActive(local), broker.destinations(of: namespace).contains(target),
-      case .unreachable(let reason)? = broker.messenger?.peer(target)
+      let outage = await outage(to: target, in: namespace)
     {
-      return state(of: namespace, stored, pending: ["the link to \(target) is down: \(reason)"])
+      return state(of: namespace, stored, pending: [outage])
     }
     return try await state(of: namespace, after: .settle)
+  }
+
+  /// Why a region cannot be reached; nil if it can.
+  private func outage(to region: String, in namespace: NamespaceName) async -> String? {
+    guard let messenger = broker.messenger else { return nil }
+    guard broker.needsRelays(to: region, in: namespace) else {
+      guard case .unreachable(let reason) = messenger.peer(region) else { return nil }
+      return "the link to \(region) is down: \(reason)"
+    }
+    do {
+      _ = try await messenger.home(of: namespace, in: region)
+      return nil
+    } catch {
+      return "\(error)"
+    }
   }
 
   package func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {

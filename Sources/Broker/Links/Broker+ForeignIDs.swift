@@ -63,7 +63,7 @@ extension Broker {
     (message.topic, message.ledgerID, message.entryID) = (name.description, position.ledgerID, position.entryID)
     for region in regions {
       // A region that is down or runs an earlier release causes repeats, not an error.
-      guard let reply = try? await messenger?.request(message, to: region), !reply.unread.isEmpty else { continue }
+      guard let reply = try? await messenger?.route(message, to: region), !reply.unread.isEmpty else { continue }
       return ReadPosition(unread: reply.unread.map(\.mark), entry: reply.hasEntry ? reply.entry.mark : nil)
     }
     return nil

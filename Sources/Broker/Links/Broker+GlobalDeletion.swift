@@ -103,16 +103,23 @@ extension Broker {
       configuration.doorkeeper.audit?.record(sender.principal, "delete \(name)", outcome, detail)
     }
     if try await loader.deletions.refresh(name)?[id] == nil {
-      let targets = targets(of: name)
+      var targets = targets(of: name)
+      let relay: RelayTopology? = policies.replicationPlan(of: name)?.relay.flatMap {
+        $0.contains(sender.region) ? $0 : nil
+      }
       if !targets.contains(where: { $0.region == sender.region }) {
         // With one-way replication, only the topic itself shows that the sender feeds it.
         let parts = try await parts(of: name)
-        if parts.isEmpty { return .deleted }
-        guard try await sendingRegions(of: parts).contains(sender.region) else {
+        // A relay that has not deleted its copy yet could still create the topic here.
+        if parts.isEmpty, relay == nil { return .deleted }
+        let feeders: Set<String> = try await sendingRegions(of: parts)
+        guard parts.isEmpty || feeders.contains(sender.region) || relay != nil && feeders.contains(id.origin) else {
           audit(.refused, "the topic is not replicated with that region")
           return .notReplicated
         }
       }
+      let unlisted: Set<String> = Set(message.regions).subtracting(targets.map(\.region) + [policies.localCluster])
+      targets += unlisted.sorted().filter { relay?.contains($0) == true }.map { .init($0, isListedByNamespace: false) }
       let deletion = GlobalDeletion(
         id: id, deletedAtMs: nowMs - min(message.ageMs, nowMs),
         targets: targets.filter { $0.region != sender.region && $0.region != id.origin })

@@ -51,7 +51,7 @@ extension Broker {
     var waiting: [String] = []
     // Apache Pulsar cannot be asked. It shows its use by keeping its own stream open.
     for region in regions where messenger.peer(region) != .pulsar {
-      let reply = try await messenger.request(message, to: region)
+      let reply = try await messenger.route(message, to: region)
       if reply.needed {
         throw BrokerError(.replicated, "The topic is still in use in region \(region): \(reply.reason.shown)")
       }

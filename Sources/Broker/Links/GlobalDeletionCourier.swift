@@ -117,7 +117,7 @@ struct GlobalDeletionCourier: Sendable {
     do {
       var outcome = GlobalDeletion.Outcome.notReplicated
       if !hasLeft(delivery), let messenger = broker.messenger {
-        switch messenger.peer(region) {
+        switch broker.peer(region, in: delivery.topic.namespace, messenger) {
         case .unreachable(let reason): return .linkIsDown(reason)
         case .meridian(let capabilities) where capabilities.supports(.topicDeletion):
           outcome = try await send(delivery, with: messenger)
@@ -130,6 +130,8 @@ struct GlobalDeletionCourier: Sendable {
         "remote region reported the outcome of a topic deletion",
         metadata: ["topic": "\(delivery.topic)", "region": "\(region)", "outcome": "\(outcome.rawValue)"])
       return .finished
+    } catch let error as NoRouteError {
+      return .linkIsDown(error.description)
     } catch {
       return .failed("\(error)")
     }
@@ -140,7 +142,11 @@ struct GlobalDeletionCourier: Sendable {
     (message.topic, message.origin) = (delivery.topic.description, delivery.id.origin)
     message.id = UInt64(bitPattern: delivery.id.number)
     message.ageMs = max(0, WallClock.nowMs() - delivery.deletedAtMs)
-    switch try await messenger.request(message, to: delivery.target.region).outcome {
+    if broker.policies.cachedPolicies(for: delivery.topic.namespace)?.relay != nil {
+      let targets: [GlobalDeletion.Target] = store.cached(delivery.topic)?[delivery.id]?.targets ?? []
+      message.regions = targets.filter { $0.outcome != .notReplicated }.map(\.region)
+    }
+    switch try await messenger.route(message, to: delivery.target.region).outcome {
     case .deleted: return .deleted
     case .recreated: return .recreated
     case .notReplicated: return .notReplicated

@@ -11,6 +11,8 @@ package struct LinkSender: Sendable {
   package let incarnation: UInt64
   /// The role of the connection, for permission checks and the audit log.
   package let principal: Principal
+  /// Set if relays of this namespace delivered the message. The principal is then that of the last relay.
+  var relayedFor: NamespaceName?
 }
 
 /// Routes the link messages that other regions send to their handlers. Thread-safe.
@@ -37,6 +39,7 @@ package final class LinkInbox: Sendable {
       do { request = try Request(serializedBytes: body) } catch {
         throw BrokerError.badRequest("Invalid link message of kind \(kind): \(error)")
       }
+      try sender.requireInScope(request)
       return try await handle(request, sender).serializedData()
     }
     handlers.withLockedValue { $0[kind] = handler }

@@ -106,6 +106,7 @@ extension Broker {
     case .digests(let request): return try await digests(of: name, request)
     case .compact: try await compactTopic(name)
     case .compactionStatus: return try await compactionStatus(of: name)
+    case .relayedReports(let region, let reports): return try await apply(reports, to: name, from: region)
     case .use(let region, let isRelease): return try await use(of: name, askedBy: region, isRelease: isRelease)
     case .readPosition(let position): return try await readPosition(at: position, of: name)
     case .sendingRegions: return try await sendingRegions(of: name)

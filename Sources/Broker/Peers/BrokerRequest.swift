@@ -5,6 +5,7 @@ import Ownership
 import Statistics
 import TopicLog
 import Verification
+import Topics
 
 /// What one broker asks of another when a call concerns the topics of several. The names are on the wire: keep them.
 package enum BrokerRequest: Codable, Sendable {
@@ -12,6 +13,7 @@ package enum BrokerRequest: Codable, Sendable {
   package enum Order: Codable, Sendable {
     case exists, open, unload, terminate, trim, internalStats, reserve, release, remove
     case reserveIgnoringReplication, removeCopy, sendingRegions
+    case relayedReports(region: String, reports: RelayedReports)
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
     case readPosition(at: Position)

@@ -29,7 +29,7 @@ extension Broker {
     message.topic = topic.description
     if let listener { message.listener = listener }
     do {
-      guard let reply = try await messenger?.request(message, to: region) else { return nil }
+      guard let reply = try await messenger?.route(message, to: region) else { return nil }
       return .owner(
         BrokerAddress(
           serviceURL: reply.service, serviceURLTLS: reply.secureService, webServiceURL: reply.admin,

@@ -127,6 +127,14 @@ final class Link: @unchecked Sendable {
   /// Which life of the remote region the link leads to, or last led to; nil if it is no Meridian region, or never stood.
   var remoteIncarnation: UInt64? { shared.withLockedValue { $0.remoteIncarnation } }
 
+  /// The region has answered through relays. Without this, unloaded topics would not notice that it was rebuilt.
+  func reachedThroughRelays(incarnation: UInt64) {
+    shared.withLockedValue { shared in
+      guard !shared.isUp, shared.remoteIncarnation != incarnation else { return }
+      (shared.remoteIncarnation, shared.absent) = (incarnation, shared.absent.mapValues { (nil, $0.at) })
+    }
+  }
+
   /// Partitions of a partitioned topic in this region.
   func partitions(of topic: TopicName) -> Int? { policies.cachedPartitions(of: topic)?.partitions }
 

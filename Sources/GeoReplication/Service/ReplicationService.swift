@@ -19,6 +19,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let configuration: ReplicationConfiguration
   let group: any EventLoopGroup
   let logger: Logger
+  let router: RequestRouter = RequestRouter()
 
   private struct State {
     var links: [String: Link] = [:]

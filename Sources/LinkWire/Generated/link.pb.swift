@@ -622,6 +622,8 @@ public struct LinkTopicDeletion: Message {
   public var ageMs: Int64 { get { _ageMs ?? 0 } set { _ageMs = newValue } }
   public var hasAgeMs: Bool { _ageMs != nil }
   public mutating func clearAgeMs() { _ageMs = nil }
+  /// With relays: the sender's destinations. The receiver may relay to them even if it does not replicate to them itself.
+  public var regions: [String] = []
   public var unknownFields = UnknownFields()
   public init() {}
   private var _topic: String?
@@ -644,6 +646,7 @@ public struct LinkTopicDeletion: Message {
       case 18: _origin = try reader.string("TopicDeletion.origin")
       case 24: _id = try reader.uint64()
       case 32: _ageMs = try reader.int64()
+      case 42: self.regions.append(try reader.string("TopicDeletion.regions"))
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -652,6 +655,7 @@ public struct LinkTopicDeletion: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.regions.reversed() { writer.string(42, value) }
     writer.int64(32, _ageMs)
     writer.uint64(24, _id)
     writer.string(18, _origin)
@@ -705,9 +709,14 @@ public struct LinkSubscriptions: Message {
   public mutating func clearTopic() { _topic = nil }
   /// Each is a Report of replication.proto in the Subscriptions module.
   public var reports: [Data] = []
+  /// Only inside Routed. Changes whenever the sender loads the topic; the receiver then reports everything again.
+  public var loadID: Int64 { get { _loadID ?? 0 } set { _loadID = newValue } }
+  public var hasLoadID: Bool { _loadID != nil }
+  public mutating func clearLoadID() { _loadID = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _topic: String?
+  private var _loadID: Int64?
 
   public var missingField: String? {
     if _topic == nil { return "Subscriptions.topic" }
@@ -719,6 +728,7 @@ public struct LinkSubscriptions: Message {
       switch tag {
       case 10: _topic = try reader.string("Subscriptions.topic")
       case 18: self.reports.append(try reader.bytes())
+      case 24: _loadID = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -727,6 +737,7 @@ public struct LinkSubscriptions: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.int64(24, _loadID)
     for value in self.reports.reversed() { writer.bytes(18, value) }
     writer.string(10, _topic)
   }
@@ -735,13 +746,19 @@ public struct LinkSubscriptions: Message {
 public struct LinkSubscriptionsReply: Message {
   /// One Reply for each report, in the same order.
   public var replies: [Data] = []
+  /// As in Subscriptions.
+  public var loadID: Int64 { get { _loadID ?? 0 } set { _loadID = newValue } }
+  public var hasLoadID: Bool { _loadID != nil }
+  public mutating func clearLoadID() { _loadID = nil }
   public var unknownFields = UnknownFields()
   public init() {}
+  private var _loadID: Int64?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
       switch tag {
       case 10: self.replies.append(try reader.bytes())
+      case 16: _loadID = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -750,6 +767,7 @@ public struct LinkSubscriptionsReply: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.int64(16, _loadID)
     for value in self.replies.reversed() { writer.bytes(10, value) }
   }
 }
@@ -1105,5 +1123,106 @@ public struct LinkTopicOwnerReply: Message {
     writer.string(26, _admin)
     writer.string(18, _secureService)
     writer.string(10, _service)
+  }
+}
+
+/// A message of kind 5, 6, 7, 9, 11 or 12 that relays pass on to another region. Reply: RoutedReply.
+public struct LinkRouted: Message {
+  /// The namespace whose relay topology is used. The enclosed message must concern it.
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  /// The source, the relays and the destination.
+  public var path: [String] = []
+  public var sourceIncarnation: UInt64 { get { _sourceIncarnation ?? 0 } set { _sourceIncarnation = newValue } }
+  public var hasSourceIncarnation: Bool { _sourceIncarnation != nil }
+  public mutating func clearSourceIncarnation() { _sourceIncarnation = nil }
+  public var kind: UInt32 { get { _kind ?? 0 } set { _kind = newValue } }
+  public var hasKind: Bool { _kind != nil }
+  public mutating func clearKind() { _kind = nil }
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _sourceIncarnation: UInt64?
+  private var _kind: UInt32?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Routed.namespace" }
+    if _sourceIncarnation == nil { return "Routed.source_incarnation" }
+    if _kind == nil { return "Routed.kind" }
+    if _body == nil { return "Routed.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Routed.namespace")
+      case 18: self.path.append(try reader.string("Routed.path"))
+      case 24: _sourceIncarnation = try reader.uint64()
+      case 32: _kind = try reader.uint32()
+      case 42: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(42, _body)
+    writer.uint32(32, _kind)
+    writer.uint64(24, _sourceIncarnation)
+    for value in self.path.reversed() { writer.string(18, value) }
+    writer.string(10, _namespace)
+  }
+}
+
+public struct LinkRoutedReply: Message {
+  /// The destination's reply and incarnation.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var incarnation: UInt64 { get { _incarnation ?? 0 } set { _incarnation = newValue } }
+  public var hasIncarnation: Bool { _incarnation != nil }
+  public mutating func clearIncarnation() { _incarnation = nil }
+  /// Why there is no reply.
+  public var error: String { get { _error ?? "" } set { _error = newValue } }
+  public var hasError: Bool { _error != nil }
+  public mutating func clearError() { _error = nil }
+  /// The index in the path of the region that was not reached. Absent if the error is the destination's answer.
+  public var unreached: UInt32 { get { _unreached ?? 0 } set { _unreached = newValue } }
+  public var hasUnreached: Bool { _unreached != nil }
+  public mutating func clearUnreached() { _unreached = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _body: Data?
+  private var _incarnation: UInt64?
+  private var _error: String?
+  private var _unreached: UInt32?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _body = try reader.bytes()
+      case 16: _incarnation = try reader.uint64()
+      case 26: _error = try reader.string("RoutedReply.error")
+      case 32: _unreached = try reader.uint32()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint32(32, _unreached)
+    writer.string(26, _error)
+    writer.uint64(16, _incarnation)
+    writer.bytes(10, _body)
   }
 }

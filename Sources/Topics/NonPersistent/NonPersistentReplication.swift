@@ -23,9 +23,9 @@ final class NonPersistentReplication {
     self.eventLoop = eventLoop
   }
 
-  /// Sends to the regions that the policies name, and to no others.
+  /// Sends to the regions that the policies name, if they have a direct link: relays forward only stored messages.
   func apply(_ policies: EffectivePolicies) {
-    for (cluster, forwarder) in forwarders where !policies.plan.remoteClusters.contains(cluster) {
+    for (cluster, forwarder) in forwarders where !policies.plan.linkedClusters.contains(cluster) {
       forwarder.stop()
       forwarders[cluster] = nil
     }
@@ -34,7 +34,7 @@ final class NonPersistentReplication {
       guard let number = SchemaRecord.version(of: version) else { return nil }
       return try await schemas.get(topic, version: number)?.schema
     }
-    for cluster in policies.plan.remoteClusters where forwarders[cluster] == nil {
+    for cluster in policies.plan.linkedClusters where forwarders[cluster] == nil {
       forwarders[cluster] = factory.makeForwarder(topic: topic, schemas: lookup, on: eventLoop, remoteCluster: cluster)
     }
     for forwarder in forwarders.values { forwarder.apply(policies) }

@@ -132,12 +132,21 @@ package final class NonPersistentTopic: @unchecked Sendable {
       return refusal
     }
     switch producer.kind {
-    case .client: return producer.refusal(ofChunk: send)
+    case .client: return relayRefusal(of: send, in: run) ?? producer.refusal(ofChunk: send)
     case .stream(let key, _): return OriginAdmission(carrier: key).refusal(of: nil, run.metadata(of: send))
     case .pulsarReplicator(let cluster, _):
       return OriginAdmission(carrier: OriginKey(region: cluster, incarnation: 0))
         .refusal(of: nil, run.metadata(of: send))
     }
+  }
+
+  private func relayRefusal(of send: PublishRun.Send, in run: PublishRun) -> BrokerError? {
+    guard !sharedPolicies.value.plan.indirectClusters.isEmpty,
+      let region = run.metadata(of: send).replicateTo?.first(where: sharedPolicies.value.plan.indirectClusters.contains)
+    else { return nil }
+    return BrokerError(
+      .notAllowed,
+      "The message cannot reach \(region): there is no direct link, and non-persistent topics are not relayed")
   }
 
   package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {

@@ -14,6 +14,10 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   let index: OriginIndex
   let inbox: ReportInbox = ReportInbox()
+  /// See ``RelayedReports/loadID``.
+  let loadID: Int64 = Chance.number(in: 1...(1 << 53) - 1)
+  /// The last load ID of each region; 0 if it was reached directly since.
+  private var remoteLoadIDs: [String: Int64] = [:]
   private(set) var tombstones: SubscriptionTombstones = SubscriptionTombstones()
   private weak var topic: Topic?
   private var senders: [String: ReportSender] = [:]
@@ -76,7 +80,17 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
   }
 
   /// The region's broker may have restarted, and lost acknowledgements that it had not saved.
-  func streamOpened(to region: String) {
+  func streamOpened(to region: String) { resync(region) }
+
+  /// A report or a reply has arrived through relays.
+  func heard(loadID: Int64, from region: String) {
+    if let last = remoteLoadIDs.updateValue(loadID, forKey: region), last != loadID { resync(region) }
+  }
+
+  /// Replies on a stream have no load ID, so the next one that arrives counts as new.
+  func sendsDirectly(to region: String) { remoteLoadIDs[region] = 0 }
+
+  private func resync(_ region: String) {
     for (_, replica) in replicas { replica.reporter.resync(region) }
     schedule(in: .zero)
   }

@@ -29,10 +29,13 @@ final class ReportSender: @unchecked Sendable {
     let due = all.filter { $0.replica.reporter.dueAt(for: region) != nil }
     let deletions = host.tombstones.unconfirmed(by: region)
     guard !due.isEmpty || !deletions.isEmpty else { return }
-    let transport = topic.subscriptionTransport(to: region)
-    guard case .open(let maxBytes) = transport?.reportRoute else {
+    let route: ReportRoute? = topic.reportRoute(to: region)
+    guard case .open(let maxBytes) = route else {
       for (_, replica) in due { replica.reporter.suspend(region) }
-      if case .closed = transport?.reportRoute { transport?.wake() }
+      guard case .closed = route else { return }
+      topic.subscriptionTransport(to: region)?.wake()
+      // No event announces that relays can take over from the stream.
+      if topic.policies.plan.relay != nil { host.schedule(in: .seconds(1)) }
       return
     }
     for (name, epoch) in deletions {
@@ -92,8 +95,7 @@ final class ReportSender: @unchecked Sendable {
 
   private func flush(_ topic: Topic) {
     while !waiting.isEmpty {
-      guard let transport = topic.subscriptionTransport(to: region), case .open(let maxBytes) = transport.reportRoute
-      else {
+      guard case .open(let maxBytes) = topic.reportRoute(to: region) else {
         waiting.removeLast().reply.resume(returning: .resync)
         continue
       }
@@ -108,7 +110,7 @@ final class ReportSender: @unchecked Sendable {
         continue
       }
       waiting.removeFirst(batch.count)
-      transport.send(reports: batch.map(\.report)).whenComplete { result in
+      topic.send(reports: batch.map(\.report), to: region).whenComplete { result in
         for (index, item) in batch.enumerated() { item.reply.resume(returning: Self.reply(index, of: result)) }
       }
     }

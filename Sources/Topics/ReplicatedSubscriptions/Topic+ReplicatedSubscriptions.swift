@@ -20,7 +20,7 @@ extension Topic {
 
   /// The regions that get reports.
   var reportRegions: Set<String> {
-    sharedPolicies.value.plan.remoteClusters.filter { subscriptionTransport(to: $0)?.reportRoute != .pulsar }
+    sharedPolicies.value.plan.remoteClusters.filter { reportRoute(to: $0) != .pulsar }
   }
 
   // MARK: Turning it on and off
@@ -36,6 +36,8 @@ extension Topic {
       requireReplicatedSubscriptions().track(subscription)
     }
     subscription.replica?.reporter.setRegions(subscription.isReplicated ? regions : [])
+    // Reports that wait for a stream may now have a path.
+    if sharedPolicies.value.plan.relay != nil { replicatedSubscriptions?.schedule() }
   }
 
   /// What the cursor of a subscription that starts in this region is created with.
@@ -163,7 +165,7 @@ extension Topic {
   private func copy(of subscription: Subscription, in region: String) -> SubscriptionCopyStats? {
     guard var stats = subscription.replica?.reporter.stats(of: subscription, in: region) else { return nil }
     if let copy = markers?.copy(of: subscription.name, in: region) { return copy }
-    switch subscriptionTransport(to: region)?.reportRoute {
+    switch reportRoute(to: region) {
     case .pulsar: return SubscriptionCopyStats(subscription: subscription.name, region: region)
     case .unsupported: stats.problem = "\(region) runs a release without replicated subscriptions"
     case .closed(let reason?) where stats.staleSeconds != 0 && !stats.wouldSkip: stats.problem = reason

@@ -1,8 +1,7 @@
-import EventLoops
 import Queues
 
 /// Lets a limited number of operations run at once; the others wait in order of arrival. Thread-safe.
-final class ConcurrencyLimit: Sendable {
+package final class ConcurrencyLimit: Sendable {
   private struct State {
     var free: Int
     var waiting: Deque<CheckedContinuation<Void, Never>> = []
@@ -10,9 +9,9 @@ final class ConcurrencyLimit: Sendable {
 
   private let state: NIOLockedValueBox<State>
 
-  init(_ limit: Int) { state = NIOLockedValueBox(State(free: limit)) }
+  package init(_ limit: Int) { state = NIOLockedValueBox(State(free: limit)) }
 
-  func withSlot(_ body: () async throws -> Void) async rethrows {
+  package func withSlot<Value>(_ body: () async throws -> Value) async rethrows -> Value {
     await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
       let isFree = state.withLockedValue { state in
         guard state.free > 0 else {
@@ -25,7 +24,7 @@ final class ConcurrencyLimit: Sendable {
       if isFree { continuation.resume() }
     }
     defer { releaseSlot() }
-    try await body()
+    return try await body()
   }
 
   private func releaseSlot() {
