@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-relay bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -64,6 +64,10 @@ mutants: setup ## Check that the mesh simulation finds bugs injected into the re
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a run)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests
 
+soak: build ## Run three regions of two brokers under faults for MINUTES minutes, then verify them (SOAK=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Tests/Soak/soak.py --minutes $(MINUTES) $(SOAK)
+
 drills: build ## Run the failover drills with standalone regions and with a cluster; PULSAR_HOME adds the Java client
 	@scripts/venv.sh
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
@@ -95,6 +99,11 @@ scale: build ## Measure a million topics, 150,000 connections, a takeover and de
 
 bench-quorum: build ## Measure receipt latency and throughput with a replication quorum at a 75 ms round trip
 	@MERIDIAN_BIN=$${MERIDIAN_BIN:-$(MERIDIAN)} Benchmarks/quorum.py
+
+bench-relay: build ## Measure the latency and instructions of a relay hop, and the time to reroute (RELAY=--help lists the options)
+	@scripts/setup.sh valgrind
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/relay.py $(RELAY)
 
 bench-subscriptions: build ## Measure the staleness, traffic and memory of a replicated subscription with a million holes
 	@scripts/setup.sh iproute2

@@ -123,6 +123,14 @@ class Region:
         return counts
 
 
+def prepare(binary: str, work: Path) -> None:
+    """Creates the files that a `Region` needs in `work`."""
+    # Valgrind 3.19 cannot read the compiler's line tables.
+    run("strip", "--strip-debug", "-o", work / "meridian", binary)
+    run("clang", "-O2", "-shared", "-fPIC", "-o", work / "copies.so", Path(__file__).with_name("copies.c"))
+    run(binary, "certs", "create-ca", "--dir", work / "certs")
+
+
 def measure(binary: str) -> dict[str, dict[str, float]]:
     """The counts for one message of each path."""
     results = {}
@@ -142,10 +150,7 @@ def measure(binary: str) -> dict[str, dict[str, float]]:
 
     with contextlib.ExitStack() as stack:
         work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        # Valgrind 3.19 cannot read the compiler's line tables.
-        run("strip", "--strip-debug", "-o", work / "meridian", binary)
-        run("clang", "-O2", "-shared", "-fPIC", "-o", work / "copies.so", Path(__file__).with_name("copies.c"))
-        run(binary, "certs", "create-ca", "--dir", work / "certs")
+        prepare(binary, work)
         us, eu = (stack.enter_context(contextlib.closing(Region(name, work))) for name in ("us", "eu"))
         until(lambda: all(region.call("GET", "/admin/v2/clusters") for region in (us, eu)), "the regions")
         single, batched = "counts/single/t", "public/default/t"

@@ -21,6 +21,12 @@ _PORTS = range(20_000, 26_000)
 _next_port = itertools.count(os.getpid() * 97)
 
 
+def use_ports(ports):
+    """Makes `free_ports` choose from another range."""
+    global _PORTS
+    _PORTS = ports
+
+
 def free_ports(count):
     """Ports that nothing listens on."""
     ports = []
