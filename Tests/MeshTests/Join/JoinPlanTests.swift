@@ -36,8 +36,10 @@ import Testing
 
   /// Plans and applies a join, and checks that nothing is left to do.
   @discardableResult
-  private func join(_ regions: inout [JoiningRegion], _ namespaces: [NamespaceName] = []) throws -> JoinPlan {
-    let plan = try JoinPlan(regions, namespaces: namespaces)
+  private func join(_ regions: inout [JoiningRegion], _ namespaces: [NamespaceName] = [], relay: RelayTopology? = nil)
+    throws -> JoinPlan
+  {
+    let plan = try JoinPlan(regions, namespaces: namespaces, relay: relay)
     for change in plan.changes {
       let index = try #require(regions.firstIndex { $0.name == change.region })
       let path = change.path.split(separator: "/").dropFirst(2).map(String.init)
@@ -53,6 +55,7 @@ import Testing
         var policies = regions[index].namespaces[name] ?? NamespacePolicies()
         if path.count == 3 { policies = try body() }
         if path.last == "replication" { policies.replicationClusters = try body() }
+        if path.last == "relay" { policies.relay = try body() as RelayTopology }
         if path.count == 5 {
           var auth = policies.authPolicies ?? AuthPolicies()
           auth.namespaceAuth[path[4]] = try body() as [String]
@@ -61,8 +64,22 @@ import Testing
         regions[index].namespaces[name] = policies
       }
     }
-    #expect(try JoinPlan(regions, namespaces: namespaces).changes.map(\.summary) == [])
+    #expect(try JoinPlan(regions, namespaces: namespaces, relay: relay).changes.map(\.summary) == [])
     return plan
+  }
+
+  @Test func spokesKnowEachOtherByNameUntilTheyAreJoined() throws {
+    var regions = [try region("us"), try region("eu"), try region("ap")]
+    for index in regions.indices { regions[index].authentication = .init(secured) }
+    let hub = RelayTopology(links: ["us": ["ap"], "eu": ["ap"], "ap": ["us", "eu"]])
+    let steps = try join(&regions, [orders], relay: hub).changes.compactMap { $0.path.split(separator: "/").last }
+    #expect(try #require(steps.lastIndex(of: "relay")) < #require(steps.firstIndex(of: "replication")))
+    #expect(regions[0].clusters["eu"] == ClusterData())
+    #expect(regions[0].peers["eu"] == nil)
+    #expect(regions[0].namespaces[orders]?.authPolicies?.namespaceAuth["eu"] == nil)
+    #expect(regions[0].namespaces[orders]?.replicationClusters.sorted() == ["ap", "eu", "us"])
+    try join(&regions)
+    #expect(regions[0].peers["eu"]?.certificateOnly == true, "the brokers' own token must not be sent to eu")
   }
 
   @Test func separateCAsAreExchangedWithoutFilesTokensOrGrants() throws {
