@@ -201,6 +201,13 @@ provisioning_script() { # region
     if [ "${quorum:--}" != - ] && [ "$targets" != "$region" ]; then
       run namespaces set-replication-quorum "$name" --regions "$quorum" --max-lag "${max_lag}ms"
     fi
+    local action size age
+    read -r action size age <<<"$(values_of backlog-limit "$name")"
+    size=${size#-} age=${age#-}
+    case $action in
+      -) run namespaces remove-replication-backlog-limit "$name" ;;
+      ?*) run namespaces set-replication-backlog-limit "$name" --action "$action" ${size:+--size "$size"} ${age:+--age "$age"} ;;
+    esac
     case $(values_of subscriptions "$name") in
       true) run namespaces set-replicate-subscriptions "$name" --enable ;;
       false) run namespaces set-replicate-subscriptions "$name" --disable ;;

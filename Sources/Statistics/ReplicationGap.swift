@@ -9,9 +9,9 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
     case lost
     /// The topic was deleted there.
     case deleted
-    /// It was set up anew, and `replicationStartAt` says that a region begins with new messages.
+    /// It was set up anew, and the policies say that a region begins with new messages, or at a time.
     case startsAtLatest
-    /// An operator skipped them.
+    /// An operator or the replication backlog limit skipped them.
     case skipped
 
     /// In a cursor's properties, which are numbers.
@@ -42,6 +42,13 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
   public var recordedAtMs: Int64
   /// Why the region lacks them; absent in records of earlier versions.
   public var reason: Reason?
+  /// True if the replication backlog limit skipped them. It is not a ``Reason``, because earlier releases reject unknown ones.
+  public var byBacklogLimit: Bool?
+
+  /// The last entry before the gap.
+  package var from: Position { Position(ledgerID: fromLedgerId, entryID: fromEntryId) }
+  /// The last entry of the gap.
+  package var through: Position { Position(ledgerID: throughLedgerId, entryID: throughEntryId) }
 
   /// A gap of its parts.
   public init(
@@ -101,7 +108,9 @@ public struct ReplicationGaps: Hashable, Sendable {
     if let known = records.firstIndex(where: { $0.isSame(as: gap) }) {
       var gap = gap
       gap.reason = gap.reason ?? records[known].reason
-      guard records[known] != gap else { return false }
+      gap.byBacklogLimit = gap.byBacklogLimit ?? records[known].byBacklogLimit
+      // Reports of a growing gap can arrive out of order over different paths.
+      guard records[known] != gap, gap.through >= records[known].through else { return false }
       records[known] = gap
       return true
     }
@@ -125,6 +134,7 @@ public struct ReplicationGaps: Hashable, Sendable {
   // MARK: In a cursor's properties
 
   private static let reasonField = "reason"
+  private static let limitField: String = "byBacklogLimit"
 
   private static func countKey(_ region: String) -> String { "meridian.gaps.\(region)" }
 
@@ -154,6 +164,7 @@ public struct ReplicationGaps: Hashable, Sendable {
       }
       guard isWhole else { return }
       gap.reason = properties[Self.key(region, index, Self.reasonField)].flatMap(ReplicationGap.Reason.init(code:))
+      if properties[Self.key(region, index, Self.limitField)] == 1 { gap.byBacklogLimit = true }
       records.append(gap)
     }
   }
@@ -167,6 +178,7 @@ public struct ReplicationGaps: Hashable, Sendable {
         properties[Self.key(region, index, field.name)] = gap[keyPath: field.path]
       }
       properties[Self.key(region, index, Self.reasonField)] = gap.reason?.code
+      properties[Self.key(region, index, Self.limitField)] = gap.byBacklogLimit == true ? 1 : nil
     }
   }
 

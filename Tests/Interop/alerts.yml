@@ -2,6 +2,16 @@
 rule_files: [../../docker/observability/prometheus/alerts.yml]
 tests:
   - interval: 1m
+    input_series: [{ series: 'meridian_replication_backlog_limit_reached', values: "0+0x10 1+0x6" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="ReplicationBacklogAtLimit", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_replication_backlog_limit_seconds_left', values: "Inf Inf Inf 7200+0x7 3000-60x6" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="ReplicationBacklogNearLimit", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  - interval: 1m
     input_series: [{ series: 'up{job="broker"}', values: "1+0x10 0 0 0 0 0 0 0" }]
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }

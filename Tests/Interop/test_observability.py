@@ -55,6 +55,7 @@ def regions(tmp_path_factory):
         with us:
             run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}")
             us.admin("POST", "namespaces/demo/orders/replicationQuorum", {"regions": 2, "maxLagMs": 600_000})
+            us.admin("POST", "namespaces/demo/orders/replicationBacklogLimit", {"maxBytes": 1 << 40, "action": "hold"})
             with Load(us.url, [f"persistent://demo/orders/t{number}" for number in range(8)]) as load:
                 consumer = load.client.subscribe(load.topics[0], "s", replicate_subscription_state_enabled=True)
                 consumer.receive(20_000)

@@ -13,9 +13,11 @@ extension Broker {
         "Too many gaps in one message: \(message.gaps.count), expected at most \(ReplicationGaps.maximumRecords)")
     }
     let gaps = message.gaps.map {
-      ReplicationGap(
+      var gap: ReplicationGap = ReplicationGap(
         fromLedgerId: $0.fromLedgerID, fromEntryId: $0.fromEntryID, throughLedgerId: $0.throughLedgerID,
         throughEntryId: $0.throughEntryID, recordedAtMs: $0.recordedAtMs, reason: .init(rawValue: $0.reason))
+      if $0.byBacklogLimit { gap.byBacklogLimit = true }
+      return gap
     }
     guard let topic = loadedTopic(name) else {
       throw BrokerError.notReady("Topic \(name) is not loaded on this broker: reopen the replication stream")

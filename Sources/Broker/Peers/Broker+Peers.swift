@@ -76,6 +76,7 @@ extension Broker {
       _ = try await policies.read(.namespace(namespace), NamespacePolicies.self)
       return directory.names(in: namespace)
     case .stats: return await allTopicStats()
+    case .replicationBacklogs: return await ownBacklogShares()
     case .failover(let namespace, let order): return try await order.carryOut(in: namespace, by: self)
     case .finish(let deletion):
       try await finish(deletion)

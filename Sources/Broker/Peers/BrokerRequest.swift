@@ -40,6 +40,8 @@ package enum BrokerRequest: Codable, Sendable {
   case failover(namespace: NamespaceName, order: FailoverOrder)
   /// Of all its topics that are loaded or looked after.
   case stats
+  /// Of its topics in the namespaces that have a replication backlog limit.
+  case replicationBacklogs
   /// For the leader.
   case finish(deletion: Deletion)
   /// For the leader.

@@ -95,6 +95,7 @@ public final class Broker: Sendable {
   public func setReplicatorFactory(_ factory: any TopicReplicatorFactory) {
     state.withLockedValue { $0.replicatorFactory = factory }
     (factory as? any UnloadedReplicaAccount)?.countUnloadedTopics { [idleTopics] in Self.replicas(in: idleTopics) }
+    (factory as? any BacklogLimitEnforcer)?.countBacklogs { [weak self] in await self?.otherBacklogShares() ?? [] }
   }
 
   var replicatorFactory: (any TopicReplicatorFactory)? { state.withLockedValue { $0.replicatorFactory } }

@@ -35,6 +35,20 @@ public final class PolicyTable: Sendable {
     .namespace("replicationStartAt")
     .byDefault(.earliest).shown(ifUnset: .earliest)
 
+  package let replicationStartTime: Policy<Int64> = Policy<Int64>(
+    "the time from which a new or rebuilt region gets messages"
+  )
+  .namespace("replicationStartTimeMs", path: "replicationStartTime")
+  .checked(PolicyCheck.notNegative("replicationStartTime"))
+  .verb("replication-start-time", .replicationStartTime, example: "--time 2025-01-31T12:00:00Z")
+
+  package let replicationBacklogLimit: Policy<ReplicationBacklogLimit> = Policy<ReplicationBacklogLimit>(
+    "the limit on unreplicated data for each destination"
+  )
+  .namespace("replicationBacklogLimit")
+  .checked(PolicyCheck.itself)
+  .verb("replication-backlog-limit", .replicationBacklogLimit, example: "--size 100G --action hold")
+
   package let replicateSubscriptions: Policy<Bool> = Policy("whether all durable subscriptions are replicated")
     .namespace("replicateSubscriptions")
     .byDefault(false).shown(ifUnset: false)

@@ -56,6 +56,8 @@ extension NamespaceLag {
   fileprivate init(uniting parts: [NamespaceLag], isComplete: Bool) {
     self = parts.max { $0.trouble < $1.trouble } ?? parts[0]
     via = via ?? parts.compactMap(\.via).first
+    // Each broker reports the region's total.
+    backlogLimit = parts.compactMap(\.backlogLimit).min { $0.secondsLeft ?? .infinity < $1.secondsLeft ?? .infinity }
     let known = isComplete ? parts : nil
     behindSeconds = known?.all(\.behindSeconds)?.max()
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)

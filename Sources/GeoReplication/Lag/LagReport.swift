@@ -164,6 +164,8 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
   public var behindBytes: UInt64?
   /// The topic partition that is furthest behind.
   public var worstTopic: String?
+  /// How close the namespace is to its replication backlog limit; absent if it has none.
+  public var backlogLimit: BacklogLimitStatus?
   /// The state of that topic's replicator.
   public var phase: ReplicatorPhase
   /// Why it is in that state; empty if all is well.

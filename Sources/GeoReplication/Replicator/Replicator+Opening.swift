@@ -1,3 +1,4 @@
+import Catalog
 import EventLoops
 import PulsarWire
 import Telemetry
@@ -37,9 +38,27 @@ extension Replicator {
     }
     // An operator who was told to delete the topic there wants it to be as it is here.
     guard isRemoteNew(stream) || state.isStuck else { return opened(stream, at: nil, owed: .backlog(.deleted)) }
-    guard topic.policies.applied.replicationStartAt == .earliest else {
-      return opened(stream, at: nil, owed: .backlog(.startsAtLatest))
+    switch topic.policies.applied.replicationStartPoint {
+    case .earliest: fillFromEarliest(stream)
+    case .latest: opened(stream, at: nil, owed: .backlog(.startsAtLatest))
+    case .time(let ms): fill(stream, fromMs: ms)
     }
+  }
+
+  private func fill(_ stream: ReplicatorStream, fromMs timeMs: Int64) {
+    eventLoop.makeFutureWithTask { [topic] in try await topic.lastPosition(beforeStartTime: timeMs) }.whenComplete {
+      [weak self] result in
+      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+      switch result {
+      case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
+      case .success(let last?) where last >= topic.log.trimmedThrough:
+        opened(stream, at: nil, owed: .entries(after: last))
+      case .success: fillFromEarliest(stream)
+      }
+    }
+  }
+
+  private func fillFromEarliest(_ stream: ReplicatorStream) {
     topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { [weak self] result in
       guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
       switch result {

@@ -57,6 +57,7 @@ extension Replicator {
       (gap.throughLedgerID, gap.throughEntryID) = (record.throughLedgerId, record.throughEntryId)
       gap.recordedAtMs = record.recordedAtMs
       if let reason = record.reason { gap.reason = reason.rawValue }
+      if record.byBacklogLimit == true { gap.byBacklogLimit = true }
       return gap
     }
     stream.connection.request(message, timeout: configuration.requestTimeout).whenComplete { [weak self] result in
@@ -87,7 +88,7 @@ extension Replicator {
     properties[CursorProperty.incarnation] = state.remote.incarnation.map { Int64(bitPattern: $0) }
     properties[CursorProperty.begun] = state.remote.hasBegun ? 1 : 0
     if state.remote.wasIdle { properties[CursorProperty.rested] = state.remote.expectsCopy ? 2 : 1 }
-    state.remote.gaps.write(into: &properties, region: link.remote)
+    drops.including(state.remote.gaps).write(into: &properties, region: link.remote)
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
     if cursor.properties != properties { cursor.properties = properties }
   }

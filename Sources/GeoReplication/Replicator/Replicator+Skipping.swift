@@ -13,6 +13,13 @@ extension Replicator {
     guard state.skipOrder == nil else {
       return promise.fail(BrokerError(.conflict, "Messages to \(link.remote) are already being skipped"))
     }
+    if stream == nil, state.stage.purpose != nil, topic.policies.plan.indirectClusters.contains(link.remote) {
+      state.beginSkip(SkipOrder(count, through: last, nowMs: WallClock.nowMs()))
+      skipPromise = promise
+      return skipUnseen(
+        while: { self.skipPromise?.futureResult === promise.futureResult && self.state.stage.flow == nil },
+        completion: { self.abandonSkip("failed to read the local log") })
+    }
     let status = link.status
     guard status.isUp, state.stage.flow != nil || state.stage.purpose != nil else {
       let reason = status.isUp ? state.reason : status.reason
@@ -25,9 +32,9 @@ extension Replicator {
     retryNow()
   }
 
-  /// Carries the order out where no stream can be opened, as a Pulsar cluster has terminated the topic: what the region has is
-  /// not known then, and what follows the cursor is passed over.
-  func skipUnseen(_ epoch: UInt64, completion: @escaping () -> Void) {
+  /// Carries the order out where no stream can be opened, because the region is reached through relays, or a Pulsar cluster
+  /// has terminated the topic. What the region has is not known then, so the entries after the cursor are skipped.
+  func skipUnseen(while isCurrent: @escaping () -> Bool, completion: @escaping () -> Void) {
     let log = topic.log
     guard state.acknowledged < log.lastConfirmed,
       let first = log.firstPosition(atOrAfter: log.position(after: state.acknowledged))
@@ -36,16 +43,18 @@ extension Replicator {
       return completion()
     }
     log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 4 << 20) { [weak self] result in
-      guard let self, isOpening(epoch) else { return }
+      guard let self, isCurrent() else { return }
       guard case .success(let entries) = result, !entries.isEmpty else { return completion() }
+      chain.reading(from: first)
       for entry in entries {
         guard case .skip(let facts) = decide(filter.judge(entry), entry) else { break }
         audit.filtered(facts.position)
+        noteSkipped(entry, facts)
         _ = state.skip(facts)
       }
       moveCursor(to: state.acknowledged)
       finishSkipping(isAtEnd: false)
-      if state.skipOrder == nil { completion() } else { skipUnseen(epoch, completion: completion) }
+      if state.skipOrder == nil { completion() } else { skipUnseen(while: isCurrent, completion: completion) }
     }
   }
 

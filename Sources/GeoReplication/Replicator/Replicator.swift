@@ -32,6 +32,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   let throttle = ReplicatorThrottle()
   /// Answers the operator's order to skip with the number of skipped entries, when that is durable.
   var skipPromise: EventLoopPromise<Int>?
+  var drops: BacklogDrops = BacklogDrops()
   private var owner: PulsarConnection?
   private var retryTimer: Scheduled<Void>?
   private var peekedAt: Position?
@@ -213,7 +214,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
             guard state.skipOrder != nil, case PulsarClientError.broker(.topicTerminatedError, _) = error else {
               return fail(epoch, ErrorText.describe(error))
             }
-            skipUnseen(epoch) { self.fail(epoch, ErrorText.describe(error)) }
+            skipUnseen(while: { self.isOpening(epoch) }, completion: { self.fail(epoch, ErrorText.describe(error)) })
           case .success(let stamp):
             owner = connection
             verify(stamp, of: stream)

@@ -20,11 +20,13 @@ public final class ReplicationService: TopicReplicatorFactory {
   let group: any EventLoopGroup
   let logger: Logger
   let router: RequestRouter = RequestRouter()
+  let backlogLimiter: BacklogLimiter
 
   private struct State {
     var links: [String: Link] = [:]
     var follower: Task<Void, Never>?
     var sampler: Task<Void, Never>?
+    var limiter: Task<Void, Never>?
     /// `nil` until the broker has looked for the first time.
     var loadingTopics: Int?
     var unloaded: (@Sendable () -> UnloadedReplicas)?
@@ -49,6 +51,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     self.configuration = configuration
     self.group = group
     self.logger = logger
+    backlogLimiter = BacklogLimiter(policies: policies, logger: logger)
   }
 
   /// Connects the links that the policies ask for, and follows the policies from now on.
@@ -78,7 +81,9 @@ public final class ReplicationService: TopicReplicatorFactory {
         }
       }
     }
+    let limiter: Task<Void, Never> = enforceBacklogLimits()
     state.withLockedValue { state in
+      state.limiter = limiter
       state.follower = follower
       state.sampler = sampler
     }
@@ -92,13 +97,16 @@ public final class ReplicationService: TopicReplicatorFactory {
     }
     follower?.cancel()
     sampler?.cancel()
+    state.withLockedValue { $0.limiter }?.cancel()
     for link in links { await link.stop() }
   }
 
   /// How far every remote region is behind this one, and what the links are doing.
   public func lag() async -> LagReport {
     let (links, namespaces, nowMs) = await collect(isTick: false)
-    return LagReport(region: region, incarnation: incarnation, asOfMs: nowMs, links: links, namespaces: namespaces)
+    return LagReport(
+      region: region, incarnation: incarnation, asOfMs: nowMs, links: links,
+      namespaces: backlogLimiter.annotate(namespaces))
   }
 
   /// When the certificates that other regions are shown stop being valid.
@@ -184,7 +192,9 @@ public final class ReplicationService: TopicReplicatorFactory {
 
   // MARK: Figures
 
-  private var unloaded: UnloadedReplicas {
+  var allReplicators: [Replicator] { state.withLockedValue { Array($0.links.values) }.flatMap(\.replicators) }
+
+  var unloaded: UnloadedReplicas {
     let (source, loading) = state.withLockedValue { ($0.unloaded, $0.loadingTopics) }
     return source?() ?? UnloadedReplicas(unknown: loading)
   }

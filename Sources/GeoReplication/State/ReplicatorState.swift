@@ -166,6 +166,11 @@ public struct ReplicatorState: Sendable {
     var actions: [Action] = []
     lastSent = watermark ?? .earliest
     if let watermark {
+      // The first entries may have been dropped while their receipts were outstanding, which is not a loss in the remote.
+      if lastStored == nil, remote.gaps.records.contains(where: { $0.byBacklogLimit == true && $0.contains(watermark) })
+      {
+        lastStored = watermark
+      }
       // A topic that was deleted and made again has no entry yet: its positions only grow, so what is to come is behind the
       // watermark. If it is not, ``contradiction(firstUnread:)`` says so.
       if head > .earliest {
@@ -451,6 +456,14 @@ public struct ReplicatorState: Sendable {
   mutating func endSkip() -> [Action] {
     defer { skipOrder = nil }
     return skipOrder?.gap == nil ? [] : reportGaps()
+  }
+
+  /// Skips all unread entries up to `last` for the backlog limit. `gap` is nil if the remote is owed none of them.
+  mutating func drop(through last: EntryFacts, recording gap: ReplicationGap?) -> [Action] {
+    let actions: [Action] = skip(last) ? [.markDelete(acknowledged)] : []
+    guard let gap else { return actions }
+    remote.gaps.add(gap)
+    return actions + reportGaps()
   }
 
   /// Holds back entries until the remote has stored the gap records. Without an open stream, the next one delivers them.

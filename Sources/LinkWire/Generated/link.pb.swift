@@ -392,6 +392,10 @@ public struct LinkGap: Message {
   public var reason: String { get { _reason ?? "" } set { _reason = newValue } }
   public var hasReason: Bool { _reason != nil }
   public mutating func clearReason() { _reason = nil }
+  /// Whether the replication backlog limit skipped the entries, rather than an operator.
+  public var byBacklogLimit: Bool { get { _byBacklogLimit ?? false } set { _byBacklogLimit = newValue } }
+  public var hasByBacklogLimit: Bool { _byBacklogLimit != nil }
+  public mutating func clearByBacklogLimit() { _byBacklogLimit = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _fromLedgerID: Int64?
@@ -400,6 +404,7 @@ public struct LinkGap: Message {
   private var _throughEntryID: Int64?
   private var _recordedAtMs: Int64?
   private var _reason: String?
+  private var _byBacklogLimit: Bool?
 
   public var missingField: String? {
     if _fromLedgerID == nil { return "Gap.from_ledger_id" }
@@ -419,6 +424,7 @@ public struct LinkGap: Message {
       case 32: _throughEntryID = try reader.int64()
       case 40: _recordedAtMs = try reader.int64()
       case 50: _reason = try reader.string("Gap.reason")
+      case 56: _byBacklogLimit = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -427,6 +433,7 @@ public struct LinkGap: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bool(56, _byBacklogLimit)
     writer.string(50, _reason)
     writer.int64(40, _recordedAtMs)
     writer.int64(32, _throughEntryID)

@@ -112,6 +112,15 @@ package struct RegionAdmin: Sendable {
     }
   }
 
+  /// Whether the region's release has a route, whose answer may be empty.
+  func hasRoute(_ path: String) async throws -> Bool {
+    do { _ = try await client.send("GET", path, body: nil) } catch {
+      guard error.status == 404 || error.status == 405 else { throw Self.failure(error, in: name) }
+      return false
+    }
+    return true
+  }
+
   @discardableResult
   func send(_ change: RegionChange) async throws -> [UInt8] {
     do { return try await client.send(change.method, change.path, body: change.body).body } catch {

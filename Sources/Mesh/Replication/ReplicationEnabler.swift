@@ -31,9 +31,12 @@ package struct ReplicationEnabler: Sendable {
 
   private let regions: [RegionAdmin]
   private let namespace: NamespaceName
+  private let startAt: StartPointChange?
 
-  package init(regions: [RegionAdmin], namespace: NamespaceName) {
+  /// - Parameter startAt: where new regions start; nil keeps the source's policies.
+  package init(regions: [RegionAdmin], namespace: NamespaceName, startAt: ReplicationStartPoint? = nil) {
     (self.regions, self.namespace) = (regions, namespace)
+    self.startAt = startAt.map { StartPointChange(point: $0, namespace: namespace) }
   }
 
   /// Reads the regions and changes nothing.
@@ -75,14 +78,17 @@ package struct ReplicationEnabler: Sendable {
         """)
     }
     for region in regions where subscriptions { try await region.requireReplicatedSubscriptions() }
+    try await startAt?.requireEffect(in: regions, reports)
     let comparison = PolicyComparison(
-      reports, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil)
+      reports, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil,
+      startAt?.positionKey, startAt?.timeKey)
     guard chosen != nil || comparison.conflicts.isEmpty else { throw Conflict(differences: comparison.conflicts) }
     let source = chosen ?? comparison.naturalSource
     let start = reports.first { $0.region == source }?.report
     var values = start?.values ?? [:]
     if let retention { values[Self.retentionKey] = Self.retention(retention, replacing: values[Self.retentionKey]) }
     if subscriptions { values[Self.subscriptionsKey] = .bool(true) }
+    startAt?.apply(to: &values)
     let request = PolicySyncRequest(
       regions: regions.map(\.name).filter { !unsynced.contains($0) }.sorted(), values: values,
       topics: (start?.topics ?? [:]).mapValues(\.values))

@@ -79,6 +79,7 @@ struct MeshProvisioner {
         replicationStartAt: namespace.replicationStartAt, relay: topology.relayTopology(of: namespace))
       try await put(client, "namespaces/\(namespace.name)", body, updatable: false)
       if let relay = body.relay { try await send(client, "POST", "namespaces/\(namespace.name)/relay", relay) }
+      try await setStartAndLimit(of: namespace, client)
       try await setClusters(clusters, of: namespace, client)
       if namespace.relay == false { try await client.delete("/admin/v2/namespaces/\(namespace.name)/relay") }
       if let isOn = namespace.replicateSubscriptions {
@@ -95,6 +96,24 @@ struct MeshProvisioner {
       if let retention = namespace.retention {
         try await send(client, "POST", "namespaces/\(namespace.name)/retention", retention)
       }
+    }
+  }
+
+  /// Runs before the clusters are set, so that the start applies to a region that is added to an existing mesh.
+  private func setStartAndLimit(of namespace: Topology.Namespace, _ client: AdminClient) async throws {
+    let path: String = "namespaces/\(namespace.name)"
+    if let start = namespace.replicationStartAt {
+      if let timeMs = namespace.replicationStartTimeMs {
+        try await send(client, "POST", "\(path)/replicationStartTime", timeMs)
+      } else {
+        try await client.delete("/admin/v2/\(path)/replicationStartTime")
+      }
+      try await send(client, "POST", "\(path)/replicationStartAt", start)
+    }
+    switch namespace.replicationBacklogLimit {
+    case .limited(let limit): try await send(client, "POST", "\(path)/replicationBacklogLimit", limit)
+    case .off: try await client.delete("/admin/v2/\(path)/replicationBacklogLimit")
+    case nil: break
     }
   }
 

@@ -82,11 +82,23 @@ public struct Topology: Sendable, Equatable {
     public var replicationQuorum: Quorum?
     /// Whether its regions forward each other's messages; nil leaves the setting as it is.
     public var relay: Bool?
+    /// The time at which a new link begins. It overrides ``replicationStartAt``.
+    public var replicationStartTimeMs: Int64?
+    /// The limit on unreplicated data; nil leaves the setting as it is.
+    public var replicationBacklogLimit: BacklogLimit?
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {
       regions.contains(source) && (sendTo ?? regions).contains(target)
     }
+  }
+
+  /// The value of a namespace's `replicationBacklogLimit`.
+  public enum BacklogLimit: Sendable, Equatable {
+    /// Unreplicated data is kept without limit.
+    case off
+    /// The policy of each region.
+    case limited(ReplicationBacklogLimit)
   }
 
   /// The value of a namespace's `replicationQuorum`.

@@ -127,16 +127,16 @@ public struct TopologyFile {
       node, "namespace \(name)",
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
-        "replicateSubscriptions", "replicationQuorum", "relay",
+        "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit",
       ])
     var deduplication = false
     if let flag = values["deduplication"] {
       deduplication = try value(flag, "deduplication", BooleanText.read)
     }
-    var start: String?
+    var start: ReplicationStartPoint?
     if let node = values["replicationStartAt"] {
       start = try value(node, "replicationStartAt") { text throws(InputError) in
-        try WordText.read(text, of: ["earliest", "latest"])
+        try ReplicationStartPoint(reading: text, nowMs: WallClock.nowMs())
       }
     }
     let regions = try regionList(values["regions"], topology.regions.map(\.name), default: tenant.regions)
@@ -153,8 +153,10 @@ public struct TopologyFile {
     if let flag = values["syncPolicies"] { syncPolicies = try value(flag, "syncPolicies", BooleanText.read) }
     var namespace = Topology.Namespace(
       name: name, regions: regions, sendTo: try values["sendTo"].map { try regionList($0, regions) },
-      deduplication: deduplication, replicationStartAt: start,
+      deduplication: deduplication, replicationStartAt: start?.startAt.rawValue,
       retention: try retention(values["retentionTime"], values["retentionSize"]), syncPolicies: syncPolicies)
+    namespace.replicationStartTimeMs = start?.timeMs
+    namespace.replicationBacklogLimit = try values["replicationBacklogLimit"].map(backlogLimit)
     if let flag = values["replicateSubscriptions"] {
       namespace.replicateSubscriptions = try value(flag, "replicateSubscriptions", BooleanText.read)
     }
@@ -228,6 +230,33 @@ public struct TopologyFile {
     return .required(quorum)
   }
 
+  private func backlogLimit(_ node: YAMLNode) throws -> Topology.BacklogLimit {
+    if node.int == nil, let text = node.string, (try? BooleanText.read(text)) == false { return .off }
+    let values: [String: YAMLNode] =
+      node.mapping == nil ? [:] : try mapping(node, "replicationBacklogLimit", allowed: ["size", "age", "action"])
+    guard let action = values["action"], values.count > 1 else {
+      throw fail(
+        node,
+        "`replicationBacklogLimit` must be off, or have an action and a size or age, such as { size: 10G, action: hold }"
+      )
+    }
+    let word: String = try value(action, "action") { text throws(InputError) in
+      try WordText.read(text, of: ["hold", "drop"])
+    }
+    let age: Duration? = try values["age"].map {
+      try value($0, "age") { text throws(InputError) in try DurationText.read(text) }
+    }
+    let limit: ReplicationBacklogLimit = ReplicationBacklogLimit(
+      maxBytes: try values["size"].map { try value($0, "size", SizeText.read) }, maxAgeSeconds: age?.components.seconds,
+      action: word == "drop" ? .drop : .hold)
+    do {
+      try limit.check()
+    } catch {
+      throw fail(node, error.reason)
+    }
+    return .limited(limit)
+  }
+
   /// What is not given is no limit, if the other one is.
   private func retention(_ time: YAMLNode?, _ size: YAMLNode?) throws -> RetentionPolicies? {
     guard time != nil || size != nil else { return nil }
@@ -263,7 +292,7 @@ public struct TopologyFile {
       }
       // The default of these is the least restrictive choice, which an unset template variable must not select.
       if value.isNull,
-        ["authentication", "sendTo", "replicationQuorum"].contains(key)
+        ["authentication", "sendTo", "replicationQuorum", "replicationBacklogLimit", "size", "age"].contains(key)
           || key == "regions" && !allowed.contains("links")
       {
         throw fail(value, "`\(key)` in \(what) has no value; give it one, or remove the key to use the default")

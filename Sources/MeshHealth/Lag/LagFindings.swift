@@ -82,7 +82,7 @@ struct LagFindings {
         + records.map { record in
           let gap = record.gap
           return "  \(record.topic)  after \(gap.fromLedgerId):\(gap.fromEntryId) through "
-            + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(describe(gap.reason ?? .lost, link))  "
+            + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(describe(gap, link))  "
             + (ISO8601.string(ms: gap.recordedAtMs) ?? "?")
         }
     }
@@ -177,12 +177,12 @@ struct LagFindings {
     return parts.joined(separator: ", ") + (link.lag.reason.isEmpty ? "" : " (\(link.lag.reason))")
   }
 
-  private func describe(_ reason: ReplicationGap.Reason, _ link: MeshLag.Link) -> String {
-    switch reason {
+  private func describe(_ gap: ReplicationGap, _ link: MeshLag.Link) -> String {
+    switch gap.reason ?? .lost {
     case .lost: "lost in both regions"
     case .deleted: "deleted in \(link.lag.to)"
-    case .startsAtLatest: "\(link.lag.to) was rebuilt and receives only new messages"
-    case .skipped: "skipped by an operator"
+    case .startsAtLatest: "\(link.lag.to) was rebuilt and receives only newer messages"
+    case .skipped: gap.byBacklogLimit == true ? "dropped by the backlog limit" : "skipped by an operator"
     }
   }
 }

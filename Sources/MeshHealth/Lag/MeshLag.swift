@@ -175,7 +175,7 @@ public struct MeshLag: Sendable, Equatable {
     let certificates = regions.filter(\.isCurrent).flatMap { $0.certificates ?? [] }
     let findings =
       losses.isEmpty && blockedRelays.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
-    let held = quorums.map { $0.verdict(thresholds) }.max() ?? .ok
+    let held = (quorums.map { $0.verdict(thresholds) } + BacklogLimitFinding.all(in: self).map(\.verdict)).max() ?? .ok
     let copies = subscriptions?.verdict(thresholds) ?? .ok
     return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(
       max(all, findings, held, copies), max)

@@ -36,6 +36,8 @@ final class LedgerRoller: @unchecked Sendable {
   private var pending: Deque<PendingAppend> = []
   private var writer: SegmentWriter?
   private var writerOpenedAt = NIODeadline.now()
+  /// The ledger that is rolled over whatever its size and age.
+  private var endsEarly: Int64?
   /// Results of an earlier writer are told by its number.
   private var writerGeneration: UInt64 = 0
   private var writerCallback: ((Result<Int64, LedgerError>) -> Void)?
@@ -214,6 +216,12 @@ final class LedgerRoller: @unchecked Sendable {
 
   // MARK: Rolling over
 
+  func rollOver(ifAtLeast bytes: Int64) {
+    guard let last = log.chain.segments.last, last.size >= bytes else { return }
+    endsEarly = last.ledgerID
+    checkRollover()
+  }
+
   /// Prepares the next ledger, or goes over to it, if the current one is (nearly) full.
   func checkRollover() {
     guard pipeline.phase == .writing, !log.isClosing, log.endReason == nil, let last = log.chain.segments.last else {
@@ -223,7 +231,7 @@ final class LedgerRoller: @unchecked Sendable {
     var need = log.configuration.rollover.need(
       entries: last.entries + Int64(pipeline.inFlight), size: last.size + inFlightBytes,
       ageMs: age.nanoseconds / 1_000_000)
-    if last.entries > 0, writer?.isOutgrown == true { need = .roll }
+    if last.entries > 0, writer?.isOutgrown == true || last.ledgerID == endsEarly { need = .roll }
     switch (need, prepared) {
     case (.nothing, _), (.prepare, .ready), (_, .listing): break
     case (.roll, .ready): perform(pipeline.rollOver())

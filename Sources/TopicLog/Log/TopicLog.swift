@@ -135,6 +135,9 @@ public final class TopicLog: @unchecked Sendable {
     offloader?.cancel()
   }
 
+  /// Closes the current ledger soon if it has this size, so that it can be trimmed. On the loop.
+  package func rollOver(ifAtLeast bytes: Int64) { roller.rollOver(ifAtLeast: bytes) }
+
   // MARK: Positions
 
   /// The last entry that is stored; `Position.earliest` if nothing was ever written. It may have been trimmed since.

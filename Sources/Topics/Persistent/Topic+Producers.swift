@@ -103,6 +103,7 @@ extension Topic {
         policy == .producerRequestHold ? .quotaExceededHold : .quotaExceeded,
         "Cannot create producer on topic \(name) with backlog quota exceeded")
     }
+    try requireReplicationCapacity()
     try quorum?.admit(grant.name, to: self)
     for id in try admission.admit(&grant) {
       if let old = producers[id] { disconnect(old) }

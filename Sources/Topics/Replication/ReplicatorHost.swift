@@ -49,7 +49,8 @@ final class ReplicatorHost: @unchecked Sendable {
   }
 
   private func start(_ cluster: String, of topic: Topic) async throws {
-    guard let (initial, properties) = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
+    guard let (reserved, properties) = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
+    let initial: InitialPosition = try await Self.applyStartTime(to: reserved, cluster, of: topic)
     let cursor = try await topic.log.openCursor(
       Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
     await topic.perform { [self] topic in
@@ -63,13 +64,28 @@ final class ReplicatorHost: @unchecked Sendable {
     }
   }
 
+  /// Moves a new cursor back from the end of the log to the start time, if the policies have one.
+  private static func applyStartTime(to reserved: InitialPosition, _ cluster: String, of topic: Topic) async throws
+    -> InitialPosition
+  {
+    guard case .at(let end) = reserved else { return reserved }
+    let timeMs: Int64? = await topic.perform {
+      $0.log.cursors[Topic.replicatorCursorName(cluster)] == nil
+        ? $0.policies.applied.replicationStartPoint.timeMs : nil
+    }
+    guard let timeMs else { return reserved }
+    guard let last = try await topic.lastPosition(beforeStartTime: timeMs) else { return .earliest }
+    return .at(min(end, await topic.perform { $0.log.position(after: last) }))
+  }
+
   /// Takes the region's slot, and says how a new cursor begins; nil if there is nothing to start.
   private func reserve(_ cluster: String, of topic: Topic) -> (InitialPosition, [String: Int64])? {
     guard topic.state != .closed, slots[cluster] == nil, let factory else { return nil }
     slots[cluster] = Slot()
     let log = topic.log
     let wanted: InitialPosition =
-      topic.policies.applied.replicationStartAt == .earliest ? .earliest : .at(log.position(after: log.lastConfirmed))
+      topic.policies.applied.replicationStartPoint == .earliest
+      ? .earliest : .at(log.position(after: log.lastConfirmed))
     // Decided once: a later attempt must not miss what was published meanwhile.
     let initial = starts[cluster] ?? wanted
     starts[cluster] = initial

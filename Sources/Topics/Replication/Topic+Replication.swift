@@ -76,8 +76,11 @@ extension Topic {
       try topic.policies.plan.requireAccepted(region, topic.name)
       var known = ReplicationGaps(properties: topic.progressCursor.properties, region: region)
       var isNew = false
-      for gap in gaps where known.add(gap) {
-        isNew = true
+      for gap in gaps {
+        let count: Int64 = known.count
+        if known.add(gap) { isNew = true }
+        // A gap that keeps growing is logged once.
+        guard known.count > count else { continue }
         topic.logger.error(
           "replication gap: messages from another region will never arrive",
           metadata: [

@@ -52,15 +52,20 @@ struct NamespacesCommand: AsyncParsableCommand {
     var allowedClusters: String?
     @Option(
       name: .customLong("replication-start-at"),
-      help: "Position in existing topics from which replication to a newly added region starts: earliest or latest.")
-    var replicationStartAt: String?
+      help:
+        "Position in existing topics from which replication to a newly added region starts: earliest, latest or a time."
+    )
+    var replicationStartAt: StartPointArgument?
 
     func call() -> AdminCall {
       var fields: NameMap<JSONValue> = [:]
       if let bundles { fields["bundles"] = .object(["numBundles": .integer(Int64(bundles))]) }
       if clusters != nil { fields["replication_clusters"] = Arguments.list(clusters) }
       if allowedClusters != nil { fields["allowed_clusters"] = Arguments.list(allowedClusters) }
-      if let replicationStartAt { fields["replicationStartAt"] = .string(replicationStartAt) }
+      if let start = replicationStartAt?.point {
+        fields["replicationStartAt"] = .string(start.startAt.rawValue)
+        fields["replicationStartTimeMs"] = start.timeMs.map(JSONValue.integer)
+      }
       return .put(target.path, .object(fields))
     }
   }

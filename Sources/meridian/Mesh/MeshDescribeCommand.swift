@@ -2,6 +2,7 @@ import Catalog
 import Commands
 import Inputs
 import Mesh
+import Statistics
 
 /// `meridian mesh describe`: prints a topology as lines of words, so that `docker/mesh.sh` needs no YAML parser.
 struct MeshDescribeCommand: AsyncParsableCommand {
@@ -17,8 +18,9 @@ struct MeshDescribeCommand: AsyncParsableCommand {
         subscriptions NAMESPACE REPLICATED
         quorum NAMESPACE REGIONS MAX_LAG_MS
         relay NAMESPACE ENABLED
+        backlog-limit NAMESPACE ACTION BYTES SECONDS
 
-      The last three appear only for namespaces with these keys. A quorum that is off has no values.
+      The lines after "namespace" appear only for namespaces with these keys. A quorum or limit that is off has no values.
 
       Example: meridian mesh describe topologies/two-region.yaml
       """)
@@ -34,14 +36,23 @@ struct MeshDescribeCommand: AsyncParsableCommand {
     for tenant in parsed.tenants { print("tenant \(tenant.name) \(Self.list(tenant.regions))") }
     for namespace in parsed.namespaces {
       let retention = namespace.retention.map { "\($0.retentionTimeInMinutes) \($0.retentionSizeInMB)" }
+      let start: String? =
+        namespace.replicationStartTimeMs.flatMap { ISO8601.string(ms: $0) } ?? namespace.replicationStartAt
       let words: [String] = [
         "namespace", namespace.name, Self.list(namespace.regions), Self.list(namespace.sendTo ?? namespace.regions),
-        "\(namespace.deduplication)", namespace.replicationStartAt ?? "-", retention ?? "- -",
+        "\(namespace.deduplication)", start ?? "-", retention ?? "- -",
         "\(namespace.syncPolicies ?? false)",
       ]
       print(words.joined(separator: " "))
       if let isOn = namespace.replicateSubscriptions { print("subscriptions \(namespace.name) \(isOn)") }
       if let isOn = namespace.relay { print("relay \(namespace.name) \(isOn)") }
+      switch namespace.replicationBacklogLimit {
+      case .limited(let limit):
+        let values: [String] = [limit.maxBytes, limit.maxAgeSeconds].map { $0?.description ?? "-" }
+        print("backlog-limit \(namespace.name) \(limit.action.rawValue) \(values.joined(separator: " "))")
+      case .off: print("backlog-limit \(namespace.name) - - -")
+      case nil: break
+      }
       switch namespace.replicationQuorum {
       case .required(let quorum): print("quorum \(namespace.name) \(quorum.regions) \(quorum.maxLagMs)")
       case .off: print("quorum \(namespace.name) - -")

@@ -40,6 +40,8 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .offloadLag: set(OffloadLagOptions())
       case .offloadPolicies: set(OffloadPolicyOptions())
       case .replicationQuorum: set(ReplicationQuorumOptions())
+      case .replicationBacklogLimit: set(ReplicationBacklogLimitOptions())
+      case .replicationStartTime: set(ReplicationStartTimeOptions())
       }
     return [
       Verb(help("get", "Show \(policy.summary).")) { Get(path: path) }, setter,

@@ -41,6 +41,11 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       "Retention size limit per topic, such as 10G; -1 is unlimited.",
       discussion: "Default: the current limit, or unlimited.", valueName: "size"))
   var retentionSize: String?
+  @Option(
+    help: ArgumentHelp(
+      "Which stored messages a new or rebuilt region gets: earliest, latest, or those since a time such as 2026-01-31T12:00:00Z.",
+      discussion: "Default: the namespace's current setting, or earliest.", valueName: "start"))
+  var startAt: StartPointArgument?
   @Option(help: ArgumentHelp("Region whose policies and grants replace those of the others.", valueName: "region"))
   var from: String?
   @Flag(help: "Also replicate every durable subscription, so that consumers keep their position in another region.")
@@ -105,7 +110,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       return admin.name
     }
     do {
-      let enabler = ReplicationEnabler(regions: admins, namespace: namespace)
+      let enabler = ReplicationEnabler(regions: admins, namespace: namespace, startAt: startAt?.point)
       return try await enabler.plan(
         from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay)
     } catch let conflict as ReplicationEnabler.Conflict {

@@ -1,5 +1,6 @@
 @testable import Topics
 @testable import Catalog
+import EventLoops
 import Foundation
 import GeoReplication
 import TestSupport
@@ -10,8 +11,8 @@ import Transport
 
 /// A region that is set up anew under its name, with nothing on its disks.
 @Suite(.oneCore, .virtualTime) struct RebuiltRegionTests {
-  @Test(arguments: [ReplicationStart.earliest, .latest])
-  func itIsFilledFromWhatOthersHave(start: ReplicationStart) async throws {
+  @Test(arguments: [(ReplicationStart.earliest, 0), (.latest, 200), (.earliest, 120), (.latest, 120)])
+  func itIsFilledFromWhatOthersHave(start: ReplicationStart, first: Int) async throws {
     let topic = try GeoPair.topic("rebuilt")
     try await TemporaryDirectory.with { directory in
       let authority = try CertificateAuthority()
@@ -22,7 +23,13 @@ import Transport
       try await eu.know(us)
       for region in [us, eu] { try await configure(region, topic, start) }
       let here = TestProducer("app-us", to: topic, in: us)
-      try await here.send(200)
+      try await here.send(120)
+      if first == 120 {
+        let timeMs = WallClock.nowMs() + 1
+        try await us.policies.updateNamespace(topic.namespace) { $0.replicationStartTime = timeMs }
+        await eventually { WallClock.nowMs() > timeMs }
+      }
+      try await here.send(80)
       try await TestProducer("app-eu", to: topic, in: eu).send(50)
       await eventually { [eu] in try await eu.stored(topic).count == 250 }
       await eventually { try await us.stored(topic).count == 250 }
@@ -38,12 +45,12 @@ import Transport
       try await us.know(eu)
 
       // In order, once each, and nothing that was published in the life that it lost.
-      let expected = Array(UInt64(start == .earliest ? 0 : 200)..<400)
+      let expected = Array(UInt64(first)..<400)
       await eventually { [eu] in try await eu.stored(topic).count >= expected.count }
       await eventually { await us.replication.lag().links.first?.behindMessages == 0 }
       #expect(sequences(try await eu.stored(topic)) == ["app-us": expected])
       let gaps = await us.replication.lag().links.first?.gapRecords?.map(\.gap.reason) ?? []
-      #expect(gaps == (start == .earliest ? [] : [.startsAtLatest]))
+      #expect(gaps == (first == 0 ? [] : [.startsAtLatest]))
       try await us.end()
       try await eu.end()
     }

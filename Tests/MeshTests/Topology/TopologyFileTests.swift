@@ -52,6 +52,29 @@ import Testing
     }
   }
 
+  @Test func readsTheBacklogLimitAndTheStartTime() throws {
+    func namespace(_ keys: String) throws -> Topology.Namespace {
+      let text = "regions: { us: }\ntenants: { a: }\nnamespaces: { a/b: { \(keys) } }"
+      return try TopologyFile.parse(text, file: "mesh.yaml").namespaces[0]
+    }
+    func limit(_ text: String) throws -> Topology.BacklogLimit? {
+      try namespace("replicationBacklogLimit: \(text)").replicationBacklogLimit
+    }
+    #expect(try limit("off") == .off)
+    #expect(
+      try limit("{ size: 2M, age: 1h, action: Drop }")
+        == .limited(.init(maxBytes: 2 << 20, maxAgeSeconds: 3600, action: .drop)))
+    for text in [
+      "", "0", "10G", "{ size: 1G }", "{ action: hold }", "{ size: 5, action: drop }", "{ age: 1h, action: x }",
+    ] {
+      #expect(throws: TopologyError.self, "\(text)") { try limit(text) }
+    }
+    #expect(try namespace("replicationStartAt: 1970-01-01T00:01:00Z").replicationStartTimeMs == 60_000)
+    for text in ["soon", "2020-01-01", "2999-01-01T00:00Z"] {
+      #expect(throws: TopologyError.self, "\(text)") { try namespace("replicationStartAt: \(text)") }
+    }
+  }
+
   @Test func whatIsKeptIsLimitedByTimeOrSizeOrBoth() throws {
     let topology = try TopologyFile.parse(
       """

@@ -31,6 +31,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { action: "Run `meridian lag` to see what limits the link." }
+      - alert: ReplicationBacklogNearLimit
+        expr: min by (cluster, namespace, remote_cluster) (meridian_replication_backlog_limit_seconds_left) < 3600 > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { action: "In less than an hour, producers will be held or messages dropped. Run `meridian lag`, then repair the link or raise the limit." }
+      - alert: ReplicationBacklogAtLimit
+        expr: max by (cluster, namespace, remote_cluster) (meridian_replication_backlog_limit_reached) > 0
+        labels: { severity: critical }
+        annotations: { action: "Producers are held or unreplicated messages are dropped. Run `meridian lag`, then repair the link or raise the limit." }
       - alert: QuorumHoldsProducers
         expr: count by (cluster, namespace) (meridian_quorum_holding_producers > 0)
         for: 1m

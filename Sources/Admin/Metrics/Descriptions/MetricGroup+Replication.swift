@@ -50,6 +50,21 @@ extension MetricGroup {
       .counter("meridian_relay_out_bytes_total", "Forwarded bytes that the remote region has confirmed."),
     ])
 
+  static let backlogLimits: MetricGroup = MetricGroup(
+    title: "Replication backlog limits",
+    note: "Only for namespaces with a limit. Every broker reports the region's totals, so do not sum across brokers.",
+    labels: ["cluster", "namespace", "remote_cluster"],
+    metrics: [
+      .gauge("meridian_replication_backlog_limit_bytes", "The size limit, or +Inf if only the age is limited."),
+      .gauge("meridian_replication_backlog_limit_used_bytes", "Bytes that count toward the size limit."),
+      .gauge(
+        "meridian_replication_backlog_limit_seconds_left",
+        "Estimated time until the size or age limit is reached; +Inf if the backlog is not growing, NaN if unknown."),
+      .gauge(
+        "meridian_replication_backlog_limit_reached",
+        "1 while the limit holds producers or drops messages, otherwise 0."),
+    ])
+
   static let subscriptionCopies: MetricGroup = MetricGroup(
     title: "Replicated subscriptions",
     note: "Brokers report one series per replicated subscription and remote region.",

@@ -1,0 +1,99 @@
+import Catalog
+import EventLoops
+import Statistics
+import Telemetry
+import TopicLog
+import Topics
+
+/// Drops the oldest part of the backlog, with or without a stream. The dropped entries are not read: the gap record tells
+/// ``ChainNotes`` that they are missing for every region.
+extension Replicator {
+  /// Smaller ledgers are not worth their metadata.
+  private static let smallestLedger: Int64 = 256 << 10
+
+  var backlogRoute: BacklogShare.Route { BacklogShare.Route(namespace: topic.name.namespace, destination: link.remote) }
+
+  func countBacklog(in share: inout BacklogShare) {
+    guard state.stage != .stopped, let lag = state.figures(head: head, now: .now()) else {
+      share.isComplete = false
+      return
+    }
+    share.addTopic(bytes: backlogBytes(lag), seconds: lag.seconds)
+  }
+
+  /// The cursor also retains the entries of other origins. Their size is known only for whole ledgers, and an estimate must
+  /// not cause a drop.
+  private func backlogBytes(_ lag: LagState.Figures) -> Int64 {
+    let log: TopicLog = topic.log
+    guard let first = log.firstPosition(atOrAfter: log.position(after: state.acknowledged)) else { return 0 }
+    return max(Int64(clamping: lag.bytes), log.sizeOfLedgers(after: first))
+  }
+
+  private var canDrop: Bool { state.skipOrder == nil && (state.stage.flow != nil || state.stage.purpose != nil) }
+
+  func dropBacklog(_ cut: BacklogLimitState.Cut) {
+    eventLoop.assertInEventLoop()
+    guard canDrop, !drops.isRunning, let lag = state.figures(head: head, now: .now()) else { return }
+    let maxBytes: Int64 = cut.bytes ?? .max
+    let cutoffMs: Int64? = cut.seconds.flatMap { lag.seconds > $0 ? WallClock.nowMs() - Int64($0 * 1000) : nil }
+    guard cutoffMs != nil || backlogBytes(lag) > maxBytes else { return }
+    drops.begin()
+    let (log, start, end): (TopicLog, Position, UInt64) = (topic.log, state.lastRead, head.localBytes)
+    eventLoop.makeFutureWithTask {
+      try await log.lastEntry(after: start) { entry in
+        if log.sizeOfLedgers(after: entry.position) > maxBytes { return true }
+        guard let before = EntryFilter.countersBefore(entry) else { return false }
+        return end - min(end, before.bytes) > maxBytes || before.storedAtMs < cutoffMs ?? .min
+      }.map(EntryFilter.place)
+    }
+    .flatMap { [self] last in last.map { drop(through: $0, since: cut.since) } ?? eventLoop.makeSucceededFuture(()) }
+    .whenComplete { [self] result in
+      guard state.stage != .stopped else { return }
+      if case .failure(let error) = result {
+        if drops.end(hasFailed: true) {
+          logger.warning("failed to drop replication backlog; retrying", metadata: ["reason": "\(error)"])
+        }
+      } else {
+        _ = drops.end(hasFailed: false)
+      }
+      saveProperties()
+    }
+  }
+
+  private func drop(through last: ReplicatorState.EntryFacts, since: NIODeadline) -> EventLoopFuture<Void> {
+    guard canDrop, last.position > state.lastRead, let lag = state.figures(head: head, now: .now()) else {
+      return eventLoop.makeSucceededFuture(())
+    }
+    // The destination is owed none of the entries if all came from other regions.
+    if last.storedAtMs != 0, last.localMessages == head.localMessages - lag.messages {
+      pass(last, recording: nil)
+      return eventLoop.makeSucceededFuture(())
+    }
+    let gap: ReplicationGap = drops.prepare(
+      after: state.acknowledged, through: last.position, lastStored: state.lastStored, gaps: state.remote.gaps,
+      since: since, nowMs: WallClock.nowMs())
+    saveProperties()
+    return eventLoop.makeFutureWithTask { [cursor] in try await cursor.flush() }.map { [self] in
+      // Meanwhile a stream may have sent the entries, or moved the cursor back.
+      guard canDrop, last.position > state.lastRead, gap.from <= state.acknowledged else { return }
+      drops.commit(since: since)
+      let known: Int64 = state.remote.gaps.count
+      pass(last, recording: gap)
+      guard state.remote.gaps.count > known else { return }
+      logger.error(
+        "replication gap: the backlog limit is dropping messages that will never reach the remote region",
+        metadata: ["after": "\(gap.from)"])
+    }
+  }
+
+  private func pass(_ last: ReplicatorState.EntryFacts, recording gap: ReplicationGap?) {
+    // A read in progress could find its ledger trimmed, and Meridian 0.1 learns of gaps only when a stream opens.
+    let reopens: Bool = state.isReading || (gap != nil && stream?.gapDelivery == .onOpen)
+    if reopens { fail(state.epoch, "reopening the stream to drop backlog", isOfTopic: false) }
+    audit.filtered(last.position)
+    perform(state.drop(through: last, recording: gap))
+    if reopens { retryNow() }
+    // Only closed ledgers are deleted.
+    topic.log.rollOver(ifAtLeast: max(Self.smallestLedger, topic.log.sizeInBytes(from: last.position) / 4))
+  }
+}

@@ -1,0 +1,163 @@
+@testable import Catalog
+import EventLoops
+import GeoReplication
+import PulsarWire
+import Statistics
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Broker
+@testable import Topics
+
+@Suite(.oneCore, .virtualTime) struct BacklogLimitTests {
+  private static let limit: Int64 = 1 << 20
+  /// Ten messages fit the limit.
+  private let padding = 100_000
+
+  private func cut(_ pair: GeoPair) async throws {
+    try await pair.toEU.setRefusing(true)
+    try await pair.toEU.reset()
+    await eventually { await pair.link(from: pair.us)?.connected == false }
+  }
+
+  private func status(_ pair: GeoPair) async -> BacklogLimitStatus? {
+    await pair.us.replication.lag().namespaces.first?.backlogLimit
+  }
+
+  private func backlog(_ pair: GeoPair, fallsTo bytes: Int64) async {
+    await eventually(within: .seconds(60)) { await pair.link(from: pair.us)?.behindBytes ?? .max <= bytes }
+  }
+
+  private func gaps(_ pair: GeoPair, _ topic: TopicName) async throws -> [ReplicationGap] {
+    let own = await pair.link(from: pair.us)?.gapRecords?.map(\.gap) ?? []
+    await eventually { try await pair.eu.broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == own }
+    return own
+  }
+
+  @Test func aLongOutageWithARestartLeavesOneGapAndFreesLedgers() async throws {
+    try await GeoPair.with(
+      namespaceInUS: {
+        $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop)
+        $0.retentionPolicies = nil
+        $0.deduplicationSnapshotIntervalSeconds = 1
+      },
+      body: { pair in
+        let (busy, quiet) = (try GeoPair.topic("busy"), try GeoPair.topic("quiet"))
+        let producer = TestProducer("app", to: busy, in: pair.us)
+        try await producer.send(2)
+        await backlog(pair, fallsTo: 0)
+        try await cut(pair)
+        try await TestProducer("app", to: quiet, in: pair.us).send(3)
+        for round in 0..<12 {
+          try await producer.send(5, padding: padding)
+          if round == 6 {
+            try await pair.us.stop()
+            try await pair.us.start()
+          }
+          await backlog(pair, fallsTo: Self.limit)
+        }
+        await eventually { try await pair.us.broker.existingTopic(busy).onLoop { $0.log.totalSize } < 2 * Self.limit }
+
+        try await pair.toEU.setRefusing(false)
+        await backlog(pair, fallsTo: 0)
+        #expect(try await pair.eu.stored(busy).map(\.sequence) == [0, 1] + Array(53..<62))
+        #expect(try await pair.eu.stored(quiet).count == 3)
+        let gaps = try await gaps(pair, busy)
+        #expect(gaps.map(\.byBacklogLimit) == [true])
+        let noted = try await pair.eu.broker.existingTopic(busy).log.lastEntry(after: .earliest) {
+          $0.position.entryID <= 2
+        }
+        let missing = try EntryHeader.parse(#require(noted).payload).brokerEntryMetadata?.origin?.missing
+        #expect(missing?.map(\.region) == [MissingEntries.everyRegion])
+        await eventually { await status(pair)?.isReached == false }
+      })
+  }
+
+  @Test func aSlowLinkKeepsDeliveringAndLeavesOneGap() async throws {
+    try await GeoPair.with(
+      namespaceInUS: {
+        $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop)
+        $0.replicatorDispatchRate["us"] = .unlimited
+        $0.replicatorDispatchRate["us"]?.dispatchThrottlingRateInMsg = 1
+      }, delay: .milliseconds(200),
+      body: { pair in
+        let topic = try GeoPair.topic("slow")
+        let producer = TestProducer("app", to: topic, in: pair.us)
+        for _ in 0..<12 {
+          try await producer.send(6, padding: padding)
+          await backlog(pair, fallsTo: Self.limit)
+        }
+        await backlog(pair, fallsTo: 0)
+        let got = try await pair.eu.stored(topic).map(\.sequence)
+        #expect(got == Set(got).sorted() && got.last == 71 && (14..<60).contains(got.count))
+        #expect(try await gaps(pair, topic).count == 1)
+      })
+  }
+
+  @Test func oldMessagesAreDroppedAndNeverReachAQuorum() async throws {
+    try await GeoPair.with(
+      namespaceInUS: {
+        $0.replicationBacklogLimit = .init(maxAgeSeconds: 10, action: .drop)
+        $0.replicationQuorum = ReplicationQuorum(regions: 2)
+      },
+      body: { pair in
+        let topic = try GeoPair.topic("old")
+        let (kept, dropped) = (TestProducer("a", to: topic, in: pair.us), TestProducer("b", to: topic, in: pair.us))
+        try await kept.send(1)
+        try await cut(pair)
+        await #expect(throws: TestSupportError.self) { try await dropped.send(1, within: .seconds(1)) }
+        try await pair.toEU.setRefusing(false)
+        try await kept.send(1)
+        #expect(try await pair.eu.stored(topic).map(\.id) == ["a/0", "a/1"])
+        #expect(try await gaps(pair, topic).count == 1)
+        // The region's watermark has passed the message, but its resend must not be confirmed.
+        try? await dropped.send(1, within: .seconds(1))
+        #expect(try await pair.eu.stored(topic).contains { $0.producer == "b" } == (dropped.acknowledged == 1))
+      })
+  }
+
+  @Test func holdingCoversTheNamespaceAndLosesNothing() async throws {
+    try await GeoPair.with(
+      namespaceInUS: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .hold) },
+      body: { pair in
+        let topics = try ["a", "b", "new"].map(GeoPair.topic)
+        let producers = topics.map { TestProducer("app", to: $0, in: pair.us) }
+        try await cut(pair)
+        for producer in producers.prefix(2) { try await producer.send(6, padding: padding) }
+        try await pair.us.stop()
+        try await pair.us.start()
+        await eventually { await status(pair)?.isReached == true }
+        await #expect(throws: TestSupportError.self) { try await producers[2].send(1, within: .seconds(1)) }
+        try await TestProducer("remote", to: topics[2], in: pair.eu).send(1)
+        await eventually { try await pair.us.stored(topics[2]).count == 1 }
+
+        try await pair.toEU.setRefusing(false)
+        try await producers[2].send(1)
+        await backlog(pair, fallsTo: 0)
+        for (topic, count) in zip(topics, [6, 6, 2]) { #expect(try await pair.eu.stored(topic).count == count) }
+        #expect(await pair.link(from: pair.us)?.gaps == 0)
+      })
+  }
+
+  @Test func messagesOfOtherOriginsAreReleasedWithoutAGap() async throws {
+    try await GeoPair.with(
+      namespaceInUS: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop) },
+      body: { pair in
+        let name = try GeoPair.topic("foreign")
+        let producer = TestProducer("app", to: name, in: pair.eu)
+        try await cut(pair)
+        try await producer.send(1)
+        await eventually { try await pair.us.stored(name).count == 1 }
+        try await pair.us.stop()
+        try await pair.us.start()
+        let topic = try await pair.us.broker.existingTopic(name)
+        let first = try await topic.onLoop { $0.log.lastConfirmed }
+        try await producer.send(12, padding: padding)
+        await eventually {
+          try await topic.onLoop { $0.runningReplicators["eu"]?.progress?.passed } ?? .earliest >= first
+        }
+        #expect(await pair.link(from: pair.us)?.gaps == 0)
+      })
+  }
+}

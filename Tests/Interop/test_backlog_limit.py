@@ -1,0 +1,132 @@
+"""The replication backlog limit and the start of a new region, through the command line and the real Pulsar client."""
+
+import datetime
+import json
+import re
+import time
+
+import pulsar
+import pytest
+import requests
+
+from meridian import Mesh, eventually, free_ports, quiet
+from processes import Cluster
+
+NAMESPACE = "demo/orders"
+PAYLOAD = b"x" * 100_000
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory):
+    mesh = Mesh(tmp_path_factory.mktemp("limit"))
+    keys = "syncPolicies: true, retentionTime: 1h, replicationBacklogLimit: { size: 1M, action: hold }, deduplication"
+    mesh.topology.write_text(mesh.topology.read_text().replace("deduplication", keys))
+    try:
+        yield mesh.up()
+    finally:
+        mesh.down()
+
+
+def cli(mesh, *arguments, ok=(0,), region="us"):
+    return mesh.cli(*arguments, "--admin-url", mesh.admin_url(region), ok=ok)
+
+
+def shows(mesh, pattern):
+    def screen():
+        text = mesh.cli("lag", "--data", str(mesh.data), ok=(0, 1, 2, 3)).stdout
+        return re.search(pattern, " ".join(text.split())) and text
+
+    print(eventually(screen, every=0.5, what=f"lag shows {pattern}"))
+
+
+def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
+    client, results = pair.client("us"), []
+    producer = client.create_producer(f"{NAMESPACE}/t", send_timeout_millis=0)
+    pair.wan("us", "eu", "--cut")
+    try:
+        shows(pair, "us→eu down")
+        for _ in range(5):
+            producer.send(PAYLOAD)
+        shows(pair, r"demo/orders from us to eu uses \S+ of 1.00M. About \S+ left until producers are held")
+        for _ in range(6):
+            producer.send(PAYLOAD)
+        shows(pair, "CRIT .* The limit was reached: producers are held")
+        metrics = requests.get(pair.admin_url("us") + "/metrics", timeout=10).text
+        assert re.search(r'backlog_limit_seconds_left\{.*remote_cluster="eu"\} 0\b', metrics)
+        eventually(lambda: not producer.is_connected())
+        producer.send_async(b"held", lambda result, _: results.append(result))
+        shows(pair, "eu lacks at most 11 messages")
+
+        cli(pair, "namespaces", "set-replication-backlog-limit", NAMESPACE, "--size", "1M", "--action", "drop")
+        assert eventually(lambda: results) == [pulsar.Result.Ok]
+        shows(pair, "1 gap .* dropped by the backlog limit")
+    finally:
+        pair.wan("us", "eu", "--heal")
+        client.close()
+    eventually(lambda: pair.admin("eu", "GET", f"persistent/{NAMESPACE}/t/internalStats")["numberOfEntries"] == 10)
+    get = ("namespaces", "get-replication-backlog-limit", NAMESPACE, "--json")
+    eventually(lambda: json.loads(cli(pair, *get, region="eu").stdout) == {"maxBytes": 1 << 20, "action": "drop"})
+
+
+@pytest.mark.parametrize(
+    "flags, error",
+    [
+        ("--size 10G", "--action"),
+        ("--action drop", "--size, --age or both"),
+        ("--size 100 --action drop", "at least 1M"),
+        ("--age 0 --action hold", "expected 10 to"),
+        ("--size 1G --action evict", "hold"),
+    ],
+)
+def test_an_invalid_limit_is_refused(pair, flags, error):
+    assert (
+        error in cli(pair, "namespaces", "set-replication-backlog-limit", NAMESPACE, *flags.split(), ok=(1, 64)).stderr
+    )
+
+
+@pytest.mark.parametrize("start, expected", [("earliest", "abc"), ("time", "bc"), ("latest", "c")])
+def test_a_new_region_starts_where_it_is_told(pair, start, expected):
+    namespace = f"demo/{start}"
+    cli(pair, "namespaces", "create", namespace, "--clusters", "us", "--replication-start-at", "2020-01-01T00:00Z")
+    us, eu = pair.client("us"), pair.client("eu")
+    producer = us.create_producer(f"{namespace}/t")
+    producer.send(b"a")
+    moment = time.time() + 0.01
+    eventually(lambda: time.time() > moment + 0.01)
+    producer.send(b"b")
+    if start == "time":
+        start = datetime.datetime.fromtimestamp(moment, datetime.UTC).isoformat()
+    enable = ("replication", "enable", namespace, "--regions", "us,eu", "--retention", "1h", "--data", str(pair.data))
+    assert "in the future" in pair.cli(*enable, "--start-at", "2999-01-01T00:00Z", ok=(64,)).stderr
+    pair.cli(*enable, "--start-at", start)
+    producer.send(b"c")
+    reader = eu.create_reader(f"{namespace}/t", pulsar.MessageId.earliest)
+    assert "".join(reader.read_next(30_000).data().decode() for _ in expected) == expected
+    us.close()
+    eu.close()
+
+
+def test_the_limit_covers_all_brokers_of_a_region(tmp_path):
+    with Cluster(tmp_path, metadataStoreSessionTimeoutMillis=10_000) as us:
+        us.admin("PUT", "clusters/eu", {"brokerServiceUrl": f"pulsar://127.0.0.1:{free_ports(1)[0]}"})
+        us.admin("PUT", "tenants/far", {"allowedClusters": ["us", "eu"]})
+        limit = {"maxBytes": 1 << 20, "action": "drop"}
+        us.admin("PUT", "namespaces/far/n", {"replication_clusters": ["us", "eu"], "replicationBacklogLimit": limit})
+        owned = {us.admin("GET", f"/lookup/v2/topic/persistent/far/n/t{n}")["brokerUrl"]: n for n in range(16)}
+        assert len(owned) == 2
+        client = pulsar.Client(us.url, logger=quiet())
+        for number in owned.values():
+            producer = client.create_producer(f"far/n/t{number}")
+            for _ in range(8):
+                producer.send(PAYLOAD)
+        client.close()
+
+        def is_cut():
+            report = us.admin("GET", "/meridian/v1/lag")
+            (row,) = report["namespaces"]
+            return (
+                report["links"][0]["gaps"] > 0
+                and 800_000 < row["behindBytes"] == row["backlogLimit"]["usedBytes"] < 1 << 20
+            )
+
+        eventually(is_cut, every=0.5)
