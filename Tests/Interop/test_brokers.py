@@ -17,6 +17,7 @@ from load import Load, connect
 from meridian import BINARY, Region, eventually, freeze
 from processes import Cluster, run
 from topology import ROOT
+from verification import verify
 
 
 @pytest.fixture(scope="module")
@@ -335,6 +336,9 @@ def test_upgrade_and_rollback_region_by_region(tmp_path):
                     eventually(lambda: received(far, load) > before, what="messages cross")
         for load, region in itertools.product(loads, regions):
             load.verify(region.url)
+        for region in regions:
+            restart(region, BINARY)
+        verify("demo/orders", *(f"--admin-url={region.admin_url}" for region in regions))
     finally:
         for region in regions:
             region.stop()

@@ -9,6 +9,7 @@ import pytest
 
 from meridian import BINARY, Region, eventually, quiet
 from processes import run
+from verification import verify
 
 EARLIER = os.environ.get("MERIDIAN_EARLIER")
 EARLIEST = pulsar.InitialPosition.Earliest
@@ -279,6 +280,8 @@ def test_each_region_compacts_by_itself_and_replication_loses_nothing(mesh, orde
         assert "__compaction" not in eu("GET", f"{path(orders)}/subscriptions")
         compact(eu, orders)
         assert read(far, orders) == pairs[-3:]
+        publish(near, orders, pairs[:1])
+        verify(orders, "--data", mesh.data)
 
 
 def test_grouped_acknowledgements_of_the_view_are_replicated(mesh, orders):

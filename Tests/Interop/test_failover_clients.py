@@ -17,6 +17,7 @@ from guarded import bearer
 from meridian import Region, eventually, quiet
 from processes import Cluster, run
 from sites import Sites
+from verification import verify
 
 HAS_JAVA = "PULSAR_HOME" in os.environ and shutil.which("javac")
 TOPIC_MIGRATED = 68
@@ -256,6 +257,8 @@ def test_clients_follow_failover_failback_the_loss_of_a_region_and_release(sites
             apps.flow()
         # Python returns to the region of its own URL, and Java stays where it was told to.
         eventually(lambda: apps.are_in(high, "drilled/python") and apps.are_in(low, "java"))
+    for namespace in ("acme/drilled", "acme/fresh"):
+        verify(namespace, **sites.environment)
 
 
 def test_clients_leave_and_return_through_a_proxy(tmp_path):

@@ -12,6 +12,7 @@ from guarded import SECRET, token, with_tokens
 from meridian import BINARY, eventually, quiet
 from sites import Sites
 from topology import ROOT
+from verification import differences, verify
 
 
 @pytest.fixture(scope="module")
@@ -168,6 +169,7 @@ def test_the_runbook_for_a_lost_region(tmp_path):
         follow("planned")
         as_shop(eu, publish=[b"f"], expect=[b"f"])
         assert "all regions are active" in follow("release")
+        verify("acme/orders", **sites.environment)
 
         us.kill()
         follow("lost")
@@ -191,3 +193,4 @@ def test_held_messages_block_a_failback_until_they_are_discarded(sites):
     cli(sites, "failover release acme/held")
     cli(sites, "produce acme/held/t wanted --context us")
     assert "wanted" in cli(sites, "consume acme/held/t --from earliest -n 1 --context eu").splitlines()
+    assert differences(verify("acme/held", expect="explained", **sites.environment)) == {("eu", "gap"): 1}

@@ -12,6 +12,7 @@ import requests
 from drills import IS_FULL, NAMESPACE, SUBSCRIPTIONS, Drill, run_and_kill
 from guarded import bearer
 from meridian import eventually
+from verification import verify
 
 pytestmark = pytest.mark.parametrize(
     "is_cluster", [False, True] if IS_FULL else [False], ids=lambda is_cluster: "cluster" if is_cluster else "single"
@@ -53,6 +54,7 @@ def test_planned_failover_and_failback(tmp_path, is_cluster):
         for result in drill.finish("planned failover and failback", "us"):
             assert not result.lost and not result.duplicates
             assert result.pause < 3 or not IS_FULL
+        verify(NAMESPACE, "--data", drill.data)
 
 
 def test_the_active_region_is_killed_with_a_quorum_of_two(tmp_path, is_cluster):
@@ -70,6 +72,9 @@ def test_the_active_region_is_killed_with_a_quorum_of_two(tmp_path, is_cluster):
         drill.serves_only("eu")
         for result in drill.finish("killed with a quorum of two", "eu"):
             assert not result.lost
+        drill.cli("mesh wan us eu --heal")
+        drill.up()
+        verify(NAMESPACE, "--data", drill.data)
 
 
 def test_the_active_region_is_killed_without_a_quorum(tmp_path, is_cluster):
@@ -96,6 +101,7 @@ def test_the_active_region_is_killed_without_a_quorum(tmp_path, is_cluster):
         for application, _, lost, _ in results:
             assert lost <= late[application]
             await_late_messages(drill, application, late[application], before[application])
+        verify(NAMESPACE, "--data", drill.data)
 
 
 def test_the_link_is_cut_with_both_regions_alive(tmp_path, is_cluster):
@@ -120,6 +126,7 @@ def test_the_link_is_cut_with_both_regions_alive(tmp_path, is_cluster):
         drill.failover("divergence --deliver")
         for application in drill.applications:
             await_late_messages(drill, application, late[application], before[application])
+        verify(NAMESPACE, "--data", drill.data)
 
 
 def test_the_command_is_killed_at_each_step(tmp_path, is_cluster):
@@ -137,3 +144,4 @@ def test_the_command_is_killed_at_each_step(tmp_path, is_cluster):
         drill.serves_only(target)
         for result in drill.finish(f"command killed at {changes - 1} points", target):
             assert not result.lost and not result.duplicates
+        verify(NAMESPACE, "--data", drill.data)

@@ -10,6 +10,7 @@ import pytest
 
 from history import History
 from meridian import Mesh, eventually
+from verification import verify
 
 ROUNDS = int(os.environ.get("MERIDIAN_FAULT_ROUNDS", "10"))
 SEED = int(os.environ.get("MERIDIAN_FAULT_SEED", random.SystemRandom().randrange(1 << 32)))
@@ -145,4 +146,5 @@ def test_acknowledged_messages_survive_every_fault(fault_mesh):
     eventually(caught_up, within=60, what="both links catch up")
     for region in ("us", "eu"):
         history.check(region, read_everything(fault_mesh, region, acknowledged))
+    assert verify(TOPIC, "--data", fault_mesh.data)["comparedMessages"] == acknowledged
     print(f"faults {faults}; {acknowledged} messages acknowledged, each once and in order in both regions")

@@ -17,6 +17,7 @@ import requests
 from guarded import Guarded, bearer, token, with_tokens
 from meridian import BINARY, Region, eventually, free_ports, freeze
 from processes import Cluster
+from verification import differences, verify
 
 NAMES = ("us", "eu", "ap")
 SECURED = with_tokens() | {"observerRoles": "watcher", "replicatorRoles": "us=us,eu=eu,ap=ap"}
@@ -244,6 +245,9 @@ def test_a_lost_and_then_rebuilt_region_is_not_ok_until_the_loss_is_accepted(reg
     eu.__enter__()
     assert eu.get("/meridian/v1/mesh/reports").json()["local"]["acceptedLosses"][0]["acceptedBy"] == "root"
     assert meridian("lag", *at(ap), "--until-ok", "--max-wait=60s").returncode == 0
+    # Accepting the loss does not make the regions equal.
+    report = verify("acme/orders", *at(*regions), expect="different", MERIDIAN_TOKEN=token("root"))
+    assert differences(report) == {("us", "missing"): 67, ("ap", "missing"): 50}
 
 
 def test_the_destination_of_one_way_replication_knows_its_source(tmp_path):

@@ -11,6 +11,7 @@ import requests
 
 from meridian import Mesh, eventually
 from processes import run
+from verification import verify
 
 
 def metric(url, name, topic):
@@ -78,6 +79,7 @@ def test_lag_shows_stale_copies_and_held_producers(protected, orders):
         protected.wan("us", "eu", "--heal")
         screen = cli(protected, "lag --subs --until-ok --max-wait 60s")
         assert re.search(r"^billing +demo/orders/\S+ +us→eu .* ok$", screen, re.M), screen
+    verify(orders, "--data", protected.data)
 
 
 def test_the_age_of_a_backlog_needs_no_quota_and_a_cursor_is_reset_to_a_timestamp(region, topic):

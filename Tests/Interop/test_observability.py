@@ -14,6 +14,7 @@ import requests
 from load import Load
 from meridian import Region, eventually, free_ports
 from processes import Cluster, run
+from verification import verify
 from topology import ROOT
 
 SHIPPED = ROOT / "docker/observability"
@@ -190,8 +191,10 @@ def test_lag_and_doctor_know_all_brokers(regions):
     doctor = ["doctor", "--admin-url", f"http://{us.names[0]}", "--admin-url", eu.admin_url]
     assert [us.admin("GET", "/meridian/v1/links", at=at)[0]["topics"] for at in (0, 1)] == [8, 8]
     assert "FAIL" not in eventually(lambda: run(*doctor))
+    assert verify("demo/orders", *doctor[1:])["topics"] == 8
     us.end(1, signal.SIGKILL)
     link = us.admin("GET", "/meridian/v1/links")[0]
     assert us.admin("GET", "/meridian/v1/mesh/lag?subs=true")["subscriptions"]["unknown"][0]["region"] == "us"
     assert "behindMessages" not in link and f"no answer from broker {us.names[1]}" in link["reason"]
     assert f"{us.names[1]}, names and ports: Clients cannot use this broker" in run(*doctor, code=1)
+    assert verify("demo/orders", *doctor[1:])["topics"] == 8

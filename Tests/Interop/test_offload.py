@@ -16,6 +16,7 @@ from meridian import eventually, quiet
 from object_stores import EAGER, OffloadingRegion, s3_server
 from processes import run
 from sites import Sites
+from verification import verify
 
 EARLIER = os.environ.get("MERIDIAN_EARLIER")
 AT_ONCE = {"managedLedgerOffloadThresholdInBytes": 0}
@@ -405,6 +406,7 @@ def test_a_replicator_sends_offloaded_data(sites, store):
     us.start()
     assert read(eu, topic, len(payloads)) == payloads
     assert eu.admin("GET", "namespaces/mesh/ns/offloadPolicies") is None
+    assert verify(topic, **sites.environment)["comparedMessages"] == len(payloads)
 
 
 @needs_earlier

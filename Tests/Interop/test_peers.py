@@ -15,6 +15,7 @@ from guarded import openssl
 from meridian import Region, eventually, free_ports, quiet
 from processes import Cluster, run
 from sites import Sites
+from verification import verify
 
 LINK, TRUST = 1000, 4
 REFUSED = (ssl.SSLError, ConnectionError)
@@ -212,6 +213,7 @@ def test_renewal_rotation_and_restart(sites, tmp_path):
     assert "/admin/peers/eu" in [json.loads(line).get("key") for line in (tmp_path / "dump").read_text().splitlines()]
     us.start()
     assert arrives(us, eu, "acme/orders/rotated") and arrives(eu, us, "acme/orders/rotated")
+    verify("acme/orders/rotated", **sites.environment)
 
 
 def test_leave_keeps_the_data_and_reports_the_backlog(sites, tmp_path):

@@ -6,6 +6,7 @@ import pulsar
 import pytest
 
 from meridian import Mesh, eventually
+from verification import verify
 
 NAMESPACE = "demo/orders"
 OK = pulsar.Result.Ok
@@ -116,6 +117,8 @@ def test_it_catches_up_first_and_then_bounds_the_lag(pair, client, orders):
     assert len(sender.results) < sender.sent
     quorum(pair, "remove")
     assert set(sender.finish()) == {OK}
+    pair.wan("us", "eu", "--heal")
+    verify(orders, "--data", pair.data)
 
 
 def test_a_new_topic_holds_receipts_through_a_crash(pair, client, orders):
@@ -139,3 +142,4 @@ def test_a_new_topic_holds_receipts_through_a_crash(pair, client, orders):
     pair.wan("us", "eu", "--heal")
     assert sender.finish() + other.finish() == [OK] * 6
     assert stored(pair, "eu", orders) == 6
+    verify(orders, "--data", pair.data)

@@ -11,6 +11,7 @@ import pytest
 from meridian import BINARY, eventually
 from processes import run
 from test_topic_lifecycle import joined
+from verification import verify
 
 TYPES = pulsar.ConsumerType
 
@@ -249,6 +250,7 @@ def test_a_third_region_is_down_and_then_the_active_one_is_killed(sites, name):
     eu.up()
     acknowledge(us, name, 2, "f")
     assert moved(us, name, eu) == "c"
+    verify(f"demo/orders/{name}", *(f"--admin-url={site.admin_url}" for site in sites))
 
 
 @pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")

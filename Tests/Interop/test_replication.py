@@ -10,6 +10,7 @@ import pytest
 import requests
 
 from meridian import BINARY, Mesh, eventually, free_ports, freeze
+from verification import verify
 
 
 def consume(client, topic, count, timeout=20_000):
@@ -236,6 +237,7 @@ def test_lag_grows_with_the_clock_while_the_link_is_cut(tmp_path):
         eventually(lambda: behind() == 0, what="the lag is gone")
         us.close()
         eu.close()
+        verify("demo/orders", "--data", mesh.data)
     finally:
         mesh.down()
 

@@ -10,6 +10,7 @@ import pytest
 
 from meridian import BINARY, Region, eventually
 from processes import run
+from verification import verify
 
 FOREVER = {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
 
@@ -128,6 +129,7 @@ def test_deletion_reaches_a_region_that_was_away(sites):
         assert site.read("again") == ["new"]
         for stream in site.topic("GET", "again/stats")["replication"].values():
             assert not stream.get("gaps") and not stream.get("inboundGaps")
+    verify("demo/orders/again", *(f"--admin-url={site.admin_url}" for site in sites))
 
 
 def test_an_inactive_copy_stays_while_another_region_retains_the_topic(sites):
@@ -189,3 +191,5 @@ def test_links_to_the_previous_release_work_in_both_directions(tmp_path):
         eventually(lambda: new.topic("GET", "new/stats")["replication"]["old"]["connected"])
         assert "too old" in new.delete("delete", "new", code=1).stdout
         assert old.read("new") == ["a", "b", "c"]
+        (omission,) = verify("demo/orders/new", "--admin-url", new.admin_url, expect="notCompared")["notCompared"]
+        assert omission["region"] == "old" and "earlier release" in omission["reason"]

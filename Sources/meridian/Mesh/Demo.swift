@@ -50,12 +50,17 @@ struct Demo {
   }
 
   private func verify(_ topic: TopicName) async throws {
-    Output.lines(["", "meridian verify \(topic)"])
+    Output.lines(["", "meridian verify \(topic)   (Ctrl-C to skip)"])
     fflush(nil)
-    let mesh: VerifyMesh = try await VerifyMesh(
-      endpoints, requiresAll: false, namespace: topic.namespace, topic: topic, timeout: .seconds(2)
-    ) { _, _ in nil }
-    Output.lines(VerifyOutput(report: try await mesh.verify { $0.wait = .seconds(3) }).lines)
+    let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+    let run: Task<VerifyReport, any Error> = Task(on: loop) { [endpoints] in
+      let mesh: VerifyMesh = try await VerifyMesh(
+        endpoints, requiresAll: false, namespace: topic.namespace, topic: topic, timeout: .seconds(5)
+      ) { _, _ in nil }
+      return try await mesh.verify { $0.wait = .seconds(5) }
+    }
+    Signals.listen(to: [SIGINT, SIGTERM]) { _ in run.cancel() }
+    do { Output.lines(VerifyOutput(report: try await run.value).lines) } catch is CancellationError { return }
     fflush(nil)
   }
 
