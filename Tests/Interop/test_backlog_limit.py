@@ -11,6 +11,7 @@ import requests
 
 from meridian import Mesh, eventually, free_ports, quiet
 from processes import Cluster
+from verification import differences, verify
 
 NAMESPACE = "demo/orders"
 PAYLOAD = b"x" * 100_000
@@ -64,6 +65,7 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
         pair.wan("us", "eu", "--heal")
         client.close()
     eventually(lambda: pair.admin("eu", "GET", f"persistent/{NAMESPACE}/t/internalStats")["numberOfEntries"] == 10)
+    assert differences(verify(NAMESPACE, "--data", pair.data, expect="explained")) == {("eu", "gap"): 2}
     get = ("namespaces", "get-replication-backlog-limit", NAMESPACE, "--json")
     eventually(lambda: json.loads(cli(pair, *get, region="eu").stdout) == {"maxBytes": 1 << 20, "action": "drop"})
 
@@ -104,6 +106,8 @@ def test_a_new_region_starts_where_it_is_told(pair, start, expected):
     assert "".join(reader.read_next(30_000).data().decode() for _ in expected) == expected
     us.close()
     eu.close()
+    report = verify(namespace, "--data", pair.data, expect="equal" if start == "earliest" else "explained")
+    assert sum(differences(report).values()) == 3 - len(expected)
 
 
 def test_the_limit_covers_all_brokers_of_a_region(tmp_path):

@@ -89,6 +89,7 @@ extension Replicator {
     properties[CursorProperty.begun] = state.remote.hasBegun ? 1 : 0
     if state.remote.wasIdle { properties[CursorProperty.rested] = state.remote.expectsCopy ? 2 : 1 }
     drops.including(state.remote.gaps).write(into: &properties, region: link.remote)
+    LateStart(properties: cursor.properties)?.write(into: &properties, cursor: state.acknowledged)
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
     if cursor.properties != properties { cursor.properties = properties }
   }

@@ -49,8 +49,9 @@ final class ReplicatorHost: @unchecked Sendable {
   }
 
   private func start(_ cluster: String, of topic: Topic) async throws {
-    guard let (reserved, properties) = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
+    guard case (let reserved, var properties)? = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
     let initial: InitialPosition = try await Self.applyStartTime(to: reserved, cluster, of: topic)
+    LateStart(initial)?.write(into: &properties)
     let cursor = try await topic.log.openCursor(
       Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
     await topic.perform { [self] topic in

@@ -28,6 +28,7 @@ extension Topic: DigestSource {
       var stream: TopicCopy.Destination = TopicCopy.Destination()
       (stream.passed, stream.confirmed) = (progress?.passed ?? cursor.markDelete, progress?.watermark)
       stream.gaps = ReplicationGaps(properties: cursor.properties, region: region).records
+      if let start = LateStart(properties: cursor.properties) { stream.gaps.insert(start.gap, at: 0) }
       stream.problem = progress.flatMap { $0.reason.isEmpty ? nil : $0.reason }
       copy.destinations[region] = stream
     }

@@ -57,7 +57,7 @@ struct AbsenceRules: Sendable {
       && (place.storedAtMs <= retention.expiredThroughMs || (retention.isExhausted && wasDelivered))
     if isReleased, !isAhead, retention.trimmedThrough > .earliest { return .beyondRetention }
     if let gap = gaps.last(where: { $0.contains(place.position) }) {
-      return .difference(.gap, reason: (gap.reason ?? .lost).rawValue)
+      return .difference(.gap, reason: gap.byBacklogLimit == true ? "backlogLimit" : (gap.reason ?? .lost).rawValue)
     }
     if isReleased { return .beyondRetention }
     guard duty == .owed else { return .unknownDuty }
