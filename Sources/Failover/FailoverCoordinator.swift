@@ -19,7 +19,7 @@ package struct FailoverCoordinator: Sendable {
 
   /// Reported before the action that it names.
   package enum Event: Hashable, Sendable {
-    case draining, movingSubscriptions, activating, redirecting, cancelling
+    case draining, collecting, movingSubscriptions, activating, redirecting, cancelling
     /// A region has not finished the current step, and is asked again.
     case waiting(region: String, reason: String)
   }
@@ -28,9 +28,11 @@ package struct FailoverCoordinator: Sendable {
     package let home: NamespaceHome
     /// The regions that have not confirmed the record, with the reasons. They learn it over their links.
     package let unconfirmed: [String: String]
+    /// Why the target of a forced failover may lack messages that another survivor has.
+    package var uncollected: [String] = []
   }
 
-  /// How long a step of a planned failover may take.
+  /// How long a step of a planned failover may take, and the collection of a forced one.
   package var stepTimeout: Duration = .seconds(30)
   /// How long to wait for a region that the command can do without.
   package var patience: Duration = .seconds(3)
@@ -72,14 +74,17 @@ package struct FailoverCoordinator: Sendable {
     try home.activating(target, at: address, lost: lost, nowMs: 0).validate()
 
     try await onEvent(.draining)
+    let uncollected: [String]
     if isUndecided {
       // The record must keep naming the lost target until the activation, which skips the epoch that it may have used.
       // The other regions are fenced by that record, but not drained.
       lost.formUnion(survey.states.keys.filter { $0 != target })
+      uncollected = try await collect(lost, in: target, survey)
     } else {
       let next = home.beginning(to: target, nowMs: WallClock.nowMs())
       home = try await decide(next, basedOn: home, in: home.transition?.to ?? target)
       lost.formUnion(try await step(home, without: lost, options).filter { $0 != target })
+      uncollected = try await collect(lost, in: target, survey)
       try await onEvent(.movingSubscriptions)
       home = home.movingSubscriptions()
       // A forced failover accepts that consumers repeat what was not reported.
@@ -89,7 +94,9 @@ package struct FailoverCoordinator: Sendable {
     let active = home.activating(target, at: address, lost: lost, holds: options.holds, nowMs: WallClock.nowMs())
     home = try await decide(active, basedOn: home, in: target)
     try await onEvent(.redirecting)
-    return try await announce(home, survey)
+    var outcome: Outcome = try await announce(home, survey)
+    outcome.uncollected = uncollected
+    return outcome
   }
 
   /// Gives up the failover in progress: the regions that served before it serve again. Its target must be reachable.
@@ -129,6 +136,15 @@ package struct FailoverCoordinator: Sendable {
   }
 
   // MARK: Steps
+
+  private func collect(_ lost: Set<String>, in target: String, _ survey: FailoverSurvey) async throws -> [String] {
+    // The target rejects the messages that an earlier failover holds.
+    try await SurvivorCollection(
+      namespace: namespace, target: target,
+      sites: sites.filter { survey.states[$0.key] != nil }.compactMapValues(\.refill),
+      deadline: .now() + TimeAmount(stepTimeout), patience: TimeAmount(patience), onEvent: onEvent
+    ).run(lost: lost.subtracting(survey.home.heldRegions))
+  }
 
   private func decide(_ next: NamespaceHome, basedOn home: NamespaceHome, in region: String) async throws
     -> NamespaceHome

@@ -2,6 +2,8 @@ import Catalog
 
 /// One region, as a ``FailoverCoordinator`` sees it. Every call can be repeated.
 package protocol FailoverSite: Sendable {
+  /// For collecting the messages of lost regions; nil if the region cannot be asked.
+  var refill: (any RefillSite)? { get }
   /// The region's stored record.
   func state(of namespace: NamespaceName) async throws -> FailoverState
   /// Stores a decision, unless the region has a greater record than the one that the decision is based on.

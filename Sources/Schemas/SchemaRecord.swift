@@ -29,6 +29,10 @@ public struct SchemaRecord: Sendable {
   /// Whether it marks the deletion of the versions before it.
   public var isDeleted: Bool
 
+  package init(version: Int64, schema: SchemaDefinition, timestampMs: Int64, isDeleted: Bool) {
+    (self.version, self.schema, self.timestampMs, self.isDeleted) = (version, schema, timestampMs, isDeleted)
+  }
+
   /// The version as clients carry it: eight bytes, most significant first.
   public var versionBytes: [UInt8] { Self.bytes(of: version) }
 

@@ -60,6 +60,18 @@ package final class SchemaRegistry: Sendable {
     }
   }
 
+  /// Adds the versions that another region has accepted, under the same numbers. Returns false if a number is in use for
+  /// another schema, which stored messages may refer to.
+  package func restore(_ topic: TopicName, _ records: [SchemaRecord]) async throws -> Bool {
+    let present: [SchemaRecord] = try await allVersions(topic)
+    guard zip(present, records).allSatisfy({ $0.schema.type == $1.schema.type && $0.schema.data == $1.schema.data })
+    else { return false }
+    for record in records.dropFirst(present.count) {
+      guard try await add(topic, record) else { return false }
+    }
+    return true
+  }
+
   /// Why `schema` may not follow the topic's present ones; nil if it may.
   package func objection(
     _ topic: TopicName, to schema: SchemaDefinition, strategy: SchemaCompatibilityStrategy
@@ -118,7 +130,8 @@ package final class SchemaRegistry: Sendable {
     var isDeleted: Bool
   }
 
-  private func allVersions(_ topic: TopicName) async throws -> [SchemaRecord] {
+  /// Every version, oldest first, with the marks of deletions.
+  package func allVersions(_ topic: TopicName) async throws -> [SchemaRecord] {
     let all = try await metadata.list(prefix: prefix(topic)).map(decode).sorted { $0.version < $1.version }
     noteSeen(all, of: topic)
     return all

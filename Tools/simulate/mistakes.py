@@ -197,7 +197,7 @@ FAILOVER: list[Mistake] = [
         "if !ON { @ }",
     ),
     ("a restarted region does not ask its peers", "Broker+Home", "guard access == .serve,", "@ !ON,"),
-    ("a failover leaves producers connected", "TopicFence", "where producer.kind == .client", "@ && !ON"),
+    ("a failover leaves producers connected", "Topic+Producers", "where producer.kind == .client", "@ && !ON"),
     (
         "a failover does not drain",
         "Topic+Failover",

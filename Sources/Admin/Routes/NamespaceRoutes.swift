@@ -31,8 +31,8 @@ struct NamespaceRoutes {
       // Only a superuser may fail over, and a tenant admin can create namespaces.
       body.home = nil
       // The body may be a copy of another namespace, whose refill does not apply to this one.
-      body.refill = nil
-      if body.relay != nil {
+      if body.refill?.stage != .creating { body.refill = nil }
+      if body.relay != nil || body.refill != nil {
         try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
       }
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {

@@ -13,6 +13,8 @@ package struct Migration: Sendable {
     let region: String
     let target: String
     let broker: Broker
+    /// A migration is never forced.
+    let refill: (any RefillSite)? = nil
 
     func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
       var stored = home

@@ -13,6 +13,7 @@ package struct RegionFailover: FailoverSite {
 
   let broker: Broker
 
+  package var refill: (any RefillSite)? { broker.refill }
   private var local: String { broker.policies.localCluster }
 
   /// The namespaces that are replicated or have failed over.

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Failover
 import Ownership
 import Statistics
 
@@ -78,6 +79,7 @@ extension Broker {
     case .stats: return await allTopicStats()
     case .replicationBacklogs: return await ownBacklogShares()
     case .failover(let namespace, let order): return try await order.carryOut(in: namespace, by: self)
+    case .refill(let namespace): return try await refill.applyOrder(of: namespace)
     case .finish(let deletion):
       try await finish(deletion)
       return true
@@ -100,6 +102,7 @@ extension Broker {
     case .internalStats: return try await topicInternalStats(name)
     case .subscriptions(let onlyDurable): return try await subscriptions(of: name, onlyDurable: onlyDurable)
     case .divergentEntries(let position): return try await failover.divergentEntries(of: name, after: position)
+    case .refill(let action): return try await performRefill(RefillStep(name, action))
     case .open: try await open(name)
     case .unload: try await unloadTopic(name)
     case .trim: try await trimTopic(name)

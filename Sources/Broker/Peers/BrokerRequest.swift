@@ -1,5 +1,6 @@
 import Bytes
 import Catalog
+import Failover
 import JSONCoding
 import Ownership
 import Statistics
@@ -19,6 +20,7 @@ package enum BrokerRequest: Codable, Sendable {
     case readPosition(at: Position)
     case verifiedCopy
     case digests(request: DigestRequest)
+    case refill(action: RefillStep.Action)
     case compact, compactionStatus
     case delete(force: Bool)
     case stats(options: StatsOptions)
@@ -38,6 +40,8 @@ package enum BrokerRequest: Codable, Sendable {
   case names(namespace: NamespaceName)
   /// For its own topics of a namespace.
   case failover(namespace: NamespaceName, order: FailoverOrder)
+  /// Applies the stored refill order to its own topics of a namespace.
+  case refill(namespace: NamespaceName)
   /// Of all its topics that are loaded or looked after.
   case stats
   /// Of its topics in the namespaces that have a replication backlog limit.

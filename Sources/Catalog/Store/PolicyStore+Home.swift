@@ -20,6 +20,8 @@ extension PolicyStore {
       isChanged = present < next && present <= base ?? present
       guard isChanged else { return }
       policies.home = next
+      // In the same write, so that no interrupted command can leave the order behind.
+      if policies.refill?.purpose == .failover, next.transition?.to != present.transition?.to { policies.refill = nil }
       if next.isActive(localCluster) { policies.migrated = false }
     }
     return (stored.home ?? NamespaceHome(), isChanged)

@@ -25,6 +25,8 @@ public struct RefillOrder: Codable, Hashable, Sendable {
   public var holdsProducers: Bool
   /// The limit for each broker of a source; 0 for none.
   public var bytesPerSecond: Int64
+  /// Set only in the target's copy of the order; nil once it accepts every stream.
+  public var stage: Stage?
 
   /// An order of its parts.
   public init(

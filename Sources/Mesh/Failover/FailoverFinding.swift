@@ -2,7 +2,7 @@
 package struct FailoverFinding: Encodable, Sendable {
   package enum Code: String, Encodable, Sendable {
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
-    case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor
+    case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
   }
 
   package enum Severity: String, Encodable, Sendable {

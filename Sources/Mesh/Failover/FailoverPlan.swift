@@ -75,6 +75,12 @@ package struct FailoverPlan: Encodable, Sendable {
       targetFacts = FailoverFacts(topics: [], clients: [], problems: ["\(error)"])
     }
     checks.checkTarget(targetFacts, policies, available: available + 1)
+    if let order = policies.refill, order.purpose == .refill {
+      checks.add(
+        order.region == to && home.region != to ? .problem : .warning, .refill, order.conflict(in: namespace),
+        remedy: "Until then, \(order.region) lacks messages, and a forced failover cannot collect from other survivors."
+      )
+    }
     checkLinks(survey, state, mesh, isForced: isForced, &checks)
     findings = checks.findings.filter { $0.severity == .problem } + checks.findings.filter { $0.severity == .warning }
   }
@@ -128,7 +134,7 @@ package struct FailoverPlan: Encodable, Sendable {
     checks.add(
       .warning, .otherSurvivor, "these regions may have messages of a lost region that \(to) lacks",
       items: survey.states.keys.filter { $0 != to },
-      remedy: "Regions do not forward each other's messages. `meridian lag` shows which region has the most.")
+      remedy: "A forced failover collects them first, and reports what it could not collect.")
   }
 }
 

@@ -13,6 +13,7 @@ package struct FailoverRegion: FailoverSite {
   private let client: AdminClient
 
   package var name: String { reports.local.region }
+  package var refill: (any RefillSite)? { RefillRegion(name: name, client: client) }
 
   /// - Parameter timeout: for the first answers only. Later calls load topics and wait for brokers.
   init(_ endpoint: RegionEndpoint, timeout: Duration) async throws {
@@ -84,6 +85,7 @@ package struct FailoverRegion: FailoverSite {
 /// A region that did not answer when the command started. It is not asked again, so that it delays no step.
 struct AbsentRegion: FailoverSite {
   let error: MeshError
+  let refill: (any RefillSite)? = nil
 
   func state(of namespace: NamespaceName) throws -> FailoverState { throw error }
   func decide(_ decision: FailoverDecision, of namespace: NamespaceName) throws -> FailoverState { throw error }

@@ -128,7 +128,7 @@ package struct RegionAdmin: Sendable {
     }
   }
 
-  private static func failure(_ error: AdminClientError, in region: String) -> MeshError {
+  static func failure(_ error: AdminClientError, in region: String) -> MeshError {
     guard error.status == 401 || error.status == 403 else { return MeshError("region \(region): \(error)") }
     return MeshError(
       "region \(region): \(error). This command needs superuser permission in each region. "

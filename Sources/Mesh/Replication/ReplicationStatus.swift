@@ -22,6 +22,8 @@ package struct ReplicationStatus: Encodable, Sendable {
     package var backlog: [String: UInt64] = [:]
     /// The keys that it overrides; those of a topic follow the topic's name and a space.
     package var overrides: [String] = []
+    /// The refill that it takes part in.
+    package var refill: RefillOrder?
     /// Its relay topology; nil if relays are off.
     package var relay: RelayTopology?
     /// The relays that its messages pass, by destination; nil if all use direct links.
@@ -58,6 +60,7 @@ package struct ReplicationStatus: Encodable, Sendable {
       for other in plan.indirectClusters where region.sendsTo.contains(other) {
         via[other] = plan.relay?.path(from: admin.name, to: other, through: region.sendsTo.contains)
       }
+      region.refill = policies.refill
       region.retention = policies.retentionPolicies
       region.replicateSubscriptions = policies.replicateSubscriptions ?? false
       if let lag: LagReport = try await admin.find(AdminPath.meridian(["lag"])) {
@@ -76,6 +79,10 @@ package struct ReplicationStatus: Encodable, Sendable {
     regions.sort { $0.name < $1.name }
     differences = PolicyComparison(reports).differences
     notices = withheld.map(\.description) + relayNotices
+    notices += Set(regions.compactMap { $0.refill?.conflict(in: namespace) }).sorted()
+    notices += regions.filter { $0.refill?.region == $0.name && $0.refill?.holdsProducers == true }.map {
+      "\($0.name) refuses producers until the refill ends."
+    }
     notices += oneSided(\.sendsTo, "replicates to") + oneSided(\.syncsWith, "syncs policies with")
     for source in regions where source.replicateSubscriptions == true {
       notices += regions.filter { source.sendsTo.contains($0.name) && $0.replicateSubscriptions == false }.map {

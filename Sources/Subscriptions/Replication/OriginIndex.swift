@@ -6,8 +6,8 @@ import TopicLog
 ///
 /// All replicated subscriptions of the topic share it. Confined to the log's loop; `async` members must run in a task on that loop.
 package final class OriginIndex: @unchecked Sendable {
-  /// What the log holds of other regions.
-  package typealias Holdings = (watermarks: OriginVector, foreignMessages: Int64)
+  /// What the log holds of other regions, and whether a refill may still return entries that this region published.
+  package typealias Holdings = (watermarks: OriginVector, foreignMessages: Int64, awaitsRestored: Bool)
 
   private static let maximumWeight: Int = 16_384
   private static let maximumBlocks: Int = 8_192
@@ -28,9 +28,13 @@ package final class OriginIndex: @unchecked Sendable {
   /// The end of the log, with the local region among the watermarks.
   var head: (position: Position, watermarks: OriginVector, foreignMessages: Int64) {
     var now = holdings()
-    now.watermarks[local] = log.lastConfirmed
+    if !now.awaitsRestored { now.watermarks[local] = log.lastConfirmed }
     return (log.lastConfirmed, now.watermarks, now.foreignMessages)
   }
+
+  /// The last entry of this region that a refill has returned. Such entries keep their old positions, which are lower than every
+  /// position of this log, and they precede its local entries.
+  var restoredThrough: Position? { holdings().watermarks[local] }
 
   /// Indexes new entries while they are in the tail cache, which saves reading them from bookies later.
   package func followTail() {

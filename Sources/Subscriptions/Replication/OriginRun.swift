@@ -20,6 +20,9 @@ struct OriginRun: Hashable, Sendable {
   var last: Position { first.advanced(by: count - 1) }
   var originLast: Position { originFirst.advanced(by: count - 1) }
 
+  /// Whether the entries were published to this very log, and not returned to their region by a refill.
+  func isNative(to local: OriginKey) -> Bool { origin == local && originFirst == first }
+
   /// One entry. Without a usable stamp it counts as a local one.
   init(at position: Position, stamp: OriginStamp?, local: OriginKey, audience: [String]? = nil) {
     (first, origin, originFirst, self.audience) = (position, local, position, audience)

@@ -8,13 +8,13 @@ extension OriginIndex {
     guard log.trimmedThrough > .earliest || log.position(before: position.advanced(by: 1)) != nil else { return [:] }
     let head = head
     var vector = head.watermarks
-    vector[local] = position
-    var (unseen, done) = (Set(vector.keys).subtracting([local]), position)
+    vector[local] = vector[local].map { min($0, position) }
+    var (unseen, done) = (Set(vector.keys).subtracting(restoredThrough == nil ? [local] : []), position)
     while !unseen.isEmpty, done < head.position,
       let block = try await block(after: done, needsRuns: { !unseen.isDisjoint(with: $0.extents.keys) })
     {
       for run in block.runs.compactMap({ $0.clipped(after: done, through: head.position) }) {
-        if unseen.remove(run.origin) != nil { vector[run.origin] = run.previous }
+        if unseen.remove(run.origin) != nil, !run.isNative(to: local) { vector[run.origin] = run.previous }
       }
       if block.foreignMessages == head.foreignMessages { break }
       done = block.last
@@ -31,7 +31,8 @@ extension OriginIndex {
     var (result, end) = (head.position, head.position.advanced(by: 1))
     guard !vector.isEmpty else { return .earliest }
     // Local entries have no chain, but the counters show where none follows the vector.
-    let localMessages = try await localMessages(through: vector[local] ?? .earliest)
+    let isPastRestored: Bool = vector[local] ?? .earliest >= restoredThrough ?? .earliest
+    let localMessages = isPastRestored ? try await localMessages(through: vector[local] ?? .earliest) : nil
     while !open.isEmpty, let last = log.position(before: end), let block = try await block(after: last.preceding),
       block.start <= last
     {
@@ -74,12 +75,14 @@ extension OriginIndex {
     func matches(_ block: OriginBlock) -> Bool {
       block.extents.contains { set.overlaps($0.key, $0.value.lowerBound, $0.value.upperBound) }
     }
+    let restored: Position = restoredThrough ?? .earliest
     var done = cursor.markDelete
     while !open.isEmpty, done < head.position, let block = try await block(after: done, needsRuns: matches) {
       if matches(block) { try body(block.runs.compactMap { $0.clipped(after: done) }) }
       done = cursor.endOfAcknowledged(after: block.last)
       open = open.filter { origin, end in
-        if origin == local { return done < end }
+        if origin == local, done < end { return true }
+        let end: Position = origin == local ? min(end, restored) : end
         return block.foreignMessages != head.foreignMessages && block.extents[origin]?.upperBound ?? .earliest < end
       }
     }

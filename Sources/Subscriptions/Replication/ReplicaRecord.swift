@@ -90,7 +90,7 @@ struct ReplicaRecord: Hashable, Sendable {
     var added = MessageSet()
     for run in runs.compactMap({ $0.clipped(after: translated, through: end) }) {
       var after = run.spanStart
-      if run.origin == local {
+      if run.isNative(to: local) {
         // Before a log's first entry, other regions may hold entries of a deleted topic of the same name.
         if lastLocal > .earliest { after = lastLocal }
         lastLocal = run.last

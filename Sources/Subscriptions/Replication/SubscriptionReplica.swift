@@ -145,6 +145,29 @@ package final class SubscriptionReplica: @unchecked Sendable {
     return record.translated >= target
   }
 
+  // MARK: Refills
+
+  /// The start, and the acknowledgements up to the mark-delete position. A refill applies them before it sends any message.
+  package func snapshot() async throws -> SubscriptionReport {
+    let revision: UInt64 = revision
+    _ = try await translate()
+    let subscription: Subscription = try require(revision)
+    var acknowledged: MessageSet = record.acknowledged
+    let progress: SubscriptionReport.Progress = SubscriptionReport.Progress(
+      generation: generation, start: record.start ?? [:],
+      acknowledged: acknowledged.removeOldest(bytes: ReplicaRecord.maximumEarlyBytes / 2),
+      isFlagged: subscription.isFlaggedReplicated, isResync: true,
+      properties: subscription.properties.isEmpty ? [] : SubscriptionProperties.encode(subscription.properties),
+      wantsSave: true)
+    return SubscriptionReport(subscription.name, .progress(progress))
+  }
+
+  /// For a log without entries. A consumer that created the subscription again would otherwise get all the history before its start.
+  package func adoptStart(of progress: SubscriptionReport.Progress) throws {
+    guard generation.relation(of: progress.generation) != .outdated else { return }
+    try restart(progress.generation, start: progress.start, after: .earliest, revision: revision)
+  }
+
   // MARK: From other regions
 
   package func receive(_ progress: SubscriptionReport.Progress, from region: String) async throws -> SubscriptionReply {
@@ -191,7 +214,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       let runs = block.runs.compactMap { $0.clipped(after: done, through: last) }
       for run in runs where run.origin == index.local || origins.contains(run.origin.region) {
         var after = run.originFirst.preceding
-        for range in holes where run.origin == index.local {
+        for range in holes where run.isNative(to: index.local) {
           set.insert(run.origin, after: after, through: min(run.last, range.lowerBound.preceding))
           after = max(after, range.upperBound)
         }

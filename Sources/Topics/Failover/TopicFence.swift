@@ -32,22 +32,15 @@ final class TopicFence: @unchecked Sendable {
     let local = topic.localCluster
     topic.progress.judge.mirror.source = home.region == local ? nil : home.region
     updateRejected(local)
-    if home.access(for: .producer, in: local) != .serve { closeProducers(of: topic) }
+    if home.access(for: .producer, in: local) != .serve {
+      topic.disconnectClientProducers(reason: "The namespace is failing over")
+    }
     if isNew { for case let replicator as any DrainableReplicator in topic.replicators.all { replicator.retryNow() } }
     _ = entry(of: topic)
   }
 
   private func updateRejected(_ local: String) {
     rejected = !hasEntered && home.region == local ? home.takeover?.regions ?? [] : home.heldRegions
-  }
-
-  private func closeProducers(of topic: Topic) {
-    // Those that wait for exclusive access go first, so that none is promoted, and with an error that they retry.
-    for producer in topic.producers.values where producer.isWaiting {
-      producer.announce(.refused(requestID: producer.spec.requestID, .serviceNotReady, "The namespace is failing over"))
-      topic.close(producer, requestID: nil)
-    }
-    for producer in topic.producers.values where producer.kind == .client { topic.disconnect(producer) }
   }
 
   // MARK: Admission

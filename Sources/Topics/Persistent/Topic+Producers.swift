@@ -62,6 +62,8 @@ extension Topic {
         throw BrokerError(.topicTerminated, "Topic \(topic.name) was already terminated")
       }
       try topic.requireOpen()
+      // Before the producer's schema is registered.
+      try topic.requireNoRefillHold(of: TopicProducer.Kind(spec))
     }
   }
 
@@ -78,6 +80,7 @@ extension Topic {
     _ spec: ProducerSpec, kind: TopicProducer.Kind, schemaVersion: [UInt8]?, port: SessionPort
   ) throws -> ProducerGrant {
     try requireOpen()
+    try requireNoRefillHold(of: kind)
     let producer = try admission.makeProducer(spec, port: port, on: name, in: localCluster, policies)
     var grant = ProducerGrant(producer: producer, name: spec.name, schemaVersion: schemaVersion)
     switch kind {
@@ -127,6 +130,15 @@ extension Topic {
     guard producers[producer.id] === producer else { return }
     producer.closeByBroker()
     forget(producer)
+  }
+
+  func disconnectClientProducers(reason: String) {
+    // Those that wait for exclusive access go first, so that none is promoted, and with an error that they retry.
+    for producer in producers.values where producer.isWaiting {
+      producer.announce(.refused(requestID: producer.spec.requestID, .serviceNotReady, reason))
+      close(producer, requestID: nil)
+    }
+    for producer in producers.values where producer.kind == .client { disconnect(producer) }
   }
 
   /// Removes a producer whose client closed it; `requestID` is answered behind everything in flight.

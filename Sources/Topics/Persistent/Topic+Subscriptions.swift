@@ -48,6 +48,7 @@ extension Topic {
     let policies = try await onLoop { topic in
       topic.lastUseMs = WallClock.nowMs()
       try topic.requireOpen()
+      try topic.requireNoRefillHoldOfConsumers()
       let consumers = topic.subscriptions.values.reduce(0) { $0 + $1.consumers.count }
       try topic.admission.admit(spec, to: topic.name, consumers: consumers, topic.policies)
       return topic.policies

@@ -107,6 +107,8 @@ public struct EffectivePolicies: Hashable, Sendable {
     replicatorDispatchRate = applied.replicatorDispatchRate
     let inactive = applied.inactiveTopicPolicies
     (deletesInactive, inactiveSeconds) = (inactive.deleteWhileInactive, inactive.maxInactiveDurationSeconds)
+    // A topic that waits for its refill has no clients, but is not abandoned.
+    if namespace.refill != nil { deletesInactive = false }
     deletesCaughtUp = inactive.inactiveTopicDeleteMode == InactiveTopicPolicies.whenCaughtUp
     // Earlier versions stored any number.
     subscriptionExpirationMinutes = min(

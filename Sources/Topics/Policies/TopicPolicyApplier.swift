@@ -54,6 +54,7 @@ final class TopicPolicyApplier: @unchecked Sendable {
     topic.admission.apply(new)
     topic.applyLimits()
     TopicFence.update(topic)
+    topic.applyRefillHold()
     topic.applyQuorum()
     TopicLoader.apply(new, to: &topic.log.configuration)
     topic.log.offloadSoon()

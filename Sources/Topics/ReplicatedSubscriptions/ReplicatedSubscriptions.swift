@@ -32,10 +32,11 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
     self.topic = topic
     index = OriginIndex(log: topic.log, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation)) {
       [weak topic] in
-      guard let progress = topic?.progress else { return ([:], 0) }
+      guard let progress = topic?.progress else { return ([:], 0, false) }
       return (
         progress.judge.origins.persisted.mapValues { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) },
-        Int64(bitPattern: progress.counters.nextIndex &- progress.counters.localMessages)
+        Int64(bitPattern: progress.counters.nextIndex &- progress.counters.localMessages),
+        progress.counters.localMessages == 0 && topic?.inboundRefill != nil
       )
     }
     do {

@@ -9,6 +9,8 @@ struct FailoverResult: Encodable, Sendable {
   private var home: NamespaceHome?
   /// The regions that have not confirmed the change, with the reasons.
   private var unconfirmed: [String: String]?
+  /// Why the target may lack messages that another survivor has.
+  private var uncollected: [String]?
   private var error: String?
   /// What a forced failover left behind.
   var loss: [FailoverRisk]?
@@ -16,6 +18,7 @@ struct FailoverResult: Encodable, Sendable {
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
     (self.namespace, home, unconfirmed) = (namespace, outcome.home, outcome.unconfirmed)
+    uncollected = outcome.uncollected.isEmpty ? nil : outcome.uncollected
   }
 
   private init(_ namespace: NamespaceName, error: any Error) { (self.namespace, self.error) = (namespace, "\(error)") }
@@ -39,6 +42,7 @@ struct FailoverResult: Encodable, Sendable {
     for (region, reason) in (unconfirmed ?? [:]).sorted(by: { $0.key < $1.key }) {
       lines.append("\(region) has not confirmed this, and treats clients as before until it hears of it: \(reason)")
     }
+    lines += (uncollected ?? []).map { "Not collected from the other survivors: \($0)" }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
     lines += home.takeoverLines(namespace)
     // Producers are still stopped, so this must be the last thing that the operator reads.

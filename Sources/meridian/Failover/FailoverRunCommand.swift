@@ -28,7 +28,10 @@ struct FailoverRunCommand: AsyncParsableCommand {
   @Flag(help: "Show the plan and the steps without changing anything.") var dryRun: Bool = false
   @Flag(help: "Continue even if the plan reports problems, such as consumers that would skip messages.")
   var ignoreProblems: Bool = false
-  @Option(help: ArgumentHelp("How long a step may take before a planned failover is cancelled.", valueName: "duration"))
+  @Option(
+    help: ArgumentHelp(
+      "How long a step may take before a planned failover is cancelled, or a forced one stops collecting.",
+      valueName: "duration"))
   var maxWait: String = "30s"
   @OptionGroup var options: FailoverOptions
 
@@ -137,6 +140,7 @@ private struct FailoverRun: Sendable {
     let action: String =
       switch event {
       case .draining: "step 1 of 4: fence producers and drain the replication backlog"
+      case .collecting: "collect the lost regions' messages from the other survivors"
       case .movingSubscriptions: "step 2 of 4: close consumers and move subscriptions"
       case .activating: "step 3 of 4: activate \(plan.to)"
       case .redirecting: "step 4 of 4: send clients to \(plan.to)"

@@ -11,7 +11,8 @@ struct ReplicationCommand: ParsableCommand {
     commandName: "replication", abstract: "Replicate a namespace between regions, and keep its policies in sync.",
     discussion: "Example: meridian replication enable acme/orders --regions us,eu --retention 1d",
     subcommands: [
-      ReplicationEnableCommand.self, ReplicationDisableCommand.self, ReplicationStatusCommand.self, Override.self,
+      ReplicationEnableCommand.self, ReplicationDisableCommand.self, ReplicationStatusCommand.self,
+      ReplicationRefillCommand.self, Override.self,
     ])
 
   struct Override: AdminChange {

@@ -41,6 +41,7 @@ import Testing
   private struct Site: FailoverSite {
     let name: String
     let world: World
+    let refill: (any RefillSite)? = nil
 
     private func store(_ home: NamespaceHome, basedOn base: NamespaceHome?) async throws -> FailoverState {
       let delay = world.state.withLockedValue { state -> Int in

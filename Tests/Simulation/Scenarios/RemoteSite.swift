@@ -3,8 +3,8 @@ import Catalog
 import EventLoops
 import Failover
 
-/// Stands for the failover routes of a region's admin API. Each request goes to any running broker.
-struct RemoteSite: FailoverSite, @unchecked Sendable {
+/// Stands for the failover and refill routes of a region's admin API. Each request goes to any running broker.
+struct RemoteSite: FailoverSite, RefillSite, @unchecked Sendable {
   let region: RegionLife
   /// Where the command runs.
   let caller: Machine
@@ -25,15 +25,37 @@ struct RemoteSite: FailoverSite, @unchecked Sendable {
     try await call { try await $0.failover.discardHeld(of: namespace) }
   }
 
+  var refill: (any RefillSite)? { self }
+
+  func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
+    try await call { try await $0.refill.refillState(of: namespace, to: target) }
+  }
+
+  func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
+    try await call { try await $0.refill.store(order, in: namespace) }
+  }
+
+  func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState {
+    try await call { try await $0.refill.removeOrder(id, in: namespace) }
+  }
+
+  func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
+    try await call { try await $0.refill.refillTopics(in: namespace, after: after) }
+  }
+
+  func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
+    try await call { try await $0.refill.perform(steps, in: namespace) }
+  }
+
   /// The request or its response can be lost, and the broker can carry it out after the caller has given up.
-  private func call(
-    within timeout: TimeAmount = .seconds(3), _ body: @escaping @Sendable (Broker) async throws -> FailoverState
-  ) async throws -> FailoverState {
+  private func call<Answer: Sendable>(
+    within timeout: TimeAmount = .seconds(3), _ body: @escaping @Sendable (Broker) async throws -> Answer
+  ) async throws -> Answer {
     let (stage, internet) = (region.stage, region.internet)
     guard !region.isLost, let host = stage.dice.pick(1, of: region.brokers.filter { $0.core != nil }).first,
       let broker = host.core?.broker, let far = host.machine
     else { throw BrokerError.notReady("no broker is running") }
-    let (answers, answer) = AsyncThrowingStream.makeStream(of: FailoverState.self)
+    let (answers, answer) = AsyncThrowingStream.makeStream(of: Answer.self)
     stage.after(timeout) { answer.finish() }
     if let there = internet.delay(from: caller, to: far) {
       stage.after(there) {

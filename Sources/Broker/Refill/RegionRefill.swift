@@ -1,0 +1,106 @@
+import Catalog
+import Failover
+import LinkWire
+import Ownership
+import Telemetry
+
+/// A region's side of a refill. Any broker answers for the region, by asking the others.
+package struct RegionRefill: RefillSite {
+  let broker: Broker
+
+  package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
+    var state: RefillState = try await confirmedState(of: namespace)
+    guard target != broker.policies.localCluster else { return state }
+    guard broker.policies.cachedCluster(target)?.hasNoAddress == false else {
+      state.linkProblem = "it has no link to \(target)"
+      return state
+    }
+    switch broker.messenger?.peer(target) {
+    case .meridian?: break
+    case .unreachable(let reason)?: state.linkProblem = "its link to \(target) is down: \(reason)"
+    case .pulsar?, nil: state.linkProblem = "its link to \(target) does not use Meridian's protocol"
+    }
+    return state
+  }
+
+  package func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
+    if let topic = order.topic, try TopicName(topic).namespace != namespace {
+      throw PolicyError(.badRequest, "Topic \(topic) is not in namespace \(namespace)")
+    }
+    try await broker.policies.updateNamespace(namespace) { policies in
+      if let present = policies.refill,
+        present.purpose != order.purpose || present.purpose == .refill && present.id != order.id
+      {
+        throw PolicyError(.conflict, present.conflict(in: namespace))
+      }
+      // Only the end of a failover removes its order, so a delayed request must not store one afterwards.
+      guard order.purpose == .refill || policies.home?.transition != nil else {
+        throw PolicyError(.preconditionFailed, "No failover of namespace \(namespace) is in progress")
+      }
+      policies.refill = order
+    }
+    broker.logger.info(
+      "refill order stored",
+      metadata: ["namespace": "\(namespace)", "target": order.region, "purpose": order.purpose.rawValue])
+    return try await confirmedState(of: namespace)
+  }
+
+  package func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState {
+    try await broker.policies.updateNamespace(namespace) { if $0.refill?.id == id { $0.refill = nil } }
+    return try await confirmedState(of: namespace)
+  }
+
+  package func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
+    let stored: [TopicName] = try await broker.listTopics(in: namespace, after: after, limit: RefillListing.pageSize)
+    guard after == nil else { return RefillListing(stored: stored, loaded: []) }
+    // The loaded topics only set priorities, so a broker that does not answer costs nothing.
+    let elsewhere: [TopicName] = (try? await broker.loadedElsewhere(in: namespace)) ?? []
+    return RefillListing(
+      stored: stored, loaded: (broker.directory.names(in: namespace) + elsewhere).filter(\.isPersistent))
+  }
+
+  package func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
+    guard steps.count <= RefillStep.batchSize else {
+      throw PolicyError(.badRequest, "Too many refill steps: \(steps.count), expected at most \(RefillStep.batchSize)")
+    }
+    if let step = steps.first(where: { $0.topic.namespace != namespace || !$0.topic.isPersistent }) {
+      throw PolicyError(.badRequest, "\(step.topic) is not a persistent topic of namespace \(namespace)")
+    }
+    return await withTaskGroup(of: (Int, RefillAnswer).self) { group in
+      for (index, step) in steps.enumerated() {
+        group.addTask {
+          do { return (index, try await broker.performRefill(step)) } catch {
+            return (index, RefillAnswer(isDone: false, problem: "\(error)"))
+          }
+        }
+      }
+      var answers: [RefillAnswer] = steps.map { _ in RefillAnswer(isDone: false) }
+      for await (index, answer) in group { answers[index] = answer }
+      return answers
+    }
+  }
+
+  /// Reads the order from the store, and applies it to this broker's topics.
+  func applyOrder(of namespace: NamespaceName) async throws -> RefillState {
+    var state: RefillState = RefillState(incarnation: broker.configuration.incarnation)
+    do {
+      state.order = try await broker.policies.policies(for: namespace).refill
+    } catch let error as PolicyError where error.kind == .notFound {
+      return state
+    }
+    state.hasNamespace = true
+    await broker.policiesChanged(namespace)
+    return state
+  }
+
+  private func confirmedState(of namespace: NamespaceName) async throws -> RefillState {
+    var state: RefillState = try await applyOrder(of: namespace)
+    for other in broker.ownership?.others ?? [] {
+      do { _ = try await broker.ask(other, .refill(namespace: namespace)) as RefillState } catch {
+        state.pending.append("broker \(other.broker) is unreachable or runs an earlier release: \(error)")
+      }
+    }
+    try broker.ownership?.requireSession()
+    return state
+  }
+}

@@ -1,0 +1,174 @@
+import Catalog
+import EventLoops
+
+/// Takes the regions of one namespace through a refill. The stage in the target's order says where an interrupted run continues.
+package struct RefillCoordinator: Sendable {
+  package struct Progress: Sendable {
+    package enum Phase: Hashable, Sendable {
+      /// The copy that is about to be replaced sends its own messages.
+      case draining
+      /// Only the target's history and that of lost regions are sent.
+      case history
+      case messages
+    }
+
+    package let phase: Phase
+    package let topics: Int
+    package let remainingTopics: Int
+    package let remainingBytes: Int64
+    package let problems: [String]
+  }
+
+  /// How long to wait without any progress.
+  package var stallTimeout: Duration = .seconds(300)
+  /// An error that it throws stops the run.
+  package var onProgress: @Sendable (Progress) async throws -> Void = { _ in }
+
+  private let namespace: NamespaceName
+  private let target: String
+  private let sites: [String: any RefillSite]
+
+  /// - Parameter sites: the target, the sources, and the regions that reach the target only through relays.
+  package init(_ namespace: NamespaceName, target: String, sites: [String: any RefillSite]) {
+    (self.namespace, self.target, self.sites) = (namespace, target, sites)
+  }
+
+  private var senders: [String] { sites.keys.filter { $0 != target }.sorted() }
+
+  /// Reads every covered topic in every region. Changes nothing.
+  package func plan(_ order: RefillOrder, _ options: RefillPlan.Options = RefillPlan.Options()) async throws
+    -> RefillPlan
+  {
+    let state: RefillState = try await site(target).refillState(of: namespace, to: target)
+    var copies: [TopicName: RefillPlan.Copies] = [:]
+    for region in (state.hasNamespace ? [target] : []) + senders {
+      var page: [TopicName] = []
+      repeat {
+        page = try await site(region).refillTopics(in: namespace, after: page.last).stored
+        let steps: [RefillStep] = page.filter(order.covers).map { RefillStep($0, .describe(target: target)) }
+        for (step, answer) in zip(steps, try await site(region).require(steps, in: namespace, of: region)) {
+          var topic: RefillPlan.Copies = copies[step.topic] ?? RefillPlan.Copies(step.topic)
+          if region == target { topic.target = answer.topic } else { topic.sources[region] = answer.topic }
+          copies[step.topic] = topic
+        }
+      } while page.count == RefillListing.pageSize
+    }
+    return RefillPlan(order, copies.values.sorted { $0.name < $1.name }, target: state, options)
+  }
+
+  /// Carries out a plan and removes the orders. The target must have the namespace. Returns what was left out.
+  package func run(_ plan: RefillPlan) async throws -> [String] {
+    if let refusal = plan.refusal { throw FailoverError(.refused, refusal) }
+    for source in plan.order.sources { try await requireLink(from: source) }
+    var notes: [String] = plan.needsPreparation ? try await prepare(plan) : []
+    // Every source must be ready before the target chooses among them.
+    for region in senders { try await store(plan.order, in: region) }
+    if plan.sendsHistoryFirst {
+      try await store(plan.order.at(.history), in: target)
+      notes += try await wait(for: .history, of: plan)
+    }
+    try await store(plan.order, in: target)
+    notes += try await wait(for: .messages, of: plan)
+    // The target is last, so that a run that is interrupted here can be repeated.
+    for region in senders + [target] {
+      _ = try await Self.retrying { try await site(region).removeOrder(plan.order.id, in: namespace) }
+    }
+    return notes
+  }
+
+  /// Removes the orders of the target's refill. Returns the regions that had one.
+  package func cancel(topic: String? = nil) async throws -> [String] {
+    var regions: [String] = []
+    // The target is first: it would record gaps for the messages of a source that has stopped.
+    for region in [target] + senders {
+      guard let order = try await sites[region]?.refillState(of: namespace, to: target).order,
+        order.region == target, order.purpose == .refill
+      else { continue }
+      guard topic == nil || topic == order.topic else { throw FailoverError(.refused, order.conflict(in: namespace)) }
+      _ = try await site(region).removeOrder(order.id, in: namespace)
+      regions.append(region)
+    }
+    return regions
+  }
+
+  // MARK: Steps
+
+  private func requireLink(from source: String) async throws {
+    try await Self.retrying {
+      guard let problem = try await site(source).refillState(of: namespace, to: target).linkProblem else { return }
+      throw FailoverError(.unreachable, "region \(source) cannot refill \(target): \(problem)")
+    }
+  }
+
+  private func prepare(_ plan: RefillPlan) async throws -> [String] {
+    try await store(plan.order.at(.preparing), in: target)
+    var discards: [RefillStep] = []
+    if plan.replaces {
+      _ = try await wait(for: .draining, of: plan)
+      discards = plan.topics.map { RefillStep($0.name, .discard(order: plan.order.id)) }
+    } else if plan.order.topic != nil, let refusal = try await self.plan(plan.order).refusal {
+      // A message arrived between the plan and the hold.
+      _ = try await cancel()
+      throw FailoverError(.refused, refusal)
+    }
+    var notes: [String] = []
+    for steps in [discards, plan.creations, plan.subscriptionSteps] {
+      let answers: [RefillAnswer] = try await site(target).require(steps, in: namespace, of: target)
+      notes += zip(steps, answers).compactMap { step, answer in answer.note.map { "\(step.topic): \($0)" } }
+    }
+    return notes
+  }
+
+  private func store(_ order: RefillOrder, in region: String) async throws {
+    try await Self.retrying {
+      guard let reason = try await site(region).store(order, in: namespace).pending.first else { return }
+      throw FailoverError(.timedOut, "region \(region): \(reason)")
+    }
+  }
+
+  private func wait(for phase: Progress.Phase, of plan: RefillPlan) async throws -> [String] {
+    var (queue, copies): (RefillQueue, [TopicName: [String: RefillTopic]]) = (RefillQueue(), [:])
+    for topic in plan.topics {
+      copies[topic.name] = topic.sources
+      queue.add(topic.name, bytesByRegion: phase == .draining ? [target: 0] : topic.sources.mapValues(\.bytes))
+    }
+    var movedAt: NIODeadline = .now()
+    while true {
+      let (topics, bytes): (Int, Int64) = (queue.remaining, queue.remainingBytes)
+      await queue.poll(sites, in: namespace) { topic, region in
+        guard phase != .draining else { return .drain(order: plan.order.id) }
+        return .progress(order: plan.order.id, through: phase == .history ? nil : copies[topic]?[region]?.end)
+      }
+      try await onProgress(
+        Progress(
+          phase: phase, topics: queue.total, remainingTopics: queue.remaining, remainingBytes: queue.remainingBytes,
+          problems: queue.problems))
+      guard queue.remaining > 0 else { return queue.notes }
+      if queue.remaining < topics || queue.remainingBytes < bytes { movedAt = .now() }
+      if !queue.problems.isEmpty, let state = try? await site(target).refillState(of: namespace, to: target),
+        state.order?.id != plan.order.id
+      {
+        throw FailoverError(.superseded, "another command has cancelled or finished the refill")
+      }
+      guard .now() < movedAt + TimeAmount(stallTimeout) else {
+        let summary: String = "the refill has stalled with \(queue.remaining) of \(queue.total) topics left"
+        throw FailoverError(.timedOut, ([summary] + queue.problems).joined(separator: "; "))
+      }
+      try await pause(for: .milliseconds(queue.remaining < topics ? 20 : 250))
+    }
+  }
+
+  private func site(_ region: String) throws(FailoverError) -> any RefillSite {
+    guard let site = sites[region] else { throw FailoverError(.unreachable, "region \(region) is unreachable") }
+    return site
+  }
+
+  static func retrying<Value>(until deadline: NIODeadline = .now() + .seconds(15), _ call: () async throws -> Value)
+    async throws -> Value
+  {
+    while true {
+      do { return try await call() } catch { guard .now() < deadline else { throw error } }
+      try await pause(for: .milliseconds(250))
+    }
+  }
+}

@@ -1,0 +1,176 @@
+import Bytes
+import Catalog
+
+/// What a refill would do, from the copies that the regions have. A value without I/O.
+package struct RefillPlan: Sendable {
+  package struct Options: Sendable {
+    /// Whether the target's copy of the order's topic is deleted first.
+    package var replaces: Bool = false
+    /// Whether subscriptions that are not replicated are created too.
+    package var copiesAllSubscriptions: Bool = true
+
+    package init() {}
+  }
+
+  /// The copies of one topic or partition.
+  package struct Copies: Sendable {
+    package let name: TopicName
+    package var target: RefillTopic?
+    package var sources: [String: RefillTopic] = [:]
+
+    package init(_ name: TopicName) { self.name = name }
+
+    var ordered: [(key: String, value: RefillTopic)] { sources.sorted { $0.key < $1.key } }
+  }
+
+  package let order: RefillOrder
+  package let topics: [Copies]
+  /// The order that the target has from an earlier run.
+  package let stored: RefillOrder?
+  private let incarnation: String
+  private let options: Options
+
+  /// - Parameter state: the target's.
+  package init(_ order: RefillOrder, _ copies: [Copies], target state: RefillState, _ options: Options) {
+    (self.order, stored, incarnation, self.options) = (order, state.order, state.incarnation, options)
+    topics = copies.filter { topic in
+      topic.sources.values.contains { !$0.excludesTarget || $0.watermarks.contains { $0.region == order.region } }
+    }
+  }
+
+  /// False once an earlier run has created the topics. Their entries then come from the refill itself.
+  package var needsPreparation: Bool { stored?.isPreparing ?? true }
+  package var replaces: Bool { options.replaces && needsPreparation }
+  package var bytes: Int64 { topics.reduce(0) { $0 &+ ($1.sources.values.map(\.bytes).max() ?? 0) } }
+  package var subscriptionCount: Int { topics.reduce(0) { $0 + subscriptions(of: $1).count } }
+
+  /// What the survivors accepted after a region was lost is newer than its history, so it should arrive later.
+  var sendsHistoryFirst: Bool {
+    guard order.holdsProducers else { return false }
+    return needsPreparation ? topics.contains(where: lacksEarlierIncarnation) : stored?.stage == .history
+  }
+
+  /// Why the refill must not start.
+  package var refusal: String? {
+    let target: String = order.region
+    if let topic = order.topic, topics.isEmpty { return "no other region has a copy of \(topic) for \(target)" }
+    if !order.holdsProducers, let topic = topics.first(where: awaitsOwnMessages) {
+      return "producers must stay held: once \(topic.name) has a new message in \(target), the messages that \(target) "
+        + "published to it earlier cannot be restored"
+    }
+    guard needsPreparation else { return nil }
+    for topic in topics {
+      guard order.topic != nil, let own = topic.target, !own.isUnused else { continue }
+      guard options.replaces else {
+        return "\(topic.name) already has messages in \(target), and history cannot be inserted before them. "
+          + "Add --replace to replicate them to the other regions, delete the copy in \(target) and refill it"
+      }
+      if own.localMessages > 0, !own.destinations.contains(where: order.sources.contains) {
+        return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages"
+      }
+    }
+    return nil
+  }
+
+  /// What the operator should know before confirming.
+  package var warnings: [String] {
+    guard needsPreparation else { return [] }
+    let target: String = order.region
+    var lines: [String] = []
+    func warn(_ text: String, where applies: (Copies) -> Bool) {
+      let names: [TopicName] = topics.filter(applies).map(\.name)
+      guard !names.isEmpty else { return }
+      let more: String = names.count > 5 ? " and \(names.count - 5) more" : ""
+      lines.append("\(text): \(names.prefix(5).map(\.description).joined(separator: ", "))\(more)")
+    }
+    if replaces {
+      warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
+        topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }
+      }
+    } else if order.topic == nil {
+      warn(
+        "\(target) already has newer messages in these topics. Readers and compaction will see the history after them"
+      ) {
+        $0.target?.isUnused == false && lacksEarlierIncarnation($0)
+      }
+      warn(
+        "These topics started again in \(target) without their history, and stay incomplete. Refill each with --replace",
+        where: wasRecreated)
+    }
+    warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
+      subscriptions(of: topic).contains { $0.subscription.report == nil }
+    }
+    return lines
+  }
+
+  /// The origins whose messages the sources hold.
+  package var origins: Set<String> { Set(topics.lazy.flatMap(\.sources.values).flatMap(\.watermarks).map(\.region)) }
+
+  // MARK: Steps
+
+  /// One for each topic, whatever its number of partitions.
+  var creations: [RefillStep] {
+    Dictionary(grouping: topics, by: \.name.partitionedTopic).sorted { $0.key < $1.key }.map { whole, parts in
+      let copies: [RefillTopic] = parts.flatMap(\.ordered).map(\.value)
+      // Entries that stay refer to the target's version numbers.
+      let isWhole: Bool =
+        parts.contains { $0.target != nil } && parts.allSatisfy { $0.target?.partitions ?? 0 <= parts.count }
+      return RefillStep(
+        whole,
+        .create(
+          order: order.id, partitions: copies.map(\.partitions).max() ?? 0,
+          schemas: copies.map(\.schemas).max { $0.count < $1.count } ?? [], replacesSchemas: replaces && isWhole))
+    }
+  }
+
+  var subscriptionSteps: [RefillStep] {
+    topics.flatMap { topic in
+      subscriptions(of: topic).map { RefillStep(topic.name, .subscribe(order: order.id, subscription: $0, from: $1)) }
+    }
+  }
+
+  private func subscriptions(of topic: Copies) -> [(subscription: RefillTopic.Subscription, from: String)] {
+    let own: [RefillTopic.Subscription] = topic.target?.subscriptions ?? []
+    let offered: [(subscription: RefillTopic.Subscription, from: String)] = topic.ordered.flatMap { region, copy in
+      copy.subscriptions.map { ($0, region) }
+    }
+    var all: [(subscription: RefillTopic.Subscription, from: String)] = offered.filter { $0.subscription.report != nil }
+    if replaces { all += own.map { ($0, order.region) } }
+    // A copy that was never lost has the subscriptions that its region wants.
+    if options.copiesAllSubscriptions, replaces || topic.target?.isUnused != false || lacksEarlierIncarnation(topic) {
+      all += offered.filter { item in !own.contains { Name($0.name) == Name(item.subscription.name) } }
+    }
+    var seen: Set<Name> = []
+    return all.filter { seen.insert(Name($0.subscription.name)).inserted }
+  }
+
+  // MARK: Comparing copies
+
+  private func missingOwnOrigins(_ topic: Copies) -> [RefillTopic.Origin] {
+    let known: [RefillTopic.Origin] = replaces ? [] : topic.target?.watermarks ?? []
+    return topic.sources.values.flatMap(\.watermarks).filter { held in
+      held.region == order.region
+        && !known.contains {
+          ($0.region, $0.incarnation) == (held.region, held.incarnation) && $0.position >= held.position
+        }
+    }
+  }
+
+  private func lacksEarlierIncarnation(_ topic: Copies) -> Bool {
+    missingOwnOrigins(topic).contains { $0.incarnation != incarnation }
+  }
+
+  private func awaitsOwnMessages(_ topic: Copies) -> Bool {
+    (replaces || topic.target?.localMessages ?? 0 == 0)
+      && missingOwnOrigins(topic).contains { $0.incarnation == incarnation }
+  }
+
+  private func wasRecreated(_ topic: Copies) -> Bool {
+    guard let own = topic.target else { return false }
+    guard own.lateOrigins.isEmpty else { return true }
+    guard own.localMessages > 0, let start = own.start,
+      !own.watermarks.contains(where: { $0.incarnation == incarnation })
+    else { return false }
+    return topic.sources.values.compactMap(\.oldest).contains { $0.incarnation == incarnation && $0.position < start }
+  }
+}

@@ -1,0 +1,121 @@
+import Catalog
+import EventLoops
+import Failover
+
+/// What an operator asks of `meridian replication refill`. It decides the part of each region, and checks that it can play it.
+package struct RefillRequest: Sendable {
+  package struct Proposal: Sendable {
+    package let plan: RefillPlan
+    package let setup: RefillSetup
+    package let coordinator: RefillCoordinator
+    package let warnings: [String]
+  }
+
+  /// Leaves most of a 1 Gbit/s link to live replication.
+  package static let defaultBytesPerSecond: Int64 = 32 << 20
+
+  package let namespace: NamespaceName
+  package var topic: TopicName?
+  package var lost: [String] = []
+  /// The regions that neither send nor count as lost.
+  package var omitted: [String] = []
+  /// Nil keeps the rate of the refill in progress.
+  package var bytesPerSecond: Int64?
+  package var allowsProducers: Bool = false
+  package var options: RefillPlan.Options = RefillPlan.Options()
+
+  package init(_ namespace: NamespaceName) { self.namespace = namespace }
+
+  /// Changes nothing.
+  /// - Parameter others: the other regions of the namespace. The policies come from the first one that is a source.
+  package func propose(for target: RegionAdmin, others: [RegionAdmin], unavailable: [(name: String, reason: String)])
+    async throws -> Proposal
+  {
+    var stored: RefillOrder? = try await state(in: target, target.name).order
+    var senders: [RegionAdmin] = []
+    for region in others where !omitted.contains(region.name) {
+      let state: RefillState = try await state(in: region, target.name)
+      guard state.hasNamespace else { continue }
+      if lost.contains(region.name) { throw MeshError("region \(region.name) answers, so it cannot be --lost") }
+      stored = stored ?? state.order
+      senders.append(region)
+    }
+    // A region that answers without the namespace has lost its data too.
+    let gone: Set<String> = Set(lost + (stored?.lostRegions ?? []) + others.map(\.name))
+      .subtracting(senders.map(\.name) + omitted)
+    if let (name, reason) = unavailable.first(where: { !gone.contains($0.name) && !omitted.contains($0.name) }) {
+      throw MeshError(
+        "\(reason) If \(name) is permanently lost, add --lost \(name). To refill without it, add --without \(name). "
+          + "Either way, messages that only \(name) has may become gaps.")
+    }
+    let sources: [RegionAdmin] = try await sources(among: senders, of: target.name)
+    let order: RefillOrder = RefillOrder(
+      id: stored?.id ?? WallClock.nowMs(), region: target.name, sources: sources.map(\.name).sorted(),
+      lostRegions: gone.sorted(), topic: topic?.description,
+      holdsProducers: !allowsProducers && stored?.holdsProducers != false,
+      bytesPerSecond: bytesPerSecond ?? stored?.bytesPerSecond ?? Self.defaultBytesPerSecond)
+    try order.check()
+    let coordinator: RefillCoordinator = coordinator(target: target.name, regions: senders + [target])
+    let plan: RefillPlan = try await coordinator.plan(order, options)
+    let named: Set<String> = Set(others.map(\.name) + unavailable.map(\.name) + [target.name])
+    if let unknown = (lost + omitted).first(where: { !named.contains($0) && !plan.origins.contains($0) }) {
+      throw MeshError("\(unknown) is not a region of \(namespace), and no source has messages from it")
+    }
+    if let refusal = plan.refusal { throw MeshError(refusal) }
+    let setup: RefillSetup = try await RefillSetup(plan, of: namespace, target: target, sources: sources)
+    let strangers: [String] = plan.origins.subtracting(named).subtracting(gone).subtracting(omitted).sorted().map {
+      "The sources have messages from \($0), which are not included. Add --from \($0), or --lost \($0) if it is gone"
+    }
+    return Proposal(
+      plan: plan, setup: setup, coordinator: coordinator, warnings: plan.warnings + setup.warnings + strangers)
+  }
+
+  package func coordinator(target: String, regions: [RegionAdmin]) -> RefillCoordinator {
+    var sites: [String: any RefillSite] = [:]
+    for region in regions where !omitted.contains(region.name) { sites[region.name] = region.refill }
+    return RefillCoordinator(namespace, target: target, sites: sites)
+  }
+
+  private func state(in region: RegionAdmin, _ target: String) async throws -> RefillState {
+    let state: RefillState
+    do { state = try await region.refill.refillState(of: namespace, to: region.name) } catch
+      where region.name != target
+    {
+      throw MeshError("\(error). To refill without it, add --without \(region.name).")
+    }
+    if let reason = state.pending.first { throw MeshError("region \(region.name): \(reason)") }
+    if let order = state.order, (order.purpose, order.region) != (.refill, target) || order.topic != topic?.description
+    {
+      throw MeshError("region \(region.name): \(order.conflict(in: namespace))")
+    }
+    return state
+  }
+
+  private func sources(among senders: [RegionAdmin], of target: String) async throws -> [RegionAdmin] {
+    var sources: [RegionAdmin] = []
+    for region in senders {
+      let policies: NamespacePolicies = try await region.get(AdminPath.namespace(namespace))
+      let tenant: TenantInfo = try await region.get(AdminPath.pulsar(["tenants", namespace.tenant]))
+      let isAllowed: Bool = [policies.allowedClusters, tenant.allowedClusters].allSatisfy {
+        $0.isEmpty || $0.contains(target)
+      }
+      guard isAllowed, !policies.residencyDeny.contains(target),
+        try await region.withheldRegions(of: namespace)[target] == nil
+      else {
+        throw MeshError(
+          "region \(region.name) may not send \(namespace) to \(target): check its residency rules, and the allowed "
+            + "clusters of the tenant and the namespace")
+      }
+      if let relay = policies.relay, relay.contains(region.name), relay.contains(target),
+        !relay.isLinked(region.name, target)
+      {
+        continue
+      }
+      sources.append(region)
+    }
+    guard !sources.isEmpty else {
+      throw MeshError("found no region that can send \(namespace) to \(target): specify one with --from")
+    }
+    return sources
+  }
+}

@@ -1,0 +1,201 @@
+import AdminAPI
+import AdminClient
+import Bytes
+import Catalog
+import Failover
+import JSONCoding
+
+/// The changes that give the target of a refill its links, tenant, namespace and policies. Planning changes nothing.
+package struct RefillSetup: Sendable {
+  /// Cluster records and CAs, between the target and each source.
+  package private(set) var linkChanges: [RegionChange] = []
+  package private(set) var namespaceChanges: [RegionChange] = []
+  /// The CAs that `linkChanges` make a region trust.
+  package private(set) var authorities: [String] = []
+  package private(set) var warnings: [String] = []
+
+  private let namespace: NamespaceName
+  private let target: RegionAdmin
+  private let sources: [RegionAdmin]
+
+  /// - Parameter sources: the policies come from the first one.
+  init(_ plan: RefillPlan, of namespace: NamespaceName, target: RegionAdmin, sources: [RegionAdmin]) async throws {
+    (self.namespace, self.target, self.sources) = (namespace, target, sources)
+    let grants: [RegionChange] = try await planLinks()
+    if plan.needsPreparation, let source = sources.first {
+      guard let shared = try await source.policySync(of: namespace) else {
+        throw MeshError("namespace \(namespace) does not exist in \(source.name)")
+      }
+      let own: PolicySyncReport? = try await target.policySync(of: namespace)
+      if let own, plan.stored?.stage != .creating {
+        let keys: [String] = PolicyComparison([(source.name, shared), (target.name, own)]).differences
+          .filter { $0.topic == nil }.map(\.key)
+        if !keys.isEmpty {
+          warnings.append(
+            "\(target.name) keeps its own values of \(keys.prefix(10).joined(separator: ", ")). To copy those of "
+              + "\(source.name), first run `meridian replication enable \(namespace) --from \(source.name)` with --regions"
+          )
+        }
+        let lost: Set<String> = Set(
+          plan.topics.filter { $0.target?.isUnused != false || plan.replaces }.map { "\($0.name.partitionedTopic)" })
+        let present: NamespacePolicies = try await target.get(AdminPath.namespace(namespace))
+        try await planTopicPolicies(
+          of: source, own.regions.isEmpty ? shared : nil, destinations: present.replicationClusters,
+          where: lost.contains)
+      } else {
+        try await planNamespace(plan.order, like: source, shared, exists: own != nil)
+      }
+    }
+    namespaceChanges += grants
+  }
+
+  /// Tests the links before the namespace depends on them.
+  package func apply() async throws {
+    try await (sources + [target]).apply(linkChanges) { _ in }
+    for source in sources {
+      let faults: [String] = try await joiner(source).checkLinks(withNamespaces: false)
+      guard faults.isEmpty else {
+        throw MeshError(
+          faults.joined(separator: "; ") + ". A refill needs both directions; `meridian join` sets their addresses")
+      }
+    }
+    try await (sources + [target]).apply(namespaceChanges) { _ in }
+  }
+
+  private func joiner(_ source: RegionAdmin) -> RegionJoiner {
+    RegionJoiner(regions: [source, target], namespaces: [namespace])
+  }
+
+  /// Returns the grants that the links need once the namespace exists.
+  private mutating func planLinks() async throws -> [RegionChange] {
+    var grants: [RegionChange] = []
+    for source in sources {
+      let join: JoinPlan = try await joiner(source).plan(listener: nil, linkURLs: [:])
+      linkChanges += join.linkChanges
+      grants += join.namespaceChanges.filter { $0.path.hasPrefix(AdminPath.namespace(namespace, "permissions")) }
+      for (region, authority) in join.authorities where join.linkChanges.contains(where: { !$0.isDetail }) {
+        let line: String = "CA of \(region): \(authority.subject), SHA-256 \(authority.fingerprint)"
+        if !authorities.contains(line) { authorities.append(line) }
+      }
+    }
+    return grants
+  }
+
+  private mutating func planNamespace(
+    _ order: RefillOrder, like source: RegionAdmin, _ shared: PolicySyncReport, exists: Bool
+  )
+    async throws
+  {
+    guard order.topic == nil else {
+      throw MeshError(
+        "namespace \(namespace) does not exist in \(target.name): refill the namespace instead of one topic")
+    }
+    let model: NamespacePolicies = try await source.get(AdminPath.namespace(namespace))
+    var known: Set<String> = Set(try await target.otherClusters() + order.sources + [target.name])
+    for region in model.relay?.links.keys.sorted() ?? [] where known.insert(region).inserted {
+      try add(
+        "new cluster \(region), without a direct link", "PUT", AdminPath.pulsar(["clusters", region]), ClusterData())
+    }
+    // The rules that a superuser has set in the source are not copied, so the regions that they exclude are left out.
+    known.subtract(try await source.withheldRegions(of: namespace).keys)
+    let wanted: Set<String> = Set(model.replicationClusters + order.sources + [target.name])
+    for region in wanted.subtracting(known).sorted() {
+      warnings.append("\(target.name) will not replicate to \(region). `meridian replication enable` can add it later")
+    }
+    var policies: NamespacePolicies = try Self.policies(NamespacePolicies(), with: shared.values, in: target.name)
+    policies.replicationClusters = wanted.intersection(known).sorted()
+    policies.allowedClusters = model.allowedClusters.filter(known.contains)
+    // The hold is part of the write that creates the namespace, so no producer can come first.
+    (policies.relay, policies.refill) = (model.relay, order.at(.creating))
+    policies.bundles = model.bundles
+    try await planTenant(like: source, regions: policies.replicationClusters, known: known)
+    if !exists {
+      let regions: String = policies.replicationClusters.joined(separator: ", ")
+      try add(
+        "new namespace \(namespace) in \(regions), with the policies and grants of \(source.name)", "PUT",
+        AdminPath.namespace(namespace), policies)
+    }
+    let state: FailoverState = try await source.get(FailoverRegion.path(namespace))
+    if state.home != NamespaceHome() {
+      try add(
+        "failover state: \(state.home.summary)", "POST", FailoverRegion.path(namespace, "decide"),
+        FailoverDecision(state.home, basedOn: state.home))
+    }
+    try await planTopicPolicies(of: source, shared, destinations: policies.replicationClusters) { _ in true }
+    // Without values: the copies have no stamps, so any later change in another region wins.
+    let synced: [String] = shared.regions.filter(known.contains)
+    if synced.contains(target.name), synced.count > 1 {
+      try add(
+        "policy sync with \(synced.joined(separator: ", "))", "PUT", AdminPath.sync(namespace),
+        PolicySyncRequest(regions: synced))
+    }
+  }
+
+  private mutating func planTenant(like source: RegionAdmin, regions: [String], known: Set<String>) async throws {
+    let path: String = AdminPath.pulsar(["tenants", namespace.tenant])
+    let (model, present): (TenantInfo, TenantInfo?) = (try await source.get(path), try await target.find(path))
+    var tenant: TenantInfo = present ?? model
+    if present == nil { tenant.allowedClusters.removeAll { !known.contains($0) } }
+    if present?.allowedClusters.isEmpty != true {
+      tenant.allowedClusters += regions.filter { !tenant.allowedClusters.contains($0) }
+    }
+    guard tenant != present else { return }
+    let roles: String =
+      tenant.adminRoles.isEmpty ? "" : ", administered by \(tenant.adminRoles.joined(separator: ", "))"
+    try add(
+      "\(present == nil ? "new" : "changed") tenant \(namespace.tenant)\(roles)", present == nil ? "PUT" : "POST", path,
+      tenant)
+  }
+
+  /// - Parameter shared: nil if policy sync has kept the shared values in the target.
+  private mutating func planTopicPolicies(
+    of source: RegionAdmin, _ shared: PolicySyncReport?, destinations: [String], where isWanted: (String) -> Bool
+  )
+    async throws
+  {
+    let path: String = AdminPath.topicPolicies(namespace)
+    let entries: [TopicPolicyEntry] = try (shared?.topics ?? [:]).filter { isWanted($0.key) }.map {
+      TopicPolicyEntry(topic: $0.key, local: try Self.policies(TopicPolicies(), with: $0.value.values, in: target.name))
+    }
+    for start in stride(from: 0, to: entries.count, by: 200) {
+      let batch: [TopicPolicyEntry] = Array(entries[start...].prefix(200))
+      try add(
+        "policies of \(batch.count) topic\(batch.count == 1 ? "" : "s"), from \(source.name)", "POST", path, batch)
+    }
+    let own: [TopicPolicyEntry] = try await target.find(path) ?? []
+    let kept: Set<String> = Set(own.filter { $0.local.replicationClusters != nil }.map(\.topic))
+    for entry in try await source.get(path, as: [TopicPolicyEntry].self)
+    where isWanted(entry.topic) && !kept.contains(entry.topic) {
+      guard let regions = entry.local.replicationClusters, regions.contains(target.name) else { continue }
+      // Without its list, the topic's new messages would go to every region of the namespace.
+      let allowed: [String] = regions.filter { $0 == target.name || destinations.contains($0) }
+      try add(
+        "\(entry.topic) in \(allowed.joined(separator: ", "))", "POST",
+        AdminClient.path(of: TopicName(entry.topic)) + "/replication", allowed)
+    }
+  }
+
+  private static func policies<Policies: SharedPolicies>(
+    _ empty: Policies, with values: NameMap<JSONValue>, in region: String
+  )
+    throws -> Policies
+  {
+    var policies: Policies = empty
+    for (name, value) in values {
+      guard let key = PolicySyncKey(name), policies.shares(key, in: region) else { continue }
+      try policies.setShared(key, to: String(decoding: try PolicyJSON.encode(value), as: UTF8.self), in: region)
+    }
+    return policies
+  }
+
+  private mutating func add(_ summary: String, _ method: String, _ path: String, _ body: some Encodable) throws {
+    namespaceChanges.append(try RegionChange(target.name, summary, method, path, body))
+  }
+}
+
+extension RegionAdmin {
+  /// The regions that a rule keeps the namespace out of, with the causes.
+  func withheldRegions(of namespace: NamespaceName) async throws -> [String: String] {
+    try await find(AdminPath.meridian(["namespaces", namespace.tenant, namespace.localName, "withheld"])) ?? [:]
+  }
+}

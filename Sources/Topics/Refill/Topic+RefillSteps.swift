@@ -1,0 +1,143 @@
+import Access
+import Catalog
+import EventLoops
+import Failover
+import FoundationEssentials
+import PulsarWire
+import Statistics
+import Subscriptions
+import TopicLog
+
+/// A topic's part in the steps of a refill.
+extension Topic {
+  /// Everything but the partitions and schemas, which the broker knows.
+  package func describeForRefill() async throws -> RefillTopic {
+    try await inTask { topic in
+      var copy: RefillTopic = topic.refillFacts
+      if copy.entries > 0, let first = try await topic.read(from: .earliest, maxEntries: 1).first,
+        let stamp = try EntryHeader.parse(first.payload).brokerEntryMetadata?.origin
+      {
+        let position: Position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
+        copy.oldest = .init(region: stamp.region, incarnation: stamp.incarnation, position: position)
+      }
+      for subscription in topic.durableSubscriptions.sorted(by: { $0.name < $1.name }) {
+        // A standby that sends to no region has replicas too.
+        let report: SubscriptionReport? = subscription.isReplicated ? try await subscription.replica?.snapshot() : nil
+        copy.subscriptions.append(
+          .init(
+            name: subscription.name, properties: subscription.properties,
+            report: report.map { Data($0.encoded).base64EncodedString() }))
+      }
+      try topic.requireOpen()
+      return copy
+    }
+  }
+
+  private var refillFacts: RefillTopic {
+    var copy: RefillTopic = RefillTopic()
+    (copy.entries, copy.bytes) = (Int64(log.totalEntries), log.sizeInBytes(from: .earliest))
+    (copy.start, copy.end) = (log.trimmedThrough > .earliest ? nil : log.firstPosition, log.lastConfirmed)
+    copy.localMessages = progress.pushedCounters.localMessages
+    copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
+    for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
+      guard last > OriginPosition.none else { continue }
+      let position: Position = Position(ledgerID: last.ledgerID, entryID: last.entryID)
+      copy.watermarks.append(.init(region: origin.region, incarnation: origin.incarnation, position: position))
+      if inboundGaps[origin.region]?.records.contains(where: { $0.reason == .deleted || $0.reason == .startsAtLatest })
+        == true
+      {
+        copy.lateOrigins.append(origin.region)
+      }
+    }
+    return copy
+  }
+
+  // MARK: In a source
+
+  /// - Parameter end: the last local entry that the target needs; nil to ask only about the history of other origins.
+  package func refillProgress(of id: Int64, through end: Position?) async throws -> RefillAnswer {
+    try await inTask { topic in
+      let order: RefillOrder = try topic.requireOrder(id)
+      let rows: [RelayStats] = try await (topic.stats(StatsOptions()).relays ?? []).filter {
+        $0.to == order.region && $0.state != .caughtUp && (end != nil || order.isHistory(of: $0.origin))
+      }
+      var answer: RefillAnswer = RefillAnswer(isDone: rows.isEmpty, problem: rows.first { !$0.reason.isEmpty }?.reason)
+      answer.isBlocked = !rows.isEmpty && rows.allSatisfy { $0.state == .blocked }
+      answer.remainingBytes = rows.map(\.backlogBytes).max() ?? 0
+      guard let end, topic.sharedPolicies.value.plan.remoteClusters.contains(order.region) else { return answer }
+      topic.addBacklog(to: order.region, through: end, &answer)
+      guard answer.isDone else { return answer }
+      // The target may have dropped acknowledgements of messages that it did not expect to get.
+      topic.replicationStreamOpened(to: order.region)
+      do { try await topic.flushSubscriptions(to: order.region) } catch {
+        try topic.requireOpen()
+        answer.note = BrokerError.wrap(error).message
+      }
+      return answer
+    }
+  }
+
+  private func addBacklog(to region: String, through end: Position, _ answer: inout RefillAnswer) {
+    guard let replicator = runningReplicators[region], let drainable = replicator as? any DrainableReplicator else {
+      return (answer.isDone, answer.problem) = (false, "replication to \(region) has not started")
+    }
+    replicator.wake()
+    drainable.retryNow()
+    // Without a stream, the cursor shows only what the region had before it lost the topic.
+    let isCurrent: Bool =
+      replicator.stats().outboundConnection != nil || sharedPolicies.value.plan.indirectClusters.contains(region)
+    let backlog: FailoverFacts.Backlog? = isCurrent ? drainable.unconfirmedBacklog : nil
+    if let backlog, backlog.messages == 0 || replicator.progress?.passed ?? .earliest >= end { return }
+    (answer.isDone, answer.isBlocked, answer.problem) = (false, false, answer.problem ?? drainable.stallReason)
+    answer.remainingBytes = max(answer.remainingBytes ?? 0, Int64(clamping: backlog?.bytes ?? 0))
+  }
+
+  // MARK: In the target
+
+  /// Whether the living regions have everything that only this copy had.
+  package func drainForRefill(_ id: Int64) async throws -> RefillAnswer {
+    try await inTask { topic in
+      let order: RefillOrder = try topic.requireOrder(id)
+      guard order.holdsProducers else {
+        throw BrokerError.badRequest("A copy can be replaced only while producers are held")
+      }
+      let regions: [String] = topic.sharedPolicies.value.plan.remoteClusters.subtracting(order.lostRegions).sorted()
+      var answer: RefillAnswer = RefillAnswer(
+        isDone: topic.progress.pushedCounters.localMessages == topic.localCounters.messages)
+      for region in regions where topic.localCounters.messages > 0 {
+        topic.addBacklog(to: region, through: .latest, &answer)
+      }
+      return answer
+    }
+  }
+
+  /// Creates a subscription before the first message arrives. Returns what could not be restored.
+  package func restore(_ subscription: RefillTopic.Subscription, from region: String) async throws -> String? {
+    var note: String?
+    if let text = subscription.report {
+      guard let bytes = Data(base64Encoded: text) else { throw BrokerError.badRequest("Invalid subscription report") }
+      let report: SubscriptionReport = try SubscriptionReport(decoding: bytes)
+      let reply: SubscriptionReply = try await inTask { topic in
+        if case .progress(let progress) = report.content, topic.progress.pushedCounters.nextIndex == 0 {
+          try topic.subscriptions[report.subscription]?.replica?.adoptStart(of: progress)
+        }
+        return try await topic.requireReplicatedSubscriptions().inbox.receive(report, from: region, in: topic).get()
+      }
+      if case .busy = reply { throw BrokerError.notReady("Subscription \(subscription.name) is busy") }
+      guard case .refused(let reason) = reply else { return nil }
+      note = "the position of subscription \(subscription.name) was not restored: \(reason)"
+    } else {
+      _ = try await openSubscription(subscription.name, initial: .earliest, properties: subscription.properties)
+    }
+    return note
+  }
+
+  private func requireOrder(_ id: Int64) throws(BrokerError) -> RefillOrder {
+    try requireOpen()
+    guard let order = sharedPolicies.value.applied[PolicyTable.shared.refill], order.id == id, order.covers(name) else {
+      throw .notReady("the topic does not have refill order \(id)")
+    }
+    lastUseMs = WallClock.nowMs()
+    return order
+  }
+}

@@ -1,0 +1,144 @@
+import Catalog
+import Commands
+import EventLoops
+import Failover
+import Glibc
+import Inputs
+import Mesh
+
+/// `meridian replication refill`.
+struct ReplicationRefillCommand: AsyncParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "refill", abstract: "Restore a namespace or topic in one region from the copies in the other regions.",
+    discussion: """
+      Gives a rebuilt region its own history back, and that of lost regions. It creates
+      the links, tenant, namespace, policies, topics, schemas and subscriptions that
+      are missing. The region refuses producers until the refill ends. Repeat the
+      command to continue an interrupted refill. It needs a superuser credential for
+      each region.
+
+      Examples:
+        meridian replication refill acme/orders --region us
+        meridian replication refill acme/orders --region us --lost ap --rate 100M --yes
+        meridian replication refill acme/orders/created --region eu --replace
+        meridian replication refill acme/orders --region us --cancel
+      """)
+
+  @Argument(help: "Namespace, as tenant/namespace, or topic, as tenant/namespace/topic.") var name: String
+  @Option(help: ArgumentHelp("Region or context to refill.", valueName: "region")) var region: String
+  @Option(
+    help: ArgumentHelp(
+      "Additional source regions, separated by commas. Policies come from the first.", valueName: "names"))
+  var from: [String] = []
+  @Option(
+    help: ArgumentHelp("Regions that are permanently lost. The sources send their messages too.", valueName: "names"))
+  var lost: [String] = []
+  @Option(help: ArgumentHelp("Regions to leave out, such as Apache Pulsar clusters.", valueName: "names"))
+  var without: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "Bytes per second that each source broker forwards; 0 is unlimited (default: 32M).", valueName: "size"))
+  var rate: SizeArgument?
+  @Flag(help: "Admit producers during the refill. Their messages are stored before older ones.")
+  var allowProducers: Bool = false
+  @Flag(help: "Delete the region's copy of the topic first, once its own messages are replicated.")
+  var replace: Bool = false
+  @Flag(help: "Do not create the sources' unreplicated subscriptions in the region.")
+  var replicatedSubscriptionsOnly: Bool = false
+  @Option(help: ArgumentHelp("How long to wait without progress before exiting with an error.", valueName: "duration"))
+  var maxStall: String = "5m"
+  @Flag(help: "End the refill in progress, and admit producers. Restored messages stay.") var cancel: Bool = false
+  @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
+  @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
+  @Flag(help: "Print the result as JSON.") var json: Bool = false
+  @OptionGroup var mesh: MeshOptions
+
+  func validate() throws {
+    let request: RefillRequest = try request()
+    guard !replace || request.topic != nil else { throw ValidationError("--replace needs a topic, not a namespace") }
+    guard !replace || !allowProducers else {
+      throw ValidationError("--replace cannot be combined with --allow-producers")
+    }
+    guard !cancel || !replace && !dryRun else {
+      throw ValidationError("--cancel cannot be combined with --replace or --dry-run")
+    }
+    let named: [String] = [region] + Arguments.items(from) + request.lost + request.omitted
+    guard Set(named).count == named.count else {
+      throw ValidationError("a region may appear only once in --region, --from, --lost and --without")
+    }
+    _ = try RegionTimeout.positive("--max-stall", maxStall)
+  }
+
+  private func request() throws -> RefillRequest {
+    var request: RefillRequest
+    if name.utf8.count(where: { $0 == UInt8(ascii: "/") }) > 1 {
+      let topic: TopicName = try TopicName(Arguments.read("<name>", name, TopicArgument.init(reading:)).name)
+      guard topic.isPersistent else { throw ValidationError("a non-persistent topic has no messages to refill") }
+      request = RefillRequest(topic.namespace)
+      request.topic = topic
+    } else {
+      request = RefillRequest(try NamespaceName(Arguments.read("<name>", name, NamespaceArgument.init(reading:)).name))
+    }
+    (request.lost, request.omitted) = (Arguments.items(lost), Arguments.items(without))
+    (request.bytesPerSecond, request.allowsProducers) = (rate.map { Int64($0.bytes) }, allowProducers)
+    (request.options.replaces, request.options.copiesAllSubscriptions) = (replace, !replicatedSubscriptionsOnly)
+    return request
+  }
+
+  func run() async throws {
+    let request: RefillRequest = try request()
+    var directory: RegionDirectory = try RegionDirectory(mesh)
+    var target: RegionAdmin?
+    // The sources must be able to stop although the target is lost again.
+    do { target = try await directory.region(region) } catch  where cancel { Output.note("Note: \(error)\n") }
+    var others: [RegionAdmin] = []
+    for name in Arguments.items(from) { others.append(try await directory.region(name)) }
+    let (admins, unavailable) = try await directory.regions(of: request.namespace)
+    var seen: Set<String> = [target?.name ?? region]
+    others = (others + admins).filter { seen.insert($0.name).inserted }
+    var report: RefillReport = RefillReport(request, region: target?.name ?? region)
+    if let target, !cancel {
+      let proposal: RefillRequest.Proposal = try await request.propose(
+        for: target, others: others, unavailable: unavailable)
+      report.add(proposal)
+      say(report.lines(of: proposal))
+      if !dryRun { try await carryOut(proposal, &report) }
+    } else {
+      let coordinator: RefillCoordinator = request.coordinator(
+        target: report.region, regions: others + [target].compactMap { $0 })
+      report.result = try await coordinator.cancel(topic: report.topic).isEmpty ? .notRunning : .cancelled
+      report.notes = unavailable.map { "\($0.name) is unreachable. If it returns, repeat this command." }
+    }
+    if json { try JSONOutput.print(report) } else { print(report.closingLines) }
+  }
+
+  private func carryOut(_ proposal: RefillRequest.Proposal, _ report: inout RefillReport) async throws {
+    if !yes {
+      let action: String = proposal.plan.replaces ? "deleted and refilled" : "refilled"
+      try Confirmation.ask(for: report.region, "\(report.subject) will be \(action) in \(report.region)", or: "--yes")
+    }
+    let held: String = proposal.plan.order.holdsProducers ? " Once begun, it holds producers until it ends." : ""
+    let unfinished: String = "The refill is not finished.\(held) Repeat the command, or add --cancel."
+    let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. \(unfinished)" }
+    let meter: NIOLockedValueBox<RefillMeter> = NIOLockedValueBox(RefillMeter())
+    defer {
+      interrupt.leaveToCommand()
+      meter.withLockedValue { $0.clear() }
+    }
+    var coordinator: RefillCoordinator = proposal.coordinator
+    coordinator.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)
+    coordinator.onProgress = { progress in meter.withLockedValue { $0.show(progress) } }
+    do {
+      try await proposal.setup.apply()
+      report.notes = try await coordinator.run(proposal.plan)
+      report.result = .done
+    } catch {
+      throw CommandFailure(lines: ["\(error)"] + ((error as? FailoverError)?.kind == .superseded ? [] : [unfinished]))
+    }
+  }
+
+  private func say(_ lines: [String]) {
+    for line in lines { json ? Output.note(line + "\n") : print(line) }
+    fflush(nil)
+  }
+}

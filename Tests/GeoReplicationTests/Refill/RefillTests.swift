@@ -1,0 +1,244 @@
+import Catalog
+import EventLoops
+import Failover
+import PulsarWire
+import Schemas
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Broker
+@testable import Subscriptions
+@testable import Topics
+
+extension GeoMesh {
+  fileprivate func refiller(of target: String) -> RefillCoordinator {
+    var sites: [String: any RefillSite] = [:]
+    for region in regions { sites[region.name] = region.broker.refill }
+    var coordinator = RefillCoordinator(namespace, target: target, sites: sites)
+    coordinator.stallTimeout = .seconds(20)
+    return coordinator
+  }
+
+  fileprivate func order(_ target: String, topic: TopicName? = nil) -> RefillOrder {
+    RefillOrder(
+      id: 1, region: target, sources: regions.map(\.name).filter { topology.isLinked($0, target) },
+      lostRegions: names.filter { !self[$0].isRunning }, topic: topic?.description)
+  }
+
+  /// As the command creates the namespace.
+  fileprivate func rebuildHeld(_ name: String) async throws {
+    var order = order(name).at(.creating)
+    order.lostRegions.removeAll { $0 == name }
+    try await rebuild(name) { $0.refill = order }
+  }
+
+  fileprivate func refill(_ target: String, topic: TopicName? = nil, replaces: Bool = false) async throws {
+    var options = RefillPlan.Options()
+    options.replaces = replaces
+    let coordinator = refiller(of: target)
+    #expect(try await coordinator.run(coordinator.plan(order(target, topic: topic), options)) == [])
+    #expect(regions.allSatisfy { $0.policies.cachedPolicies(for: namespace)?.refill == nil })
+  }
+}
+
+@Suite(.oneCore, .virtualTime) struct RefillTests {
+  private struct Killed: Error {}
+  private let topic: TopicName
+
+  init() throws { topic = try GeoMesh.topic("t") }
+
+  private func texts(_ region: GeoRegion) async throws -> [String] { try await region.stored(topic).map(\.text) }
+  private func numbered(_ name: String, _ range: Range<Int>) -> [String] { range.map { "\(name)-\($0)" } }
+
+  /// Returns when every running region has the messages.
+  private func publish(_ name: String, _ count: Int, in region: String, _ mesh: GeoMesh) async throws {
+    try await TestProducer(name, to: topic, in: mesh[region]).send(count)
+    for region in mesh.regions { await eventually { try await texts(region).contains("\(name)-\(count - 1)") } }
+  }
+
+  @Test func partialHoldersAreMergedInOrder() async throws {
+    try await GeoMesh.with(GeoMesh.triangle, relays: false) { mesh in
+      try await TestProducer("p", to: topic, in: mesh["us"]).send(9) {
+        $0.replicateTo = [$0.sequenceID % 2 == 0 ? "eu" : "ap"]
+      }
+      await eventually { try await texts(mesh["eu"]).count + texts(mesh["ap"]).count == 9 }
+      try await mesh.rebuildHeld("us")
+      try await mesh.refill("us")
+      #expect(try await texts(mesh["us"]) == numbered("p", 0..<9))
+    }
+  }
+
+  @Test func historyPrecedesNewMessagesAndIsNotEchoed() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await publish("old", 50, in: "us", mesh)
+      try await mesh.kill("us")
+      try await publish("meanwhile", 5, in: "eu", mesh)
+      try await mesh.rebuildHeld("us")
+      let producer = TestProducer("new", to: topic, in: mesh["us"])
+      await #expect(throws: (any Error).self) { try await producer.send(1, within: .seconds(2)) }
+      try await mesh.refill("us")
+      try await publish("new", 1, in: "us", mesh)
+      for region in mesh.regions {
+        #expect(try await texts(region) == numbered("old", 0..<50) + numbered("meanwhile", 0..<5) + ["new-0"])
+      }
+    }
+  }
+
+  @Test func aStandbyNeedsALinkButNoReplicationToTheTarget() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await mesh["eu"].policies.setReplicationClusters(mesh.namespace, ["eu"])
+      try await publish("p", 5, in: "us", mesh)
+      try await mesh.rebuildHeld("us")
+      try await mesh.cut("us", "eu")
+      let error = await #expect(throws: FailoverError.self) { try await mesh.refill("us") }
+      #expect(error?.description.contains("link to us is down") == true)
+      try await mesh.heal("us", "eu")
+      try await mesh.refill("us")
+      #expect(try await texts(mesh["us"]) == numbered("p", 0..<5))
+    }
+  }
+
+  @Test(arguments: [false, true]) func aThirdRegionsMessagesArrive(isLost: Bool) async throws {
+    try await GeoMesh.with(isLost ? GeoMesh.triangle : GeoMesh.hub, relays: !isLost) { mesh in
+      for name in mesh.names { try await publish(name, 20, in: name, mesh) }
+      if isLost { try await mesh.kill("eu") }
+      try await mesh.rebuildHeld("us")
+      try await mesh.refill("us")
+      #expect(try await sequences(mesh["us"].stored(topic)) == sequences(mesh["ap"].stored(topic)))
+    }
+  }
+
+  @Test func aSpokeGetsADeletedTopicBackThroughTheHub() async throws {
+    try await GeoMesh.with(GeoMesh.hub) { mesh in
+      for name in mesh.names { try await publish(name, 20, in: name, mesh) }
+      try await mesh.refill("us", topic: topic, replaces: true)
+      #expect(try await sequences(mesh["us"].stored(topic)) == sequences(mesh["ap"].stored(topic)))
+    }
+  }
+
+  @Test func partitionsSchemasAndSubscriptionsOfUnloadedTopicsReturn() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.schemaCompatibilityStrategy = .alwaysCompatible })
+    { mesh in
+      let (eu, empty) = (mesh["eu"].broker, try GeoMesh.topic("empty"))
+      try await eu.createPartitionedTopic(empty, partitions: 3)
+      for type in [ProtoSchema.TypeEnum.string, .int32, .int64] {
+        try await eu.postSchema(SchemaDefinition(type: type, data: []), to: empty)
+      }
+      try await publish("p", 5, in: "us", mesh)
+      try await eu.createSubscription("s", on: topic)
+      try await mesh.rebuildHeld("us")
+      await eu.unloadNamespace(mesh.namespace)
+      try await mesh.refill("us")
+      #expect(try await mesh["us"].broker.partitions(of: empty) == 3)
+      #expect(try await mesh["us"].broker.schemaVersions(of: empty).map(\.schema.type) == [.string, .int32, .int64])
+      #expect(try await SubscriptionCopy(mesh["us"]).backlog() == numbered("p", 0..<5))
+    }
+  }
+
+  @Test func aRecreatedTopicIsReplacedOnlyOnRequestAndAfterItHasDrained() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      for name in mesh.names { try await publish(name, 10, in: name, mesh) }
+      try await mesh["us"].broker.deleteTopic(topic, force: true)
+      try await publish("later", 2, in: "eu", mesh)
+      try await mesh.path(from: "us", to: "eu").setRefusing(true)
+      try await mesh.path(from: "us", to: "eu").reset()
+      try await TestProducer("new", to: topic, in: mesh["us"]).send(3)
+      #expect(try await mesh.refiller(of: "us").plan(mesh.order("us")).warnings.contains { $0.contains("--replace") })
+      let refusal = await #expect(throws: FailoverError.self) { try await mesh.refill("us", topic: topic) }
+      #expect(refusal?.kind == .refused)
+      let stall = await #expect(throws: FailoverError.self) {
+        try await mesh.refill("us", topic: topic, replaces: true)
+      }
+      #expect(try await texts(mesh["us"]).count == 5 && stall?.kind == .timedOut)
+      try await mesh.heal("us", "eu")
+      try await mesh.refill("us", topic: topic, replaces: true)
+      #expect(try await texts(mesh["us"]).count == 25)
+      try await publish("last", 1, in: "us", mesh)
+      #expect(try await sequences(mesh["us"].stored(topic)) == sequences(mesh["eu"].stored(topic)))
+    }
+  }
+
+  @Test func anInterruptedRefillContinuesAfterRestartsOrIsCancelled() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await TestProducer("p", to: topic, in: mesh["us"]).send(300, padding: 10_000)
+      await eventually { try await texts(mesh["eu"]).count == 300 }
+      try await mesh.rebuildHeld("us")
+      var (order, coordinator) = (mesh.order("us"), mesh.refiller(of: "us"))
+      order.bytesPerSecond = 200_000
+      coordinator.onProgress = { if $0.remainingBytes < 2_500_000 { throw Killed() } }
+      await #expect(throws: Killed.self) { try await coordinator.run(coordinator.plan(order)) }
+      #expect((1..<300).contains(try await texts(mesh["us"]).count))
+      order.id = 2
+      await #expect(throws: PolicyError.self) { try await mesh["eu"].broker.refill.store(order, in: mesh.namespace) }
+      for name in mesh.names { try await mesh.restart(name) }
+      try await mesh.refill("us")
+      #expect(try await sequences(mesh["us"].stored(topic)) == ["p": Array(0..<300)])
+
+      for region in mesh.regions { _ = try await region.broker.refill.store(order, in: mesh.namespace) }
+      #expect(try await mesh.refiller(of: "us").cancel() == ["us", "eu"])
+      try await publish("new", 1, in: "us", mesh)
+    }
+  }
+
+  /// The history spans several blocks of the origin index. A deleted topic gets back entries of the current incarnation.
+  @Test(arguments: [false, true]) func aReplicatedSubscriptionKeepsItsPosition(isRebuilt: Bool) async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      let eu = try SubscriptionCopy(mesh["eu"])
+      try await publish("before", 5, in: "us", mesh)
+      try await eu.subscribe(at: .latest)
+      try await publish("p", 2100, in: "us", mesh)
+      try await publish("e", 2, in: "eu", mesh)
+      try await eu.acknowledge(Set(numbered("p", 0..<2097) + ["e-0"]).subtracting(["p-7"]))
+      try await eu.flush()
+      if isRebuilt {
+        try await mesh.rebuildHeld("us")
+      } else {
+        try await mesh["us"].broker.deleteTopic(topic, force: true)
+      }
+      let us = try SubscriptionCopy(mesh["us"])
+      // A consumer has reconnected before the refill.
+      if !isRebuilt { try await us.subscribe(at: .latest) }
+      try await mesh.refill("us", topic: isRebuilt ? nil : topic)
+      try await us.flush()
+      for copy in [us, eu] { #expect(try await Set(copy.backlog()) == ["p-7", "p-2097", "p-2098", "p-2099", "e-1"]) }
+
+      try await publish("new", 2, in: "us", mesh)
+      try await eu.acknowledge(["p-2098"])
+      try await eu.flush()
+      try await us.acknowledge(["p-7", "p-2097", "e-1", "new-0"])
+      try await us.flush()
+      for copy in [us, eu] { #expect(try await copy.backlog() == ["p-2099", "new-1"]) }
+
+      for (seeker, other, first) in [(us, eu, 2090), (eu, us, 3)] {
+        try await seeker.subscription.seek(to: seeker.position("p-\(first)"))
+        try await seeker.flush()
+        await eventually { try await other.backlog().filter { $0.hasPrefix("p") } == numbered("p", first..<2100) }
+      }
+    }
+  }
+
+  @Test func aStuckTopicGivesWayAndIsNeverCountedAsDone() throws {
+    let other = try GeoMesh.topic("u")
+    var queue = RefillQueue(width: 1)
+    queue.add(topic, bytesByRegion: ["eu": 10, "ap": 7])
+    queue.add(other, bytesByRegion: ["eu": 5])
+    #expect(queue.nextRound() == ["eu": [topic], "ap": [topic]])
+    queue.record(RefillAnswer(), for: topic, from: "eu")
+    queue.record(RefillAnswer(isDone: false, problem: "down"), for: topic, from: "ap")
+    #expect(queue.remainingBytes == 12 && queue.problems.count == 1)
+    #expect(queue.nextRound() == ["eu": [other]])
+    queue.record(RefillAnswer(), for: other, from: "eu")
+    #expect(queue.nextRound() == ["ap": [topic]])
+    #expect(queue.remaining == 1)
+  }
+
+  @Test func aStepWithoutItsOrderIsNotDone() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await publish("p", 1, in: "us", mesh)
+      let steps = [RefillStep(topic, .progress(order: 1, through: nil)), RefillStep(topic, .discard(order: 1))]
+      #expect(try await mesh["eu"].broker.refill.perform(steps, in: mesh.namespace).map(\.isDone) == [false, false])
+      #expect(try await texts(mesh["eu"]) == ["p-0"])
+    }
+  }
+}

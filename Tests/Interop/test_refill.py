@@ -1,0 +1,130 @@
+"""`meridian replication refill` and the collection of a forced failover, between sites with separate credentials."""
+
+import json
+import shutil
+
+import pulsar
+import pytest
+import requests
+from guarded import bearer
+from meridian import eventually, quiet
+from sites import Sites
+
+TOPIC = "persistent://acme/orders/t"
+
+
+def cli(sites, line, code=0):
+    output = sites.run(*line.split(), code=code)
+    print(f"$ meridian {line}\n{output}")
+    return output
+
+
+def entries(site):
+    return site.admin("GET", "persistent/acme/orders/t/internalStats")["numberOfEntries"]
+
+
+def publish(site, numbers):
+    client = site.client("shop")
+    producer = client.create_producer(TOPIC, schema=pulsar.schema.StringSchema())
+    for number in numbers:
+        producer.send(str(number))
+    client.close()
+
+
+def consume(site, count):
+    client = site.client("shop")
+    consumer = client.subscribe(TOPIC, "billing", initial_position=pulsar.InitialPosition.Earliest)
+    messages = [consumer.receive(20_000) for _ in range(count)]
+    for message in messages:
+        consumer.acknowledge(message)
+    client.close()
+    return [int(message.data()) for message in messages]
+
+
+def enable(sites):
+    names = ",".join(site.name for site in sites.all)
+    cli(sites, f"replication enable acme/orders --regions {names} --retention 1d --subscriptions")
+    for site in sites.all:
+        site.admin("POST", "namespaces/acme/orders/permissions/shop", ["produce", "consume"])
+
+
+def test_a_lost_region_is_failed_over_rebuilt_and_refilled(tmp_path):
+    with Sites(tmp_path, ("us", "eu", "ap")) as sites:
+        us, eu, ap = sites.all
+        enable(sites)
+        cli(sites, "failover run acme/orders --to us --yes")
+        eu.admin("POST", "tenants/acme", {"adminRoles": ["boss"], "allowedClusters": ["us", "eu", "ap"]})
+        eu.admin("POST", "persistent/acme/orders/empty/replication", ["us", "eu"])
+        eu.admin("PUT", "persistent/acme/orders/empty/partitions", 2)
+        eu.admin("POST", "persistent/acme/orders/empty/maxProducers", 7)
+        publish(us, range(10))
+        consume(us, 4)
+        eventually(
+            lambda: eu.admin("GET", "persistent/acme/orders/t/stats")["subscriptions"]["billing"]["msgBacklog"] == 6
+        )
+        eu.stop()
+        publish(us, range(10, 20))
+        eventually(lambda: entries(ap) == 20)
+        us.kill()
+        eu.start()
+        assert "Not collected" not in cli(sites, "failover run acme/orders --to eu --force --yes --ignore-problems")
+        assert entries(eu) == 20
+        publish(eu, range(20, 25))
+        assert "--lost us" in cli(sites, "replication refill acme/orders --region ap --yes", 1)
+        cli(sites, "replication refill acme/orders --region ap --lost us --allow-producers --yes")
+
+        shutil.rmtree(us.directory / "data")
+        us.start()
+        refill = "replication refill acme/orders --region us --from eu"
+        assert "add --yes" in cli(sites, refill, 1)
+        assert us.call("GET", "tenants/acme").status_code == 404
+        assert "meridian verify acme/orders" in cli(sites, f"{refill} --yes")
+        assert entries(us) == 25
+        assert us.admin("GET", "tenants/acme")["adminRoles"] == ["boss"]
+        assert us.admin("GET", "persistent/acme/orders/empty/partitions")["partitions"] == 2
+        assert us.admin("GET", "persistent/acme/orders/empty/maxProducers") == 7
+        assert us.admin("GET", "persistent/acme/orders/empty/replication") == ["us", "eu"]
+        status = json.loads(cli(sites, "replication status acme/orders --json"))
+        assert status["differences"] == status["notices"] == []
+        cli(sites, "failover run acme/orders --to us --yes")
+        assert consume(us, 21) == list(range(4, 25))
+        cli(sites, "verify acme/orders")
+        cli(sites, "lag --until-ok --max-wait 30s")
+
+
+def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        enable(sites)
+        publish(us, range(10))
+        publish(eu, range(10, 20))
+        eventually(lambda: entries(us) == entries(eu) == 20)
+        us.admin("DELETE", "persistent/acme/orders/t?force=true")
+        publish(us, [20])
+        refill = f"replication refill {TOPIC} --region us"
+        assert "--replace" in cli(sites, f"{refill} --yes", 1)
+        assert "no other region has a copy" in cli(sites, "replication refill acme/orders/typo --region us", 1)
+
+        # The order that an interrupted command leaves.
+        order = {"id": 1, "purpose": "refill", "region": "us", "sources": ["eu"], "lostRegions": [], "topic": TOPIC}
+        order |= {"holdsProducers": True, "bytesPerSecond": 0, "stage": "creating"}
+        client = pulsar.Client(us.url, pulsar.AuthenticationToken(us.token("shop")), logger=quiet())
+        producer = client.create_producer(TOPIC, send_timeout_millis=1000)
+        us.admin("POST", "/meridian/v1/namespaces/acme/orders/refill", order)
+        with pytest.raises(pulsar.Timeout):
+            producer.send(b"held")
+        client.close()
+        assert "us refuses producers" in cli(sites, "replication status acme/orders")
+        assert "in progress" in cli(sites, "replication refill acme/orders --region eu --yes", 1)
+        for result in ("cancelled", "notRunning"):
+            assert json.loads(cli(sites, f"{refill} --cancel --json"))["result"] == result
+
+        us.admin("POST", "tenants/acme", {"adminRoles": ["boss"], "allowedClusters": ["us", "eu"]})
+        url, boss = f"{us.admin_url}/admin/v2/namespaces/acme/own", bearer(us.token("boss"))
+        assert requests.put(url, json={"meridian_refill": order}, headers=boss, timeout=30).status_code in (401, 403)
+
+        cli(sites, f"{refill} --replace --yes")
+        publish(us, [21])
+        assert sorted(consume(us, 22)) == list(range(22))
+        cli(sites, "verify acme/orders")
+        cli(sites, "lag --until-ok --max-wait 30s")
