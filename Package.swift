@@ -143,10 +143,9 @@ let targets: [Target] = [
   floor(
     "GeoReplication",
     [
-      "Catalog", "Credentials", "Failover", "LinkWire", "MetadataStore", "Protobuf", "PulsarClient", "PulsarWire",
-      "Schemas",
-      "Statistics", "TopicLog", "Topics", "Transport",
-    ] + ground, early),
+      "Access", "Catalog", "Credentials", "Failover", "LinkWire", "MetadataStore", "Protobuf", "PulsarClient",
+      "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics", "Transport",
+    ] + ground, exclude: ["Protos"], early),
 
   // Floor 11
   floor(

@@ -15,6 +15,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case streamBarrier = 10
   case readPosition = 11
   case topicOwner = 12
+  case relay = 13
   case routed = 14
 }
 

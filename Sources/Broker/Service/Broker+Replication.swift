@@ -15,6 +15,7 @@ extension Broker {
     try await loader.deletions.load()
     linkInbox.register(LinkStreamBarrier.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkRouted.self) { try await self.receive($0, from: $1) }
+    linkInbox.register(LinkRelay.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkGaps.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkTopicUse.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkTopicDeletion.self) { try await self.receive($0, from: $1) }

@@ -22,6 +22,10 @@ public struct ReplicationPlan: Hashable, Sendable {
   public private(set) var indirectClusters: Set<String> = []
   /// The regions that the messages of other origins may be forwarded to from here.
   package private(set) var forwardableClusters: Set<String> = []
+  /// The regions that a residency rule denies, and those of ``withheld``.
+  package private(set) var deniedClusters: Set<String> = []
+  /// Whether the topic has its own replication clusters, and they leave out the target of the namespace's refill.
+  package private(set) var excludesRefillTarget: Bool = false
   /// Whether one of the ``remoteClusters`` lies behind regions that are not among them.
   package private(set) var lacksPath: Bool = false
 
@@ -59,6 +63,10 @@ public struct ReplicationPlan: Hashable, Sendable {
     forwardableClusters = Set(relayNeighbors + [namespace.refill?.region].compactMap { $0 }).filter { region in
       !denied.contains(region) && (limits.allowed.isEmpty || limits.allowed.contains(region))
         && (namespace.allowedClusters.isEmpty || namespace.allowedClusters.contains(region))
+    }
+    deniedClusters = denied.union(withheldClusters)
+    if let target = namespace.refill?.region {
+      excludesRefillTarget = topic?.replicationClusters?.contains(target) == false
     }
     guard let relay else { return }
     indirectClusters = remoteClusters.filter { relay.contains($0) && !relay.isLinked(local, $0) }

@@ -114,6 +114,7 @@ enum LagAccount {
       case .window: return "window full"
       case .connection: return "connection saturated"
       case .source: return "source read"
+      case .refillRate: return "refill rate"
       case .dispatchRate: return "replicatorDispatchRate"
       }
     }

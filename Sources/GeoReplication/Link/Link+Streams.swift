@@ -1,3 +1,4 @@
+import Access
 import Topics
 import Statistics
 import Schemas
@@ -109,9 +110,11 @@ extension Link {
   ///   - partitions: of the partitioned topic that `topic` is a partition of; 0 if it is none.
   ///   - gaps: the gap records, for a region that does not support them as a link message.
   ///   - onlyExisting: whether the remote must not make the topic.
+  ///   - origin: whose entries the stream relays; nil for those of this region.
   /// - Returns: the position up to which the remote has everything; `nil` if it has nothing or does not say.
   func openStream(
-    of topic: TopicName, partitions: Int, gaps: ReplicationGaps? = nil, onlyExisting: Bool = false, producerID: UInt64,
+    of topic: TopicName, partitions: Int, gaps: ReplicationGaps? = nil, onlyExisting: Bool = false,
+    origin: OriginKey? = nil, producerID: UInt64,
     epoch: UInt64, on connection: PulsarConnection
   ) -> EventLoopFuture<OriginStamp?> {
     var command = ProtoCommandProducer()
@@ -124,6 +127,10 @@ extension Link {
       command.meridianStream.region = region
       command.meridianStream.incarnation = incarnation
       command.meridianStream.epoch = epoch
+      if let origin {
+        command.meridianStream.originRegion = origin.region
+        command.meridianStream.originIncarnation = origin.incarnation
+      }
       var properties: [(String, String)] = []
       if onlyExisting { properties.append((ReplicatorStreamProperty.onlyExisting, "true")) }
       if partitions > 0 { properties.append((ReplicatorStreamProperty.partitions, String(partitions))) }
@@ -144,6 +151,28 @@ extension Link {
       let success = answer.producerSuccess
       return success.hasMeridianResume ? OriginStamp(success.meridianResume) : nil
     }
+  }
+
+  /// Registers the schema that has `version` in this region, and returns its version in the remote region.
+  func registerSchema(_ version: ByteBuffer, of topic: Topic, on connection: PulsarConnection) -> EventLoopFuture<
+    ByteBuffer
+  > {
+    let (bytes, loop): ([UInt8], any EventLoop) = (Array(version.readableBytesView), topic.eventLoop)
+    return loop.makeFutureWithTask { try await topic.schema(version: bytes) }
+      .flatMap { [self] schema -> EventLoopFuture<ByteBuffer> in
+        guard let schema else {
+          return loop.makeFailedFuture(LinkError("the message's schema was deleted in this region"))
+        }
+        return register(schema, of: topic.name, on: connection)
+      }
+      .flatMapError {
+        loop.makeFailedFuture(LinkError("failed to register schema version \(Self.number(of: bytes)): \($0)"))
+      }
+  }
+
+  private static func number(of version: [UInt8]) -> String {
+    guard version.count == 8 else { return version.map { String($0, radix: 16) }.joined() }
+    return String(version.reduce(Int64(0)) { $0 << 8 | Int64($1) })
   }
 
   /// Registers a schema of a topic with the remote.

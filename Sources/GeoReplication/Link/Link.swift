@@ -49,6 +49,7 @@ final class Link: @unchecked Sendable {
   let policyTeller = PolicyTeller()
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
+  let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
   /// The verdict and its history.
   let journal = NIOLockedValueBox(LinkJournal())
 

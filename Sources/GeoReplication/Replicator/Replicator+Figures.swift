@@ -18,7 +18,7 @@ extension Replicator {
     stats.bytesOutCount = figures.sent.totalBytes
     stats.replicationBacklog = cursor.backlogEntries
     let isOpen = state.stage.flow != nil
-    stats.connected = isOpen || isResting
+    stats.connected = isOpen || isResting || following.isIndirect && !sample(now: .now()).isBlocked
     let lag = self.lag(now: .now())
     if state.remote.gaps.count > 0 { stats.gaps = state.remote.gaps.records }
     stats.replicationDelayInSeconds = lag.map { Int64($0.seconds.rounded(.up)) } ?? 0
@@ -43,12 +43,14 @@ extension Replicator {
     let entered = figures.entered.rates(now: now)
     let isBlocked =
       state.stage.purpose != nil && (state.isStuck || state.refusals >= configuration.failuresUntilBlocked)
-    return ReplicatorSample(
+    var sample = ReplicatorSample(
       topic: topic.name, phase: state.stage.reportedPhase(isLinkUp: link.status.isUp), reason: state.reason,
       lag: lag(now: now),
       inFlightBytes: state.inFlightBytes, windowBytes: state.window.size, limiter: figures.limiter,
       isBlocked: isBlocked, resent: state.resumes, gaps: state.remote.gaps, sentMessagesPerSecond: sent.messages,
       sentBytesPerSecond: sent.bytes, enteredMessagesPerSecond: entered.messages,
       enteredBytesPerSecond: entered.bytes)
+    describePath(in: &sample, now: now)
+    return sample
   }
 }

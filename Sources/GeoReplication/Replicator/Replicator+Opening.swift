@@ -31,43 +31,55 @@ extension Replicator {
   /// The remote has nothing. If it had something in an earlier life, it gets all that is still here.
   private func fill(_ stream: ReplicatorStream) {
     guard stream.mode == .watermark else { return begin(stream) }
-    guard state.lastStored != nil else { return opened(stream, at: nil) }
-    if state.remote.wasIdle, !state.remote.expectsCopy, !isRemoteNew(stream) {
-      state.forgetStored()
-      return opened(stream, at: nil)
+    findOwed(by: stream.connection.peer?.incarnation, hasEntries: false).whenComplete { [weak self] result in
+      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+      switch result {
+      case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
+      case .success(let owed): opened(stream, at: nil, owed: owed)
+      }
+    }
+  }
+
+  /// What the region is owed of the entries that it once had; nil if it has lost none that it needs.
+  func findOwed(by incarnation: UInt64?, hasEntries: Bool) -> EventLoopFuture<ReplicatorState.Owed?> {
+    guard !hasEntries else { return eventLoop.makeSucceededFuture(nil) }
+    if refillID != nil, topic.localCounters.messages > 0, owesHistory || state.lastStored != nil { return history() }
+    let isNew: Bool = state.remote.isNew(incarnation)
+    guard state.lastStored != nil, !state.remote.wasIdle || state.remote.expectsCopy || isNew else {
+      return eventLoop.makeSucceededFuture(nil)
     }
     // An operator who was told to delete the topic there wants it to be as it is here.
-    guard isRemoteNew(stream) || state.isStuck else { return opened(stream, at: nil, owed: .backlog(.deleted)) }
+    guard isNew || state.isStuck else { return eventLoop.makeSucceededFuture(.backlog(.deleted)) }
     switch topic.policies.applied.replicationStartPoint {
-    case .earliest: fillFromEarliest(stream)
-    case .latest: opened(stream, at: nil, owed: .backlog(.startsAtLatest))
-    case .time(let ms): fill(stream, fromMs: ms)
-    }
-  }
-
-  private func fill(_ stream: ReplicatorStream, fromMs timeMs: Int64) {
-    eventLoop.makeFutureWithTask { [topic] in try await topic.lastPosition(beforeStartTime: timeMs) }.whenComplete {
-      [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
-      switch result {
-      case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
-      case .success(let last?) where last >= topic.log.trimmedThrough:
-        opened(stream, at: nil, owed: .entries(after: last))
-      case .success: fillFromEarliest(stream)
+    case .earliest: return history()
+    case .latest: return eventLoop.makeSucceededFuture(.backlog(.startsAtLatest))
+    case .time(let ms):
+      return eventLoop.makeFutureWithTask { [topic] in try await topic.lastPosition(beforeStartTime: ms) }.flatMap {
+        [self] last in
+        guard let last, last >= topic.log.trimmedThrough else { return history() }
+        return eventLoop.makeSucceededFuture(.entries(after: last))
       }
     }
   }
 
-  private func fillFromEarliest(_ stream: ReplicatorStream) {
-    topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+  private func history() -> EventLoopFuture<ReplicatorState.Owed?> {
+    let promise: EventLoopPromise<ReplicatorState.Owed?> = eventLoop.makePromise(of: ReplicatorState.Owed?.self)
+    topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { result in
       switch result {
-      case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
+      case .failure(let error): promise.fail(error)
       case .success(let entries):
-        let before = entries.first.flatMap(EntryFilter.countersBefore)
-        opened(stream, at: nil, owed: .history(isWhole: before?.messages == 0))
+        promise.succeed(.history(isWhole: entries.first.flatMap(EntryFilter.countersBefore)?.messages == 0))
       }
     }
+    return promise.futureResult
+  }
+
+  /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
+  func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?) {
+    following.orderID = refillID ?? 0
+    guard watermark == nil else { return }
+    if owed == nil { state.forgetStored() }
+    if case .history? = owed, refillID != nil { state.oweHistory() }
   }
 
   /// Before a Pulsar cluster is sent its first entry, that is written down. So what it drops as a duplicate, because it
@@ -87,14 +99,12 @@ extension Replicator {
     }
   }
 
-  private func isRemoteNew(_ stream: ReplicatorStream) -> Bool {
-    state.remote.isNew(stream.connection.peer?.incarnation)
-  }
-
   private func opened(
-    _ stream: ReplicatorStream, at watermark: Position?, owed: ReplicatorState.Owed = .backlog(.deleted)
+    _ stream: ReplicatorStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
   ) {
     schemaVersions = [:]
+    prepareResuming(at: watermark, owed: owed)
+    if let watermark { state.noteSent(through: min(watermark, lastSentAnywhere)) }
     audit.opened(watermark: watermark)
     link.budget.observe(roundTrip: link.status.pathRoundTrip)
     logger.debug("replication stream opened", metadata: ["watermark": "\(watermark.map(\.description) ?? "none")"])
@@ -102,9 +112,11 @@ extension Replicator {
       state.opened(
         epoch: stream.epoch, watermark: watermark, firstAvailable: topic.log.firstPosition,
         trimmed: topic.log.trimmedThrough, head: topic.log.lastConfirmed, keepsWatermark: stream.mode == .watermark,
-        owed: owed, roundTrip: link.status.pathRoundTrip, incarnation: stream.connection.peer?.incarnation,
+        owed: owed ?? .backlog(.deleted), roundTrip: link.status.pathRoundTrip,
+        incarnation: stream.connection.peer?.incarnation,
         gapDelivery: stream.gapDelivery, now: .now(), nowMs: WallClock.nowMs()))
     saveProperties()
+    relay?.renewGrant()
     if state.stage.flow != nil { topic.replicationStreamOpened(to: link.remote) }
     if state.isStuck {
       logger.error("replication is stuck", metadata: ["reason": "\(state.reason)"])

@@ -77,7 +77,9 @@ extension Replicator {
         let metadata = try? MessageMetadataView(header.metadata), !metadata.isReplicated,
         let named = metadata.replicateTo
       else { return [] }
-      return topic.policies.plan.remoteClusters.intersection(named).sorted() + [topic.localCluster]
+      let plan = topic.policies.plan
+      let known: [String] = named.filter { plan.remoteClusters.contains($0) || plan.relay?.contains($0) == true }
+      return Set(known).subtracting([topic.localCluster]).sorted() + [topic.localCluster]
     }
   }
 

@@ -4,13 +4,15 @@ import Topics
 
 /// Closes the stream of a topic without clients, and opens it again when the topic is used.
 extension Replicator {
-  var isResting: Bool { state.stage.isIdle && link.status.isUp && !state.remote.isNew(link.remoteIncarnation) }
+  var isResting: Bool {
+    state.stage.isIdle && (link.status.isUp || following.isIndirect) && !state.remote.isNew(link.remoteIncarnation)
+  }
 
   func rest() { rest(expectsCopy: false) }
 
   private func rest(expectsCopy: Bool) {
     eventLoop.assertInEventLoop()
-    let actions = state.rest(head: topic.log.lastConfirmed)
+    let actions = state.rest(head: topic.log.lastConfirmed, needsStream: !following.isIndirect)
     guard !actions.isEmpty else { return }
     state.expectCopy(expectsCopy)
     perform(actions)
@@ -43,7 +45,9 @@ extension Replicator {
   /// The remote region trusts the report that no more entries will come only while its connection lasts. The report matters
   /// only where a topic may be deleted with its subscriptions.
   func reportIdle() {
-    guard state.stage.isIdle, topic.policies.deletesCaughtUp, link.status.isUp, link.remoteIncarnation != nil else {
+    guard state.stage.isIdle, !following.isIndirect, topic.policies.deletesCaughtUp, link.status.isUp,
+      link.remoteIncarnation != nil
+    else {
       return
     }
     topic.wakeMaintenance()

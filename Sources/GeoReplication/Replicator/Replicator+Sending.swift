@@ -27,6 +27,9 @@ extension Replicator {
   /// A replicator is stopped a moment after its region was removed from the policy, and sends nothing in between (R3).
   private var isPermitted: Bool { topic.policies.plan.remoteClusters.contains(link.remote) }
 
+  /// The epoch that entries are sent under; nil while the remote region lacks the grant that it would relay them by.
+  private var grantEpoch: Int64? { relay.map { $0.epoch(for: link.remote) } ?? 0 }
+
   /// Returns false if the stream has no use for the link's budget at the moment.
   private func startRead(on stream: ReplicatorStream) -> Bool {
     guard state.stage.flow == .sending else { return false }
@@ -48,12 +51,14 @@ extension Replicator {
       figures.limiter = .connection
       return false
     }
-    guard !state.isReading, isPermitted else { return false }
+    guard !state.isReading, isPermitted, grantEpoch != nil else { return false }
     let entries = throttle.entries(
       atMost: configuration.maxReadEntries, of: topic.policies, on: eventLoop
     ) { [weak self] in self?.pump() }
-    guard entries > 0 else {
-      figures.limiter = .dispatchRate
+    let paced: Int? =
+      relay == nil ? .max : refillThrottle.reserve(for: topic, on: link) { [weak self] in self?.pump() }
+    guard entries > 0, let paced else {
+      figures.limiter = entries > 0 ? .refillRate : .dispatchRate
       return false
     }
     figures.limiter = .window
@@ -65,7 +70,8 @@ extension Replicator {
     figures.limiter = .source
     // Entries that are read ahead would leave the cache before a waiting stream's next turn.
     let readAhead = entries > 1 && !stream.share.hasWaited
-    log.read(from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved), readAhead: readAhead) {
+    log.read(from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced), readAhead: readAhead)
+    {
       [weak self] result in
       guard let self, self.stream === stream, state.epoch == stream.epoch else { return }
       state.readEnded()
@@ -86,7 +92,8 @@ extension Replicator {
   /// it is read again.
   private func send(_ entries: LogEntries, on stream: ReplicatorStream) {
     let now = NIODeadline.now()
-    guard state.stage.flow == .sending, isPermitted else { return stream.share.sent(0, now: now) }
+    guard state.stage.flow == .sending, isPermitted, let grantEpoch else { return stream.share.sent(0, now: now) }
+    stream.grantEpoch = grantEpoch
     let inFlightBefore = state.inFlightBytes
     var outcome = Outcome.done
     // The cursor moves once over all of them, not at every one.
@@ -104,6 +111,7 @@ extension Replicator {
       guard case .done = outcome, state.skipOrder?.left != 0 else { break }
     }
     stream.share.sent(state.inFlightBytes - inFlightBefore, now: now)
+    refillThrottle.sent(state.inFlightBytes - inFlightBefore, of: topic, on: link)
     stream.writer.flush()
     // The gap of skipped entries is saved in the same record as the cursor that moves over them.
     if let skipped { moveCursor(to: skipped) }
@@ -146,7 +154,9 @@ extension Replicator {
         region: "", incarnation: 0, ledgerID: position.ledgerID, entryID: position.entryID,
         previousLedgerID: previous.ledgerID, previousEntryID: previous.entryID, storedAtMs: facts.storedAtMs)
       origin?.hasChain = true
-      origin?.missing = chain.missing(between: previous, and: position, gaps: state.remote.gaps)
+      origin?.grantEpoch = stream.grantEpoch
+      origin?.missing = chain.missing(
+        between: previous, and: position, gaps: state.remote.gaps, isFirst: facts.localMessages == facts.messages)
     }
     stream.writer.write(
       parts, sequenceID: metadata.sequenceID, messages: facts.messages, isChunk: metadata.isChunk, origin: origin)
@@ -155,29 +165,14 @@ extension Replicator {
 
   /// Asks the remote for its version of a schema; nothing is sent before it has answered.
   private func registerSchema(_ version: ByteBuffer, on stream: ReplicatorStream) {
-    let topic = topic
-    let bytes = Array(version.readableBytesView)
-    eventLoop.makeFutureWithTask { try await topic.schema(version: bytes) }
-      .flatMap { [link, eventLoop] schema -> EventLoopFuture<ByteBuffer> in
-        guard let schema else {
-          return eventLoop.makeFailedFuture(LinkError("the message's schema was deleted in this region"))
-        }
-        return link.register(schema, of: topic.name, on: stream.connection)
+    link.registerSchema(version, of: topic, on: stream.connection).whenComplete { [weak self] result in
+      guard let self, self.stream === stream else { return }
+      switch result {
+      case .success(let mapped):
+        schemaVersions[version] = mapped
+        perform(state.schemaReady(epoch: stream.epoch, now: .now()))
+      case .failure(let error): fail(stream.epoch, "\(error)")
       }
-      .whenComplete { [weak self] result in
-        guard let self, self.stream === stream else { return }
-        switch result {
-        case .success(let mapped):
-          schemaVersions[version] = mapped
-          perform(state.schemaReady(epoch: stream.epoch, now: .now()))
-        case .failure(let error):
-          fail(stream.epoch, "failed to register schema version \(Self.number(of: bytes)): \(error)")
-        }
-      }
-  }
-
-  private static func number(of version: [UInt8]) -> String {
-    guard version.count == 8 else { return version.map { String($0, radix: 16) }.joined() }
-    return String(version.reduce(Int64(0)) { $0 << 8 | Int64($1) })
+    }
   }
 }

@@ -30,6 +30,10 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
   var figures = ReplicatorFigures()
   let throttle = ReplicatorThrottle()
+  var refillThrottle: RefillThrottle = RefillThrottle()
+  /// The topic's relay, which is looked at for every read.
+  var relay: RelayHost?
+  var following: Following = Following()
   /// Answers the operator's order to skip with the number of skipped entries, when that is durable.
   var skipPromise: EventLoopPromise<Int>?
   var drops: BacklogDrops = BacklogDrops()
@@ -70,7 +74,11 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     // Before the incarnation is read: a link that comes up later calls linkIsUp().
     link.register(self)
     cursor.readPosition = cursor.markDelete
-    if state.startIdle(head: topic.log.lastConfirmed, incarnation: link.remoteIncarnation) { return reportIdle() }
+    applyRelayPolicies()
+    relay?.renewGrant()
+    if !owesHistory, state.startIdle(head: topic.log.lastConfirmed, incarnation: link.remoteIncarnation) {
+      return reportIdle()
+    }
     noteClock()
     perform(state.start(now: .now()))
     lookAtOldest()
@@ -98,7 +106,10 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   }
 
   /// Another rate may let more go, or less.
-  func policyChanged() { pump() }
+  func policyChanged() {
+    applyRelayPolicies()
+    pump()
+  }
 
   // MARK: From the link
 
@@ -145,10 +156,12 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
       case .rewind(let position):
         audit.rewound(to: position)
         cursor.rewind(to: topic.log.position(after: position))
+        relay?.renewGrant(rewound: link.remote)
       case .gap(let from, let through, let reason): record(from, through, reason)
       case .reportGaps(let epoch): reportGaps(epoch)
       }
     }
+    if !actions.isEmpty { relay?.schedule() }
     topic.replicatorAdvanced()
   }
 
@@ -183,6 +196,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
 
   private func openStream(_ epoch: UInt64) {
     endStream()
+    guard !following.isIndirect else { return }
     guard !topic.awaitsDeletion(in: link.remote) else {
       return fail(epoch, "waiting for the region to delete its earlier copy of the topic")
     }

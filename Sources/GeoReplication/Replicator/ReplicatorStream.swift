@@ -16,6 +16,8 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
   /// How the remote acknowledges.
   let mode: Mode
   var markers: MarkersInFlight = MarkersInFlight()
+  /// The epoch of the relay grant that the entries being sent are stamped with.
+  var grantEpoch: Int64 = 0
   private weak var replicator: Replicator?
 
   enum Mode: Sendable {

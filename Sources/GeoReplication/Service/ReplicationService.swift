@@ -177,6 +177,12 @@ public final class ReplicationService: TopicReplicatorFactory {
     for namespace in policies.namespaces() {
       // Policy changes must travel even if messages flow in the other direction only.
       named.formUnion(PolicySyncStore(policies).peers(of: namespace))
+      if let own = policies.cachedPolicies(for: namespace) {
+        named.formUnion(own.relay?.links[region] ?? [])
+        if let order = own.refill {
+          named.formUnion(order.region == region ? order.sources : order.sources.contains(region) ? [order.region] : [])
+        }
+      }
       guard policies.cachedPolicies(for: namespace)?.replicationClusters.contains(region) == true else { continue }
       named.formUnion(policies.replicationPlan(in: namespace)?.remoteClusters ?? [])
     }

@@ -56,7 +56,11 @@ struct ChainNotes: Sendable {
   }
 
   /// The notes for the entry at `position`, which follows `previous` on the stream; nil if nothing is missing in between.
-  func missing(between previous: Position, and position: Position, gaps: ReplicationGaps) -> [MissingEntries]? {
+  ///
+  /// - Parameter isFirst: whether it is the first entry that was published to the topic in this region.
+  func missing(between previous: Position, and position: Position, gaps: ReplicationGaps, isFirst: Bool = false)
+    -> [MissingEntries]?
+  {
     let end = Self.before(position)
     guard previous != end else { return nil }
     // A receiver without a watermark may have deleted earlier entries with its topic.
@@ -65,6 +69,7 @@ struct ChainNotes: Sendable {
       unknown = max(unknown, min(end, Position(ledgerID: gap.throughLedgerId, entryID: gap.throughEntryId)))
     }
     var notes = unknown > previous ? [Self.note(MissingEntries.everyRegion, unknown)] : []
+    if isFirst, unknown > previous { notes.append(Self.note(MissingEntries.topicStart, unknown)) }
     for index in firstIndex(after: max(previous, unknown))..<skipped.count {
       notes.append(Self.note(skipped[index].region, skipped[index].position))
     }

@@ -84,6 +84,8 @@ public struct ReplicatorState: Sendable {
   /// The first entry that a Pulsar cluster took for a duplicate though it had never been sent before.
   public var dropped: Position? { sent.dropped }
 
+  var lastEverSent: Position { sent.last }
+
   /// Entries under way.
   public var inFlightCount: Int { inFlight.count }
 
@@ -163,8 +165,24 @@ public struct ReplicatorState: Sendable {
     lastProgress = now
     rewind()
     window.begin(roundTrip: roundTrip)
-    var actions: [Action] = []
     lastSent = watermark ?? .earliest
+    var actions: [Action] = []
+    if keepsWatermark || watermark != nil {
+      actions = resume(
+        watermark: watermark, firstAvailable: firstAvailable, trimmed: trimmed, head: head, owed: owed, nowMs: nowMs)
+    }
+    if remote.gaps != knownGaps { return actions + reportGaps() }
+    if case .reportIdle(let schedule) = purpose, canRest(head: head) { return actions + becomeIdle(schedule) }
+    // An earlier report may have been lost with its stream.
+    if gapDelivery == .message, remote.gaps.count > 0 { return actions + reportGaps() }
+    return actions + [.read]
+  }
+
+  /// Continues at the remote's current watermark, which may show that it has lost entries.
+  mutating func resume(
+    watermark: Position?, firstAvailable: Position?, trimmed: Position, head: Position, owed: Owed, nowMs: Int64
+  ) -> [Action] {
+    var actions: [Action] = []
     if let watermark {
       // The first entries may have been dropped while their receipts were outstanding, which is not a loss in the remote.
       if lastStored == nil, remote.gaps.records.contains(where: { $0.byBacklogLimit == true && $0.contains(watermark) })
@@ -180,17 +198,29 @@ public struct ReplicatorState: Sendable {
             trimmed: trimmed), nowMs: nowMs)
       }
       lastStored = watermark
-    } else if keepsWatermark, let lost = lastStored {
+    } else if let lost = lastStored {
       actions = resume(
         at: ResumePoint(lost: lost, acknowledged: acknowledged, firstAvailable: firstAvailable, owed: owed),
         nowMs: nowMs)
       lastStored = nil
     }
-    if remote.gaps != knownGaps { return actions + reportGaps() }
-    if case .reportIdle(let schedule) = purpose, canRest(head: head) { return actions + becomeIdle(schedule) }
-    // An earlier report may have been lost with its stream.
-    if gapDelivery == .message, remote.gaps.count > 0 { return actions + reportGaps() }
-    return actions + [.read]
+    return actions
+  }
+
+  /// Relays report that the remote has had the entries up to `watermark`. ``skip(_:)`` then moves the cursor there.
+  mutating func follow(_ watermark: Position?, incarnation: UInt64?) {
+    assert(inFlight.isEmpty, "receipts, not relays, confirm the entries of an open stream")
+    remote.incarnation = incarnation
+    if let watermark { (lastStored, remote.wasIdle) = (watermark, false) }
+  }
+
+  /// The remote may have the entries up to `position` from another region.
+  mutating func noteSent(through position: Position) { sent.allow(through: position) }
+
+  /// A refill gives the remote, which has nothing, the entries that the cursor has passed.
+  mutating func oweHistory() {
+    if acknowledged > .earliest { lastStored = lastStored ?? acknowledged }
+    remote.gaps.keepSkipped()
   }
 
   private mutating func resume(at point: ResumePoint, nowMs: Int64) -> [Action] {
@@ -379,8 +409,10 @@ public struct ReplicatorState: Sendable {
   }
 
   /// The topic has no clients: closes the stream if the remote has every entry, so that it may delete its copy.
-  public mutating func rest(head: Position) -> [Action] {
-    guard stage.flow == .sending, canRest(head: head) else { return [] }
+  public mutating func rest(head: Position) -> [Action] { rest(head: head, needsStream: true) }
+
+  mutating func rest(head: Position, needsStream: Bool) -> [Action] {
+    guard needsStream ? stage.flow == .sending : stage.purpose != nil, canRest(head: head) else { return [] }
     return becomeIdle(IdleReportSchedule())
   }
 

@@ -29,6 +29,9 @@ struct SentEntries: Sendable {
     return isNew
   }
 
+  /// Entries up to `position` were sent to another region, which may have passed them on.
+  mutating func allow(through position: Position) { last = max(last, position) }
+
   /// Whether the remote can have everything up to `watermark`.
   ///
   /// Before the first entry it can have anything: the topic may have been deleted here and made again.

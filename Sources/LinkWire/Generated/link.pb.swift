@@ -1233,3 +1233,106 @@ public struct LinkRoutedReply: Message {
     writer.bytes(10, _body)
   }
 }
+
+/// Sent to the broker that owns the topic. Reply: RelayReply.
+public struct LinkRelay: Message {
+  /// A topic or one partition.
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  /// An Exchange of relay.proto.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  /// Whether the receiver loads the topic, and whether it also creates it.
+  public var loads: Bool { get { _loads ?? false } set { _loads = newValue } }
+  public var hasLoads: Bool { _loads != nil }
+  public mutating func clearLoads() { _loads = nil }
+  public var creates: Bool { get { _creates ?? false } set { _creates = newValue } }
+  public var hasCreates: Bool { _creates != nil }
+  public mutating func clearCreates() { _creates = nil }
+  /// Of the partitioned topic that is to be created.
+  public var partitions: UInt32 { get { _partitions ?? 0 } set { _partitions = newValue } }
+  public var hasPartitions: Bool { _partitions != nil }
+  public mutating func clearPartitions() { _partitions = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _body: Data?
+  private var _loads: Bool?
+  private var _creates: Bool?
+  private var _partitions: UInt32?
+
+  public var missingField: String? {
+    if _topic == nil { return "Relay.topic" }
+    if _body == nil { return "Relay.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("Relay.topic")
+      case 18: _body = try reader.bytes()
+      case 24: _loads = try reader.bool()
+      case 32: _creates = try reader.bool()
+      case 40: _partitions = try reader.uint32()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint32(40, _partitions)
+    writer.bool(32, _creates)
+    writer.bool(24, _loads)
+    writer.bytes(18, _body)
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkRelayReply: Message {
+  public var outcome: LinkRelayReply.Outcome { get { _outcome ?? .answered } set { _outcome = newValue } }
+  public var hasOutcome: Bool { _outcome != nil }
+  public mutating func clearOutcome() { _outcome = nil }
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _outcome: LinkRelayReply.Outcome?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _outcome == nil { return "RelayReply.outcome" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: if let value: LinkRelayReply.Outcome = try reader.enumeration(tag, &unknownFields) { _outcome = value }
+      case 18: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _body)
+    writer.enumeration(8, _outcome)
+  }
+
+  public enum Outcome: Int, CaseIterable, Sendable {
+    case answered = 0
+    case notLoaded = 1
+    /// The topic does not exist.
+    case absent = 2
+    /// The receiver's policies do not make the sender its neighbor.
+    case disabled = 3
+  }
+}

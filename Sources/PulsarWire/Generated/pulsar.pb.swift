@@ -729,6 +729,10 @@ public struct ProtoMeridianOrigin: Message {
   public var hasHasChain: Bool { _hasChain != nil }
   public mutating func clearHasChain() { _hasChain = nil }
   public var missing: [ProtoMeridianMissing] = []
+  /// The epoch of the origin's grant when it sent the entry. A relay forwards the entry only under that grant or a later one.
+  public var grantEpoch: Int64 { get { _grantEpoch ?? 0 } set { _grantEpoch = newValue } }
+  public var hasGrantEpoch: Bool { _grantEpoch != nil }
+  public mutating func clearGrantEpoch() { _grantEpoch = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
@@ -739,6 +743,7 @@ public struct ProtoMeridianOrigin: Message {
   private var _previousEntryID: Int64?
   private var _storedAtMs: Int64?
   private var _hasChain: Bool?
+  private var _grantEpoch: Int64?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -752,6 +757,7 @@ public struct ProtoMeridianOrigin: Message {
       case 56: _storedAtMs = try reader.int64()
       case 64: _hasChain = try reader.bool()
       case 74: try reader.message(&self.missing)
+      case 80: _grantEpoch = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -760,6 +766,7 @@ public struct ProtoMeridianOrigin: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.int64(80, _grantEpoch)
     for value in self.missing.reversed() { writer.message(74, value) }
     writer.bool(64, _hasChain)
     writer.int64(56, _storedAtMs)
@@ -2068,11 +2075,20 @@ public struct ProtoMeridianStream: Message {
   public var epoch: UInt64 { get { _epoch ?? 0 } set { _epoch = newValue } }
   public var hasEpoch: Bool { _epoch != nil }
   public mutating func clearEpoch() { _epoch = nil }
+  /// Present if the sender is a relay: whose entries the stream carries.
+  public var originRegion: String { get { _originRegion ?? "" } set { _originRegion = newValue } }
+  public var hasOriginRegion: Bool { _originRegion != nil }
+  public mutating func clearOriginRegion() { _originRegion = nil }
+  public var originIncarnation: UInt64 { get { _originIncarnation ?? 0 } set { _originIncarnation = newValue } }
+  public var hasOriginIncarnation: Bool { _originIncarnation != nil }
+  public mutating func clearOriginIncarnation() { _originIncarnation = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
   private var _incarnation: UInt64?
   private var _epoch: UInt64?
+  private var _originRegion: String?
+  private var _originIncarnation: UInt64?
 
   public var missingField: String? {
     if _region == nil { return "MeridianStream.region" }
@@ -2087,6 +2103,8 @@ public struct ProtoMeridianStream: Message {
       case 10: _region = try reader.byteString().text
       case 16: _incarnation = try reader.uint64()
       case 24: _epoch = try reader.uint64()
+      case 34: _originRegion = try reader.byteString().text
+      case 40: _originIncarnation = try reader.uint64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2095,6 +2113,8 @@ public struct ProtoMeridianStream: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint64(40, _originIncarnation)
+    writer.string(34, _originRegion)
     writer.uint64(24, _epoch)
     writer.uint64(16, _incarnation)
     writer.string(10, _region)

@@ -4,6 +4,9 @@ import Protobuf
 public struct MissingEntries: Hashable, Sendable {
   /// The `region` of a note about entries that any region may be owed: a late start, a skip or a gap.
   public static let everyRegion: String = "*"
+  /// The `region` of a note that repeats the position of an ``everyRegion`` note, to say that the origin has published nothing
+  /// up to there since it created the topic.
+  public static let topicStart: String = "^"
   /// The most bytes that the notes of one entry may take, so that the largest entry still fits into a frame.
   package static let maximumBytes: Int = 128
 

@@ -24,6 +24,8 @@ public struct OriginStamp: Hashable, Sendable {
   public var hasChain: Bool = false
   /// What the origin left out since the previous entry; nearly always nil.
   public var missing: [MissingEntries]?
+  /// The epoch of the grant that a relay needs to forward the entry; 0 if the origin sent it without relays.
+  public var grantEpoch: Int64 = 0
 
   /// Creates a stamp; without a previous position it is the first of its stream.
   public init(
@@ -46,7 +48,7 @@ public struct OriginStamp: Hashable, Sendable {
       ledgerID: proto.hasLedgerID ? proto.ledgerID : -1, entryID: proto.hasEntryID ? proto.entryID : -1,
       previousLedgerID: proto.hasPreviousLedgerID ? proto.previousLedgerID : -1,
       previousEntryID: proto.hasPreviousEntryID ? proto.previousEntryID : -1, storedAtMs: proto.storedAtMs)
-    hasChain = proto.hasChain
+    (hasChain, grantEpoch) = (proto.hasChain, proto.grantEpoch)
     guard !proto.missing.isEmpty else { return }
     missing = proto.missing.map { MissingEntries(region: $0.region, ledgerID: $0.ledgerID, entryID: $0.entryID) }
   }
@@ -68,6 +70,7 @@ public struct OriginStamp: Hashable, Sendable {
     if previousEntryID != -1 { proto.previousEntryID = previousEntryID }
     if storedAtMs != 0 { proto.storedAtMs = storedAtMs }
     if hasChain { proto.hasChain = true }
+    if grantEpoch != 0 { proto.grantEpoch = grantEpoch }
     proto.missing = (missing ?? []).map { note in
       .with { ($0.region, $0.ledgerID, $0.entryID) = (note.region, note.ledgerID, note.entryID) }
     }
@@ -95,6 +98,7 @@ extension OriginStamp {
         let note = try MissingEntries(decoding: &nested)
         // So many notes exceed the size limit already, which discards the chain.
         if stamp.missing?.count ?? 0 < 32 { stamp.missing = (stamp.missing ?? []) + [note] }
+      case 80: stamp.grantEpoch = try reader.int64()
       default: try reader.skip(tag)
       }
     }
@@ -110,6 +114,7 @@ extension OriginStamp {
     if storedAtMs != 0 { size += ProtobufSize.field(56, storedAtMs) }
     if hasChain { size += ProtobufSize.field(64, true) }
     if let missing { size += MissingEntries.encodedSize(of: missing) }
+    if grantEpoch != 0 { size += ProtobufSize.field(80, grantEpoch) }
     return size
   }
 
@@ -123,5 +128,6 @@ extension OriginStamp {
     if storedAtMs != 0 { writer.field(56, storedAtMs) }
     if hasChain { writer.field(64, true) }
     if let missing { for note in missing { note.write(to: &writer) } }
+    if grantEpoch != 0 { writer.field(80, grantEpoch) }
   }
 }

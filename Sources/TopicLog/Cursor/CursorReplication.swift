@@ -1,4 +1,4 @@
-/// The state of subscription replication that is saved in one record with a cursor.
+/// The state of subscription replication, or of a relay, that is saved in one record with a cursor.
 ///
 /// It is separate from the attachment because earlier releases must drop it: they move the cursor without updating it.
 package struct CursorReplication: Hashable, Sendable {

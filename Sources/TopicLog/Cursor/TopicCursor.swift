@@ -114,6 +114,19 @@ public final class TopicCursor: @unchecked Sendable {
     }
   }
 
+  /// The same for the state of a relay.
+  package var relay: CursorReplication? {
+    get {
+      log.eventLoop.assertInEventLoop()
+      return state.relay
+    }
+    set {
+      log.eventLoop.assertInEventLoop()
+      state.setRelay(newValue)
+      saveSoon()
+    }
+  }
+
   /// The first entry at or after `position` that is acknowledged, wholly or in part, beyond the mark-delete position.
   package func firstIndividualAcknowledgement(atOrAfter position: Position) -> Position? {
     log.eventLoop.assertInEventLoop()

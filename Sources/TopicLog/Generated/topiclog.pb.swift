@@ -274,12 +274,21 @@ struct CursorSnapshot: Message {
   var replicationPin: PositionRecord { get { _replicationPin?.value ?? PositionRecord() } set { _replicationPin = Boxed(newValue) } }
   var hasReplicationPin: Bool { _replicationPin != nil }
   mutating func clearReplicationPin() { _replicationPin = nil }
+  /// The same for the state of a relay.
+  var relay: Data { get { _relay ?? Data() } set { _relay = newValue } }
+  var hasRelay: Bool { _relay != nil }
+  mutating func clearRelay() { _relay = nil }
+  var relayPin: PositionRecord { get { _relayPin?.value ?? PositionRecord() } set { _relayPin = Boxed(newValue) } }
+  var hasRelayPin: Bool { _relayPin != nil }
+  mutating func clearRelayPin() { _relayPin = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _markDelete: Boxed<PositionRecord>?
   private var _attachment: Data?
   private var _replication: Data?
   private var _replicationPin: Boxed<PositionRecord>?
+  private var _relay: Data?
+  private var _relayPin: Boxed<PositionRecord>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -304,6 +313,8 @@ struct CursorSnapshot: Message {
       case 58: try reader.message(&self.packedPartial)
       case 66: _replication = try reader.bytes()
       case 74: try reader.message(&_replicationPin)
+      case 82: _relay = try reader.bytes()
+      case 90: try reader.message(&_relayPin)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -312,6 +323,8 @@ struct CursorSnapshot: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(90, _relayPin)
+    writer.bytes(82, _relay)
     writer.message(74, _replicationPin)
     writer.bytes(66, _replication)
     for value in self.packedPartial.reversed() { writer.message(58, value) }

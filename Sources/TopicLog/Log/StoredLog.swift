@@ -17,10 +17,13 @@ public struct StoredLog: Sendable {
     public var next: Position?
     /// Properties saved with the position.
     public var properties: [String: Int64]
+    /// Whether entries are kept for a relay.
+    package var hasRelayBacklog: Bool
     var markDelete: Position
 
     init(_ state: CursorState, in chain: LedgerChain) {
       markDelete = state.markDelete
+      hasRelayBacklog = state.relay.flatMap { chain.first(after: $0.pin) } != nil
       backlogEntries = state.backlog(in: chain)
       acknowledgedRanges = state.acknowledged.rangeCount
       next = chain.first(after: state.markDelete)

@@ -14,6 +14,7 @@ struct CursorState: Sendable {
   /// An opaque snapshot saved with the position.
   private(set) var attachment: [UInt8]?
   @Rare private(set) var replication: CursorReplication?
+  @Rare private(set) var relay: CursorReplication?
   /// Raised by every change: tells whether something is to be saved.
   private(set) var generation: UInt64 = 0
   /// Entries acknowledged since the state was made.
@@ -54,7 +55,7 @@ struct CursorState: Sendable {
   // MARK: Questions
 
   /// The cursor needs no entry up to here.
-  var released: Position { min(markDelete, replication?.pin ?? .latest) }
+  var released: Position { min(markDelete, replication?.pin ?? .latest, relay?.pin ?? .latest) }
 
   func isAcknowledged(_ position: Position) -> Bool {
     position <= markDelete || acknowledged.contains(position)
@@ -157,6 +158,12 @@ struct CursorState: Sendable {
     generation += 1
   }
 
+  mutating func setRelay(_ relay: CursorReplication?) {
+    guard self.relay != relay else { return }
+    self.relay = relay
+    generation += 1
+  }
+
   mutating func setProperties(_ properties: [String: Int64]) {
     guard self.properties != properties else { return }
     self.properties = properties
@@ -212,6 +219,7 @@ extension CursorState {
     }
     snapshot.properties = properties
     if let attachment { snapshot.attachment = .init(attachment) }
+    if let relay { (snapshot.relay, snapshot.relayPin) = (.init(relay.record), PositionRecord(relay.pin)) }
     if let replication {
       (snapshot.replication, snapshot.replicationPin) = (.init(replication.record), PositionRecord(replication.pin))
     }
@@ -223,6 +231,7 @@ extension CursorState {
     self.init(
       markDelete: snapshot.hasMarkDelete ? snapshot.markDelete.position : .earliest, properties: snapshot.properties)
     attachment = snapshot.hasAttachment ? Array(snapshot.attachment) : nil
+    if snapshot.hasRelay { relay = CursorReplication(record: Array(snapshot.relay), pin: snapshot.relayPin.position) }
     if snapshot.hasReplication {
       replication = CursorReplication(record: Array(snapshot.replication), pin: snapshot.replicationPin.position)
     }

@@ -47,6 +47,9 @@ struct TopicAdmission {
       guard region != localCluster else {
         throw BrokerError(.notAllowed, "Region \(localCluster) cannot accept a replication stream from itself")
       }
+      guard topic.isPersistent || spec.relayedOrigin == nil else {
+        throw BrokerError(.notAllowed, "Non-persistent topics are not relayed")
+      }
       try policies.plan.requireAccepted(region, topic)
     } else {
       if policies.isEncryptionRequired, !spec.isEncrypted {

@@ -23,10 +23,13 @@ enum StoredRunCheck {
   }
 
   /// Checks that the entries of a stream continue its origin's watermark without a duplicate or a gap.
+  ///
+  /// - Parameter mayReturn: whether a refill restores a topic that this region has lost.
   static func violation(
-    of marks: ArraySlice<PublishJudge.Mark>, from key: OriginKey, watermark: OriginPosition, local: OriginKey
+    of marks: ArraySlice<PublishJudge.Mark>, from key: OriginKey, watermark: OriginPosition, local: OriginKey,
+    mayReturn: Bool = false
   ) -> Violation? {
-    guard key != local else { return (.permittedRegion, "entries of \(key) returned to their origin") }
+    guard key != local || mayReturn else { return (.permittedRegion, "entries of \(key) returned to their origin") }
     guard let origin = marks.last?.origin, origin.incarnation == key.incarnation, origin.region == key.region else {
       return (.watermarkKey, "an entry from \(key) was stored without that origin")
     }

@@ -29,6 +29,12 @@ extension Topic {
         throw BrokerError(.metadata, "The topic epoch could not be saved: \(error)")
       }
     }
+    if grant.producer.hasUnsavedGap {
+      do { try await progressCursor.flush() } catch {
+        try await removeProducer(grant.producer)
+        throw BrokerError(.persistence, "Failed to save a gap record: \(error)")
+      }
+    }
     if let subscription = spec.initialSubscription, !subscription.isEmpty {
       _ = try await openSubscription(subscription, initial: .earliest, properties: [:])
     }
@@ -88,14 +94,19 @@ extension Topic {
       try fence?.requireActive(self)
       try admit(&grant)
     case .stream(let key, let epoch):
-      try takeOver(producer, key, epoch: epoch)
+      if producer.isRelay {
+        try attachRelayStream(producer, of: key)
+      } else {
+        try takeOver(producer, key, epoch: epoch)
+      }
+      producer.resume = progress.judge.origins.watermark(key)
       grant.resume = progress.judge.origins.stamp(key)
     case .pulsarReplicator:
       for old in producers.values where old.kind.isReplicator && Name(old.name) == Name(spec.name) { disconnect(old) }
       inbound.connect(producer)
     }
     producers[producer.id] = producer
-    if let region = spec.sendingRegion { inbound.markIncomplete(region) }
+    if let region = spec.relayedOrigin?.region ?? spec.sendingRegion { inbound.markIncomplete(region) }
     if policies.isDeduplicationEnabled { grant.lastSequenceID = progress.judge.deduplication.lastPersisted(spec.name) }
     return grant
   }
@@ -122,6 +133,7 @@ extension Topic {
       }
       disconnect(old)
     }
+    dismissRelay(of: key)
     inbound.connect(producer)
   }
 

@@ -15,6 +15,7 @@ extension Topic {
       quorum.watch(producer)
       if quorum.refusal != nil { disconnect(producer) }
     }
+    if !inbound.turns.isEmpty, case .stream(let origin, _) = kind { takeTurn(producer, of: origin) }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
@@ -147,7 +148,9 @@ extension Topic {
       let watermark = PublishReply.Outcome.watermark(sequenceID: last.sequenceID, progress.judge.origins.stamp(key))
       producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
       // A stream that took over from this one waits for what this one had in flight.
-      if let sender = inbound.stream(of: key), sender !== producer, !sender.isClosed { sender.announce(watermark) }
+      if !producer.isRelay, let sender = inbound.stream(of: key), sender !== producer, !sender.isClosed {
+        sender.announce(watermark)
+      }
       return
     }
     for mark in marks { progress.judge.persist(mark) }
@@ -169,7 +172,8 @@ extension Topic {
     if case .stream(let key, _) = producer.kind,
       let violation = StoredRunCheck.violation(
         of: marks, from: key, watermark: progress.judge.origins.watermark(key),
-        local: OriginKey(region: localCluster, incarnation: incarnation))
+        local: OriginKey(region: localCluster, incarnation: incarnation),
+        mayReturn: producer.isRelay && counters.localMessages == 0)
     {
       return violation
     }

@@ -16,6 +16,11 @@ extension Topic {
     }
     if let refusal = EntryRules(sharedPolicies).refusal(of: send, in: run, isOfClient: isOfClient) { return refusal }
     if !isOfClient { return fence?.refusal(ofReplicated: send, in: run) }
+    if send.hasReplicateTo || sharedPolicies.value.plan.lacksPath, !sharedPolicies.value.plan.indirectClusters.isEmpty,
+      let refusal = sharedPolicies.value.plan.pathRefusal(replicateTo: run.metadata(of: send).replicateTo)
+    {
+      return refusal
+    }
     return !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
   }
 

@@ -64,6 +64,7 @@ extension Topic {
     addCompaction(to: &stats, options)
     stats.replication = replicationStats()
     stats.replicationQuorum = quorumStats
+    stats.relays = relay?.stats
     return stats
   }
 

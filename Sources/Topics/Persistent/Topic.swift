@@ -147,6 +147,7 @@ public final class Topic: @unchecked Sendable {
     }
     applyLimits()
     TopicFence.update(self)
+    applyRelayPolicies()
     // Subscriptions alone must not wake the replicators: each region would load the topic again in the other.
     if !subscriptions.isEmpty { dormancy.sinceMs = lastUseMs }
     startMaintenance()
@@ -154,6 +155,7 @@ public final class Topic: @unchecked Sendable {
 
   private func entriesAppended() {
     replicatedSubscriptions?.entriesAppended()
+    replicators.relay?.entriesAppended()
     for replicator in replicators.all {
       replicator.wake()
       replicator.entriesAppended()

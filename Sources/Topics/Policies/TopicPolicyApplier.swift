@@ -55,6 +55,7 @@ final class TopicPolicyApplier: @unchecked Sendable {
     topic.applyLimits()
     TopicFence.update(topic)
     topic.applyRefillHold()
+    topic.applyRelayPolicies()
     topic.applyQuorum()
     TopicLoader.apply(new, to: &topic.log.configuration)
     topic.log.offloadSoon()

@@ -66,6 +66,11 @@ package struct ProducerSpec: Sendable {
 
   /// The region that it brings messages of, if it does.
   package var sendingRegion: String? { stream?.region ?? pulsarCluster }
+
+  /// Whose entries the stream carries, if the sending region is a relay.
+  package var relayedOrigin: OriginKey? {
+    stream.flatMap { $0.hasOriginRegion ? OriginKey(region: $0.originRegion, incarnation: $0.originIncarnation) : nil }
+  }
 }
 
 /// What a session tells its client about a new producer.
@@ -96,7 +101,8 @@ package final class TopicProducer: @unchecked Sendable {
     /// Who asks with `spec`.
     init(_ spec: ProducerSpec) {
       if let stream = spec.stream {
-        self = .stream(OriginKey(region: stream.region, incarnation: stream.incarnation), epoch: stream.epoch)
+        self = .stream(
+          spec.relayedOrigin ?? OriginKey(region: stream.region, incarnation: stream.incarnation), epoch: stream.epoch)
       } else if let cluster = spec.pulsarCluster {
         self = .pulsarReplicator(cluster: cluster, hasPositionReceipts: spec.hasPositionReceipts)
       } else {
@@ -113,6 +119,12 @@ package final class TopicProducer: @unchecked Sendable {
   package let kind: Kind
   package let port: SessionPort
   let connectedSinceMs: Int64
+  /// Whether it is a stream that carries another origin's entries.
+  let isRelay: Bool
+  /// The watermark that a stream was opened at.
+  var resume: OriginPosition = .none
+  /// Whether attaching it has recorded a gap, which must be durable before its first entry.
+  var hasUnsavedGap: Bool = false
   /// Set when the producer was removed or must not store anything more: what it still sends is dropped.
   package private(set) var isClosed = false
   private var isMute = false
@@ -139,6 +151,7 @@ package final class TopicProducer: @unchecked Sendable {
     self.kind = kind
     self.port = port
     self.connectedSinceMs = nowMs
+    self.isRelay = spec.relayedOrigin != nil
   }
 
   /// If `send` is a chunk, the rest of its message is rejected too: clients report the result of the last chunk only.

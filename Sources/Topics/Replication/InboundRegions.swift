@@ -13,6 +13,8 @@ struct InboundReplication {
 struct InboundRegions {
   private var regions: [String: InboundReplication] = [:]
   private var streams: [OriginKey: TopicProducer] = [:]
+  private var relayStreams: [OriginKey: TopicProducer] = [:]
+  var turns: OriginTurns = OriginTurns()
   /// Regions that had nothing more for the topic when they closed their streams, and over which connections.
   private var complete: [String: SessionPort] = [:]
 
@@ -23,15 +25,20 @@ struct InboundRegions {
 
   func stream(of origin: OriginKey) -> TopicProducer? { streams[origin] }
 
+  func relayStream(of origin: OriginKey) -> TopicProducer? { relayStreams[origin] }
+
   /// Registers a stream or a Pulsar replicator. A stream replaces the previous one of its origin.
   mutating func connect(_ producer: TopicProducer) {
-    if case .stream(let origin, _) = producer.kind { streams[origin] = producer }
+    if case .stream(let origin, _) = producer.kind {
+      if producer.isRelay { relayStreams[origin] = producer } else { streams[origin] = producer }
+    }
     guard let region = Self.region(of: producer) else { return }
     regions[region, default: InboundReplication()].producers[producer.id] = producer
   }
 
   mutating func disconnect(_ producer: TopicProducer) {
     if case .stream(let origin, _) = producer.kind, streams[origin] === producer { streams[origin] = nil }
+    if case .stream(let origin, _) = producer.kind, relayStreams[origin] === producer { relayStreams[origin] = nil }
     if let region = Self.region(of: producer) { regions[region]?.producers[producer.id] = nil }
   }
 

@@ -67,6 +67,9 @@ struct OriginWatermarks: Sendable {
   /// How far `key` is stored; `.none` if it never sent anything.
   func watermark(_ key: OriginKey) -> OriginPosition { marks[key]?.persisted ?? .none }
 
+  /// The last entry of `key` that was handed to the log.
+  func pushed(_ key: OriginKey) -> OriginPosition { marks[key]?.pushed ?? .none }
+
   /// The watermark as the origin is told it.
   func stamp(_ key: OriginKey) -> OriginStamp {
     let watermark = watermark(key)

@@ -1,3 +1,4 @@
+import Bytes
 import Catalog
 import EventLoops
 import TopicLog
@@ -15,6 +16,9 @@ final class ReplicatorHost: @unchecked Sendable {
   var factory: (any TopicReplicatorFactory)?
   /// Deletions in all regions, which hold streams back.
   var deletions: GlobalDeletionStore?
+  /// See ``Topic/relay``.
+  var relay: (any TopicRelay)?
+  @Rare var refillOrder: RefillOrder?
   private var slots: [String: Slot] = [:] {
     didSet { all = slots.values.compactMap(\.replicator) }
   }
@@ -96,7 +100,10 @@ final class ReplicatorHost: @unchecked Sendable {
 
   /// Stops all; their cursors stay.
   func stopAll(of topic: Topic) async {
-    let ends = await topic.perform { [self] topic in clusters.compactMap { stop($0, on: topic.eventLoop) } }
+    let ends = await topic.perform { [self] topic in
+      relay.take()?.stop()
+      return clusters.compactMap { stop($0, on: topic.eventLoop) }
+    }
     for end in ends { await end.settled() }
   }
 

@@ -74,25 +74,7 @@ extension Topic {
   package func recordGaps(_ gaps: [ReplicationGap], from region: String) async throws {
     try await onLoop { topic in
       try topic.policies.plan.requireAccepted(region, topic.name)
-      var known = ReplicationGaps(properties: topic.progressCursor.properties, region: region)
-      var isNew = false
-      for gap in gaps {
-        let count: Int64 = known.count
-        if known.add(gap) { isNew = true }
-        // A gap that keeps growing is logged once.
-        guard known.count > count else { continue }
-        topic.logger.error(
-          "replication gap: messages from another region will never arrive",
-          metadata: [
-            "region": "\(region)", "why": "\((gap.reason ?? .lost).rawValue)",
-            "after": "\(gap.fromLedgerId):\(gap.fromEntryId)",
-            "through": "\(gap.throughLedgerId):\(gap.throughEntryId)",
-          ])
-      }
-      guard isNew else { return }
-      var properties = topic.progressCursor.properties
-      known.write(into: &properties, region: region)
-      topic.progressCursor.properties = properties
+      topic.noteGaps(gaps, from: region)
     }
     // Even if nothing is new: an earlier attempt may have failed to save it.
     do {
@@ -100,6 +82,31 @@ extension Topic {
     } catch {
       throw BrokerError(.persistence, "Failed to save the gap records of region \(region): \(error)")
     }
+  }
+
+  /// Records gaps in the messages of `region`, and returns whether any was new. The caller makes them durable.
+  @discardableResult
+  package func noteGaps(_ gaps: [ReplicationGap], from region: String) -> Bool {
+    var known = ReplicationGaps(properties: progressCursor.properties, region: region)
+    var isNew = false
+    for gap in gaps {
+      let count: Int64 = known.count
+      if known.add(gap) { isNew = true }
+      // A gap that keeps growing is logged once.
+      guard known.count > count else { continue }
+      logger.error(
+        "replication gap: messages from another region will never arrive",
+        metadata: [
+          "region": "\(region)", "why": "\((gap.reason ?? .lost).rawValue)",
+          "after": "\(gap.fromLedgerId):\(gap.fromEntryId)",
+          "through": "\(gap.throughLedgerId):\(gap.throughEntryId)",
+        ])
+    }
+    guard isNew else { return false }
+    var properties = progressCursor.properties
+    known.write(into: &properties, region: region)
+    progressCursor.properties = properties
+    return true
   }
 
   /// What other regions have told that they do not send, by region.

@@ -57,7 +57,7 @@ package struct IdleTopic: Sendable {
     if log.needsOpening || isTrimmable(policies, configuration, nowMs: nowMs)
       || !slowWork(policies, nowMs: nowMs).isEmpty
       || subscriptions.contains(where: { policies.isExpired($0.cursor, nowMs: nowMs) })
-      || hasObsoleteCursor(policies)
+      || hasObsoleteCursor(policies) || log.cursors[Topic.progressCursorName]?.hasRelayBacklog == true
       || (!isKept || retriesDeletion(policies, nowMs: nowMs)) && !CompactionCursor.keepsMessages(in: log)
         && policies.isLeft(by: subscriptions.map(\.cursor))
         && policies.givesUp(idleSinceMs: idleSinceMs, nowMs: nowMs)

@@ -46,6 +46,7 @@ extension Topic {
     let sinceMs: Int64 = dormancy.sinceMs ?? nowMs
     dormancy.sinceMs = sinceMs
     for replicator in replicators.all { replicator.settle() }
+    relay?.rest()
     guard isSettled else { return .busy }
     return producers.isEmpty ? .ready : .waiting(sinceMs: sinceMs)
   }
@@ -64,6 +65,7 @@ extension Topic {
 
   /// Whether replication depends on state that only the loaded topic has.
   private var mustStayLoaded: Bool {
+    if relay?.isQuiet == false { return true }
     let policies: EffectivePolicies = sharedPolicies.value
     guard !policies.plan.remoteClusters.isEmpty || !sendingRegions.isEmpty else { return false }
     return markers != nil || replicatedSubscriptions?.isQuiet == false || quorumStats?.isInForce == false

@@ -12,6 +12,7 @@ extension Topic {
       if isUsed, dormancy.sinceMs == nil { replicator.wake() }
       if !isUsed, isQuiet(nowMs: nowMs) { replicator.rest() }
     }
+    if !isUsed, isQuiet(nowMs: nowMs) { relay?.rest() }
     // An attempt must not count as a use: two regions that ask each other would never both be inactive.
     guard !isUsed, let onInactive, isForsaken(nowMs: nowMs),
       maintenance.isDue(.inactiveDeletion, everyMs: policies.inactiveMs, nowMs: nowMs)

@@ -1,0 +1,216 @@
+import Access
+import Catalog
+import EventLoops
+import Telemetry
+import TopicLog
+import Topics
+
+/// What a replicator remembers while its entries travel through relays.
+struct Following {
+  /// Whether the relay topology has no link to the region.
+  var isIndirect: Bool = false
+  var isBusy: Bool = false
+  /// The entry after the cursor, if it is known to be owed.
+  var owed: Position?
+  /// A watermark that cannot be true of this log.
+  var contradicted: Watermark?
+  var lastProgress: NIODeadline = .now()
+  /// The refill that the history was last resent for, or found unnecessary.
+  var orderID: Int64 = 0
+}
+
+/// Without a stream, the cursor follows the watermarks that relays pass on, so lag and retention stay true from end to end.
+extension Replicator {
+  /// How long relayed entries may go unconfirmed before the path counts as broken.
+  private static let confirmationTimeout: TimeAmount = .seconds(10)
+
+  private var localOrigin: OriginKey { OriginKey(region: link.region, incarnation: link.incarnation) }
+  private var mayFollow: Bool { stream == nil && state.stage.purpose != nil && state.skipOrder == nil }
+  private var firstUnread: Position? {
+    topic.log.firstPosition(atOrAfter: topic.log.position(after: state.acknowledged))
+  }
+
+  var relayTerms: RelayGrant.Terms {
+    RelayGrant.Terms(
+      incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
+      done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
+      gaps: state.remote.gaps)
+  }
+
+  var awaitsMarks: Bool {
+    let isUnknown: Bool = state.remote.incarnation == nil || state.remote.isNew(link.remoteIncarnation)
+    return mayFollow
+      && (following.owed != nil && firstUnread != nil || following.isIndirect && (isUnknown || owesHistory))
+  }
+
+  /// Whether a refill has begun that the replicator has not acted on.
+  var owesHistory: Bool { refillID ?? following.orderID != following.orderID }
+
+  var refillID: Int64? { topic.refillOrder.flatMap { $0.purpose == .refill && $0.region == link.remote ? $0.id : nil } }
+
+  func applyRelayPolicies() {
+    // Relays may have delivered entries that this replicator never sent.
+    if relay != nil, topic.relay == nil, state.remote.incarnation != nil {
+      state.noteSent(through: topic.log.lastConfirmed)
+    }
+    relay = topic.relay as? RelayHost
+    let wasIndirect: Bool = following.isIndirect
+    following.isIndirect = topic.policies.plan.indirectClusters.contains(link.remote)
+    guard state.stage != .notStarted, wasIndirect != following.isIndirect || owesHistory else { return }
+    guard !state.stage.isIdle else { return wake() }
+    if wasIndirect != following.isIndirect || state.stage.flow != nil {
+      fail(state.epoch, "reopening the stream after a change of policy", isOfTopic: false)
+    }
+  }
+
+  /// The last entry that was sent to any region, from where a relay or a refill may have passed it on.
+  var lastSentAnywhere: Position {
+    guard relay == nil else { return topic.log.lastConfirmed }
+    return topic.runningReplicators.values.compactMap { ($0 as? Replicator)?.state.lastEverSent }.max() ?? .earliest
+  }
+
+  /// The table or the local grant may have changed.
+  func relayChanged() {
+    guard stream == nil else { return pump() }
+    guard let relay, !following.isBusy else { return }
+    if firstUnread == nil { following.lastProgress = .now() }
+    // Marks from before the current epoch may predate a loss that the replicator has dealt with.
+    guard let marks = relay.table.marks[link.remote], let mark = marks.marks[localOrigin],
+      mark.epoch == relay.currentEpoch
+    else { return passUnowed(confirming: nil) }
+    let (incarnation, stored): (UInt64, Position) = (marks.region.incarnation, state.lastStored ?? .earliest)
+    let isRebuilt: Bool = state.remote.incarnation ?? incarnation != incarnation
+    if mark.disputed == stored || owesHistory && stored == .earliest && mark.watermark.position == .earliest {
+      wake()
+      return followLoss(to: mark.watermark, of: incarnation)
+    }
+    guard !isRebuilt else { return }
+    if mayFollow { following.orderID = refillID ?? 0 }
+    if state.remote.incarnation == nil, mayFollow {
+      state.follow(nil, incarnation: incarnation)
+      relay.schedule()
+    }
+    passUnowed(
+      confirming: mark.watermark.position > stored && mark.watermark != following.contradicted ? mark.watermark : nil)
+  }
+
+  /// Moves the cursor to the watermark, and over the entries after it that are not for the region.
+  private func passUnowed(confirming watermark: Watermark?) {
+    let (log, before): (TopicLog, Position) = (topic.log, state.acknowledged)
+    guard mayFollow else { return }
+    var expected: Watermark?
+    if let watermark {
+      if watermark.position <= before || watermark.position < log.firstPosition ?? .earliest
+        || log.lastConfirmed == .earliest
+      {
+        state.follow(watermark.position, incarnation: state.remote.incarnation)
+        saveProperties()
+        relay?.schedule()
+      } else if log.contains(watermark.position) {
+        expected = watermark
+      } else {
+        following.contradicted = watermark
+      }
+    }
+    guard let first = expected?.position ?? firstUnread, expected != nil || first != following.owed else { return }
+    following.isBusy = true
+    log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
+      [weak self, expected] result in
+      guard let self else { return }
+      following.isBusy = false
+      guard mayFollow, state.acknowledged == before, case .success(let entries) = result, !entries.isEmpty else {
+        return relay?.schedule() ?? ()
+      }
+      pass(entries, from: expected)
+      relayChanged()
+    }
+  }
+
+  private func pass(_ entries: LogEntries, from watermark: Watermark?) {
+    guard let first = entries.first else { return }
+    let before: (cursor: Position, lag: LagState.Figures?) = (state.acknowledged, lag(now: .now()))
+    chain.reading(from: first.position)
+    if let watermark {
+      let facts: ReplicatorState.EntryFacts = EntryFilter.place(of: first)
+      let own: Watermark = Watermark(position: facts.position, storedAtMs: facts.storedAtMs)
+      following.contradicted = own.position != watermark.position || own.contradicts(watermark) ? watermark : nil
+      guard following.contradicted == nil else { return }
+      audit.opened(watermark: watermark.position)
+      state.follow(watermark.position, incarnation: state.remote.incarnation)
+      _ = state.skip(facts)
+      following.lastProgress = .now()
+      if let old = before.lag, let new = lag(now: .now()), new.messages < old.messages, new.bytes < old.bytes {
+        figures.sent.record(
+          messages: Int(clamping: old.messages - new.messages), bytes: Int(clamping: old.bytes - new.bytes), now: .now()
+        )
+      }
+    }
+    following.owed = nil
+    for entry in entries where entry.position > state.acknowledged {
+      guard case .skip(let facts) = decide(filter.judge(entry), entry) else {
+        following.owed = entry.position
+        break
+      }
+      audit.filtered(facts.position)
+      noteSkipped(entry, facts)
+      _ = state.skip(facts)
+    }
+    relay?.schedule()
+    perform(state.acknowledged > before.cursor ? [.markDelete(state.acknowledged)] : [])
+  }
+
+  /// Does what a new stream does when it finds that the region has lost entries.
+  private func followLoss(to watermark: Watermark, of incarnation: UInt64) {
+    guard mayFollow else { return }
+    let epoch: Int64? = relay?.currentEpoch
+    let position: Position? = watermark.position > .earliest ? watermark.position : nil
+    following.isBusy = true
+    findOwed(by: incarnation, hasEntries: position != nil).whenComplete { [weak self] result in
+      guard let self else { return }
+      following.isBusy = false
+      guard mayFollow, relay?.currentEpoch == epoch, case .success(let owed) = result else {
+        return relay?.schedule() ?? ()
+      }
+      let log: TopicLog = topic.log
+      state.connected(to: incarnation)
+      prepareResuming(at: position, owed: owed)
+      // A higher watermark of a rebuilt region is compared with the log before it moves the cursor.
+      let known: Position? = position.map { min($0, state.lastStored ?? $0, state.acknowledged) }
+      state.follow(nil, incarnation: incarnation)
+      perform(
+        state.resume(
+          watermark: known, firstAvailable: log.firstPosition, trimmed: log.trimmedThrough, head: log.lastConfirmed,
+          owed: owed ?? .backlog(.deleted), nowMs: WallClock.nowMs()))
+      saveProperties()
+      relay?.renewGrant()
+    }
+  }
+
+  /// Adds the path, and for a region without a direct link replaces what the sample says about the stream.
+  func describePath(in sample: inout ReplicatorSample, now: NIODeadline) {
+    guard let relay else { return }
+    guard stream == nil else {
+      if sample.reason.isEmpty, firstUnread != nil, let problem = relay.grantProblem(in: link.remote) {
+        (sample.reason, sample.isBlocked) = ("failed to send the relay grant: \(problem)", true)
+      }
+      return
+    }
+    sample.via = relay.table.path(of: localOrigin, to: link.remote)
+    guard following.isIndirect else { return }
+    let plan: ReplicationPlan = topic.policies.plan
+    if sample.via.isEmpty {
+      sample.via = plan.relay?.path(from: link.region, to: link.remote, through: plan.remoteClusters.contains) ?? []
+    }
+    (sample.phase, sample.reason, sample.isBlocked) = (.streaming, "", false)
+    if let watermark = following.contradicted {
+      sample.reason = ReplicatorState.Reason.restored(watermark.position, "the local log has no such entry")
+    } else if now - following.lastProgress >= Self.confirmationTimeout,
+      sample.lag?.seconds ?? 0 >= Double(Self.confirmationTimeout.nanoseconds) / 1e9
+    {
+      sample.reason =
+        relay.table.problem(of: link.region, on: sample.via + [link.remote])
+        ?? "\(link.remote) has not confirmed the messages that were relayed to it"
+    }
+    sample.isBlocked = !sample.reason.isEmpty
+  }
+}
