@@ -31,7 +31,7 @@ struct RefillRoutes {
       guard let id = request.query["id"].flatMap({ Int64($0) }) else {
         throw PolicyError(.badRequest, "The query parameter id must be the ID of the refill order")
       }
-      return try .json(await site.removeOrder(id, in: request.namespace))
+      return try .json(await site.removeOrder(id, in: request.namespace, restored: request.query["restored"]))
     }
     routes.get("\(one)/topics", needs: .operate) { request in
       let after: TopicName? = try request.query["after"].map { try TopicName($0) }

@@ -45,8 +45,18 @@ package struct RegionRefill: RefillSite {
     return try await confirmedState(of: namespace)
   }
 
-  package func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState {
-    try await broker.policies.updateNamespace(namespace) { if $0.refill?.id == id { $0.refill = nil } }
+  package func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws
+    -> RefillState
+  {
+    guard incarnation.map({ UInt64($0) != nil }) != false else {
+      throw PolicyError(.badRequest, "Invalid incarnation: expected a decimal number")
+    }
+    try await broker.policies.updateNamespace(namespace) { policies in
+      guard let order = policies.refill, order.id == id else { return }
+      policies.refill = nil
+      guard let incarnation, order.topic == nil, order.region != broker.policies.localCluster else { return }
+      policies.refilled = (policies.refilled ?? [:]).merging([order.region: incarnation]) { $1 }
+    }
     return try await confirmedState(of: namespace)
   }
 

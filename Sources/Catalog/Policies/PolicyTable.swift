@@ -78,6 +78,10 @@ public final class PolicyTable: Sendable {
     .checked(PolicyCheck.itself)
     .regional()
 
+  package let refilled: Policy<[String: String]> = Policy("the incarnation of each region that was refilled (internal)")
+    .namespace("meridian_refilled", path: nil)
+    .regional()
+
   package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
     .namespace("meridian_home", path: nil)
     .regional()

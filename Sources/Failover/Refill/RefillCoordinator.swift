@@ -71,7 +71,9 @@ package struct RefillCoordinator: Sendable {
     notes += try await wait(for: .messages, of: plan)
     // The target is last, so that a run that is interrupted here can be repeated.
     for region in senders + [target] {
-      _ = try await Self.retrying { try await site(region).removeOrder(plan.order.id, in: namespace) }
+      _ = try await Self.retrying {
+        try await site(region).removeOrder(plan.order.id, in: namespace, restored: plan.incarnation)
+      }
     }
     return notes
   }
@@ -85,7 +87,7 @@ package struct RefillCoordinator: Sendable {
         order.region == target, order.purpose == .refill
       else { continue }
       guard topic == nil || topic == order.topic else { throw FailoverError(.refused, order.conflict(in: namespace)) }
-      _ = try await site(region).removeOrder(order.id, in: namespace)
+      _ = try await site(region).removeOrder(order.id, in: namespace, restored: nil)
       regions.append(region)
     }
     return regions

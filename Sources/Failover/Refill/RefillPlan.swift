@@ -27,7 +27,8 @@ package struct RefillPlan: Sendable {
   package let topics: [Copies]
   /// The order that the target has from an earlier run.
   package let stored: RefillOrder?
-  private let incarnation: String
+  /// The target's.
+  let incarnation: String
   private let options: Options
 
   /// - Parameter state: the target's.

@@ -7,7 +7,8 @@ package protocol RefillSite: Sendable {
   /// Stores an order, and has every broker apply it. Throws if another refill is in progress.
   func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState
   /// Removes the order if it has this ID.
-  func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState
+  /// - Parameter incarnation: the target's, if the refill has finished.
+  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws -> RefillState
   /// One page of the persistent topics and partitions.
   func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing
   /// Has the owners of the topics carry out the steps concurrently. Returns an answer for each step, in order.

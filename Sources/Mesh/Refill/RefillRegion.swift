@@ -18,8 +18,9 @@ struct RefillRegion: RefillSite {
     try await call("POST", namespace, body: PolicyJSON.encode(order))
   }
 
-  func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState {
-    try await call("DELETE", namespace, query: ["id": "\(id)"])
+  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws -> RefillState
+  {
+    try await call("DELETE", namespace, query: ["id": "\(id)", "restored": incarnation].compactMapValues { $0 })
   }
 
   func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {

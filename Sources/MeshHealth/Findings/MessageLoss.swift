@@ -95,6 +95,7 @@ struct LossDetector {
     if isRebuilt {
       let marks = holding.marks.filter { !$0.isSettled(for: origin.region) }
       losses += group(marks, and: holding.otherNamespaces, of: holding, missingIn: origin.region, heldBy: holder.region)
+        .filter { holding.refilledNamespaces?.contains($0.namespace) != true }
     }
     for survivor in current where survivor.region != holder.region && survivor.region != origin.region {
       losses += group(

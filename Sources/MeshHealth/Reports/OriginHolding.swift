@@ -48,6 +48,8 @@ package struct OriginHolding: Codable, Sendable, Equatable {
   package var omittedThroughMs: Int64?
   /// False while topics are being loaded to read their watermarks.
   package var isComplete: Bool = true
+  /// The namespaces in which a refill has returned these messages to the region's current incarnation.
+  package var refilledNamespaces: [String]?
 
   package init(origin: OriginID, state: State) { (self.origin, self.state) = (origin, state) }
 
@@ -57,6 +59,7 @@ package struct OriginHolding: Codable, Sendable, Equatable {
     if other.state == .live || state == .silent { state = other.state }
     newestMs = max(newestMs, other.newestMs)
     marks += other.marks
+    refilledNamespaces = refilledNamespaces ?? other.refilledNamespaces
     otherNamespaces = Set(otherNamespaces + other.otherNamespaces).sorted()
     omittedThroughMs = [omittedThroughMs, other.omittedThroughMs].compactMap { $0 }.max()
     isComplete = isComplete && other.isComplete

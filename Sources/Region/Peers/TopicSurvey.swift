@@ -92,6 +92,8 @@ final class TopicSurvey: Sendable {
     for contact in context.book.contacts { received[contact.origin] = [] }
     for (topic, inventory) in loaded {
       for origin in inventory.origins where NamespaceName.isValidPart(origin.key.region) {
+        // The region's own history, which a refill has returned.
+        if origin.key.region == broker.policies.localCluster { continue }
         let id = OriginID(region: origin.key.region, incarnation: origin.key.incarnation)
         received[id, default: []].append((topic, inventory.firstEntry, origin))
       }
@@ -115,6 +117,7 @@ final class TopicSurvey: Sendable {
     }
     guard holding.state == .silent || holding.state == .replaced else { return holding }
 
+    if holding.state == .replaced { holding.refilledNamespaces = refilledNamespaces(of: origin.region, context) }
     let contact = context.book.contacts.first { $0.origin == origin }
     if let contact, context.book.statuses.contains(where: { $0.status.region == origin.region }) {
       // Only a loaded topic knows its watermarks.
@@ -155,6 +158,15 @@ final class TopicSurvey: Sendable {
     }
     holding.keepNewestMarks(OriginHolding.maximumMarks)
     return holding
+  }
+
+  private func refilledNamespaces(of region: String, _ context: Context) -> [String]? {
+    let reported: UInt64? = context.book.statuses.first { $0.status.region == region }?.status.report.incarnation
+    guard let current = context.linked[region] ?? reported else { return nil }
+    let names: [NamespaceName] = broker.policies.namespaces().filter {
+      broker.policies.cachedPolicies(for: $0)?.refilled?[region] == "\(current)"
+    }
+    return names.isEmpty ? nil : names.map(\.description)
   }
 
   /// For each other region that has lost the origin too: its watermark of a topic, or nil if that is not known.

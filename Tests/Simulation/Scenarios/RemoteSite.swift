@@ -35,8 +35,9 @@ struct RemoteSite: FailoverSite, RefillSite, @unchecked Sendable {
     try await call { try await $0.refill.store(order, in: namespace) }
   }
 
-  func removeOrder(_ id: Int64, in namespace: NamespaceName) async throws -> RefillState {
-    try await call { try await $0.refill.removeOrder(id, in: namespace) }
+  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws -> RefillState
+  {
+    try await call { try await $0.refill.removeOrder(id, in: namespace, restored: incarnation) }
   }
 
   func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
