@@ -2,12 +2,14 @@
 
 import json
 import shutil
+import signal
+import subprocess
 
 import pulsar
 import pytest
 import requests
 from guarded import bearer
-from meridian import eventually, quiet
+from meridian import BINARY, Mesh, eventually, quiet
 from sites import Sites
 
 TOPIC = "persistent://acme/orders/t"
@@ -128,3 +130,37 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
         assert sorted(consume(us, 22)) == list(range(22))
         cli(sites, "verify acme/orders")
         cli(sites, "lag --until-ok --max-wait 30s")
+
+
+def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path):
+    mesh = Mesh(tmp_path)
+    text = mesh.topology.read_text().replace("us: { ", "us: { brokers: 2, bookies: 2, ")
+    mesh.topology.write_text(text.replace("deduplication: true", "retentionTime: 1d"))
+
+    def run(line):
+        ended = mesh.cli(*line.split(), "--data", str(mesh.data))
+        print(ended.stdout, ended.stderr)
+        return ended.stdout
+
+    try:
+        mesh.up().admin("us", "PUT", "persistent/demo/orders/t/partitions", 8)
+        for name in mesh.names:
+            run(f"produce demo/orders/t --count 400 --size 10kib --no-batching --context {name}")
+            run("lag --until-ok --max-wait 30s")
+        run("verify demo/orders")
+        mesh.admin("us", "DELETE", "persistent/demo/orders/t/partitions?force=true")
+        refill = "replication refill demo/orders/t --replace --yes --region"
+        command = [BINARY, *refill.split(), "us", "--rate", "200K", "--data", mesh.data]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as slow:
+            try:
+                print(next(line for line in slow.stderr if "/s, ETA" in line))
+            finally:
+                slow.send_signal(signal.SIGINT)
+            assert "Repeat the command" in slow.stderr.read()
+        assert "Continue the refill" in run(f"{refill} us --rate 0")
+        run("verify demo/orders")
+        # The region with two brokers is the source.
+        assert json.loads(run(f"{refill} eu --json"))["result"] == "done"
+        run("verify demo/orders")
+    finally:
+        mesh.down()

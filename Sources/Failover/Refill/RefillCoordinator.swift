@@ -60,6 +60,14 @@ package struct RefillCoordinator: Sendable {
   package func run(_ plan: RefillPlan) async throws -> [String] {
     if let refusal = plan.refusal { throw FailoverError(.refused, refusal) }
     for source in plan.order.sources { try await requireLink(from: source) }
+    for region in senders {
+      // Left by an earlier refill of the target. Under a new ID, the region checks again what the target has.
+      guard let old = try await site(region).refillState(of: namespace, to: target).order, old.id != plan.order.id,
+        old.region == target, old.purpose == .refill,
+        try await site(target).refillState(of: namespace, to: target).order?.id != old.id
+      else { continue }
+      _ = try await site(region).removeOrder(old.id, in: namespace, restored: nil)
+    }
     var notes: [String] = plan.needsPreparation ? try await prepare(plan) : []
     // Every source must be ready before the target chooses among them.
     for region in senders { try await store(plan.order, in: region) }

@@ -7,5 +7,7 @@ extension Replicator: DrainableReplicator {
     lag(now: .now()).map { FailoverFacts.Backlog(messages: $0.messages, bytes: $0.bytes, seconds: $0.seconds) }
   }
 
+  var knowsDestination: Bool { !owesHistory && (state.stage.flow != nil || following.isIndirect) }
+
   var stallReason: String? { state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil }
 }

@@ -31,13 +31,12 @@ package struct RefillRequest: Sendable {
   package func propose(for target: RegionAdmin, others: [RegionAdmin], unavailable: [(name: String, reason: String)])
     async throws -> Proposal
   {
-    var stored: RefillOrder? = try await state(in: target, target.name).order
+    let stored: RefillOrder? = try await state(in: target, target.name).order
     var senders: [RegionAdmin] = []
     for region in others where !omitted.contains(region.name) {
       let state: RefillState = try await state(in: region, target.name)
       guard state.hasNamespace else { continue }
       if lost.contains(region.name) { throw MeshError("region \(region.name) answers, so it cannot be --lost") }
-      stored = stored ?? state.order
       senders.append(region)
     }
     // A region that answers without the namespace has lost its data too.

@@ -10,6 +10,8 @@ import TopicLog
 package protocol DrainableReplicator: AnyObject {
   /// The local messages that the destination has not confirmed; nil while that is unknown.
   var unconfirmedBacklog: FailoverFacts.Backlog? { get }
+  /// False while the cursor may only show what the destination had before it lost the topic.
+  var knowsDestination: Bool { get }
   /// Why the stream is closed, if it has failed.
   var stallReason: String? { get }
   /// Ends the pause after a failure.

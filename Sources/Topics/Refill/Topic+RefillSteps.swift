@@ -58,7 +58,7 @@ extension Topic {
   package func refillProgress(of id: Int64, through end: Position?) async throws -> RefillAnswer {
     try await inTask { topic in
       let order: RefillOrder = try topic.requireOrder(id)
-      let rows: [RelayStats] = try await (topic.stats(StatsOptions()).relays ?? []).filter {
+      let rows: [RelayStats] = topic.relayStats.filter {
         $0.to == order.region && $0.state != .caughtUp && (end != nil || order.isHistory(of: $0.origin))
       }
       var answer: RefillAnswer = RefillAnswer(isDone: rows.isEmpty, problem: rows.first { !$0.reason.isEmpty }?.reason)
@@ -83,10 +83,7 @@ extension Topic {
     }
     replicator.wake()
     drainable.retryNow()
-    // Without a stream, the cursor shows only what the region had before it lost the topic.
-    let isCurrent: Bool =
-      replicator.stats().outboundConnection != nil || sharedPolicies.value.plan.indirectClusters.contains(region)
-    let backlog: FailoverFacts.Backlog? = isCurrent ? drainable.unconfirmedBacklog : nil
+    let backlog: FailoverFacts.Backlog? = drainable.knowsDestination ? drainable.unconfirmedBacklog : nil
     if let backlog, backlog.messages == 0 || replicator.progress?.passed ?? .earliest >= end { return }
     (answer.isDone, answer.isBlocked, answer.problem) = (false, false, answer.problem ?? drainable.stallReason)
     answer.remainingBytes = max(answer.remainingBytes ?? 0, Int64(clamping: backlog?.bytes ?? 0))
@@ -134,7 +131,7 @@ extension Topic {
 
   private func requireOrder(_ id: Int64) throws(BrokerError) -> RefillOrder {
     try requireOpen()
-    guard let order = sharedPolicies.value.applied[PolicyTable.shared.refill], order.id == id, order.covers(name) else {
+    guard let order = refillOrder, order.id == id else {
       throw .notReady("the topic does not have refill order \(id)")
     }
     lastUseMs = WallClock.nowMs()

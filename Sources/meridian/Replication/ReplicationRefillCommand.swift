@@ -37,7 +37,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   var without: [String] = []
   @Option(
     help: ArgumentHelp(
-      "Bytes per second that each source broker forwards; 0 is unlimited (default: 32M).", valueName: "size"))
+      "Bytes per second that each source broker sends; 0 is unlimited (default: 32M).", valueName: "size"))
   var rate: SizeArgument?
   @Flag(help: "Admit producers during the refill. Their messages are stored before older ones.")
   var allowProducers: Bool = false
