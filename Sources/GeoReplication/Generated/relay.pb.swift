@@ -235,6 +235,7 @@ struct CodedMarks: Message {
     var disputed: CodedPosition { get { _disputed?.value ?? CodedPosition() } set { _disputed = Boxed(newValue) } }
     var hasDisputed: Bool { _disputed != nil }
     mutating func clearDisputed() { _disputed = nil }
+    var gaps: [String: Int64] = [:]
     var unknownFields = UnknownFields()
     init() {}
     private var _origin: Boxed<CodedOrigin>?
@@ -249,6 +250,18 @@ struct CodedMarks: Message {
         case 26: self.carrier = try reader.string("Mark.carrier")
         case 32: self.epoch = try reader.int64()
         case 42: try reader.message(&_disputed)
+        case 50:
+          var entry = try reader.nested()
+          var key: String = ""
+          var value: Int64 = 0
+          while let tag = try entry.tag() {
+            switch tag {
+            case 10: key = try entry.string("Mark.gaps")
+            case 16: value = try entry.int64()
+            default: try entry.skip(tag)
+            }
+          }
+          self.gaps[key] = value
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -257,6 +270,12 @@ struct CodedMarks: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      for (key, value) in self.gaps.sorted(by: MessageWriter.isBehind) {
+        let end = writer.count
+        writer.int64(16, value)
+        writer.string(10, key)
+        writer.delimit(50, end)
+      }
       writer.message(42, _disputed)
       if self.epoch != 0 { writer.int64(32, self.epoch) }
       if !self.carrier.isEmpty { writer.string(26, self.carrier) }

@@ -29,7 +29,7 @@ struct GrantIssuer {
     let replicators: [String: any TopicReplicator] = topic.runningReplicators
     for region in plan.remoteClusters where plan.relay?.contains(region) == true {
       let replicator: Replicator? = replicators[region] as? Replicator
-      current.terms[region] = replicator?.relayTerms ?? grant.terms[region]
+      current.terms[region] = replicator?.relayTerms() ?? grant.terms[region]
       if replicator?.awaitsMarks == true { current.isWaiting = true }
     }
     let (before, nowMs): (Int64, Int64) = (grant.version, WallClock.nowMs())

@@ -40,7 +40,9 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
   func policyChanged() {
     rules = RelayRules(local: rules.local, plan: topic.policies.plan, order: topic.refillOrder)
     neighbors = rules.neighbors.map { neighbor($0) ?? RelayNeighbor($0, of: topic, service: service) }
-    table.grants = table.grants.filter { rules.plan.relay?.contains($0.key.region) == true }
+    // A lost origin's denials still apply to a refill after it has left the topology.
+    let held: [OriginKey: OriginPosition] = topic.watermarks
+    table.grants = table.grants.filter { rules.plan.relay?.contains($0.key.region) == true || held[$0.key] != nil }
     table.marks = table.marks.filter { rules.includes($0.key) || $0.key == rules.local.region }
     // At once: no entry may leave under an epoch that names a region which was just removed.
     refresh(now: .now())
@@ -190,9 +192,11 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     }
     lanes.update(rules, table, now: now) { [weak self] in self?.hurry($0) }
     var own: RegionMarks = RegionMarks(region: rules.local)
+    let gaps: [String: ReplicationGaps] = topic.inboundGaps
     for origin in topic.watermarks.keys where !origin.isPulsar {
       own.marks[origin] = RegionMarks.Mark(
         watermark: Watermark(topic.end(of: origin).stamp), carrier: inbox.carrier(of: origin))
+      for gap in gaps[origin.region]?.records ?? [] where gap.reason == .lost { own.marks[origin]?.gaps.add(gap) }
     }
     own.problems = stats.filter { $0.state == .blocked }.prefix(16).map {
       RegionMarks.Problem(origin: $0.origin, destination: $0.to, reason: String($0.reason.prefix(400)))

@@ -24,6 +24,8 @@ final class RelayLane: @unchecked Sendable {
   private var isReading: Bool = false
   private var isStopped: Bool = false
   private var isEager: Bool = false
+  /// Whether another relay has delivered the origin's entries last.
+  private var hasRival: Bool = false
   /// The entries from a barrier on, as far as they were read.
   private var upcoming: [Position] = []
   private var failure: (reason: String, count: Int, retryAt: NIODeadline)?
@@ -38,6 +40,9 @@ final class RelayLane: @unchecked Sendable {
   }
 
   private var isBackingOff: Bool { failure.map { $0.retryAt > .now() } ?? false }
+
+  /// Whether a refill waits for a living origin to learn what the destination has lost.
+  var awaitsRewind: Bool { isDisputed && state.permit.restores && state.permit.isOnlyPath }
 
   var offer: RelayOffer {
     var offer: RelayOffer = state.offer
@@ -54,7 +59,8 @@ final class RelayLane: @unchecked Sendable {
       state.observe(mark.watermark, of: marks.region.incarnation)
     }
     let carrier: String = marks?.marks[route.origin]?.carrier ?? topic.localCluster
-    isEager = permit.isOnlyPath && (carrier == topic.localCluster || permit.orderID != 0)
+    hasRival = carrier != topic.localCluster
+    isEager = permit.isOnlyPath && (!hasRival || permit.orderID != 0)
     if let stream, stream.isStalled(oldestSentAt: state.oldestSentAt, now: now) {
       fail("no progress with entries in flight")
     }
@@ -205,7 +211,8 @@ final class RelayLane: @unchecked Sendable {
       case .passed: continue
       case .halted:
         upcoming = state.permit.passage == .none ? [] : try addressed(among: entries, from: entry.position)
-        if stream == nil, !isDisputed { onOffer() }
+        // While another source of a refill is sending, the regular exchanges carry the offer.
+        if stream == nil, !isDisputed, !state.offer.entries.isEmpty, !(isEager && hasRival) { onOffer() }
         return
       case .send(let previous, let missing):
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
@@ -286,7 +293,7 @@ final class RelayLane: @unchecked Sendable {
     var stats: RelayStats = RelayStats(
       origin: route.origin.region, to: route.destination, state: .caughtUp, msgOutCount: confirmed.messages,
       bytesOutCount: confirmed.bytes)
-    guard !state.isCaughtUp || !isChecked else { return stats }
+    guard !state.isCaughtUp || !isChecked || awaitsRewind else { return stats }
     let persistent: String? = failure.flatMap { $0.count >= configuration.failuresUntilBlocked ? $0.reason : nil }
     let obstacle: String? = unreachable ?? persistent ?? haltReason
     stats.state = obstacle != nil ? .blocked : state.flow == .open ? .sending : .standby

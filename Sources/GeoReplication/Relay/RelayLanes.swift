@@ -73,7 +73,11 @@ final class RelayLanes {
 
   func demand(on region: String, _ table: RelayTable) -> RelayNeighbor.Demand {
     lanes(to: region).map { lane -> RelayNeighbor.Demand in
-      switch lane.state.halt {
+      // As with a direct link, the topic is created at once. The origin cannot unload it before it has heard from the region.
+      let permit: RelayPermit = lane.state.permit
+      let isUnheard: Bool = permit.isOnlyPath && permit.terms != nil && !permit.isDenied && table.marks[region] == nil
+      if isUnheard || lane.awaitsRewind { return .create }
+      return switch lane.state.halt {
       case .denied: .nothing
       case .offering, .barrier, .awaitingOrigin: .create
       case .awaitingGrant, .diverged, nil: lane.state.isCaughtUp && !needsCheck(lane, table) ? .nothing : .load

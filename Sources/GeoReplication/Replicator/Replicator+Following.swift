@@ -1,6 +1,7 @@
 import Access
 import Catalog
 import EventLoops
+import Statistics
 import Telemetry
 import TopicLog
 import Topics
@@ -10,6 +11,9 @@ struct Following {
   /// Whether the relay topology has no link to the region.
   var isIndirect: Bool = false
   var isBusy: Bool = false
+  /// Gap records that are known to be durable.
+  var savedGaps: [ReplicationGap] = []
+  var isSaving: Bool = false
   /// The entry after the cursor, if it is known to be owed.
   var owed: Position?
   /// A watermark that cannot be true of this log.
@@ -30,11 +34,29 @@ extension Replicator {
     topic.log.firstPosition(atOrAfter: topic.log.position(after: state.acknowledged))
   }
 
-  var relayTerms: RelayGrant.Terms {
-    RelayGrant.Terms(
+  /// Nil until the latest skip is durable. After a crash, the region's watermark would otherwise count as proof that it stores
+  /// the entries which relays have skipped.
+  func relayTerms() -> RelayGrant.Terms? {
+    let skips: [ReplicationGap] = state.remote.gaps.records.filter { $0.reason == .skipped }
+    guard skips.allSatisfy(following.savedGaps.contains) else {
+      if !following.isSaving, state.stage != .stopped { save(skips) }
+      return nil
+    }
+    return RelayGrant.Terms(
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
       done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
       gaps: state.remote.gaps)
+  }
+
+  private func save(_ skips: [ReplicationGap]) {
+    following.isSaving = true
+    saveProperties()
+    flushProperties().whenComplete { [self] result in
+      following.isSaving = false
+      guard case .success = result else { return relay?.schedule() ?? () }
+      following.savedGaps = skips
+      relay?.renewGrant()
+    }
   }
 
   var awaitsMarks: Bool {
@@ -56,6 +78,8 @@ extension Replicator {
     relay = topic.relay as? RelayHost
     let wasIndirect: Bool = following.isIndirect
     following.isIndirect = topic.policies.plan.indirectClusters.contains(link.remote)
+    // The marks that are known may predate the loss that the refill is for.
+    if owesHistory { relay?.renewGrant(rewound: link.remote) }
     guard state.stage != .notStarted, wasIndirect != following.isIndirect || owesHistory else { return }
     guard !state.stage.isIdle else { return wake() }
     if wasIndirect != following.isIndirect || state.stage.flow != nil {
@@ -67,6 +91,17 @@ extension Replicator {
   var lastSentAnywhere: Position {
     guard relay == nil else { return topic.log.lastConfirmed }
     return topic.runningReplicators.values.compactMap { ($0 as? Replicator)?.state.lastEverSent }.max() ?? .earliest
+  }
+
+  /// The slowest cursor among the regions that are reached through this one.
+  var slowestCursorBehind: Position? {
+    let plan: ReplicationPlan = topic.policies.plan
+    return plan.indirectClusters.filter { region in
+      region != link.remote
+        && (plan.relay?.isLinked(link.remote, region) == true
+          || plan.relay?.path(from: link.region, to: region, through: plan.remoteClusters.contains)?.contains(
+            link.remote) == true)
+    }.compactMap { topic.log.cursors[Topic.replicatorCursorName($0)]?.markDelete }.min()
   }
 
   /// The table or the local grant may have changed.
@@ -86,9 +121,14 @@ extension Replicator {
     }
     guard !isRebuilt else { return }
     if mayFollow { following.orderID = refillID ?? 0 }
-    if state.remote.incarnation == nil, mayFollow {
+    if state.remote.incarnation == nil {
       state.follow(nil, incarnation: incarnation)
+      saveProperties()
       relay.schedule()
+    }
+    // The region files gaps by the origin's name, so those of an earlier incarnation lie outside this log.
+    for gap in mark.gaps.records where gap.through >= firstUnread ?? .latest && gap.through < mark.watermark.position {
+      state.noteGap(gap)
     }
     passUnowed(
       confirming: mark.watermark.position > stored && mark.watermark != following.contradicted ? mark.watermark : nil)

@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import PulsarWire
+import Statistics
 import Telemetry
 import TopicLog
 
@@ -49,17 +50,22 @@ extension Replicator {
       return eventLoop.makeSucceededFuture(nil)
     }
     // An operator who was told to delete the topic there wants it to be as it is here.
-    guard isNew || state.isStuck else { return eventLoop.makeSucceededFuture(.backlog(.deleted)) }
+    guard isNew || state.isStuck else { return eventLoop.makeSucceededFuture(backlog(.deleted)) }
     switch topic.policies.applied.replicationStartPoint {
     case .earliest: return history()
-    case .latest: return eventLoop.makeSucceededFuture(.backlog(.startsAtLatest))
+    case .latest: return eventLoop.makeSucceededFuture(backlog(.startsAtLatest))
     case .time(let ms):
       return eventLoop.makeFutureWithTask { [topic] in try await topic.lastPosition(beforeStartTime: ms) }.flatMap {
         [self] last in
         guard let last, last >= topic.log.trimmedThrough else { return history() }
-        return eventLoop.makeSucceededFuture(.entries(after: last))
+        return eventLoop.makeSucceededFuture(.entries(after: min(last, slowestCursorBehind ?? last)))
       }
     }
+  }
+
+  /// A relay also needs the entries that the regions behind it have not received.
+  private func backlog(_ reason: ReplicationGap.Reason) -> ReplicatorState.Owed {
+    slowestCursorBehind.map { .entries(after: $0, reason) } ?? .backlog(reason)
   }
 
   private func history() -> EventLoopFuture<ReplicatorState.Owed?> {

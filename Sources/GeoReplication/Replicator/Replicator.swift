@@ -74,6 +74,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     // Before the incarnation is read: a link that comes up later calls linkIsUp().
     link.register(self)
     cursor.readPosition = cursor.markDelete
+    following.savedGaps = state.remote.gaps.records
     applyRelayPolicies()
     relay?.renewGrant()
     if !owesHistory, state.startIdle(head: topic.log.lastConfirmed, incarnation: link.remoteIncarnation) {

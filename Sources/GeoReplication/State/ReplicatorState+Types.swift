@@ -79,8 +79,8 @@ extension ReplicatorState {
   public enum Owed: Sendable, Equatable {
     /// Everything that the log still has, as the remote was set up anew. `isWhole`: nothing of this region was ever trimmed.
     case history(isWhole: Bool)
-    /// The entries after this one, which is the last before the start time, and all that it had not received.
-    case entries(after: Position)
+    /// The entries after this one, and all that it had not received. It lacks the earlier ones for that reason.
+    case entries(after: Position, ReplicationGap.Reason = .startsAtLatest)
     /// What it had not received before, and no more, for that reason.
     case backlog(ReplicationGap.Reason)
   }

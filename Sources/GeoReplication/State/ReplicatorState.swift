@@ -214,6 +214,9 @@ public struct ReplicatorState: Sendable {
     if let watermark { (lastStored, remote.wasIdle) = (watermark, false) }
   }
 
+  /// The remote has given up entries in a refill, so its watermark does not prove that it stores them.
+  mutating func noteGap(_ gap: ReplicationGap) { remote.gaps.add(gap) }
+
   /// The remote may have the entries up to `position` from another region.
   mutating func noteSent(through position: Position) { sent.allow(through: position) }
 

@@ -45,9 +45,9 @@ struct ResumePoint: Sendable, Equatable {
     case .backlog(let reason):
       self.acknowledged = acknowledged
       gap = Gap(from: .earliest, through: lost, reason: reason)
-    case .entries(let start):
+    case .entries(let start, let reason):
       self.acknowledged = start < lost ? min(start, acknowledged) : acknowledged
-      gap = Gap(from: .earliest, through: min(start, lost), reason: .startsAtLatest)
+      if start > .earliest { gap = Gap(from: .earliest, through: min(start, lost), reason: reason) }
     case .history(let isWhole):
       // An empty log has nothing to send again, and no receipt would ever move the cursor back to the end.
       self.acknowledged = firstAvailable == nil ? acknowledged : .earliest

@@ -5,7 +5,7 @@ import Telemetry
 import TopicLog
 
 extension Topic {
-  static func replicatorCursorName(_ cluster: String) -> String { "\(replicatorPrefix).\(cluster)" }
+  package static func replicatorCursorName(_ cluster: String) -> String { "\(replicatorPrefix).\(cluster)" }
 
   /// The cluster that a replicator's cursor belongs to; nil for any other cursor.
   package static func cluster(ofCursor name: String) -> String? {
@@ -110,7 +110,7 @@ extension Topic {
   }
 
   /// What other regions have told that they do not send, by region.
-  var inboundGaps: [String: ReplicationGaps] {
+  package var inboundGaps: [String: ReplicationGaps] {
     let properties = progressCursor.properties
     guard !properties.isEmpty else { return [:] }
     var all: [String: ReplicationGaps] = [:]

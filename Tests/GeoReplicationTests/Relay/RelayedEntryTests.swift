@@ -181,6 +181,40 @@ import TopicLog
     }
   }
 
+  @Test func aHubThatLosesItsCopyGetsWhatASpokeStillLacks() async throws {
+    try await with(GeoMesh.hub) { mesh, producer in
+      try await mesh.cut("ap", "eu")
+      try await producer.send(3)
+      await eventually { await mesh.link(from: "us", to: "ap")?.behindMessages == 0 }
+      try await mesh["ap"].broker.deleteTopic(topic, force: true)
+      try await mesh.heal("ap", "eu")
+      try await producer.send(1)
+      try await holds("eu", 0..<9, in: mesh)
+    }
+  }
+
+  @Test func entriesThatTheOriginStillWaitsForAreResentToADeletedTopic() async throws {
+    try await with(GeoMesh.hub) { mesh, producer in
+      try await mesh.cut("ap", "eu")
+      try await producer.send(3)
+      try await holds("ap", 0..<8, in: mesh)
+      try await mesh.cut("us", "ap")
+      try await mesh.heal("ap", "eu")
+      try await holds("eu", 0..<8, in: mesh)
+      try await mesh["eu"].broker.deleteTopic(topic, force: true)
+      await eventually { mesh["eu"].broker.loadedTopic(topic) != nil }
+      await eventually { await disputes(in: mesh["ap"]) }
+      try await mesh.heal("us", "ap")
+      try await holds("eu", 5..<8, in: mesh)
+      await caughtUp(mesh)
+    }
+  }
+
+  private func disputes(in region: GeoRegion) async -> Bool {
+    await region.broker.loadedTopic(topic)?.perform { ($0.relay as? RelayHost)?.table.marks["eu"]?.hasDispute == true }
+      == true
+  }
+
   @Test func aSkipAtTheOriginReachesTheRelayAndTheDestination() async throws {
     try await with(GeoMesh.hub) { mesh, producer in
       try await mesh.cut("ap", "eu")

@@ -1,5 +1,6 @@
 import Access
 import PulsarWire
+import Statistics
 import TopicLog
 
 /// An entry of an origin. The time tells it from another entry at the same position, after the origin was restored.
@@ -34,6 +35,8 @@ struct RegionMarks: Sendable, Equatable {
     var epoch: Int64 = 0
     /// ``RelayGrant/Terms/stored``, if the region contradicts it. Otherwise the origin could not tell a loss from outdated marks.
     var disputed: Position?
+    /// The entries that the region has recorded as lost.
+    var gaps: ReplicationGaps = ReplicationGaps()
   }
 
   /// Why the region cannot forward an origin's entries.

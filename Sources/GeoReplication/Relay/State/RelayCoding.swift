@@ -145,7 +145,8 @@ extension RegionMarks {
     for row in coded.marks {
       marks[row.origin.value] = Mark(
         watermark: row.watermark.value, carrier: row.carrier.isEmpty ? nil : row.carrier,
-        epoch: row.epoch, disputed: row.hasDisputed ? row.disputed.value : nil)
+        epoch: row.epoch, disputed: row.hasDisputed ? row.disputed.value : nil,
+        gaps: ReplicationGaps(properties: row.gaps, region: ""))
     }
     problems = coded.problems.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
   }
@@ -157,6 +158,7 @@ extension RegionMarks {
       .with {
         ($0.origin, $0.watermark, $0.carrier) = (origin.coded, mark.watermark.coded, mark.carrier ?? "")
         $0.epoch = mark.epoch
+        mark.gaps.write(into: &$0.gaps, region: "")
         if let disputed = mark.disputed { $0.disputed = disputed.coded }
       }
     }

@@ -47,8 +47,10 @@ struct RelayGrant: Sendable, Equatable {
       let old: Terms? = terms[region]
       // A topic that was deleted and created again must not make relays send its earlier history.
       let isAdded: Bool = old == nil && current.head > .earliest
+      // Relays must resend what they had delivered to a deleted topic beyond the gap that the origin has recorded.
+      let isEmptied: Bool = new.stored == .earliest && old?.stored ?? .earliest > .earliest && new.done > .earliest
       let restarts: Bool =
-        isAdded || rewound.contains(region) || old?.incarnation ?? new.incarnation != new.incarnation
+        isAdded || isEmptied || rewound.contains(region) || old?.incarnation ?? new.incarnation != new.incarnation
       next.terms[region]?.generation = restarts ? newEpoch : old?.generation ?? 0
       if restarts || new.stored < old?.stored ?? .earliest { next.epoch = newEpoch }
     }

@@ -50,7 +50,7 @@ struct RelayLaneState: Sendable {
   }
 
   /// How long a destination that is behind may stand still before the lane looks for an entry to offer.
-  static let readDelay: TimeAmount = .milliseconds(400)
+  static let readDelay: TimeAmount = .milliseconds(900)
 
   let origin: OriginKey
   let destination: String
@@ -101,7 +101,8 @@ struct RelayLaneState: Sendable {
   // MARK: What the lane learns
 
   mutating func apply(_ new: RelayPermit) {
-    if halt == .awaitingGrant || new.orderID != permit.orderID || new.isDenied != permit.isDenied
+    if halt == .awaitingGrant && (new.epoch, new.head) != (permit.epoch, permit.head) || new.orderID != permit.orderID
+      || new.isDenied != permit.isDenied
       || new.passage != permit.passage || new.terms?.incarnation != permit.terms?.incarnation
     {
       halt = nil
@@ -139,7 +140,9 @@ struct RelayLaneState: Sendable {
       raise(to: watermark)
       return false
     }
-    if isRebuilt || watermark.position > .earliest || permit.restores {
+    // An origin that has never had a confirmation sees no loss, and would wait for these entries for ever.
+    let isStillOwed: Bool = permit.terms.map { $0.stored == .earliest && $0.done > .earliest } == true
+    if isRebuilt || watermark.position > .earliest || permit.restores || isStillOwed {
       restart(at: watermark)
     } else {
       // The topic was deleted there, and its history must not come back.

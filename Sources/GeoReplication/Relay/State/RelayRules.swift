@@ -43,7 +43,9 @@ struct RelayRules: Sendable, Equatable {
       }
       if permit.restores, permit.isOnlyPath { permit.passage = .holes }
     }
-    guard let grant, permit.terms != nil, plan.relayNeighbors.contains(destination) else { return nil }
+    guard let grant, permit.terms != nil, plan.relayNeighbors.contains(destination),
+      plan.relay?.contains(origin.region) == true
+    else { return nil }
     (permit.epoch, permit.head) = (grant.epoch, grant.head)
     return permit
   }
