@@ -44,7 +44,7 @@ package struct MessageLoss: Codable, Sendable, Equatable {
   }
 
   static func refillCommand(_ namespace: String, region: String, origin: String) -> String {
-    "meridian replication refill \(namespace) --region \(region)"
+    "meridian replication refill \(namespace) --region \(region)" + (origin == region ? "" : " --lost \(origin)")
   }
 }
 

@@ -75,6 +75,7 @@ extension Topic {
       },
       firstEntry: log.firstPosition.map { OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID) })
     inventory.quorum = quorumStats
+    inventory.relays = relayStats
     let durable = subscriptions.values.count { $0.isDurable }
     for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {
       let copies = subscriptionCopies(in: region)
