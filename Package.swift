@@ -264,7 +264,7 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
-        "PulsarClient",
+        "LinkWire", "PulsarClient",
         "Failover", "PulsarWire", "Region", "Statistics", "TopicLog", "Topics", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict),
   .executableTarget(

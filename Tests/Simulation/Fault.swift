@@ -100,7 +100,7 @@ enum Fault: String, CaseIterable {
         stage.after(.milliseconds(100 * tick)) { machine.process.clockErrorMs += step }
       }
 
-    case .rebuiltRegion: if region.shape.keepsEverything { mesh.rebuild(region) }
+    case .rebuiltRegion: if region.shape.allowsRebuilds { mesh.rebuild(region) }
     case .intruder: Intruder.visit(region, as: other)
     }
   }

@@ -1,6 +1,7 @@
 import Topics
 import Access
 import Bytes
+import Catalog
 import EventLoops
 import GeoReplication
 import Glibc
@@ -16,8 +17,10 @@ final class History {
     let kind: MeshShape.Kind
     let origin: RegionLife
     let publisher: Machine
-    /// Where it is to be, its origin included.
-    let regions: [String]
+    /// Where it is to be, its origin included. It is empty if the message must be refused.
+    var regions: [String]
+    /// The regions that a policy keeps it out of at the moment.
+    var denied: Set<String> = []
     let publishedAt: NIODeadline
     var acknowledgedAt: NIODeadline?
     /// The regions for which an operator may have skipped it.
@@ -38,9 +41,16 @@ final class History {
 
     var description: String { "message \(number) of \(origin.name) (\(kind.rawValue))" }
 
+    func position(in life: RegionLife) -> Position? {
+      positions[life.number].map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) }
+    }
+
     /// Whether an ack quorum of that region's bookies can have it.
     func isStored(in region: String) -> Bool { copies[region]?.count ?? 0 >= 2 }
   }
+
+  /// Whether an origin's policies exclude the last region.
+  enum Exclusion { case possible, inForce }
 
   /// The number of what no application has published.
   static let forged = 999_999
@@ -52,6 +62,14 @@ final class History {
   let policies: PolicyOperator
   /// Whether the last region still refuses the stuck topic.
   var isRefusing = true
+  /// By origin.
+  var exclusions: [String: Exclusion] = [:]
+  /// Whether a region has lost messages, so that gaps may be reported.
+  var allowsGapRecords: Bool = false
+  /// The most bytes that were added to a payload.
+  var padding: Int = 0
+  /// Changes the policies that a region is set up with.
+  var adjustPolicies: (inout NamespacePolicies) -> Void = { _ in }
   /// Whether each region has producers and consumers that stay connected.
   var hasApplications: Bool
   /// Is called when a producer gets a receipt.
@@ -81,6 +99,10 @@ final class History {
       $0 == origin.name || only?.contains($0) != false && (kind != .resident || $0 != shape.regions.last)
     }
     let record = Record(records.count, kind, origin, publisher, regions)
+    if let exclusion = exclusions[origin.name] {
+      record.gaps = Set(shape.regions.suffix(1))
+      if exclusion == .inForce { record.denied = record.gaps }
+    }
     records.append(record)
     return record
   }
@@ -108,7 +130,9 @@ final class History {
         continue
       }
       let record = records[number]
-      if !record.regions.contains(region.name) || isRefused(record, by: region.name) {
+      if !record.regions.contains(region.name) || record.denied.contains(region.name)
+        || isRefused(record, by: region.name)
+      {
         stage.fail("R3: \(record) has entered \(region.name)")
       }
       record.copies[region.name, default: []].insert(bookie)
@@ -127,10 +151,11 @@ final class History {
     if id.ledgerID >= 0 { place(record, at: id, in: record.origin) }
   }
 
-  /// Only a message that a gap keeps from its quorum may get an error.
+  /// Only a message without a permitted path, or that a gap keeps from its quorum, may get an error.
   func rejected(_ record: Record, _ error: any Error) {
     stage.note("\(record) is rejected: \(error)")
     record.isRejected = true
+    if record.regions.isEmpty { return stage.tally.note("messages without a path refused") }
     if shape.scenario == .quorum, !record.gaps.isEmpty { return stage.tally.note("messages rejected after a skip") }
     stage.fail("A producer without a time limit gave up \(record): \(error)")
   }
@@ -217,10 +242,10 @@ final class History {
   func check(_ report: LagReport, askedAt: NIODeadline, of region: RegionLife) {
     for link in report.links {
       // A window that is not full takes one more read.
-      if link.inFlightBytes > link.windowBytes + 250 * link.topics {
+      if link.inFlightBytes > link.windowBytes + 250 * link.topics + padding {
         stage.fail("R9: \(region.name) has \(link.inFlightBytes) bytes under way in a window of \(link.windowBytes)")
       }
-      if link.gaps > 0, records.allSatisfy(\.gaps.isEmpty) {
+      if link.gaps > 0, !allowsGapRecords, records.allSatisfy(\.gaps.isEmpty) {
         stage.fail("R8: \(region.name) reports a gap towards \(link.to)")
       }
       let owed = debts.filter {

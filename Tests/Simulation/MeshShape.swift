@@ -4,7 +4,7 @@ import EventLoops
 
 /// What a seed makes of the mesh.
 struct MeshShape {
-  static let names = ["us", "eu", "ap", "sa"]
+  static let names = ["us", "eu", "ap", "sa", "af"]
 
   /// A topic, alone in a namespace of this name.
   enum Kind: String {
@@ -40,6 +40,13 @@ struct MeshShape {
   var scenario: ScenarioKind?
   /// Of the plain topic.
   var quorum: ReplicationQuorum?
+  /// Both are nil without relays.
+  private(set) var layout: Layout?
+  private(set) var relay: RelayTopology?
+  var plot: RelayPlot?
+
+  /// A rebuilt region would not know the policies that a plot has changed.
+  var allowsRebuilds: Bool { keepsEverything && [nil, .faultsOnly, .barrier, .savedNotes, .latePolicy].contains(plot) }
 
   /// How long faults and messages keep coming, in milliseconds. Unloading needs pauses between the messages.
   var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
@@ -79,6 +86,33 @@ struct MeshShape {
     if dice.percent(25) { topics.append(.bystander) }
   }
 
+  /// The mesh of a seed.
+  init(seed: UInt64, _ dice: Dice) {
+    self.init(dice, scenario: ScenarioKind(seed: seed))
+    guard scenario == .relays || [7, 9, 22].contains(seed % 36) else { return }
+    let layout = dice.pick(Layout.allCases)
+    let count = dice.pick(scenario == .relays && layout != .full ? [3, 4, 4, 5] : [3, 3, 4])
+    arrange(layout, count: layout == .ring ? max(4, count) : count)
+    plot = scenario == .relays ? RelayPlot(seed: seed) : nil
+    plot?.adjust(&self, dice)
+    // Small regions pay for their number.
+    (brokers, bookies) = (regions.count == 3 && dice.percent(25) ? 2 : 1, 2)
+    quorum = quorum.map { ReplicationQuorum(regions: dice.number(2...regions.count), maxLagMs: $0.maxLagMs) }
+  }
+
+  mutating func arrange(_ layout: Layout, count: Int) {
+    regions = Array(Self.names.prefix(count))
+    (self.layout, relay) = (layout, layout.topology(of: regions))
+  }
+
+  /// Adds the relays that a message with this region list needs.
+  func withRelays(_ list: [String], from origin: String) -> [String] {
+    let relays = list.filter { $0 != origin }.flatMap { relay?.path(from: origin, to: $0) { $0 != regions.last } ?? [] }
+    return list + Set(relays).subtracting(list).sorted()
+  }
+
+  func linkURL(of region: String) -> String { "pulsar+ssl://\(hosts(of: region, port: 6651))" }
+
   /// All brokers of a region, as clients and links are given them.
   func hosts(of region: String, port: Int) -> String {
     (1...brokers).map { "\(region)-broker-\($0):\(port)" }.joined(separator: ",")
@@ -88,6 +122,7 @@ struct MeshShape {
   func policies(_ kind: Kind, in region: String) -> NamespacePolicies {
     var policies = NamespacePolicies(replicationClusters: regions)
     policies.deduplicationEnabled = true
+    policies.relay = relay
     if kind == .plain { policies.replicationQuorum = quorum }
     if kind == .moving { policies.replicateSubscriptions = true }
     if keepsEverything || kind == .moving {

@@ -14,7 +14,7 @@ final class Stage: LogHandler, @unchecked Sendable {
   /// Is called whenever ``run(atMost:until:)`` has advanced the time.
   var afterStep: () -> Void = {}
   private var lines = 0
-  private let isVerbose: Bool
+  let isVerbose: Bool
 
   init(seed: UInt64, isVerbose: Bool) {
     world = World(seed: seed)

@@ -1,18 +1,19 @@
 import Catalog
 import EventLoops
 
-/// Two to four whole regions in one thread from one seed: the real brokers, bookies, links and clients, over simulated networks,
+/// Two to five whole regions in one thread from one seed: the real brokers, bookies, links and clients, over simulated networks,
 /// disks and metadata. Applications publish and consume under faults; then the faults stop, and everything must finish.
 public final class TopicSimulation {
   let stage: Stage
   let history: History
   let shape: MeshShape
   private let internet: Internet
+  private var trace: RelayTrace = RelayTrace()
 
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
-    self.init(MeshShape(stage.dice, scenario: ScenarioKind(seed: seed)), stage)
+    self.init(MeshShape(seed: seed, stage.dice), stage)
   }
 
   init(_ shape: MeshShape, _ stage: Stage) {
@@ -34,13 +35,31 @@ public final class TopicSimulation {
 
   /// Throws the first rule that is broken.
   public func run() throws {
+    if let layout = shape.layout {
+      stage.tally.note("layout \(layout) of \(shape.regions.count)")
+      stage.note(
+        "MESH \(layout) of \(shape.regions), plot \(shape.plot?.rawValue ?? "none"), retention \(shape.keepsEverything)"
+      )
+    }
+    do { try play() } catch {
+      if stage.isVerbose { trace.printChanges(in: regions) }
+      throw error
+    }
+  }
+
+  private func play() throws {
     try start()
     let scenario = shape.scenario?.make(in: self)
-    stage.afterStep = { scenario?.check() }
+    stage.afterStep = { [self] in
+      scenario?.check()
+      if stage.isVerbose, RelayTrace.isContinuous { trace.printChanges(in: regions) }
+    }
     try scenario?.start()
+    guard scenario?.hasFaults != false else { return }
     let calm = scheduleStorm(scenario)
     try stage.run(atMost: .seconds(60)) { stage.now < calm ? "the faults go on" : nil }
     stage.note("the faults have stopped")
+    try scenario?.endChanges()
     try stage.run(atMost: .seconds(60)) { unready }
     try scenario?.recover()
     // Each region takes and sends messages again.
@@ -155,7 +174,7 @@ public final class TopicSimulation {
   var unsettled: String? {
     for region in regions {
       guard let broker = region.owner(), let links = broker.lag?.links else { return "\(region.name) has no broker" }
-      if let link = links.first(where: { $0.behindMessages != 0 }) {
+      if let link = links.first(where: { $0.behindMessages != 0 && regions.map(\.name).contains($0.to) }) {
         return "\(region.name) still reports a lag towards \(link.to): \(link.reason)"
       }
       for topic in region.brokers.flatMap(\.topics) {

@@ -91,6 +91,21 @@ final class SimulatedDisk: StorageFiles, @unchecked Sendable {
     return true
   }
 
+  /// Returns a function that restores the present state.
+  func backUp() -> () -> Void {
+    let (files, restoreIndex) = (names.mapValues(\.bytes), index.backUp())
+    return { [self] in
+      names = files.mapValues { bytes in
+        let node = SimulatedNode()
+        bytes.withUnsafeBytes { node.write($0, at: 0) }
+        node.sync()
+        return node
+      }
+      durableNames = names
+      restoreIndex()
+    }
+  }
+
   /// Nothing is left.
   func wipe() {
     names = [:]

@@ -56,6 +56,9 @@ final class SimulatedIndex {
     }
   }
 
+  /// Returns a function that restores the present state.
+  func backUp() -> () -> Void { { [self, saved = (items, durable)] in (items, durable) = saved } }
+
   func wipe() {
     items = []
     durable = nil

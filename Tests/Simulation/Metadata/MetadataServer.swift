@@ -47,6 +47,15 @@ final class MetadataServer {
         limit))
   }
 
+  /// Returns a function that restores the present state. No client may be running at either time.
+  func backUp() -> () -> Void {
+    let saved = (records.filter { leaseOfKey[$0.key] == nil }, sequences)
+    return { [self] in
+      (records, sequences) = saved
+      leaseOfKey = [:]
+    }
+  }
+
   func grant(to client: MetadataClient) -> Int64 {
     revision += 1
     holders[revision] = client

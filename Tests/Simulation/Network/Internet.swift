@@ -20,6 +20,8 @@ final class Internet {
   /// Whether the kernels can limit the pauses before a packet is sent again.
   var limitsRetransmission = true
   var troubles: [Trouble] = []
+  /// Sees the regions and the size of each write.
+  var onWrite: ((_ from: String, _ to: String, _ bytes: Int) -> Void)?
   /// What runs under each name.
   var hosts: [String: Machine] = [:]
   private let roundTrip: TimeAmount

@@ -51,6 +51,7 @@ final class SimulatedWire: Wire {
     guard !isBroken else { return .failed(EPIPE) }
     var bytes = ByteBuffer()
     for piece in pieces { bytes.writeBytes(UnsafeRawBufferPointer(start: piece.iov_base, count: piece.iov_len)) }
+    if let other { machine.internet.onWrite?(machine.region, other.machine.region, bytes.readableBytes) }
     send(.bytes(bytes))
     return .bytes(bytes.readableBytes)
   }

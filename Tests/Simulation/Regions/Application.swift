@@ -47,12 +47,17 @@ final class Application: @unchecked Sendable {
   /// Whether it can publish to every topic.
   var isReady: Bool { !region.history.hasApplications || producers.count == region.shape.topics.count }
 
-  /// Publishes one message, to the regions in `only` or to all.
+  /// Publishes one message, to the regions in `only` and their relays, or to all.
   @discardableResult
   func publish(_ kind: MeshShape.Kind, only: [String]? = nil) -> History.Record? {
+    publish(kind, exactly: only.map { region.shape.withRelays($0, from: region.name) }, padding: 0)
+  }
+
+  func publish(_ kind: MeshShape.Kind, exactly only: [String]?, padding: Int) -> History.Record? {
     guard let producer = producers[kind], !machine.isDead else { return nil }
     let record = region.history.add(kind, from: region, by: machine, only: only)
-    var message = Message(History.payload(record.number), key: "key-\(record.number % 3)")
+    var message = Message(
+      History.payload(record.number) + String(repeating: " ", count: padding), key: "key-\(record.number % 3)")
     message.replicateTo = only
     let isTaken = producer.enqueue(message) { [self] result in
       switch result {

@@ -109,7 +109,13 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       member: .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
+    let afterTurn = machine.process.afterTurn
+    // The broker registers its handlers while it starts.
+    if region.runsPreviousRelease {
+      machine.process.afterTurn = { PreviousRelease.removeCapabilities(of: core.broker, self.stage) }
+    }
     try await core.start(in: parts) { LoadReport() }
+    machine.process.afterTurn = afterTurn
     regionLag = RegionLag(of: core.broker) {
       await core.replication.lag()
     } ask: { other in

@@ -25,6 +25,8 @@ final class RegionLife: @unchecked Sendable {
   var isSetUp = false
   /// Whether a clock here was ever wrong, so that a later broker cannot know the age of a message.
   var hadWrongClock = false
+  /// Whether brokers start without the capabilities for relays.
+  var runsPreviousRelease: Bool = false
   private(set) var isLost = false
 
   init(_ name: String, _ shape: MeshShape, _ internet: Internet, _ history: History) {
@@ -86,7 +88,7 @@ final class RegionLife: @unchecked Sendable {
     let policies = broker.policies
     for other in shape.regions where policies.cachedCluster(other) == nil {
       var cluster = ClusterData()
-      cluster.brokerServiceUrlTls = "pulsar+ssl://\(shape.hosts(of: other, port: 6651))"
+      if shape.relay?.isLinked(name, other) != false { cluster.brokerServiceUrlTls = shape.linkURL(of: other) }
       try await policies.createCluster(other, cluster)
     }
     if policies.cachedTenant("sim") == nil {
@@ -95,7 +97,9 @@ final class RegionLife: @unchecked Sendable {
     for kind in shape.topics + (shape.scenario == .failover ? [.moving] : []) {
       let topic = try TopicName(kind.topic)
       if policies.cachedPolicies(for: topic.namespace) == nil {
-        try await policies.createNamespace(topic.namespace, shape.policies(kind, in: name))
+        var initial = shape.policies(kind, in: name)
+        history.adjustPolicies(&initial)
+        try await policies.createNamespace(topic.namespace, initial)
       }
       do {
         let subscription = kind == .moving ? FailoverScenario.subscription : Application.subscription

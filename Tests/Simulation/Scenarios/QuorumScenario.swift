@@ -64,7 +64,8 @@ final class QuorumScenario: Scenario, @unchecked Sendable {
   @discardableResult
   private func isolate(_ region: RegionLife, for time: TimeAmount) -> [String] {
     let others = mesh.shape.regions.filter { $0 != region.name }
-    let unreachable = stage.dice.pick(stage.dice.number(others.count + 2 - quorum.regions...others.count), of: others)
+    let fewest = mesh.shape.relay == nil ? others.count + 2 - quorum.regions : others.count
+    let unreachable = stage.dice.pick(stage.dice.number(fewest...others.count), of: others)
     for other in unreachable { mesh.disconnect(region, from: other, for: time) }
     return unreachable
   }

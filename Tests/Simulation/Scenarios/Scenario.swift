@@ -5,27 +5,33 @@ import Topics
 
 /// A feature that a ``TopicSimulation`` exercises and checks during its faults, in addition to the rules of ``History``.
 protocol Scenario: AnyObject {
+  /// False if the run ends with ``start()``.
+  var hasFaults: Bool { get }
   /// Runs before the first fault, and schedules the scenario's events.
   func start() throws
   /// Checks safety. Called four times per second, outside all event loops.
   func check()
   /// Returns true if the scenario has published in place of the applications. Most faults strike at these moments.
   func burst() -> Bool
-  /// Runs after the last fault, and ends whatever keeps replication from finishing.
+  /// Runs after the last fault, and ends whatever keeps a region from serving.
+  func endChanges() throws
+  /// Runs when all regions serve again, and ends whatever keeps replication from finishing.
   func recover() throws
   /// Runs when the applications' messages have been replicated.
   func finish() throws
 }
 
 extension Scenario {
+  var hasFaults: Bool { true }
   func check() {}
+  func endChanges() {}
   func burst() -> Bool { false }
   func recover() {}
 }
 
 /// The scenario of a seed. `Tools/simulate/mutants.py` relies on the assignment.
 enum ScenarioKind {
-  case subscriptions, quorum, failover, unloading
+  case subscriptions, quorum, failover, unloading, relays
 
   init?(seed: UInt64) {
     switch seed % 6 {
@@ -33,6 +39,7 @@ enum ScenarioKind {
     case 3: self = .quorum
     case 5: self = .failover
     case 4 where seed % 12 == 10: self = .unloading
+    case _ where seed % 4 == 0: self = .relays
     default: return nil
     }
   }
@@ -43,6 +50,7 @@ enum ScenarioKind {
     case .quorum: mesh.shape.quorum.map { QuorumScenario(mesh, $0) }
     case .failover: FailoverScenario(mesh)
     case .unloading: UnloadingScenario(mesh)
+    case .relays: mesh.shape.plot.map { RelayScenario(mesh, $0) }
     }
   }
 }
@@ -88,6 +96,8 @@ extension RegionLife {
   func skipReplication(to other: String, then done: @escaping () -> Void = {}) {
     operate("skip the replication backlog for \(other)") { [self] broker in
       guard let topic = broker.loadedTopic(MeshShape.Kind.plain.name) else { return }
+      // A gap in the only relay would block the regions after it until a refill.
+      guard shape.layout ?? .full == .full || other == shape.regions.last else { return }
       let last = try await topic.onLoop { $0.log.lastConfirmed }
       history.allowGap(from: self, to: other)
       // A skip needs the link. It finds a backlog only between the link's return and the opening of the stream.
