@@ -31,16 +31,28 @@ extension Replicator {
 
   private var canDrop: Bool { state.skipOrder == nil && (state.stage.flow != nil || state.stage.purpose != nil) }
 
+  /// A relay that lacks entries would block the regions behind it. They have at least its backlog, and drop theirs first.
+  /// Only shortest paths count, so two regions never wait for each other.
+  private var furthestDrop: Position {
+    let plan: ReplicationPlan = topic.policies.plan
+    return plan.indirectClusters.filter {
+      plan.relay?.path(from: link.region, to: $0, through: plan.remoteClusters.contains)?.contains(link.remote) == true
+    }.compactMap { topic.runningReplicators[$0]?.progress?.passed }.min() ?? .latest
+  }
+
   func dropBacklog(_ cut: BacklogLimitState.Cut) {
     eventLoop.assertInEventLoop()
     guard canDrop, !drops.isRunning, let lag = state.figures(head: head, now: .now()) else { return }
     let maxBytes: Int64 = cut.bytes ?? .max
     let cutoffMs: Int64? = cut.seconds.flatMap { lag.seconds > $0 ? WallClock.nowMs() - Int64($0 * 1000) : nil }
     guard cutoffMs != nil || backlogBytes(lag) > maxBytes else { return }
+    let furthest: Position = furthestDrop
+    guard furthest > state.lastRead else { return }
     drops.begin()
     let (log, start, end): (TopicLog, Position, UInt64) = (topic.log, state.lastRead, head.localBytes)
     eventLoop.makeFutureWithTask {
       try await log.lastEntry(after: start) { entry in
+        guard entry.position <= furthest else { return false }
         if log.sizeOfLedgers(after: entry.position) > maxBytes { return true }
         guard let before = EntryFilter.countersBefore(entry) else { return false }
         return end - min(end, before.bytes) > maxBytes || before.storedAtMs < cutoffMs ?? .min

@@ -84,6 +84,7 @@ extension Replicator {
       ])
     saveProperties()
     flushProperties().map { _ in skipped }.cascade(to: promise)
+    relay?.schedule()
     perform(actions)
   }
 

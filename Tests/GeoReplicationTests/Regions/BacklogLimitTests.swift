@@ -140,6 +140,67 @@ import TopicLog
       })
   }
 
+  @Test(arguments: [(GeoMesh.hub, "us"), (GeoMesh.hub, "eu"), (GeoMesh.chain, "us")])
+  func aRegionBehindARelayContinuesAfterTheGap(links: [String], cutOff: String) async throws {
+    try await GeoMesh.with(
+      links, namespace: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop) },
+      body: { mesh in
+        let topic = try GeoMesh.topic("relayed")
+        let producer = TestProducer("app", to: topic, in: mesh["us"])
+        try await producer.send(2)
+        await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+        try await mesh.cut("ap", cutOff)
+        for _ in 0..<5 {
+          try await producer.send(6, padding: padding)
+          await eventually { await mesh["us"].replication.links().allSatisfy { $0.behindBytes ?? .max < Self.limit } }
+        }
+        let gaps = await mesh.link(from: "us", to: "eu")?.gapRecords?.map(\.gap)
+        try await mesh.heal("ap", cutOff)
+        await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+        let got = try await mesh["eu"].stored(topic).map(\.sequence)
+        #expect(got.count < 20 && got.suffix(9) == Array(23..<32)[...] && gaps?.count == 1)
+        await eventually {
+          try await mesh["eu"].broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == gaps
+        }
+      })
+  }
+
+  @Test func anOperatorSkipsMessagesForARegionBehindARelay() async throws {
+    try await GeoMesh.with(
+      GeoMesh.hub,
+      body: { mesh in
+        let topic = try GeoMesh.topic("skipped")
+        let producer = TestProducer("app", to: topic, in: mesh["us"])
+        try await producer.send(2)
+        await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+        try await mesh.cut("us", "ap")
+        try await producer.send(5)
+        try await mesh["us"].broker.existingTopic(topic).skipReplication(3, to: "eu")
+        try await mesh.heal("us", "ap")
+        await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+        #expect(try await mesh["eu"].stored(topic).map(\.sequence) == [0, 1, 5, 6])
+        #expect(try await mesh["ap"].stored(topic).count == 7)
+        await eventually {
+          try await mesh["eu"].broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.count } == 1
+        }
+      })
+  }
+
+  @Test func aNewRegionBehindARelayStartsAtATime() async throws {
+    try await GeoMesh.with(
+      GeoMesh.hub, namespace: { $0.replicationClusters = ["ap", "us"] },
+      body: { mesh in
+        let topic = try GeoMesh.topic("late")
+        let producer = TestProducer("app", to: topic, in: mesh["us"])
+        try await producer.send(3)
+        let timeMs = WallClock.nowMs() + 1
+        await eventually { WallClock.nowMs() > timeMs }
+        try await producer.send(2)
+        try await mesh.update { ($0.replicationStartTime, $0.replicationClusters) = (timeMs, ["ap", "eu", "us"]) }
+        await eventually { try await mesh["eu"].stored(topic).map(\.sequence) == [3, 4] }
+      })
+  }
+
   @Test func messagesOfOtherOriginsAreReleasedWithoutAGap() async throws {
     try await GeoPair.with(
       namespaceInUS: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop) },
