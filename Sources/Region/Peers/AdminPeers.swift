@@ -33,7 +33,7 @@ struct AdminPeers: BrokerPeers {
       case .replicationBacklogs: .seconds(2)
       case .names, .stats: .seconds(5)
       case .topic: .seconds(30)
-      case .failover(_, .settle), .failover(_, .facts): .seconds(15)
+      case .failover(_, .settle), .failover(_, .facts), .refill: .seconds(15)
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }
     return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }
