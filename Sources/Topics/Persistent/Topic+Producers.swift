@@ -20,6 +20,7 @@ extension Topic {
         text, reasons: spec.metadata[ReplicatorStreamProperty.gapReasons] ?? "", from: stream.region)
     }
     if let region = spec.sendingRegion { try await revokeRelease(by: region) }
+    if let origin = spec.relayedOrigin { try await revokeRelease(by: origin.region) }
     let grant = try await attach(spec, kind: kind, schemaVersion: schemaVersion, port: port)
     if let epoch = grant.topicEpoch, grant.isReady, epoch != spec.topicEpoch {
       do {

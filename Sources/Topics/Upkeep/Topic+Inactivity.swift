@@ -45,6 +45,7 @@ extension Topic {
   package func requireUnused() throws(BrokerError) {
     try requireNoClients()
     for replicator in replicators.all { replicator.rest() }
+    relay?.rest()
     if let reason = useElsewhere {
       throw BrokerError(
         .replicated,
@@ -62,6 +63,9 @@ extension Topic {
 
   /// Why another region needs the topic, or may; nil if none does.
   var useElsewhere: String? {
+    if let row = relayStats.first(where: { $0.state != .caughtUp }) {
+      return "\(row.to) has not received all of the messages that this region relays from \(row.origin)"
+    }
     for (name, cursor) in log.cursors where cursor.backlogEntries > 0 {
       if let region = Self.cluster(ofCursor: name) { return "\(region) has not received all of the topic's messages" }
     }
@@ -87,6 +91,8 @@ extension Topic {
     !durableSubscriptions.isEmpty
       && otherRegions.contains { region in
         policies.plan.acceptedClusters?.contains(region) != false && !inbound.isComplete(region)
+          // Such a region has no stream to report on. It reports its backlog when it is asked, before the deletion.
+          && !policies.plan.indirectClusters.contains(region)
       }
   }
 

@@ -42,8 +42,11 @@ extension Topic {
     let use = try await onLoop { topic in
       // A closed topic has dropped its subscriptions from memory.
       try topic.requireOpen()
+      let isRelaying: Bool =
+        topic.policies.plan.relay != nil
+        && topic.log.cursors[Self.replicatorCursorName(region)]?.backlogEntries ?? 0 > 0
       let use = TopicUse(
-        need: topic.need(nowMs: WallClock.nowMs()),
+        need: isRelaying ? "the topic has a replication backlog" : topic.need(nowMs: WallClock.nowMs()),
         wantsRelease: !topic.regionsToAsk.contains(region) && topic.sendingRegions.contains(region))
       if isRelease, use.need == nil, use.wantsRelease {
         topic.progressCursor.properties[Self.releaseProperty(region)] = 1

@@ -102,6 +102,23 @@ import Testing
     }
   }
 
+  @Test func aCaughtUpSubscriptionGoesWithItsTopicOnlyWhenNoMessageIsOnItsWay() async throws {
+    try await GeoMesh.with(GeoMesh.hub) { mesh in
+      let eu = try SubscriptionCopy(mesh["eu"])
+      try await eu.subscribe(isReplicated: false)
+      let producer = try await fill(mesh)
+      try await eu.region.broker.skipAll(of: "s", on: topic)
+      try await mesh.cut("us", "ap")
+      try await producer.send(1)
+      try await setInactivity(mesh, seconds: 1, mode: "delete_when_subscriptions_caught_up")
+      try await pause(for: .seconds(10))
+      try await mesh.heal("us", "ap")
+      await eventually { try await eu.backlog() == ["old-5"] }
+      try await eu.region.broker.skipAll(of: "s", on: topic)
+      await eventually(within: .seconds(60)) { try await holders(mesh) == [] }
+    }
+  }
+
   @Test func aRelayKeepsATopicThatItHasNotForwarded() async throws {
     try await GeoMesh.with(GeoMesh.hub) { mesh in
       let producer = try await fill(mesh)
