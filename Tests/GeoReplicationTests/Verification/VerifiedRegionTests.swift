@@ -54,7 +54,6 @@ import Verification
       #expect(try await verify(mesh, excluding: ["us"]).findings == ["eu missing 40"])
       try await mesh.rebuild("us")
       #expect(try await verify(mesh).findings == ["eu missing 40", "us missing 50"])
-      #expect(try await !mesh["us"].broker.exists(topic))
     }
   }
 
@@ -65,6 +64,7 @@ import Verification
       try await TestProducer("b", to: topic, in: mesh["eu"]).send(3)
       let report = try await verify(mesh)
       #expect(report.verdict == .equal && report.comparedMessages == 10 && report.outside.notReplicated == 3)
+      #expect(try await !mesh["ap"].broker.exists(topic), "verification creates no topic")
     }
   }
 
