@@ -119,6 +119,15 @@ private struct Lane {
     #expect(lane.state.lastRead == .earliest && lane.state.place.floor == .earliest && lane.state.flow == .closed)
   }
 
+  @Test func deletedEntriesAreResentOnlyIfALivingOriginKeepsWaitingForThem() {
+    var lane = Lane(at: 2) { $0.terms?.done = at(0) }
+    lane.state.confirm(Watermark(), of: 2, expected: at(2))
+    lane.change { $0.version = 2000 }
+    #expect(lane.state.offer.after == at(2))
+    lane.change { $0.version = 12_000 }
+    #expect(lane.state.offer.after == .earliest && lane.state.place.floor == at(0))
+  }
+
   @Test func anAnswerThatReceiptsHaveOvertakenIsNoLoss() {
     var lane = Lane()
     lane.open()

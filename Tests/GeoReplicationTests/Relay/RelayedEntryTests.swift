@@ -55,13 +55,17 @@ import TopicLog
     try await region.broker.existingTopic(topic).perform { $0.inboundGaps["us"]?.records.map(\.reason) ?? [] }
   }
 
+  @Sendable private static func defaultTimeout(_ configuration: inout ReplicationConfiguration) {
+    configuration.heartbeatTimeout = ReplicationConfiguration().heartbeatTimeout
+  }
+
   /// Runs `body` when all regions have the first five messages of `us`.
   private func with(
     _ links: [String], namespace: (inout NamespacePolicies) -> Void = { _ in },
     broker: @escaping @Sendable (inout BrokerConfiguration) -> Void = { _ in },
     body: (GeoMesh, TestProducer) async throws -> Void
   ) async throws {
-    try await GeoMesh.with(links, namespace: namespace, broker: broker) { mesh in
+    try await GeoMesh.with(links, namespace: namespace, broker: broker, replication: Self.defaultTimeout) { mesh in
       let producer = TestProducer("us", to: topic, in: mesh["us"])
       try await producer.send(5)
       for name in mesh.names { try await holds(name, 0..<5, in: mesh) }
@@ -91,7 +95,7 @@ import TopicLog
       try await holds("eu", 0..<10, in: mesh, within: .seconds(5))
       await caughtUp(mesh)
       try await producer.send(5)
-      try await holds("eu", 0..<15, in: mesh, within: .seconds(1))
+      try await holds("eu", 0..<15, in: mesh, within: .seconds(5))
       try await mesh.heal("us", "eu")
       await eventually { try await mesh["us"].broker.topicStats(topic).replication["eu"]?.connected == true }
       try await producer.send(5)

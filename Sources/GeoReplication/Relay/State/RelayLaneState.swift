@@ -51,6 +51,8 @@ struct RelayLaneState: Sendable {
 
   /// How long a destination that is behind may stand still before the lane looks for an entry to offer.
   static let readDelay: TimeAmount = .milliseconds(900)
+  /// How long a watermark may take to reach the origin.
+  private static let confirmationDelayMs: Int64 = 10_000
 
   let origin: OriginKey
   let destination: String
@@ -67,6 +69,8 @@ struct RelayLaneState: Sendable {
   private var checkpoint: End?
   private var stalledSince: NIODeadline?
   private var acceptance: RelayAcceptance?
+  /// The grant's version when the destination was found to have deleted entries that the origin has not seen confirmed.
+  private var deletionSeenAt: Int64?
 
   init(origin: OriginKey, destination: String, place: RelayPlace = RelayPlace(), permit: RelayPermit) {
     (self.origin, self.destination, self.place, self.permit) = (origin, destination, place, permit)
@@ -119,6 +123,9 @@ struct RelayLaneState: Sendable {
     }
     place.incarnation = place.incarnation ?? terms.incarnation
     guard areTermsCurrent else { return }
+    if !isUnconfirmedAtOrigin { deletionSeenAt = nil }
+    // No confirmation is on its way any more. The origin sees no loss, and would wait for these entries for ever.
+    if let deletionSeenAt, new.version - deletionSeenAt >= Self.confirmationDelayMs { restart(at: Watermark()) }
     raise(to: Watermark(position: terms.stored))
     if terms.done > place.floor { (place.floor, halt) = (terms.done, nil) }
   }
@@ -140,10 +147,11 @@ struct RelayLaneState: Sendable {
       raise(to: watermark)
       return false
     }
-    // An origin that has never had a confirmation sees no loss, and would wait for these entries for ever.
-    let isStillOwed: Bool = permit.terms.map { $0.stored == .earliest && $0.done > .earliest } == true
-    if isRebuilt || watermark.position > .earliest || permit.restores || isStillOwed {
+    if isRebuilt || watermark.position > .earliest || permit.restores {
       restart(at: watermark)
+    } else if isUnconfirmedAtOrigin {
+      close()
+      deletionSeenAt = deletionSeenAt ?? permit.version
     } else {
       // The topic was deleted there, and its history must not come back.
       close()
@@ -174,6 +182,10 @@ struct RelayLaneState: Sendable {
     return true
   }
 
+  private var isUnconfirmedAtOrigin: Bool {
+    permit.terms.map { $0.stored == .earliest && $0.done > .earliest && $0.done < place.delivered.position } == true
+  }
+
   private var areTermsCurrent: Bool { permit.terms?.incarnation ?? place.incarnation == place.incarnation }
 
   private mutating func raise(to watermark: Watermark) {
@@ -186,7 +198,7 @@ struct RelayLaneState: Sendable {
   private mutating func restart(at watermark: Watermark) {
     (place.scan, place.delivered, place.floor) = (RelayScan(), watermark, .earliest)
     close()
-    (ahead, halt, checkpoint) = (place.scan, nil, nil)
+    (ahead, halt, checkpoint, deletionSeenAt) = (place.scan, nil, nil, nil)
   }
 
   // MARK: Entries

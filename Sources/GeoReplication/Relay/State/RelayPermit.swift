@@ -14,6 +14,8 @@ struct RelayPermit: Sendable, Equatable {
   var epoch: Int64 = .max
   /// Entries without an epoch are covered up to here.
   var head: Position = .latest
+  /// Of the grant; it follows the origin's clock.
+  var version: Int64 = 0
   /// Nil if an order replaces the origin's word.
   var terms: RelayGrant.Terms?
   /// The order that names the destination; 0 for none.

@@ -46,7 +46,7 @@ struct RelayRules: Sendable, Equatable {
     guard let grant, permit.terms != nil, plan.relayNeighbors.contains(destination),
       plan.relay?.contains(origin.region) == true
     else { return nil }
-    (permit.epoch, permit.head) = (grant.epoch, grant.head)
+    (permit.epoch, permit.head, permit.version) = (grant.epoch, grant.head, grant.version)
     return permit
   }
 
