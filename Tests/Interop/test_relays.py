@@ -122,7 +122,8 @@ def test_a_hub_relays_between_regions_that_are_not_joined(sites):
 
     publish(us, 0, 20)
     assert_holds(eu, 20)
-    with pytest.raises(pulsar.PulsarException, match="NotAllowed"):
+    # This is the only error after which the Python client gives up a message instead of resending it.
+    with pytest.raises(pulsar.ChecksumError):
         publish(us, 99, 100, replication_clusters=["us", "eu"])
     publish(eu, 20, 30)
     assert_holds(us, 30)

@@ -55,7 +55,8 @@ package struct ReplicationStatus: Encodable, Sendable {
       withheld += WithheldNotice.all(causes, of: self.namespace, from: admin.name)
       let plan = ReplicationPlan(namespace: policies, limits: .unlimited, local: admin.name)
       region.sendsTo = plan.remoteClusters.subtracting(causes.keys).sorted()
-      region.relay = policies.relay
+      // Sorted, because the order of the stored links is no difference.
+      region.relay = policies.relay.map { RelayTopology(links: $0.links, maxRetainedBytes: $0.maxRetainedBytes) }
       var via: [String: [String]] = [:]
       for other in plan.indirectClusters where region.sendsTo.contains(other) {
         via[other] = plan.relay?.path(from: admin.name, to: other, through: region.sendsTo.contains)
