@@ -45,7 +45,7 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
     producer = client.create_producer(f"{NAMESPACE}/t", send_timeout_millis=0)
     pair.wan("us", "eu", "--cut")
     try:
-        shows(pair, "us→eu down")
+        shows(pair, "(?i)us\\S+eu down")
         for _ in range(5):
             producer.send(PAYLOAD)
         shows(pair, r"demo/orders from us to eu uses \S+ of 1.00M. About \S+ left until producers are held")

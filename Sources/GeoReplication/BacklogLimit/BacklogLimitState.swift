@@ -24,7 +24,7 @@ struct BacklogLimitState: Sendable {
   private var reachedAt: NIODeadline?
   private var confirmedAt: NIODeadline = .distantPast
   private var wasTooLarge: Bool = false
-  private var history: [(at: NIODeadline, bytes: Double, seconds: Double)] = []
+  private var history: [(at: NIODeadline, bytes: Double, seconds: Double, isComplete: Bool)] = []
 
   init(_ limit: ReplicationBacklogLimit) {
     status = BacklogLimitStatus(limit: limit, usedBytes: 0, ageSeconds: 0, isReached: false, isComplete: false)
@@ -67,10 +67,12 @@ struct BacklogLimitState: Sendable {
   private mutating func secondsLeft(_ total: BacklogShare, now: NIODeadline) -> Double? {
     // Neither the messages in flight on a working link, nor topics that return to the count, are growth.
     let isWorking: Bool = total.seconds < 2 && total.bytes < maxBytes / 10
-    if isWorking || total.isComplete != status.isComplete { history = [] }
+    if isWorking, total.isComplete { history = [] }
     history.removeAll { now - $0.at > Self.growthWindow }
-    history.append((now, total.bytes, total.seconds))
-    guard let first = history.first, first.at < now else { return nil }
+    history.append((now, total.bytes, total.seconds, total.isComplete))
+    guard !isWorking, let first = history.first(where: \.isComplete) ?? history.first, first.at < now else {
+      return nil
+    }
     let elapsed: Double = Double((now - first.at).nanoseconds) / 1e9
     func time(from before: Double, over current: Double, to limit: Double) -> Double {
       current > before ? max(0, limit - current) * elapsed / (current - before) : .infinity

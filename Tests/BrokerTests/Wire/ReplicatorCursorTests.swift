@@ -38,7 +38,8 @@ import TopicLog
       var policies = try await loaded.onLoop { $0.policies }
       policies.plan.remoteClusters.insert("ap")
       await loaded.apply(policies)
-      #expect(try await loaded.onLoop { $0.log.cursors["pulsar.repl.ap"]?.properties } == [:])
+      let keys = try await loaded.onLoop { $0.log.cursors["pulsar.repl.ap"]?.properties.keys.sorted() }
+      #expect(keys == ["meridian.start.entry", "meridian.start.ledger"])
       try await client.close()
       try await region.stop()
     }

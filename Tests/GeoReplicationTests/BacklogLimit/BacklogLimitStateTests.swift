@@ -60,6 +60,15 @@ import Topics
     #expect(left(share(1, age: 0.01), share(50, age: 0.2)) == nil)
   }
 
+  @Test func anIncompleteCountNeitherStartsNorErasesTheEstimate() {
+    var state = BacklogLimitState(.init(maxBytes: 1000, action: .hold))
+    let left = [nil, share(200), nil, share(400)].enumerated().map {
+      _ = state.measure(own: share(), others: [$1], now: at(Int64($0)))
+      return state.status.secondsLeft
+    }
+    #expect(left == [nil, nil, nil, 6])
+  }
+
   @Test func aRecordGrowsUntilReplicationHasRecovered() {
     var (drops, gaps) = (BacklogDrops(), ReplicationGaps())
     func drop(_ from: Int64, _ through: Int64, stored: Int64, since: Int64) {
