@@ -136,6 +136,20 @@ import Testing
     }
   }
 
+  @Test func anUnloadedTopicReachesASpokeThatWasRebuilt() async throws {
+    try await GeoMesh.with(
+      GeoMesh.hub, namespace: { $0.replicationStartAt = .earliest },
+      broker: { ($0.topicIdleUnloadTime, $0.retentionCheckInterval) = (.seconds(2), .seconds(1)) },
+      body: { mesh in
+        // The hub then has no replicator of its own that would notice the new incarnation.
+        try await sendOnlyFromUS(mesh)
+        _ = try await fill(mesh)
+        await eventually(within: .seconds(60)) { !mesh.regions.contains { $0.broker.directory.isPresent(topic) } }
+        try await mesh.rebuild("eu") { $0.replicationClusters = ["eu"] }
+        await eventually(within: .seconds(60)) { try await mesh["eu"].stored(topic).map(\.sequence) == Array(0..<5) }
+      })
+  }
+
   @Test func nonPersistentMessagesReachOnlyLinkedRegions() async throws {
     try await GeoMesh.with(GeoMesh.hub) { mesh in
       let live = try TopicName("non-persistent://\(mesh.namespace)/live")
