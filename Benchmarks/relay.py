@@ -23,7 +23,6 @@ from meridian import BINARY, Mesh, eventually
 REGIONS: list[str] = ["us", "ap", "eu"]
 CHAIN: dict[str, list[str]] = {"us": ["ap"], "ap": ["us", "eu"], "eu": ["ap"]}
 FULL_MESH: dict[str, list[str]] = {name: [peer for peer in REGIONS if peer != name] for name in REGIONS}
-RATE: int = 1000
 ROUND_TRIP_MS: int = 75
 
 
@@ -51,8 +50,9 @@ def relayed_in(mesh: Mesh) -> int:
     return sum(relayed(mesh.admin(name, "GET", "persistent/bench/relayed/t/stats")) for name in REGIONS)
 
 
-def replicate(mesh: Mesh, namespace: str, to: str, seconds: int) -> Any:
-    load = f"--rate {RATE} --size 1K --no-batching --warmup 1s --duration {seconds}s --no-limits --json"
+def replicate(mesh: Mesh, namespace: str, to: str, options: argparse.Namespace) -> Any:
+    seconds: int = options.seconds
+    load = f"--rate {options.rate} --size 1K --no-batching --warmup 1s --duration {seconds}s --no-limits --json"
     command = f"perf replicate bench/{namespace}/t --from us --to {to} {load}"
     return json.loads(mesh.cli(*command.split(), "--data", str(mesh.data), timeout=seconds + 120).stdout)
 
@@ -66,7 +66,7 @@ def await_streams(mesh: Mesh, namespace: str) -> None:
 
 
 def latency(options: argparse.Namespace) -> bool:
-    print(f"Latency from a producer in us to a consumer: {RATE:,} messages of 1 KiB per second, no WAN delay")
+    print(f"Latency from a producer in us to a consumer: {options.rate:,} messages of 1 KiB per second, no WAN delay")
     paths = {"chain, in ap": ("relayed", "ap"), "chain, in eu": ("relayed", "eu"), "direct, in eu": ("direct", "eu")}
     samples: dict[str, list[float]] = {path: [] for path in paths}
     with awake(), running_mesh(options.directory, 0, CHAIN) as mesh:
@@ -74,7 +74,7 @@ def latency(options: argparse.Namespace) -> bool:
             await_streams(mesh, namespace)
         expected = 0
         for _, (path, (namespace, to)) in itertools.product(range(options.rounds), paths.items()):
-            report = replicate(mesh, namespace, to, options.seconds)
+            report = replicate(mesh, namespace, to, options)
             samples[path].append(report["endToEndLatencyMs"]["p50"])
             expected += report["received"]["messages"] if namespace == "relayed" else 0
         eventually(lambda: relayed_in(mesh) >= expected, what="ap relays the chain's messages")
@@ -94,7 +94,7 @@ def reroute(options: argparse.Namespace) -> bool:
 
         def relayed_under_load(when: str) -> int:
             before = relayed_in(mesh)
-            published = replicate(mesh, "relayed", "eu", options.seconds)["published"]["messages"]
+            published = replicate(mesh, "relayed", "eu", options)["published"]["messages"]
             count = relayed_in(mesh) - before
             print(f"  steady state {when}: {count:,} of {published:,} messages relayed (target: 0)")
             return count
@@ -183,13 +183,14 @@ def main() -> None:
     parts = {part.__name__: part for part in (latency, reroute, instructions)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--only", choices=parts, nargs="+", default=list(parts), help="measurements to run")
+    parser.add_argument("--rate", type=int, default=1000, help="messages per second during a period of load")
     parser.add_argument("--seconds", type=int, default=3, help="duration of each period of load")
     parser.add_argument("--rounds", type=int, default=3, help="number of latency rounds, and of cuts")
     parser.add_argument("--messages", type=int, default=counts.MESSAGES, help="backlog for counting instructions")
     parser.add_argument("--directory", default="/dev/shm", help="data directory for latency and rerouting")
     options = parser.parse_args()
-    if min(options.seconds, options.rounds, options.messages) < 1:
-        parser.error("--seconds, --rounds and --messages must be at least 1")
+    if min(options.rate, options.seconds, options.rounds, options.messages) < 1:
+        parser.error("--rate, --seconds, --rounds and --messages must be at least 1")
     if not os.path.isdir(options.directory):
         parser.error(f"invalid --directory {options.directory!r}: expected an existing directory")
     missed = [name for name in options.only if not parts[name](options)]

@@ -60,6 +60,7 @@ def verify(deployment):
 def soak(deployment, traffic, options):
     deployment.up()
     traffic.start()
+    traffic.await_delivery()
     faults, minutes = inject_faults(deployment, traffic, options)
     progress("checking the regions")
     traffic.drain()
