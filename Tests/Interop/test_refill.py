@@ -134,7 +134,7 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
 
 def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path):
     mesh = Mesh(tmp_path)
-    text = mesh.topology.read_text().replace("us: { ", "us: { brokers: 2, bookies: 2, ")
+    text = mesh.topology.read_text().replace("us: { ", "us: { brokers: 2, bookies: 3, ")
     mesh.topology.write_text(text.replace("deduplication: true", "retentionTime: 1d"))
 
     def run(line):

@@ -208,12 +208,12 @@ extension GeoMesh {
       try await eu.flush()
       try await us.acknowledge(["p-7", "p-2097", "e-1", "new-0"])
       try await us.flush()
-      for copy in [us, eu] { #expect(try await copy.backlog() == ["p-2099", "new-1"]) }
+      for copy in [us, eu] { #expect(try await copy.backlog() == ["new-1", "p-2099"]) }
 
       for (seeker, other, first) in [(us, eu, 2090), (eu, us, 3)] {
         try await seeker.subscription.seek(to: seeker.position("p-\(first)"))
         try await seeker.flush()
-        await eventually { try await other.backlog().filter { $0.hasPrefix("p") } == numbered("p", first..<2100) }
+        #expect(try await other.backlog().filter { $0.hasPrefix("p") } == numbered("p", first..<2100).sorted())
       }
     }
   }
