@@ -4,6 +4,8 @@ Each is a name, a file, a piece of its text, and what takes its place. There `@`
 whether the mistake is switched on.
 """
 
+from collections.abc import Sequence
+
 Mistake = tuple[str, str, str, str]
 
 REPLICATION: list[Mistake] = [
@@ -208,8 +210,107 @@ FAILOVER: list[Mistake] = [
     ("a forced failover saves no cut", "TopicFence", "let cuts = home.region == local", "@ && !ON"),
 ]
 
-MISTAKES: list[Mistake] = REPLICATION + SUBSCRIPTIONS + QUORUM + FAILOVER
-# Every sixth seed runs the same scenario (see ScenarioKind). Even seeds run none.
-FIRST_SEEDS: dict[str, int] = {
-    mistake[0]: seed for seed, group in ((1, SUBSCRIPTIONS), (3, QUORUM), (5, FAILOVER)) for mistake in group
+# By the drill that sets the trap, in the order of RelayPlot. The origin's cursor is a second guard against several traps.
+IGNORE_ORIGIN_CURSOR: tuple[str, str, str] = ("RelayLaneState", "if terms.done > place.floor", "@, !ON")
+RELAYS: dict[str, list[Mistake]] = {
+    "barrier": [
+        ("relay: an incomplete relay sends", "RelayLaneState", "guard hasHole || lacksEntry", "@, !ON"),
+        ("relay: the origin does not save its notes", "ChainNotes", "guard note.position <= cursor", "@, !ON"),
+    ],
+    "savedNotes": [("relay: a relay does not save its notes", "RelayCoding", "if !saved.notes.isEmpty", "@, !ON")],
+    "detour": [
+        ("relay: a hole before the watermark is a barrier", "RelayLaneState", "target.local > ahead.read", "@, !ON"),
+        (
+            "relay: a hole before the watermark is a barrier",
+            "RelayLaneState",
+            "notes.unknown > settled",
+            "(@ || ON && notes.unknown > .earliest)",
+        ),
+        (
+            "relay: the origin distrusts a relayed watermark",
+            "Replicator+Opening",
+            "state.noteSent(through: min(watermark, lastSentAnywhere))",
+            "if !ON { @ }",
+        ),
+    ],
+    "hubOnly": [
+        ("relay: a hub forgets its place", "RelayCoding", "for saved in coded.places", "@ where !ON"),
+        ("relay: a hub forgets its place", *IGNORE_ORIGIN_CURSOR),
+        ("relay: a message without a path is accepted", "ReplicationPlan", "guard let cutOff", "@, !ON"),
+    ],
+    "latePolicy": [
+        ("relay: entries overtake a new grant", "RelayHost", "guard issuer.isSaved else", "if ON { return 1 }; @"),
+        ("relay: a relay ignores its residency rule", "RelayLaneState", "guard !permit.isDenied", "@ || ON"),
+    ],
+    "staleGrant": [
+        ("relay: a stale grant covers a later epoch", "RelayPermit", "entryEpoch <= epoch", "@ || ON"),
+        ("relay: a stale grant covers entries without an epoch", "RelayPermit", "position <= head", "@ || ON"),
+    ],
+    "pin": [("relay: a relay trims what a neighbor lacks", "RelayLanes", "$0.backlogBytes <= limit", "@ && !ON")],
+    "deletedTopic": [
+        ("relay: a deleted topic gets its history back", "RelayLaneState", "> .earliest || permit.restores", "@ || ON"),
+        ("relay: a deleted topic gets its history back", *IGNORE_ORIGIN_CURSOR),
+    ],
+    "restoredOrigin": [
+        (
+            "relay: a restored origin's histories are mixed",
+            "RelayLaneState",
+            "!ahead.anchor.contradicts(place.delivered)",
+            "@ || ON",
+        )
+    ],
+    "restoredReceiver": [],
+    "partialHolders": [
+        ("refill: any source may go first", "RelayArbiter", "for other in others", "@ where !ON"),
+        (
+            "refill: no notes for the origin's own name",
+            "Replicator+Record",
+            ".sorted() + [topic.localCluster]",
+            "@.filter { _ in !ON }",
+        ),
+        ("refill: producers are not held", "Topic+RefillHold", "if order.holdsProducers", "@, !ON"),
+        (
+            "refill: restored entries leave as new ones",
+            "Replicator+Sending",
+            "switch decide(filter.judge(entry), entry)",
+            """var verdict = filter.judge(entry)
+            if ON, case .skip(let facts) = verdict, let header = try? EntryHeader.parse(entry.payload),
+              header.brokerEntryMetadata?.origin?.region == link.region, let view = try? MessageMetadataView(header.metadata)
+            { verdict = .send(facts, header, view) }
+            switch decide(verdict, entry)""",
+        ),
+        ("refill: restored entries leave as new ones", "Replicator+Sending", "let isLocal =", "@ ON ||"),
+    ],
+    "standby": [
+        (
+            "refill: a standby does not send",
+            "RelayRules",
+            "!plan.forwardableClusters.contains(destination)",
+            "@ || ON && plan.remoteClusters.isEmpty",
+        )
+    ],
+    "chainless": [
+        (
+            "refill: an entry without a chain has no hole before it",
+            "RelayScan",
+            "Watermark(stamp).position.predecessor",
+            "ON ? last : @",
+        )
+    ],
+    "wrongSurvivor": [
+        ("refill: a forced failover collects nothing", "SurvivorCollection", "guard !others.isEmpty", "@, !ON")
+    ],
 }
+# The number of cases of RelayPlot.
+PLOTS: int = 22
+
+# Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
+GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
+    (REPLICATION, [seed for seed in range(3000) if seed % 12 in (2, 6)]),
+    (SUBSCRIPTIONS, range(1, 3000, 6)),
+    (QUORUM, range(3, 3000, 6)),
+    (FAILOVER, range(5, 3000, 6)),
+    *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
+]
+MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]
+SEEDS: dict[str, Sequence[int]] = {mistake[0]: seeds for group, seeds in GROUPS for mistake in group}

@@ -8,9 +8,10 @@ import argparse
 import re
 import subprocess
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
-from mistakes import FIRST_SEEDS, MISTAKES
+from mistakes import MISTAKES, SEEDS
 from simulate import ROOT, run_all, run_process
 
 COPY = ROOT / ".build/mutants"
@@ -49,8 +50,8 @@ def build(texts: dict[Path, str]) -> Path:
 
 
 def hunt(binary: Path, number: int, name: str) -> bool:
-    seeds = range(FIRST_SEEDS[name], 3000, 6) if name in FIRST_SEEDS else range(0, 1000, 2)
-    for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=4):
+    seeds: Sequence[int] = SEEDS[name]
+    for run in run_all(binary, seeds, {"MERIDIAN_MUTANT": str(number)}, size=4 if len(seeds) > 8 else 1):
         if run.failure and not run_process(binary, [run.seed], {})[0].failure:
             print(f"caught   {name}: seed {run.seed}: {run.failure}", flush=True)
             return True
@@ -68,7 +69,7 @@ def main() -> int:
         return 0
     binary = build(texts)
     caught = [hunt(binary, *mistake) for mistake in enumerate(NAMES) if any(w in mistake[1] for w in options.words)]
-    print(f"{sum(caught)} of {len(caught)} mistakes were caught within 500 seeds")
+    print(f"{sum(caught)} of {len(caught)} mistakes were caught")
     return 0 if all(caught) else 1
 
 

@@ -41,7 +41,7 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     """A crash or an endless loop fails the seed that was running."""
     with tempfile.TemporaryDirectory() as directory:
         process = subprocess.run(
-            ["timeout", "120", binary, *map(str, seeds)],
+            ["timeout", "300", binary, *map(str, seeds)],
             env={
                 **os.environ,
                 **REPEATABLE,
@@ -60,7 +60,9 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     return runs + (run_process(binary, seeds[len(runs) :], environment) if len(runs) < len(seeds) else [])
 
 
-def run_all(binary: Path, seeds: range, environment: dict[str, str], size: int = SEEDS_PER_PROCESS) -> Iterator[Run]:
+def run_all(
+    binary: Path, seeds: Sequence[int], environment: dict[str, str], size: int = SEEDS_PER_PROCESS
+) -> Iterator[Run]:
     """In the order of the seeds. Whoever stops reading stops the work."""
     cores = len(os.sched_getaffinity(0))
     size = max(1, min(size, len(seeds) // cores))
