@@ -111,6 +111,10 @@ struct RelayLaneState: Sendable {
     {
       halt = nil
     }
+    // An origin that was restored from a backup reuses the positions that its cursor had passed.
+    if let done = new.terms?.done, done > .earliest, done < permit.terms?.done ?? done {
+      place.floor = min(place.floor, done)
+    }
     permit = new
     if new.restores, new.orderID != place.orderID {
       place.orderID = new.orderID
@@ -175,7 +179,7 @@ struct RelayLaneState: Sendable {
   private mutating func jump(to target: End) -> Bool {
     guard target.origin.position > ahead.last, target.local > ahead.read else { return true }
     let isGap: Bool = place.delivered.position == .earliest
-    guard target.origin.position <= (isGap ? place.floor : place.delivered.position) else { return false }
+    guard isGap ? isWaived(target.origin) : target.origin.position <= place.delivered.position else { return false }
     ahead.reach(target.origin, at: target.local)
     if isGap { ahead.noteGap(through: target.origin.position) }
     (place.scan, halt) = (ahead, nil)
@@ -184,6 +188,12 @@ struct RelayLaneState: Sendable {
 
   private var isUnconfirmedAtOrigin: Bool {
     permit.terms.map { $0.stored == .earliest && $0.done > .earliest && $0.done < place.delivered.position } == true
+  }
+
+  /// Whether the floor covers the entry. A restored origin's entry can overtake its grant, and an older grant says nothing about it.
+  private func isWaived(_ entry: Watermark) -> Bool {
+    guard entry.position <= place.floor else { return false }
+    return permit.version == 0 || entry.storedAtMs <= permit.version || entry.position > permit.terms?.done ?? .earliest
   }
 
   private var areTermsCurrent: Bool { permit.terms?.incarnation ?? place.incarnation == place.incarnation }
@@ -228,7 +238,7 @@ struct RelayLaneState: Sendable {
     let isExplained: Bool = ahead.last >= previous || notes?.last.values.contains { $0 >= previous } == true
     guard isExplained, !ahead.anchor.contradicts(place.delivered) else { return halted(.diverged) }
     let isAddressed: Bool = isAddressed(replicateTo)
-    guard isAddressed, entry.position > place.floor else {
+    guard isAddressed, !isWaived(entry) else {
       var all: RelayScan.Notes = notes ?? RelayScan.Notes()
       let regions: [String] = isAddressed ? [MissingEntries.everyRegion] : (replicateTo ?? []) + [origin.region]
       for region in regions { all.add(region, entry.position) }
