@@ -198,6 +198,10 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
         watermark: Watermark(topic.end(of: origin).stamp), carrier: inbox.carrier(of: origin))
       for gap in gaps[origin.region]?.records ?? [] where gap.reason == .lost { own.marks[origin]?.gaps.add(gap) }
     }
+    // Nothing can be restored before a local message, so the sources of a refill must regard this origin as delivered.
+    if rules.inboundOrder?.purpose == .refill, topic.localCounters.messages > 0 {
+      own.marks[rules.local] = RegionMarks.Mark(watermark: Watermark(position: Position(ledgerID: 1 << 62, entryID: 0)))
+    }
     own.problems = stats.filter { $0.state == .blocked }.prefix(16).map {
       RegionMarks.Problem(origin: $0.origin, destination: $0.to, reason: String($0.reason.prefix(400)))
     }
