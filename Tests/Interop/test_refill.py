@@ -129,7 +129,15 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
         publish(us, [21])
         assert sorted(consume(us, 22)) == list(range(22))
         cli(sites, "verify acme/orders")
-        cli(sites, "lag --until-ok --max-wait 30s")
+
+        us.kill()
+        cli(sites, "leave us --from eu --force")
+        shutil.rmtree(us.directory / "data")
+        us.start()
+        assert "replication enable" in cli(sites, "replication refill acme/orders --region us --yes")
+        assert entries(us) == 12
+        enable(sites)
+        cli(sites, "verify acme/orders")
 
 
 def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path):

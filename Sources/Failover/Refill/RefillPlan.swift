@@ -98,6 +98,10 @@ package struct RefillPlan: Sendable {
         "These topics started again in \(target) without their history, and stay incomplete. Refill each with --replace",
         where: wasRecreated)
     }
+    warn("A source does not replicate its own messages to \(target). Run `meridian replication enable` afterwards for")
+    {
+      $0.sources.values.contains { $0.localMessages > 0 && !$0.excludesTarget && !$0.destinations.contains(target) }
+    }
     warn("Subscriptions that are not replicated start at the earliest message in \(target)") { topic in
       subscriptions(of: topic).contains { $0.subscription.report == nil }
     }

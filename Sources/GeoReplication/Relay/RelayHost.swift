@@ -127,6 +127,13 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     neighbor(region).flatMap { $0.grantedEpoch == issuer.grant.epoch ? nil : $0.lastingProblem }
   }
 
+  /// Whether `region` still lacks entries of this region that an earlier refill returned. They precede the local entries.
+  func owesRestored(to region: String) -> Bool {
+    lanes.lanes(to: region).contains {
+      $0.route.origin == rules.local && (!$0.state.isCaughtUp || !lanes.isChecked($0))
+    }
+  }
+
   /// The epoch that marks must name to be current.
   var currentEpoch: Int64 { issuer.grant.epoch }
 
@@ -201,6 +208,10 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     // Nothing can be restored before a local message, so the sources of a refill must regard this origin as delivered.
     if rules.inboundOrder?.purpose == .refill, topic.localCounters.messages > 0 {
       own.marks[rules.local] = RegionMarks.Mark(watermark: Watermark(position: Position(ledgerID: 1 << 62, entryID: 0)))
+    }
+    if rules.inboundOrder?.purpose == .refill, topic.localCounters.messages > 0 {
+      // Nothing can be restored before a local entry, and the sources must not offer the new entries back.
+      own.marks[rules.local] = RegionMarks.Mark(watermark: Watermark(position: Position(ledgerID: 1 << 61, entryID: 0)))
     }
     own.problems = stats.filter { $0.state == .blocked }.prefix(16).map {
       RegionMarks.Problem(origin: $0.origin, destination: $0.to, reason: String($0.reason.prefix(400)))

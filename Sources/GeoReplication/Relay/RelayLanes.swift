@@ -34,7 +34,7 @@ final class RelayLanes {
     var unused: [RelayRoute: RelayLane] = Dictionary(uniqueKeysWithValues: all.map { ($0.route, $0) })
     var next: [RelayLane] = []
     for destination in rules.neighbors {
-      for origin in origins {
+      for origin in origins where origin != rules.local || topic.restoredThrough != nil {
         let latest: UInt64? = current[origin.region] ?? table.marks[origin.region]?.region.incarnation
         let isReplaced: Bool = latest ?? origin.incarnation != origin.incarnation
         guard
@@ -66,6 +66,9 @@ final class RelayLanes {
     return marks.region.incarnation != place.incarnation
       || marks.watermark(of: lane.route.origin).position < place.delivered.position
   }
+
+  /// Whether the destination has answered under the lane's order.
+  func isChecked(_ lane: RelayLane) -> Bool { checks[lane.route.destination]?.orderID == lane.state.permit.orderID }
 
   func checked(_ region: String, _ table: RelayTable, orderID: Int64) {
     checks[region] = Check(marksVersion: table.marks[region]?.version, orderID: orderID)

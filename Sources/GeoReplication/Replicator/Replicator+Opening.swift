@@ -70,11 +70,13 @@ extension Replicator {
 
   private func history() -> EventLoopFuture<ReplicatorState.Owed?> {
     let promise: EventLoopPromise<ReplicatorState.Owed?> = eventLoop.makePromise(of: ReplicatorState.Owed?.self)
+    let hasRestored: Bool = topic.restoredThrough != nil
     topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { result in
       switch result {
       case .failure(let error): promise.fail(error)
       case .success(let entries):
-        promise.succeed(.history(isWhole: entries.first.flatMap(EntryFilter.countersBefore)?.messages == 0))
+        promise.succeed(
+          .history(isWhole: !hasRestored && entries.first.flatMap(EntryFilter.countersBefore)?.messages == 0))
       }
     }
     return promise.futureResult
@@ -117,7 +119,8 @@ extension Replicator {
     perform(
       state.opened(
         epoch: stream.epoch, watermark: watermark, firstAvailable: topic.log.firstPosition,
-        trimmed: topic.log.trimmedThrough, head: topic.log.lastConfirmed, keepsWatermark: stream.mode == .watermark,
+        trimmed: max(topic.log.trimmedThrough, topic.restoredThrough ?? .earliest), head: topic.log.lastConfirmed,
+        keepsWatermark: stream.mode == .watermark,
         owed: owed ?? .backlog(.deleted), roundTrip: link.status.pathRoundTrip,
         incarnation: stream.connection.peer?.incarnation,
         gapDelivery: stream.gapDelivery, now: .now(), nowMs: WallClock.nowMs()))

@@ -201,6 +201,9 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     guard !topic.awaitsDeletion(in: link.remote) else {
       return fail(epoch, "waiting for the region to delete its earlier copy of the topic")
     }
+    guard relay?.owesRestored(to: link.remote) != true else {
+      return fail(epoch, "waiting for the refill to send this region's earlier messages", isOfTopic: false)
+    }
     let whole = topic.name.partition == nil ? nil : topic.name.partitionedTopic
     let partitions = whole.flatMap { link.partitions(of: $0) } ?? 0
     link.owner(of: topic.name, last: owner, on: eventLoop).whenComplete { [weak self] result in

@@ -95,7 +95,9 @@ package struct RefillRequest: Sendable {
     for region in senders {
       let policies: NamespacePolicies = try await region.get(AdminPath.namespace(namespace))
       let tenant: TenantInfo = try await region.get(AdminPath.pulsar(["tenants", namespace.tenant]))
-      let isAllowed: Bool = [policies.allowedClusters, tenant.allowedClusters].allSatisfy {
+      // `meridian leave` removes a region from the tenant too, and the setup adds it again.
+      let hasLeft: Bool = try await !region.otherClusters().contains(target)
+      let isAllowed: Bool = [policies.allowedClusters, hasLeft ? [] : tenant.allowedClusters].allSatisfy {
         $0.isEmpty || $0.contains(target)
       }
       guard isAllowed, !policies.residencyDeny.contains(target),

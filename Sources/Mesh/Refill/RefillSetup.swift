@@ -72,6 +72,10 @@ package struct RefillSetup: Sendable {
     for source in sources {
       let join: JoinPlan = try await joiner(source).plan(listener: nil, linkURLs: [:])
       linkChanges += join.linkChanges
+      let tenant: String = AdminPath.pulsar(["tenants", namespace.tenant])
+      if try await !source.get(tenant, as: TenantInfo.self).allowedClusters.isEmpty {
+        linkChanges += join.namespaceChanges.filter { $0.region == source.name && $0.path == tenant }
+      }
       grants += join.namespaceChanges.filter { $0.path.hasPrefix(AdminPath.namespace(namespace, "permissions")) }
       for (region, authority) in join.authorities where join.linkChanges.contains(where: { !$0.isDetail }) {
         let line: String = "CA of \(region): \(authority.subject), SHA-256 \(authority.fingerprint)"

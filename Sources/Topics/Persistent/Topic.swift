@@ -147,6 +147,7 @@ public final class Topic: @unchecked Sendable {
     }
     applyLimits()
     TopicFence.update(self)
+    applyRefillHold()
     applyRelayPolicies()
     // Subscriptions alone must not wake the replicators: each region would load the topic again in the other.
     if !subscriptions.isEmpty { dormancy.sinceMs = lastUseMs }

@@ -1,5 +1,7 @@
 import Access
 import Catalog
+import Statistics
+import TopicLog
 
 /// Keeps clients and streams out of a topic while its region is being refilled. On the topic's loop.
 extension Topic {
@@ -30,11 +32,25 @@ extension Topic {
     guard let order = inboundRefill else { return }
     if order.holdsProducers { disconnectClientProducers(reason: refusal(of: "producers", by: order).message) }
     guard order.isPreparing else { return }
+    forgetGapsToBeRefilled(by: order)
     // The first entry of such a stream would set a watermark, and no history can be inserted before that.
     for producer in producers.values {
       if case .stream(let origin, _) = producer.kind, progress.judge.origins.watermark(origin) == .none {
         disconnect(producer)
       }
+    }
+  }
+
+  /// A source sends its history to a copy that has none of it, and reports again what is still missing.
+  private func forgetGapsToBeRefilled(by order: RefillOrder) {
+    for (region, gaps) in inboundGaps
+    where order.sources.contains(region) && !watermarks.keys.contains(where: { $0.region == region }) {
+      var (old, kept): ([String: Int64], ReplicationGaps) = ([:], gaps)
+      gaps.write(into: &old, region: region)
+      kept.keepSkipped()
+      var properties: [String: Int64] = progressCursor.properties.filter { old[$0.key] == nil }
+      kept.write(into: &properties, region: region)
+      progressCursor.properties = properties
     }
   }
 

@@ -10,6 +10,13 @@ import TopicLog
 
 /// A topic's part in the steps of a refill.
 extension Topic {
+  /// The last entry of this region that a refill has returned, at its old position. No replicator sends such entries.
+  package var restoredThrough: Position? {
+    let last: OriginPosition = progress.judge.origins.watermark(
+      OriginKey(region: localCluster, incarnation: incarnation))
+    return last > .none ? Position(ledgerID: last.ledgerID, entryID: last.entryID) : nil
+  }
+
   /// Everything but the partitions and schemas, which the broker knows.
   package func describeForRefill() async throws -> RefillTopic {
     try await inTask { topic in

@@ -218,6 +218,34 @@ extension GeoMesh {
     }
   }
 
+  @Test(arguments: [false, true]) func aRegionWithNewMessagesIsWarnedAndRefilled(relays: Bool) async throws {
+    try await GeoMesh.with(["us-eu"], relays: relays) { mesh in
+      try await publish("old", 3, in: "us", mesh)
+      try await mesh.rebuild("us")
+      try await publish("new", 1, in: "us", mesh)
+      #expect(
+        try await mesh.refiller(of: "us").plan(mesh.order("us")).warnings.first?.contains("newer messages") == true)
+      try await mesh.refill("us")
+      #expect(try await texts(mesh["us"]) == ["new-0"] + numbered("old", 0..<3))
+    }
+  }
+
+  @Test(arguments: [false, true]) func aRestoredTopicIsTheSourceOfTheNextRefill(relays: Bool) async throws {
+    try await GeoMesh.with(["us-eu"], relays: relays) { mesh in
+      for name in mesh.names { try await publish(name, 3, in: name, mesh) }
+      try await mesh["us"].broker.deleteTopic(topic, force: true)
+      await eventually { try await mesh["us"].broker.existingTopic(topic).perform { !$0.inboundGaps.isEmpty } }
+      try await mesh.refill("us", topic: topic)
+      try await publish("new", 2, in: "us", mesh)
+      try await mesh.rebuildHeld("eu")
+      try await mesh.refill("eu")
+      for region in mesh.regions {
+        #expect(try await sequences(region.stored(topic)) == ["us": [0, 1, 2], "eu": [0, 1, 2], "new": [0, 1]])
+        #expect(try await region.broker.existingTopic(topic).perform { $0.inboundGaps } == [:])
+      }
+    }
+  }
+
   @Test func aStuckTopicGivesWayAndIsNeverCountedAsDone() throws {
     let other = try GeoMesh.topic("u")
     var queue = RefillQueue(width: 1)

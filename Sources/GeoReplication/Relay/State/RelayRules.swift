@@ -24,7 +24,7 @@ struct RelayRules: Sendable, Equatable {
   ///
   /// - Parameter isReplaced: whether the origin's region is known to have a later incarnation.
   func permit(for origin: OriginKey, to destination: String, grant: RelayGrant?, isReplaced: Bool) -> RelayPermit? {
-    guard origin != local, !origin.isPulsar else { return nil }
+    guard !origin.isPulsar else { return nil }
     var permit: RelayPermit = RelayPermit(terms: grant?.terms[destination])
     permit.isDenied = !plan.forwardableClusters.contains(destination)
     permit.isOnlyPath = plan.relay?.isLinked(origin.region, destination) != true
@@ -32,7 +32,7 @@ struct RelayRules: Sendable, Equatable {
       (permit.orderID, permit.restores) = (order.id, order.purpose == .refill)
       permit.otherSources = order.sources.filter { $0 != local.region }
       let isOwn: Bool = origin.region == destination
-      if order.lostRegions.contains(origin.region) || permit.restores && (isOwn || isReplaced) {
+      if order.lostRegions.contains(origin.region) || permit.restores && (isOwn || isReplaced || origin == local) {
         let isExcluded: Bool =
           grant?.denied.contains(destination) == true
           || permit.terms == nil && (plan.excludesRefillTarget || grant != nil && !permit.restores)
@@ -43,7 +43,7 @@ struct RelayRules: Sendable, Equatable {
       }
       if permit.restores, permit.isOnlyPath { permit.passage = .holes }
     }
-    guard let grant, permit.terms != nil, plan.relayNeighbors.contains(destination),
+    guard origin != local, let grant, permit.terms != nil, plan.relayNeighbors.contains(destination),
       plan.relay?.contains(origin.region) == true
     else { return nil }
     (permit.epoch, permit.head, permit.version) = (grant.epoch, grant.head, grant.version)
