@@ -209,10 +209,6 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     if rules.inboundOrder?.purpose == .refill, topic.localCounters.messages > 0 {
       own.marks[rules.local] = RegionMarks.Mark(watermark: Watermark(position: Position(ledgerID: 1 << 62, entryID: 0)))
     }
-    if rules.inboundOrder?.purpose == .refill, topic.localCounters.messages > 0 {
-      // Nothing can be restored before a local entry, and the sources must not offer the new entries back.
-      own.marks[rules.local] = RegionMarks.Mark(watermark: Watermark(position: Position(ledgerID: 1 << 61, entryID: 0)))
-    }
     own.problems = stats.filter { $0.state == .blocked }.prefix(16).map {
       RegionMarks.Problem(origin: $0.origin, destination: $0.to, reason: String($0.reason.prefix(400)))
     }
