@@ -207,15 +207,17 @@ import TopicLog
       try await holds("eu", 0..<8, in: mesh)
       try await mesh["eu"].broker.deleteTopic(topic, force: true)
       await eventually { mesh["eu"].broker.loadedTopic(topic) != nil }
-      await eventually { await disputes(in: mesh["ap"]) }
+      await eventually { await knowsOfDeletion(in: mesh["ap"]) }
       try await mesh.heal("us", "ap")
       try await holds("eu", 5..<8, in: mesh)
       await caughtUp(mesh)
     }
   }
 
-  private func disputes(in region: GeoRegion) async -> Bool {
-    await region.broker.loadedTopic(topic)?.perform { ($0.relay as? RelayHost)?.table.marks["eu"]?.hasDispute == true }
+  private func knowsOfDeletion(in region: GeoRegion) async -> Bool {
+    await region.broker.loadedTopic(topic)?.perform {
+      ($0.relay as? RelayHost)?.table.marks["eu"]?.marks.values.allSatisfy { $0.watermark == Watermark() } == true
+    }
       == true
   }
 
