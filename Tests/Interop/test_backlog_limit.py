@@ -2,15 +2,17 @@
 
 import datetime
 import json
+import os
 import re
+import subprocess
 import time
 
 import pulsar
 import pytest
 import requests
 
-from meridian import Mesh, eventually, free_ports, quiet
-from processes import Cluster
+from meridian import Mesh, Region, eventually, free_ports, quiet
+from processes import Cluster, run
 from verification import differences, verify
 
 NAMESPACE = "demo/orders"
@@ -45,7 +47,7 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
     producer = client.create_producer(f"{NAMESPACE}/t", send_timeout_millis=0)
     pair.wan("us", "eu", "--cut")
     try:
-        shows(pair, "(?i)us\\S+eu down")
+        shows(pair, "us→eu DOWN")
         for _ in range(5):
             producer.send(PAYLOAD)
         shows(pair, r"demo/orders from us to eu uses \S+ of 1.00M. About \S+ left until producers are held")
@@ -134,3 +136,43 @@ def test_the_limit_covers_all_brokers_of_a_region(tmp_path):
             )
 
         eventually(is_cut, every=0.5)
+
+
+@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+def test_an_earlier_release_reads_the_gap_the_report_and_the_data(tmp_path):
+    earlier = os.environ["MERIDIAN_EARLIER"]
+    us, eu = Region(tmp_path / "us", "us"), Region(tmp_path / "eu", "eu")
+    run("certs", "create-ca", "--dir", tmp_path)
+
+    def start(region, **options):
+        run("certs", "issue", region.name, "--dir", tmp_path, "--if-due")
+        files = tmp_path / region.name
+        region.start(f"--tls-cert={files}.crt", f"--tls-key={files}.key", f"--tls-trust={tmp_path}/ca.crt", **options)
+
+    def reasons(region, peer, field):
+        stats = region.admin("GET", f"persistent/{NAMESPACE}/t/stats")
+        return [gap["reason"] for gap in stats["replication"][peer][field]]
+
+    try:
+        start(us)
+        start(eu, binary=earlier)
+        run("join", f"us={us.admin_url}", f"eu={eu.admin_url}", "--namespace", NAMESPACE)
+        eu.stop()
+        us.admin("POST", f"namespaces/{NAMESPACE}/replicationBacklogLimit", {"maxBytes": 1 << 20, "action": "drop"})
+        us.admin("POST", f"namespaces/{NAMESPACE}/replicationStartTime", 1000)
+        client = pulsar.Client(us.url, logger=quiet())
+        producer = client.create_producer(f"{NAMESPACE}/t")
+        for _ in range(12):
+            producer.send(PAYLOAD)
+        client.close()
+        eventually(lambda: reasons(us, "eu", "gaps") == ["skipped"])
+        start(eu, binary=earlier)
+        eventually(lambda: reasons(eu, "us", "inboundGaps") == ["skipped"])
+        lag = subprocess.run([earlier, "lag", "--json", "--admin-url", us.admin_url], capture_output=True, timeout=30)
+        assert json.loads(lag.stdout)["links"][0]["lag"]["gaps"] == 1
+        us.kill()
+        start(us, binary=earlier)
+        eventually(lambda: reasons(us, "eu", "gaps") == ["skipped"])
+    finally:
+        us.stop()
+        eu.stop()
