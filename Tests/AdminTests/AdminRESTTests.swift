@@ -95,6 +95,9 @@ struct AdminRESTTests {
       "properties": #"{"a":"b"}"#, "replicationStartAt": #""latest""#, "antiAffinity": "group-without-quotes",
       "persistence/bookieAffinity": #"{"bookkeeperAffinityGroupPrimary":"fast"}"#,
       "residencyDeny": #"["eu"]"#, "resourcegroup": #""g""#, "schemaAutoUpdateCompatibilityStrategy": #""Full""#,
+      "relay": #"{"links":{"us":["eu"],"eu":["us"]}}"#,
+      "refill":
+        #"{"id":1,"purpose":"refill","region":"us","sources":["eu"],"lostRegions":[],"holdsProducers":true,"bytesPerSecond":0}"#,
       "migration": "false", "replicationQuorum": #"{"regions":2}"#, "replicateSubscriptions": "true",
     ]
     let objects: Set<String> = [
