@@ -59,8 +59,9 @@ class SecuredCluster(Cluster):
         # etcd is killed with its region.
         self.commands["etcd"].remove("--unsafe-no-fsync")
         for command in self.commands.values():
-            # No server outlives the test, even if the client library crashes it.
-            command[:1] = ["setpriv", "--pdeathsig=KILL", binary if command[0] == BINARY else command[0]]
+            # setsid: Linux shares CPU time by session, and 18 servers in one session starve on a busy machine.
+            # setpriv: no server outlives the test, even if the client library crashes it.
+            command[:1] = ["setsid", "setpriv", "--pdeathsig=KILL", binary if command[0] == BINARY else command[0]]
 
     url = property(lambda self: address("pulsar+ssl", [ports[1] for ports in self.ports]))
 

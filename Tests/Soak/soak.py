@@ -112,7 +112,7 @@ def parse_options():
             parser.error(f"invalid --{name} {getattr(options, name)}: expected a positive number below 100000")
     if not os.path.isdir(options.directory):
         parser.error(f"invalid --directory {options.directory!r}: expected an existing directory")
-    for binary in (BINARY, "etcd", "setpriv"):
+    for binary in (BINARY, "etcd", "setsid", "setpriv"):
         if not shutil.which(binary):
             parser.error(f"{binary} was not found")
     return options
