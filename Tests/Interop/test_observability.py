@@ -155,6 +155,8 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
                 exposed.setdefault(name, (kind, set()))[1].update(re.findall(r'[{,](\w+)="', samples))
     # The audit log is off here, and etcd's size is not known right after the start.
     optional = {"meridian_audit_lost_lines_total", "meridian_metadata_bytes", "meridian_metadata_quota_bytes"}
+    # Two regions have nothing to relay.
+    optional |= {name for name in described if name.startswith("meridian_relay_")}
     assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
 
 
