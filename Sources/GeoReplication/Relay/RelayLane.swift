@@ -310,7 +310,8 @@ final class RelayLane: @unchecked Sendable {
         + "can send them, run \(refill)"
     case .awaitingGrant: return "waiting for \(origin) to permit the relaying of its messages"
     case .awaitingOrigin:
-      return "\(to) has lost messages, and \(origin) has not answered since; if it is lost, run \(refill)"
+      return
+        "\(to) has lost messages, and \(origin) has not answered since; if it is lost, run \(refill) with `--lost \(origin)`"
     case .diverged: return "\(here) and \(to) hold different messages of \(origin), which was restored from a backup"
     case .denied: return "the residency rules or allowed clusters in \(here) exclude \(to)"
     case .barrier, .offering, nil: return nil
