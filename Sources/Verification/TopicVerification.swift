@@ -37,7 +37,7 @@ struct TopicVerification: Sendable {
       do {
         for bucket in own.sorted() { try await compare(bucket, &comparison) }
       } catch let failure as SiteFailure {
-        omit(failure.region, failure.reason)
+        try tolerate(failure)
       }
       report.add(comparison.finish())
       trimmed.formUnion(comparison.trimmedRegions)
@@ -167,9 +167,15 @@ struct TopicVerification: Sendable {
     }
     var values: [String: Value] = [:]
     for (region, answer) in answers {
-      do { values[region] = try answer.get() } catch { omit(region, error.reason) }
+      do { values[region] = try answer.get() } catch { try tolerate(error) }
     }
     return values
+  }
+
+  /// An export must not continue, because its file would look complete.
+  private mutating func tolerate(_ failure: SiteFailure) throws(ExportFailure) {
+    guard verifier.export == nil else { throw ExportFailure(topic: topic, cause: failure) }
+    omit(failure.region, failure.reason)
   }
 
   private mutating func omit(_ region: String, _ reason: String) {

@@ -14,6 +14,14 @@ struct SiteFailure: Error {
   let reason: String
 }
 
+/// A region failed while messages were being exported.
+struct ExportFailure: Error, CustomStringConvertible {
+  let topic: TopicName
+  let cause: SiteFailure
+
+  var description: String { "failed to export \(topic) from region \(cause.region): \(cause.reason)" }
+}
+
 /// Reads pages from a region at a limited rate, which all topics share.
 final class ThrottledSite: Sendable {
   private let region: String

@@ -5,6 +5,7 @@ import json
 
 from meridian import eventually
 from sites import Sites
+from verification import verify
 
 NAMESPACE = "acme/orders"
 TOPIC = f"{NAMESPACE}/created"
@@ -30,6 +31,7 @@ def test_an_application_moves_between_spokes(tmp_path):
         with contextlib.closing(sites.eu.client("app")) as client:
             consumer = client.subscribe(TOPIC, "s")
             assert [consumer.receive(30_000).data() for _ in range(3)] == [b"1", b"3", b"5"]
+        assert verify(NAMESPACE, **sites.environment)["comparedMessages"] == 6
 
         deletion = sites.run("topics", "delete", TOPIC, "--all-regions", "--force", "--json", "--context", "eu")
         assert [region["state"] for region in json.loads(deletion)["regions"]] == ["deleted"] * 3

@@ -7,6 +7,8 @@ struct AbsenceRules: Sendable {
     case notOwed
     case unknownDuty
     case beyondRetention
+    /// The region need not retain the entry, but has trimmed nothing, so it may never have had it.
+    case unprovenDelivery
     case difference(VerifyReport.Difference.Kind, reason: String?)
   }
 
@@ -51,15 +53,16 @@ struct AbsenceRules: Sendable {
     let isAhead: Bool = place.position > watermark
     let isBacklog: Bool = isAhead && place.position > stream?.passed ?? .latest
     // A topic that was deleted as inactive has forgotten its watermarks, but a living origin knows what it delivered.
-    let wasDelivered: Bool = !isAhead || isOriginAlive
+    let wasDelivered: Bool = !isAhead || (isOriginAlive && watermark == .earliest)
+    let isExpired: Bool = place.storedAtMs <= retention.expiredThroughMs
+    let hasTrimmed: Bool = retention.trimmedThrough > .earliest
     let isReleased: Bool =
-      place.position < start && !isBacklog
-      && (place.storedAtMs <= retention.expiredThroughMs || (retention.isExhausted && wasDelivered))
-    if isReleased, !isAhead, retention.trimmedThrough > .earliest { return .beyondRetention }
+      place.position < start && !isBacklog && (isExpired || (retention.isExhausted && wasDelivered))
+    if isReleased, !isAhead, hasTrimmed { return .beyondRetention }
     if let gap = gaps.last(where: { $0.contains(place.position) }) {
       return .difference(.gap, reason: gap.byBacklogLimit == true ? "backlogLimit" : (gap.reason ?? .lost).rawValue)
     }
-    if isReleased { return .beyondRetention }
+    if isReleased { return isExpired || hasTrimmed ? .beyondRetention : .unprovenDelivery }
     guard duty == .owed else { return .unknownDuty }
     if isAhead, hasAdvanced { return .difference(.catchingUp, reason: stream?.problem) }
     if isBacklog { return .difference(.stalled, reason: stream?.problem) }

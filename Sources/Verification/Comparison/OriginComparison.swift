@@ -19,7 +19,7 @@ struct OriginComparison: Sendable {
   private var rules: [String: AbsenceRules] = [:]
   private var row: VerifyReport.Origin
   private var report: VerifyReport = VerifyReport()
-  private var undecided: Set<String> = []
+  private var omissions: Set<VerifyReport.Omission> = []
   /// The regions that no longer retain some of the messages.
   private(set) var trimmedRegions: Set<String> = []
 
@@ -67,10 +67,7 @@ struct OriginComparison: Sendable {
     where !report.differences.contains(where: { $0.region == region && $0.kind == .duplicated }) {
       note(.outOfOrder, in: region, digest, heldBy: region)
     }
-    report.notCompared = undecided.map {
-      .init(
-        region: $0, topic: topic, reason: "it has no messages from \(origin.region), whose destinations are unknown")
-    }
+    report.notCompared = Array(omissions)
     (report.origins, report.comparedMessages) = (row.comparedMessages > 0 ? [row] : [], row.comparedMessages)
     return report
   }
@@ -85,18 +82,29 @@ struct OriginComparison: Sendable {
       return nil
     }
     var lack: Lack = Lack(holder: holder, place: reference.first)
-    var isTrimmed: Bool = false
+    var (isTrimmed, isUnproven): (Bool, Bool) = (false, false)
     for region in regions {
       if let own = copies[region], let first = own.first {
         if copies.count > 1 { row.regions[region, default: 0] += reference.messages }
         for extra in own.dropFirst() { note(.duplicated, in: region, reference, heldBy: holder, differing: extra) }
         guard first.sum != reference.sum else { continue }
+        if let own = first.schema, let other = reference.schema, own.isRemoved != other.isRemoved,
+          own.sumWithoutSchema == other.sumWithoutSchema
+        {
+          omit(own.isRemoved ? region : holder, "a schema was removed there, so its messages were compared without it")
+          continue
+        }
         note(.changed, in: region, reference, heldBy: holder, differing: first)
         lack.regions.append(region)
       } else if reference.isAddressed(to: region) {
         switch rules[region]?.absence(at: reference.first) {
         case .notOwed, nil: break
-        case .unknownDuty: undecided.insert(region)
+        case .unknownDuty: omit(region, "it has no messages from \(origin.region), whose destinations are unknown")
+        case .unprovenDelivery:
+          isUnproven = true
+          omit(
+            region,
+            "it lacks older messages from \(origin.region) but has trimmed nothing, so it may never have received them")
         case .beyondRetention:
           isTrimmed = true
           trimmedRegions.insert(region)
@@ -110,10 +118,14 @@ struct OriginComparison: Sendable {
     if copies.count > 1 {
       row.comparedMessages += reference.messages
       report.comparedBytes += reference.bytes
-    } else if !isTrimmed, lack.regions.isEmpty {
+    } else if !isTrimmed, !isUnproven, lack.regions.isEmpty {
       report.outside.notReplicated += reference.messages
     }
     return lack.regions.isEmpty ? nil : lack
+  }
+
+  private mutating func omit(_ region: String, _ reason: String) {
+    omissions.insert(.init(region: region, topic: topic, reason: reason))
   }
 
   private mutating func note(

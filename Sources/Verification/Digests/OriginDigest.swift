@@ -37,6 +37,12 @@ struct EntryPlace: Codable, Hashable, Sendable {
 
 /// One entry, or a region's entries in one bucket that have the same recipients.
 struct OriginDigest: Codable, Sendable {
+  /// Distinguishes a removed schema from a changed message.
+  struct SchemaUse: Codable, Sendable {
+    let isRemoved: Bool
+    let sumWithoutSchema: Fingerprint
+  }
+
   let origin: MessageOrigin
   /// The compared regions in `replicate_to`; nil if the producer set none.
   let recipients: [String]?
@@ -47,6 +53,8 @@ struct OriginDigest: Codable, Sendable {
   var sum: Fingerprint
   /// The stored entry in Base64, if it was requested for an export.
   var data: String?
+  /// Only for a listed entry that has a schema version.
+  var schema: SchemaUse?
 
   var bucket: DigestBucket { DigestBucket(origin, first.position) }
 

@@ -22,7 +22,7 @@ final class PageDigester: @unchecked Sendable {
   private var page: DigestPage
   /// One for each window.
   private var lanes: [Lane]
-  private var schemas: [ByteBuffer: Fingerprint] = [:]
+  private var schemas: [ByteBuffer: (sum: Fingerprint, isRemoved: Bool)] = [:]
   private var head: ByteBuffer = ByteBuffer()
 
   init(_ request: DigestRequest, local: MessageOrigin) {
@@ -40,7 +40,7 @@ final class PageDigester: @unchecked Sendable {
   }
 
   func define(schema version: ByteBuffer, as definition: [UInt8]) throws {
-    schemas[version] = try hasher.hash(ByteBuffer(bytes: definition), ByteBuffer())
+    schemas[version] = (try hasher.hash(ByteBuffer(bytes: definition), ByteBuffer()), definition.isEmpty)
   }
 
   /// Adds the entries from index `start` on. It stops at an entry whose schema version must be defined first.
@@ -88,14 +88,20 @@ final class PageDigester: @unchecked Sendable {
       else { return nil }
     }
     var schema: Fingerprint = Fingerprint()
+    var use: OriginDigest.SchemaUse?
     if let version = metadata.schemaVersion, version.readableBytes > 0 {
       guard let known = schemas[version] else { return version }
-      schema = known
+      schema = known.sum
+      if request.bucket != nil {
+        use = OriginDigest.SchemaUse(
+          isRemoved: known.isRemoved,
+          sumWithoutSchema: try fingerprint(header, at: place.position, schema: Fingerprint()))
+      }
     }
     var digest: OriginDigest = OriginDigest(
       origin: origin, recipients: metadata.replicateTo.map { request.regions.filter($0.contains) }, first: place,
       last: place, messages: messages, bytes: header.payloadRange.count,
-      sum: try fingerprint(header, at: place.position, schema: schema))
+      sum: try fingerprint(header, at: place.position, schema: schema), schema: use)
     if request.export != nil { digest.data = Data(entry.payload.readableBytesView).base64EncodedString() }
     if request.bucket == nil { merge(digest, into: lane) } else { page.digests.append(digest) }
     return nil

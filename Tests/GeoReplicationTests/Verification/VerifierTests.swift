@@ -128,6 +128,46 @@ import TopicLog
     #expect(try await verify(us, eu).verdict == .equal)
   }
 
+  @Test func aRegionThatHasTrimmedNothingIsNotExcusedByItsRetentionSize() async throws {
+    us.publish(10)
+    try eu.receive(6..<10, from: us)
+    eu.state.retention.isExhausted = true
+    let report = try await verify(us, eu)
+    #expect(report.verdict == .notCompared && report.notCompared.map(\.region) == ["eu"])
+    #expect(report.outside.beyondRetention == 0 && report.outside.notReplicated == 0)
+  }
+
+  @Test func retentionExcusesNothingAfterTheWatermark() async throws {
+    us.publish(10)
+    us.state.destinations["eu"]?.passed = us.position(9)
+    try eu.receive(0..<6, from: us)
+    eu.trim(6)
+    eu.publish(1)
+    try us.receive([6], from: eu)
+    #expect(try await verify(us, eu).findings == ["eu missing 4"])
+  }
+
+  @Test(arguments: ["us", "eu"]) func aRemovedSchemaChangesNoMessage(region: String) async throws {
+    us.publish(3) { $0.schemaVersion = ByteBuffer(bytes: [0]) }
+    try eu.receive(0..<3, from: us, schema: [0])
+    (region == "us" ? eu : us).schemas = [[0]: "order"]
+    let report = try await verify(us, eu) { $0.export = { _ in Issue.record("exported an intact message") } }
+    #expect(report.verdict == .notCompared && report.notCompared.map(\.region) == [region])
+    eu.damage(1)
+    #expect(try await verify(us, eu).findings == ["eu changed 1"])
+  }
+
+  @Test(arguments: ["scan", "list", "export", "trim"]) func anIncompleteExportFails(step: String) async throws {
+    us.publish(4)
+    try eu.receive([0, 3], from: us)
+    us.beforePage = { copy, request in
+      let current = request.export != nil ? "export" : request.bucket != nil ? "list" : "scan"
+      if current == step { throw BrokerError(.notReady, "unavailable") }
+      if current == "export" { copy.trim(2) }
+    }
+    await #expect(throws: ExportFailure.self) { try await verify(us, eu) { $0.export = { _ in } } }
+  }
+
   @Test func retentionExcusesNoHole() async throws {
     us.publish(5)
     try eu.receive([0, 1, 3, 4], from: us)
