@@ -5,6 +5,8 @@ import TopicLog
 /// The progress of one replicator's drops, and the choice of the gap record for each.
 struct BacklogDrops: Sendable {
   private(set) var isRunning: Bool = false
+  /// The size of the drop in progress. The next round must not drop as much again from other topics.
+  private(set) var claimedBytes: Int64 = 0
   /// The record that is being saved. No entry is skipped before it is durable: after a crash, a destination's watermark would
   /// otherwise count as proof that the destination stores the skipped entries.
   private var pending: ReplicationGap?
@@ -13,9 +15,11 @@ struct BacklogDrops: Sendable {
 
   mutating func begin() { isRunning = true }
 
+  mutating func claim(_ bytes: Int64) { claimedBytes = bytes }
+
   /// Returns whether this is the first of consecutive failures.
   mutating func end(hasFailed: Bool) -> Bool {
-    defer { (isRunning, pending, isFailing) = (false, nil, hasFailed) }
+    defer { (isRunning, claimedBytes, pending, isFailing) = (false, 0, nil, hasFailed) }
     return hasFailed && !isFailing
   }
 

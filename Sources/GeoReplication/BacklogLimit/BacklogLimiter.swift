@@ -65,14 +65,16 @@ final class BacklogLimiter: Sendable {
     let limits: [NamespaceName: ReplicationBacklogLimit] = limits
     let before: [Route: BacklogLimitState] = state.withLockedValue { $0.routes }
     var routes: [Route: BacklogLimitState] = [:]
-    var orders: [Route: (limit: ReplicationBacklogLimit, cut: BacklogLimitState.Cut?)] = [:]
+    var orders: [Route: (limit: ReplicationBacklogLimit, cut: BacklogLimitState.Cut?, budget: DropBudget)] = [:]
     for (route, share) in own {
       guard let limit = limits[route.namespace] else { continue }
       var next: BacklogLimitState =
         before[route].flatMap { $0.status.limit == limit ? $0 : nil } ?? BacklogLimitState(limit)
       let cut: BacklogLimitState.Cut? = next.measure(
         own: share, others: others.map { $0.map { $0[route] ?? BacklogShare() } }, now: .now())
-      if cut != nil || next.holdsProducers { orders[route] = (limit, cut) }
+      if cut != nil || next.holdsProducers {
+        orders[route] = (limit, cut, DropBudget(bytes: cut?.bytes.map(share.excess) ?? 0))
+      }
       if next.status.isReached != (before[route]?.status.isReached ?? false) { log(next.status, route) }
       routes[route] = next
     }
@@ -81,11 +83,12 @@ final class BacklogLimiter: Sendable {
     for group in Self.byLoop(replicators.filter { orders[$0.backlogRoute] != nil }) {
       await group[0].eventLoop.perform { [orders] in
         for replicator in group {
-          guard let (limit, cut) = orders[replicator.backlogRoute], replicator.topic.replicationBacklogLimit == limit
+          guard let (limit, cut, budget) = orders[replicator.backlogRoute],
+            replicator.topic.replicationBacklogLimit == limit
           else {
             continue
           }
-          if let cut { replicator.dropBacklog(cut) } else { replicator.topic.disconnectHeldProducers() }
+          if let cut { replicator.dropBacklog(cut, within: budget) } else { replicator.topic.disconnectHeldProducers() }
         }
       }
     }

@@ -14,22 +14,30 @@ extension Replicator {
   var backlogRoute: BacklogShare.Route { BacklogShare.Route(namespace: topic.name.namespace, destination: link.remote) }
 
   func countBacklog(in share: inout BacklogShare) {
+    // The history that a refill resends would exceed the limit at once.
+    guard refillID == nil else { return }
     guard state.stage != .stopped, let lag = state.figures(head: head, now: .now()) else {
       share.isComplete = false
       return
     }
-    share.addTopic(bytes: backlogBytes(lag), seconds: lag.seconds)
+    share.addTopic(bytes: backlogBytes(lag) - drops.claimedBytes, seconds: lag.seconds)
   }
 
   /// The cursor also retains the entries of other origins. Their size is known only for whole ledgers, and an estimate must
   /// not cause a drop.
   private func backlogBytes(_ lag: LagState.Figures) -> Int64 {
-    let log: TopicLog = topic.log
-    guard let first = log.firstPosition(atOrAfter: log.position(after: state.acknowledged)) else { return 0 }
-    return max(Int64(clamping: lag.bytes), log.sizeOfLedgers(after: first))
+    backlogBytes(after: state.acknowledged, local: lag.bytes)
   }
 
-  private var canDrop: Bool { state.skipOrder == nil && (state.stage.flow != nil || state.stage.purpose != nil) }
+  private func backlogBytes(after position: Position, local: UInt64) -> Int64 {
+    let log: TopicLog = topic.log
+    guard let first = log.firstPosition(atOrAfter: log.position(after: position)) else { return 0 }
+    return max(Int64(clamping: local), log.sizeOfLedgers(after: first))
+  }
+
+  private var canDrop: Bool {
+    refillID == nil && state.skipOrder == nil && (state.stage.flow != nil || state.stage.purpose != nil)
+  }
 
   /// A relay that lacks entries would block the regions behind it. They have at least its backlog, and drop theirs first.
   /// Only shortest paths count, so two regions never wait for each other.
@@ -40,7 +48,7 @@ extension Replicator {
     }.compactMap { topic.runningReplicators[$0]?.progress?.passed }.min() ?? .latest
   }
 
-  func dropBacklog(_ cut: BacklogLimitState.Cut) {
+  func dropBacklog(_ cut: BacklogLimitState.Cut, within budget: DropBudget) {
     eventLoop.assertInEventLoop()
     guard canDrop, !drops.isRunning, let lag = state.figures(head: head, now: .now()) else { return }
     let maxBytes: Int64 = cut.bytes ?? .max
@@ -58,7 +66,14 @@ extension Replicator {
         return end - min(end, before.bytes) > maxBytes || before.storedAtMs < cutoffMs ?? .min
       }.map(EntryFilter.place)
     }
-    .flatMap { [self] last in last.map { drop(through: $0, since: cut.since) } ?? eventLoop.makeSucceededFuture(()) }
+    .flatMap { [self] last -> EventLoopFuture<Void> in
+      guard let last else { return eventLoop.makeSucceededFuture(()) }
+      let freed: Int64 = max(
+        0, backlogBytes(lag) - backlogBytes(after: last.position, local: end - min(end, last.localBytes)))
+      guard budget.spend(freed) || last.storedAtMs < cutoffMs ?? .min else { return eventLoop.makeSucceededFuture(()) }
+      drops.claim(freed)
+      return drop(through: last, since: cut.since)
+    }
     .whenComplete { [self] result in
       guard state.stage != .stopped else { return }
       if case .failure(let error) = result {

@@ -131,6 +131,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     guard !isStopped else { return }
     state.noteClock(now: now, nowMs: nowMs, head: topic.log.lastConfirmed)
     state.noteCaughtUp(head: topic.log.lastConfirmed, now: now)
+    state.noteNoLocalBacklog(head: head, now: now)
     let queueProgress = stream.flatMap {
       $0.share.review(
         oldestSentAt: state.firstInFlight?.sentAt, connectionProgress: $0.connection.lastProgress, now: now)
@@ -323,25 +324,34 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
 
   // MARK: What waits
 
-  /// Reads the first entry that waits while nothing is under way, so that the lag is known.
+  /// Reads the oldest unreplicated local entry while nothing is in flight, so that the lag is known.
   private func lookAtOldest() {
-    let log = topic.log
-    guard !isStopped, !isPeeking, state.inFlightCount == 0, state.acknowledged < log.lastConfirmed,
-      let first = log.firstPosition(atOrAfter: log.position(after: state.acknowledged)),
-      first != peekedAt
-        || state.figures(head: head, now: .now()) == nil
+    let (log, start): (TopicLog, Position) = (topic.log, state.acknowledged)
+    guard !isStopped, !isPeeking, state.inFlightCount == 0, start < log.lastConfirmed,
+      let first = log.firstPosition(atOrAfter: log.position(after: start)),
+      state.figures(head: head, now: .now()).map({ $0.messages > 0 && first != peekedAt }) ?? true
     else { return }
     isPeeking = true
     log.read(from: first, maxEntries: 1, maxBytes: 1) { [weak self] result in
       guard let self else { return }
-      isPeeking = false
-      guard case .success(let entries) = result, let entry = entries.first,
-        let before = EntryFilter.countersBefore(entry)
-      else { return }
-      peekedAt = first
-      state.noteOldest(
-        position: entry.position, storedAtMs: before.storedAtMs, before: (before.messages, before.bytes), now: .now())
+      let entry: LogEntry? = try? result.get().first
+      guard let entry, let count = EntryFilter.countersBefore(entry)?.messages,
+        EntryFilter.place(of: entry).localMessages == count, head.localMessages > count
+      else { return noteOldest(entry, cursor: start, first: first) }
+      // The entry is another region's. The first local one is the last that has the same count before it.
+      eventLoop.makeFutureWithTask {
+        try await log.lastEntry(after: start) { EntryFilter.countersBefore($0)?.messages ?? .max <= count }
+      }.whenComplete { [self] in self.noteOldest(try? $0.get() ?? entry, cursor: start, first: first) }
     }
+  }
+
+  private func noteOldest(_ entry: LogEntry?, cursor: Position, first: Position) {
+    isPeeking = false
+    guard state.acknowledged >= cursor, let entry, let before = EntryFilter.countersBefore(entry) else { return }
+    peekedAt = head.localMessages > before.messages ? first : nil
+    state.noteOldest(
+      position: entry.position, storedAtMs: before.storedAtMs, before: (before.messages, before.bytes), now: .now())
+    state.noteNoLocalBacklog(head: head, now: .now())
   }
 
   /// How far the remote region is behind; nil while that is not known.

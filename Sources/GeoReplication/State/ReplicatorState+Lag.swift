@@ -24,6 +24,11 @@ extension ReplicatorState {
     if acknowledged >= head { lag.caughtUp(now: now) }
   }
 
+  /// If only entries of other regions follow the cursor, the next local one cannot be older than this moment.
+  mutating func noteNoLocalBacklog(head: LagState.Head, now: NIODeadline) {
+    if figures(head: head, now: now)?.messages == 0 { lag.caughtUp(now: now) }
+  }
+
   /// The first entry that waits was looked at.
   ///
   /// - Parameters:

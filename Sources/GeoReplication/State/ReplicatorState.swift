@@ -3,6 +3,7 @@ import Telemetry
 import EventLoops
 import Queues
 import TopicLog
+import Topics
 
 /// What decides the correctness of one replicator: which entries go out, in which order, and how far the cursor moves.
 ///
@@ -171,7 +172,7 @@ public struct ReplicatorState: Sendable {
       actions = resume(
         watermark: watermark, firstAvailable: firstAvailable, trimmed: trimmed, head: head, owed: owed, nowMs: nowMs)
     }
-    if remote.gaps != knownGaps { return actions + reportGaps() }
+    if remote.gaps != knownGaps, remote.gaps.count > 0 { return actions + reportGaps() }
     if case .reportIdle(let schedule) = purpose, canRest(head: head) { return actions + becomeIdle(schedule) }
     // An earlier report may have been lost with its stream.
     if gapDelivery == .message, remote.gaps.count > 0 { return actions + reportGaps() }
@@ -198,7 +199,12 @@ public struct ReplicatorState: Sendable {
             trimmed: trimmed), nowMs: nowMs)
       }
       lastStored = watermark
-    } else if let lost = lastStored {
+    } else if var lost = lastStored {
+      if let dropped = remote.gaps.lastDropped, owed.includes(dropped) {
+        // The new gap record covers the dropped entries that cannot be sent again.
+        lost = max(lost, min(dropped, acknowledged))
+        remote.gaps.forgetDrops()
+      }
       actions = resume(
         at: ResumePoint(lost: lost, acknowledged: acknowledged, firstAvailable: firstAvailable, owed: owed),
         nowMs: nowMs)
@@ -237,6 +243,7 @@ public struct ReplicatorState: Sendable {
     } else if point.acknowledged < acknowledged {
       actions.append(.rewind(point.acknowledged))
       lag.forget()
+      remote.gaps.forgetDrops(after: point.acknowledged)
     }
     acknowledged = point.acknowledged
     lastRead = acknowledged

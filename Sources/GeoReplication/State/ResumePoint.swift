@@ -63,3 +63,14 @@ struct ResumePoint: Sendable, Equatable {
     Position(ledgerID: position.ledgerID, entryID: position.entryID - 1)
   }
 }
+
+extension ReplicatorState.Owed {
+  /// Whether an entry that the cursor has passed is owed again.
+  func includes(_ position: Position) -> Bool {
+    switch self {
+    case .backlog: false
+    case .entries(let start, _): start < position
+    case .history: true
+    }
+  }
+}

@@ -48,6 +48,7 @@ extension Topic {
       var (old, kept): ([String: Int64], ReplicationGaps) = ([:], gaps)
       gaps.write(into: &old, region: region)
       kept.keepSkipped()
+      kept.forgetDrops()
       var properties: [String: Int64] = progressCursor.properties.filter { old[$0.key] == nil }
       kept.write(into: &properties, region: region)
       progressCursor.properties = properties

@@ -42,6 +42,11 @@ package struct BacklogShare: Codable, Sendable, Equatable {
     isComplete = isComplete && other.isComplete
   }
 
+  /// The bytes by which the topics exceed `topicLimit`.
+  package func excess(over topicLimit: Int64) -> Double {
+    groups.values.reduce(0) { $0 + max(0, $1.bytes - $1.topics * Double(topicLimit)) }
+  }
+
   /// The size to which the largest backlogs must be cut so that `total` remains; nil if no more than that is stored.
   ///
   /// The result stays the same after some topics were cut, so brokers can act at different moments.

@@ -94,6 +94,26 @@ import Topics
     #expect(gaps.reasons == "skipped;skipped")
   }
 
+  @Test func droppedEntriesAreResentOrStayOnRecord() {
+    func gaps(_ owed: ReplicatorState.Owed, first: Int64 = 0, watermark: Position? = nil) -> [String] {
+      var state = ReplicatorState(
+        markDelete: entry(50), lastStored: entry(5), head: entry(99), epoch: 0, configuration: .init(), now: at(0),
+        nowMs: 0)
+      var gap = ReplicationGap(from: entry(5), through: entry(50), recordedAtMs: 0, reason: .skipped)
+      gap.byBacklogLimit = true
+      state.noteGap(gap)
+      _ = state.resume(
+        watermark: watermark, firstAvailable: entry(first), trimmed: .earliest, head: entry(99), owed: owed, nowMs: 1)
+      return state.remote.gaps.records.map { "\($0.reason ?? .lost) \($0.throughEntryId)" }
+    }
+    #expect(gaps(.history(isWhole: true)) == [])
+    #expect(gaps(.history(isWhole: false), first: 30) == ["lost 29"])
+    #expect(gaps(.entries(after: entry(20))) == ["startsAtLatest 20"])
+    #expect(gaps(.backlog(.startsAtLatest)) == ["skipped 50", "startsAtLatest 5"])
+    #expect(gaps(.backlog(.deleted), watermark: entry(2)) == [])
+    #expect(gaps(.backlog(.deleted), watermark: entry(5)) == ["skipped 50"])
+  }
+
   @Test func droppingEntriesWhoseReceiptsWereLostIsNotALossInTheRemote() {
     var state = ReplicatorState(
       markDelete: .earliest, head: entry(99), epoch: 0, configuration: .init(), now: at(0), nowMs: 0)

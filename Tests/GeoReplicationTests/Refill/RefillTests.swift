@@ -1,4 +1,4 @@
-import Catalog
+@testable import Catalog
 import EventLoops
 import Failover
 import PulsarWire
@@ -83,6 +83,30 @@ extension GeoMesh {
         #expect(try await texts(region) == numbered("old", 0..<50) + numbered("meanwhile", 0..<5) + ["new-0"])
       }
     }
+  }
+
+  @Test(arguments: [false, true]) func aBacklogLimitDoesNotShortenTheHistory(replaces: Bool) async throws {
+    try await GeoMesh.with(
+      ["us-eu"], relays: false,
+      namespace: {
+        $0.replicationBacklogLimit = .init(maxAgeSeconds: 10, action: .drop)
+        // The resend spans several measurements.
+        $0.replicatorDispatchRate["eu"] = .unlimited
+        $0.replicatorDispatchRate["eu"]?.dispatchThrottlingRateInMsg = 2
+      },
+      body: { mesh in
+        try await publish("sent", 2, in: "eu", mesh)
+        try await mesh.cut("us", "eu")
+        try await TestProducer("dropped", to: topic, in: mesh["eu"]).send(10)
+        await eventually(within: .seconds(60)) { await mesh.link(from: "eu", to: "us")?.gaps == 1 }
+        try await mesh.heal("us", "eu")
+        try await publish("later", 1, in: "eu", mesh)
+        if !replaces { try await mesh.rebuildHeld("us") }
+        try await mesh.refill("us", topic: replaces ? topic : nil, replaces: replaces)
+        #expect(try await texts(mesh["us"]) == numbered("sent", 0..<2) + numbered("dropped", 0..<10) + ["later-0"])
+        #expect(await mesh.link(from: "eu", to: "us")?.gaps == 0)
+        #expect(try await mesh["us"].broker.existingTopic(topic).onLoop { $0.inboundGaps["eu"]?.records ?? [] } == [])
+      })
   }
 
   @Test func aStandbyNeedsALinkButNoReplicationToTheTarget() async throws {

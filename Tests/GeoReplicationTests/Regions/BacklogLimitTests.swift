@@ -117,6 +117,40 @@ import TopicLog
       })
   }
 
+  @Test func manyTopicsWithOneEntryEachLoseOnlyTheExcess() async throws {
+    try await GeoPair.with(
+      namespaceInUS: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .drop) },
+      body: { pair in
+        try await cut(pair)
+        for index in 0..<11 {
+          try await TestProducer("app", to: GeoPair.topic("t\(index)"), in: pair.us).send(1, padding: padding)
+        }
+        await eventually { await status(pair).map { $0.isReached && $0.usedBytes < Self.limit } == true }
+        let link = await pair.link(from: pair.us)
+        #expect(link?.behindMessages == 9 && link?.gaps == 2)
+      })
+  }
+
+  @Test(arguments: [false, true]) func theAgeIsThatOfTheFirstLocalMessage(restarts: Bool) async throws {
+    try await GeoPair.with(
+      namespaceInUS: { $0.replicationBacklogLimit = .init(maxAgeSeconds: 30, action: .hold) },
+      body: { pair in
+        let topic = try GeoPair.topic("mixed")
+        try await cut(pair)
+        try await TestProducer("remote", to: topic, in: pair.eu).send(3)
+        await eventually { try await pair.us.stored(topic).count == 3 }
+        try await pause(for: .seconds(60))
+        try await TestProducer("local", to: topic, in: pair.us).send(1)
+        if restarts {
+          try await pair.us.stop()
+          try await pair.us.start()
+        }
+        await eventually { await status(pair)?.usedBytes ?? 0 > 0 }
+        #expect(await status(pair)?.isReached == false)
+        await eventually(within: .seconds(35)) { await status(pair)?.isReached == true }
+      })
+  }
+
   @Test func holdingCoversTheNamespaceAndLosesNothing() async throws {
     try await GeoPair.with(
       namespaceInUS: { $0.replicationBacklogLimit = .init(maxBytes: Self.limit, action: .hold) },
