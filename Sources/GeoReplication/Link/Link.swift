@@ -130,6 +130,8 @@ final class Link: @unchecked Sendable {
 
   /// The region has answered through relays. Without this, unloaded topics would not notice that it was rebuilt.
   func reachedThroughRelays(incarnation: UInt64) {
+    // A link with an address also serves namespaces without relays, so it trusts only its own handshake.
+    guard incarnation != 0, policies.cachedCluster(remote)?.hasNoAddress == true else { return }
     shared.withLockedValue { shared in
       guard !shared.isUp, shared.remoteIncarnation != incarnation else { return }
       (shared.remoteIncarnation, shared.absent) = (incarnation, shared.absent.mapValues { (nil, $0.at) })
