@@ -26,6 +26,10 @@ struct JoiningRegion: Sendable {
   var namespaces: [NamespaceName: NamespacePolicies] = [:]
   var topicPolicies: [NamespaceName: [TopicPolicyEntry]] = [:]
   var authentication = Authentication()
+  /// What must stay as it is in its records of the other regions.
+  var preserved: Preserved = .nothing
+
+  enum Preserved: Sendable { case nothing, addresses, addressesAndTrust }
 
   /// What the region requires of links, and what its own links present.
   struct Authentication: Sendable {

@@ -18,8 +18,16 @@ struct PeerPlan {
     (self.region, self.other) = (region, other)
     let (knownRecord, knownPeer) = (region.clusters[other.name], region.peers[other.name])
     (record, peer) = (knownRecord ?? ClusterData(), knownPeer ?? PeerRegion())
-    try setAddresses()
-    if region.trust == nil { try setFiles() } else { try setTrust(namespaces) }
+    if region.preserved == .nothing { try setAddresses() }
+    for name in namespaces.map(\.description) where !peer.namespaces.contains(name) { peer.namespaces.append(name) }
+    if region.preserved == .addressesAndTrust {
+      guard knownPeer != nil else { return }
+      authorities = peer.authorities
+    } else if region.trust == nil {
+      try setFiles()
+    } else {
+      try setTrust()
+    }
     if record != knownRecord {
       changes.append(
         try RegionChange(
@@ -73,8 +81,7 @@ struct PeerPlan {
     peer.discovered = written
   }
 
-  private mutating func setTrust(_ namespaces: [NamespaceName]) throws {
-    for name in namespaces.map(\.description) where !peer.namespaces.contains(name) { peer.namespaces.append(name) }
+  private mutating func setTrust() throws {
     // An existing link to a region with the same CA keeps its role, and with it its grants.
     let isNew = region.clusters[other.name]?.isJoined != true
     if Self.storesAuthorities(of: region, in: other)

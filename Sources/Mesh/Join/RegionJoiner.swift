@@ -33,18 +33,53 @@ package struct RegionJoiner: Sendable {
     return try JoinPlan(known, namespaces: namespaces, relay: relay)
   }
 
+  /// Plans only what two regions lack, because the flags that they were joined with are unknown. An existing address changes
+  /// only if its link fails and its record specifies a listener.
+  static func planRepair(between first: RegionAdmin, and second: RegionAdmin, for namespace: NamespaceName) async throws
+    -> JoinPlan
+  {
+    let pair: [RegionAdmin] = [first, second]
+    // Each region's record of the other one, and whether it can connect with it.
+    var (records, works): ([ClusterData?], [Bool]) = ([nil, nil], [false, false])
+    for (own, other) in [(0, 1), (1, 0)] {
+      let record: ClusterData? = try await pair[own].find(AdminPath.pulsar(["clusters", pair[other].name]))
+      guard record?.hasNoAddress == false else { continue }
+      records[own] = record
+      works[own] = try await faults(from: pair[own], to: pair[other].name, namespaces: []).isEmpty
+    }
+    // `join --listener` applies to both directions, so the remaining record stands in for a lost one.
+    func listener(of index: Int) -> String? {
+      guard let name = (records[1 - index] ?? records[index])?.listenerName else { return nil }
+      return ListText.read(pair[index].settings["advertisedListeners"] ?? "").contains { $0.hasPrefix("\(name):") }
+        ? name : nil
+    }
+    var known: [JoiningRegion] = []
+    for (own, other) in [(0, 1), (1, 0)] {
+      known.append(
+        try await RegionJoiner(regions: pair, namespaces: [namespace]).read(pair[own], listener: listener(of: own)))
+      guard records[own] != nil, works[own] || listener(of: other) == nil else { continue }
+      known[own].preserved = works[own] && works[other] ? .addressesAndTrust : .addresses
+    }
+    return try JoinPlan(known, namespaces: [namespace])
+  }
+
   /// Has each region connect to each other one. Regions of an earlier release cannot do that and are skipped.
   /// - Parameter withNamespaces: whether access to the namespaces is tested too.
   /// - Returns: one line for each failure.
   package func checkLinks(withNamespaces: Bool) async throws -> [String] {
     let names = withNamespaces ? namespaces.map(\.description) : []
     return try await untilNone(within: Self.propagationTime) { region, other in
-      let peers: [String: PeerRegion]? = try await region.find(AdminPath.meridian(["peers"]))
-      guard peers != nil else { return [] }
-      let answer = try await region.send(
-        RegionChange(region.name, "", "POST", AdminPath.meridian(["peers", other, "check"]), names))
-      return try PolicyJSON.decode([LinkFault].self, from: answer, what: "answer").map(\.description)
+      try await Self.faults(from: region, to: other, namespaces: names)
     }
+  }
+
+  private static func faults(from region: RegionAdmin, to other: String, namespaces: [String]) async throws -> [String]
+  {
+    let peers: [String: PeerRegion]? = try await region.find(AdminPath.meridian(["peers"]))
+    guard peers != nil else { return [] }
+    let answer = try await region.send(
+      RegionChange(region.name, "", "POST", AdminPath.meridian(["peers", other, "check"]), namespaces))
+    return try PolicyJSON.decode([LinkFault].self, from: answer, what: "answer").map(\.description)
   }
 
   /// Waits until the links that the namespaces need are connected.

@@ -56,7 +56,8 @@ package struct RefillSetup: Sendable {
       let faults: [String] = try await joiner(source).checkLinks(withNamespaces: false)
       guard faults.isEmpty else {
         throw MeshError(
-          faults.joined(separator: "; ") + ". A refill needs both directions; `meridian join` sets their addresses")
+          faults.joined(separator: "; ") + ". A refill needs both directions: run `meridian join` for these regions, "
+            + "with --listener or --link-url if they need it")
       }
     }
     try await (sources + [target]).apply(namespaceChanges) { _ in }
@@ -70,7 +71,7 @@ package struct RefillSetup: Sendable {
   private mutating func planLinks() async throws -> [RegionChange] {
     var grants: [RegionChange] = []
     for source in sources {
-      let join: JoinPlan = try await joiner(source).plan(listener: nil, linkURLs: [:])
+      let join: JoinPlan = try await RegionJoiner.planRepair(between: source, and: target, for: namespace)
       linkChanges += join.linkChanges
       let tenant: String = AdminPath.pulsar(["tenants", namespace.tenant])
       if try await !source.get(tenant, as: TenantInfo.self).allowedClusters.isEmpty {
