@@ -15,6 +15,7 @@ extension Broker {
     let name: TopicName = step.topic
     if let answer: RefillAnswer = try await askOwner(of: name, .refill(action: step.action)) { return answer }
     var answer: RefillAnswer = RefillAnswer()
+    let saved: SavedSubscriptions = SavedSubscriptions(of: name, in: metadata)
     switch step.action {
     case .describe(let target): answer.topic = try await describe(name, for: target)
     case .progress(let id, let end):
@@ -26,8 +27,10 @@ extension Broker {
       guard try await topicIfPresent(name)?.drainForRefill(id).isDone != false else {
         throw BrokerError.notReady("The copy has messages that are not replicated yet")
       }
+      try await saved.add(topicIfPresent(name)?.describeForRefill().subscriptions ?? [])
       try await removeTopic(name)
       logger.warning("deleted a topic in order to refill it", metadata: ["topic": "\(name)"])
+    case .savedSubscriptions: answer.subscriptions = try await saved.all()
     case .create(let id, let partitions, let versions, let replacesSchemas):
       try await requirePreparation(id, of: name)
       if replacesSchemas, !versions.isEmpty { try await schemas.delete(name, force: true) }
@@ -37,10 +40,11 @@ extension Broker {
       }
       try await create(name, partitions: partitions)
     case .subscribe(let id, let subscription, let region):
-      try await requirePreparation(id, of: name)
+      let order: RefillOrder = try await requirePreparation(id, of: name)
       try TextLimits.check(subscription.name, "subscription name")
       try TextLimits.check(subscription.properties, "subscription properties")
       answer.note = try await existingTopic(name).restore(subscription, from: region)
+      if order.topic != nil { try await saved.remove(subscription.name) }
     }
     return answer
   }

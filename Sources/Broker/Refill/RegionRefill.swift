@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Failover
 import LinkWire
 import Ownership
@@ -6,6 +7,9 @@ import Telemetry
 
 /// A region's side of a refill. Any broker answers for the region, by asking the others.
 package struct RegionRefill: RefillSite {
+  /// How long to wait for other brokers when a failover cannot afford their usual timeout.
+  private static let shortTimeout: TimeAmount = .seconds(2)
+
   let broker: Broker
 
   package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
@@ -13,6 +17,8 @@ package struct RegionRefill: RefillSite {
     guard target != broker.policies.localCluster else { return state }
     guard broker.policies.cachedCluster(target)?.hasNoAddress == false else {
       state.linkProblem = "it has no link to \(target)"
+      let relay: RelayTopology? = broker.policies.cachedPolicies(for: namespace)?.relay
+      state.isRelayed = relay.map { $0.contains(target) && $0.contains(broker.policies.localCluster) }
       return state
     }
     switch broker.messenger?.peer(target) {
@@ -64,7 +70,10 @@ package struct RegionRefill: RefillSite {
     let stored: [TopicName] = try await broker.listTopics(in: namespace, after: after, limit: RefillListing.pageSize)
     guard after == nil else { return RefillListing(stored: stored, loaded: []) }
     // The loaded topics only set priorities, so a broker that does not answer costs nothing.
-    let elsewhere: [TopicName] = (try? await broker.loadedElsewhere(in: namespace)) ?? []
+    let elsewhere: [TopicName] = await askOthers(
+      .names(namespace: namespace), within: Self.shortTimeout, for: [TopicName].self
+    )
+    .flatMap { (try? $0.answer.get()) ?? [] }
     return RefillListing(
       stored: stored, loaded: (broker.directory.names(in: namespace) + elsewhere).filter(\.isPersistent))
   }
@@ -103,12 +112,35 @@ package struct RegionRefill: RefillSite {
     return state
   }
 
+  private func askOthers<Value: Codable & Sendable>(
+    _ request: BrokerRequest, within limit: TimeAmount?, for _: Value.Type
+  ) async -> [(broker: String, answer: Result<Value, any Error>)] {
+    await withTaskGroup(of: (broker: String, answer: Result<Value, any Error>).self) { group in
+      for other in broker.ownership?.others ?? [] {
+        group.addTask {
+          let name: String = "\(other.broker)"
+          let ask: @Sendable () async throws -> Value = { try await broker.ask(other, request) }
+          do {
+            guard let limit else { return (name, .success(try await ask())) }
+            return (name, .success(try await racing(until: .now() + limit, ask)))
+          } catch {
+            return (name, .failure(error))
+          }
+        }
+      }
+      var answers: [(broker: String, answer: Result<Value, any Error>)] = []
+      for await answer in group { answers.append(answer) }
+      return answers.sorted { $0.broker < $1.broker }
+    }
+  }
+
   private func confirmedState(of namespace: NamespaceName) async throws -> RefillState {
     var state: RefillState = try await applyOrder(of: namespace)
-    for other in broker.ownership?.others ?? [] {
-      do { _ = try await broker.ask(other, .refill(namespace: namespace)) as RefillState } catch {
-        state.pending.append("broker \(other.broker) is unreachable or runs an earlier release: \(error)")
-      }
+    let limit: TimeAmount? = broker.home(of: namespace).transition == nil ? nil : Self.shortTimeout
+    for case (let other, .failure(let error)) in await askOthers(
+      .refill(namespace: namespace), within: limit, for: RefillState.self)
+    {
+      state.pending.append("broker \(other) is unreachable or runs an earlier release: \(error)")
     }
     try broker.ownership?.requireSession()
     return state

@@ -163,9 +163,11 @@ extension Broker {
       try check()
       try await removeTopic(name)
     }
-    for key in try await metadata.keys(prefix: "/schemas/\(namespace)/") {
-      try check()
-      try await metadata.delete(key)
+    for root in ["/schemas/", SavedSubscriptions.root] {
+      for key in try await metadata.keys(prefix: "\(root)\(namespace)/") {
+        try check()
+        try await metadata.delete(key)
+      }
     }
     try check()
     try await policies.deleteNamespace(namespace)

@@ -53,7 +53,26 @@ package struct RefillCoordinator: Sendable {
         }
       } while page.count == RefillListing.pageSize
     }
-    return RefillPlan(order, copies.values.sorted { $0.name < $1.name }, target: state, options)
+    var topics: [RefillPlan.Copies] = copies.values.sorted { $0.name < $1.name }
+    if order.topic != nil, state.hasNamespace {
+      let steps: [RefillStep] = topics.map { RefillStep($0.name, .savedSubscriptions) }
+      for (index, answer) in try await site(target).require(steps, in: namespace, of: target).enumerated() {
+        topics[index].savedSubscriptions = answer.subscriptions ?? []
+      }
+    }
+    return RefillPlan(order, topics, target: state, try await surveySenders(of: order, topics), options)
+  }
+
+  /// The sources of the refill in progress that are not among the sites. Without the target's order, a sender's copy counts.
+  package func missingSources() async -> [String] {
+    for region in [target] + senders {
+      // Planning and cancelling report a region that does not answer.
+      guard let order = try? await site(region).refillState(of: namespace, to: region).order,
+        order.region == target, order.purpose == .refill
+      else { continue }
+      return order.sources.filter { sites[$0] == nil }
+    }
+    return []
   }
 
   /// Carries out a plan and removes the orders. The target must have the namespace. Returns what was left out.
@@ -68,7 +87,8 @@ package struct RefillCoordinator: Sendable {
       else { continue }
       _ = try await site(region).removeOrder(old.id, in: namespace, restored: nil)
     }
-    var notes: [String] = plan.needsPreparation ? try await prepare(plan) : []
+    var plan: RefillPlan = plan
+    var notes: [String] = plan.needsPreparation ? try await prepare(&plan) : []
     // Every source must be ready before the target chooses among them.
     for region in senders { try await store(plan.order, in: region) }
     if plan.sendsHistoryFirst {
@@ -110,16 +130,42 @@ package struct RefillCoordinator: Sendable {
     }
   }
 
-  private func prepare(_ plan: RefillPlan) async throws -> [String] {
+  private func surveySenders(of order: RefillOrder, _ topics: [RefillPlan.Copies]) async throws -> RefillSenders {
+    var found: RefillSenders = RefillSenders()
+    for region in senders {
+      found.incarnations[region] = try await site(region).refillState(of: namespace, to: region).incarnation
+    }
+    for source in order.sources {
+      let replaced: [RefillTopic.Origin] = topics.flatMap {
+        $0.sources[source]?.watermarks.filter(found.isReplaced) ?? []
+      }
+      for region in Set(replaced.map(\.region)).sorted() {
+        let state: RefillState = try await site(source).refillState(of: namespace, to: region)
+        if state.linkProblem != nil, state.isRelayed != true { found.unidentified[source, default: []].insert(region) }
+      }
+    }
+    return found
+  }
+
+  /// Messages and subscriptions can have arrived since the plan was made.
+  private func replan(_ confirmed: RefillPlan) async throws -> RefillPlan {
+    let current: RefillPlan = try await plan(confirmed.order, confirmed.options)
+    guard let refusal = current.refusal else { return current }
+    // An earlier run may have deleted a copy, and a new message there would keep its history out.
+    if confirmed.stored == nil { _ = try await cancel() }
+    throw FailoverError(.refused, refusal)
+  }
+
+  private func prepare(_ plan: inout RefillPlan) async throws -> [String] {
+    let confirmed: RefillPlan = plan
     try await store(plan.order.at(.preparing), in: target)
+    plan = try await replan(confirmed)
     var discards: [RefillStep] = []
     if plan.replaces {
       _ = try await wait(for: .draining, of: plan)
-      discards = plan.topics.map { RefillStep($0.name, .discard(order: plan.order.id)) }
-    } else if plan.order.topic != nil, let refusal = try await self.plan(plan.order).refusal {
-      // A message arrived between the plan and the hold.
-      _ = try await cancel()
-      throw FailoverError(.refused, refusal)
+      // Streams that were already open have kept delivering.
+      plan = try await replan(confirmed)
+      discards = plan.topics.map { RefillStep($0.name, .discard(order: confirmed.order.id)) }
     }
     var notes: [String] = []
     for steps in [discards, plan.creations, plan.subscriptionSteps] {

@@ -8,6 +8,8 @@ package struct RefillPlan: Sendable {
     package var replaces: Bool = false
     /// Whether subscriptions that are not replicated are created too.
     package var copiesAllSubscriptions: Bool = true
+    /// The regions that neither send nor count as lost.
+    package var omitted: [String] = []
 
     package init() {}
   }
@@ -17,6 +19,8 @@ package struct RefillPlan: Sendable {
     package let name: TopicName
     package var target: RefillTopic?
     package var sources: [String: RefillTopic] = [:]
+    /// The subscriptions of a copy that an interrupted run has deleted in the target.
+    var savedSubscriptions: [RefillTopic.Subscription] = []
 
     package init(_ name: TopicName) { self.name = name }
 
@@ -29,10 +33,14 @@ package struct RefillPlan: Sendable {
   package let stored: RefillOrder?
   /// The target's.
   let incarnation: String
-  private let options: Options
+  let options: Options
+  private let senders: RefillSenders
 
   /// - Parameter state: the target's.
-  package init(_ order: RefillOrder, _ copies: [Copies], target state: RefillState, _ options: Options) {
+  init(
+    _ order: RefillOrder, _ copies: [Copies], target state: RefillState, _ senders: RefillSenders, _ options: Options
+  ) {
+    self.senders = senders
     (self.order, stored, incarnation, self.options) = (order, state.order, state.incarnation, options)
     topics = copies.filter { topic in
       topic.sources.values.contains { !$0.excludesTarget || $0.watermarks.contains { $0.region == order.region } }
@@ -54,6 +62,10 @@ package struct RefillPlan: Sendable {
   /// Why the refill must not start.
   package var refusal: String? {
     let target: String = order.region
+    if let source = stored?.sources.first(where: { isAbsent($0) && !options.omitted.contains($0) }) {
+      return
+        "\(source) is a source of the refill in progress: add --from \(source), or drop it with --without or --lost"
+    }
     if let topic = order.topic, topics.isEmpty { return "no other region has a copy of \(topic) for \(target)" }
     if !order.holdsProducers, let topic = topics.first(where: awaitsOwnMessages) {
       return "producers must stay held: once \(topic.name) has a new message in \(target), the messages that \(target) "
@@ -66,16 +78,31 @@ package struct RefillPlan: Sendable {
         return "\(topic.name) already has messages in \(target), and history cannot be inserted before them. "
           + "Add --replace to replicate them to the other regions, delete the copy in \(target) and refill it"
       }
-      if own.localMessages > 0, !own.destinations.contains(where: order.sources.contains) {
-        return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages"
-      }
+      if let refusal = refusal(toReplace: own, of: topic) { return refusal }
     }
     return nil
   }
 
+  private func refusal(toReplace own: RefillTopic, of topic: Copies) -> String? {
+    let target: String = order.region
+    for origin in own.watermarks {
+      guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
+      return "--replace would lose the messages from \(origin.region) in \(topic.name): \(obstacle)"
+    }
+    guard own.localMessages > 0 else { return nil }
+    guard own.destinations.contains(where: order.sources.contains) else {
+      return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages"
+    }
+    return own.destinations.first(where: isAbsent).map {
+      "--replace must first replicate the messages of \(topic.name) from \(target) to \($0), which is not part of the "
+        + "refill. Include \($0), or use --lost \($0) if it is permanently lost"
+    }
+  }
+
+  private func isAbsent(_ region: String) -> Bool { !senders.contains(region) && !order.lostRegions.contains(region) }
+
   /// What the operator should know before confirming.
   package var warnings: [String] {
-    guard needsPreparation else { return [] }
     let target: String = order.region
     var lines: [String] = []
     func warn(_ text: String, where applies: (Copies) -> Bool) {
@@ -84,6 +111,19 @@ package struct RefillPlan: Sendable {
       let more: String = names.count > 5 ? " and \(names.count - 5) more" : ""
       lines.append("\(text): \(names.prefix(5).map(\.description).joined(separator: ", "))\(more)")
     }
+    for (source, regions) in senders.unidentified.sorted(by: { $0.key < $1.key }) {
+      for region in regions.sorted() {
+        warn(
+          "\(source) has no working link to \(region), so it may omit the messages from before \(region) was rebuilt. "
+            + "Join the two regions or repair their link first. This affects"
+        ) { topic in
+          topic.sources[source]?.watermarks.contains {
+            $0.region == region && senders.isReplaced($0) && senders.obstacle(to: $0, in: topic, order) != nil
+          } == true
+        }
+      }
+    }
+    guard needsPreparation else { return lines }
     if replaces {
       warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
         topic.sources.values.allSatisfy { $0.entries < topic.target?.entries ?? 0 }
@@ -140,6 +180,7 @@ package struct RefillPlan: Sendable {
       copy.subscriptions.map { ($0, region) }
     }
     var all: [(subscription: RefillTopic.Subscription, from: String)] = offered.filter { $0.subscription.report != nil }
+    all += topic.savedSubscriptions.map { ($0, order.region) }
     if replaces { all += own.map { ($0, order.region) } }
     // A copy that was never lost has the subscriptions that its region wants.
     if options.copiesAllSubscriptions, replaces || topic.target?.isUnused != false || lacksEarlierIncarnation(topic) {
@@ -154,10 +195,7 @@ package struct RefillPlan: Sendable {
   private func missingOwnOrigins(_ topic: Copies) -> [RefillTopic.Origin] {
     let known: [RefillTopic.Origin] = replaces ? [] : topic.target?.watermarks ?? []
     return topic.sources.values.flatMap(\.watermarks).filter { held in
-      held.region == order.region
-        && !known.contains {
-          ($0.region, $0.incarnation) == (held.region, held.incarnation) && $0.position >= held.position
-        }
+      held.region == order.region && !known.contains { $0.includes(held) }
     }
   }
 

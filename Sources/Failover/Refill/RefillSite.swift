@@ -23,6 +23,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var order: RefillOrder?
   /// Why the region cannot send to the target; nil if it can.
   package var linkProblem: String?
+  /// True if the region has no link to the target, but hears of it through relays.
+  package var isRelayed: Bool?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

@@ -12,8 +12,10 @@ package struct RefillStep: Codable, Hashable, Sendable {
     case progress(order: Int64, through: Position?)
     /// In the target: reports whether the other regions have all of its own messages and acknowledgements.
     case drain(order: Int64)
-    /// In the target: deletes a drained copy, but not its policies.
+    /// In the target: deletes a drained copy, but not its policies. Saves its subscriptions first.
     case discard(order: Int64)
+    /// In the target: reads the subscriptions that `discard` has saved and `subscribe` has not restored yet.
+    case savedSubscriptions
     /// In the target: creates the topic with its partitions and schemas.
     case create(order: Int64, partitions: Int, schemas: [RefillTopic.Schema], replacesSchemas: Bool)
     /// In the target: creates a subscription of the region `from`.
@@ -42,6 +44,8 @@ package struct RefillAnswer: Codable, Hashable, Sendable {
   package var remainingBytes: Int64?
   /// For `describe`; nil if the topic does not exist.
   package var topic: RefillTopic?
+  /// For `savedSubscriptions`.
+  package var subscriptions: [RefillTopic.Subscription]?
 
   package init(isDone: Bool = true, problem: String? = nil) { (self.isDone, self.problem) = (isDone, problem) }
 }

@@ -5,14 +5,25 @@ import EventLoops
 ///
 /// Nothing removes the orders here: a region drops its order with the write that ends the failover.
 struct SurvivorCollection: Sendable {
-  let namespace: NamespaceName
-  let target: String
+  private let namespace: NamespaceName
+  private let target: String
   /// The regions that answer, including the target.
-  let sites: [String: any RefillSite]
-  let deadline: NIODeadline
+  private let sites: [String: any RefillSite]
+  private let deadline: NIODeadline
   /// How long to wait for a link, or at a barrier that another survivor may remove.
-  let patience: TimeAmount
-  let onEvent: @Sendable (FailoverCoordinator.Event) async throws -> Void
+  private let patience: TimeAmount
+  private let onEvent: @Sendable (FailoverCoordinator.Event) async throws -> Void
+
+  init(
+    namespace: NamespaceName, target: String, sites: [String: any RefillSite], deadline: NIODeadline,
+    patience: TimeAmount, onEvent: @escaping @Sendable (FailoverCoordinator.Event) async throws -> Void
+  ) {
+    (self.namespace, self.target, self.deadline, self.patience) = (namespace, target, deadline, patience)
+    self.onEvent = onEvent
+    // A survivor that hangs must leave time for the others.
+    let limit: TimeAmount = max(patience, .nanoseconds((deadline - .now()).nanoseconds / 3))
+    self.sites = sites.mapValues { TimeLimitedSite(site: $0, limit: limit, deadline: deadline) }
+  }
 
   /// Returns why the target may still lack messages that a survivor has.
   func run(lost: Set<String>) async throws -> [String] {
@@ -20,16 +31,8 @@ struct SurvivorCollection: Sendable {
     guard !others.isEmpty else { return [] }
     try await onEvent(.collecting)
     var (sources, failures): ([String], [String]) = ([], [])
-    for region in others {
-      do {
-        try await ask(region) { site in
-          let state: RefillState = try await site.refillState(of: namespace, to: target)
-          if let problem = state.linkProblem { throw FailoverError(.unreachable, problem) }
-        }
-        sources.append(region)
-      } catch {
-        failures.append("\(region): \(error)")
-      }
+    for (region, problem) in await inEach(others, { await linkProblem(of: $0) }) {
+      if let problem { failures.append("\(region): \(problem)") } else { sources.append(region) }
     }
     // A region that was too slow to drain still sends its own messages.
     let order: RefillOrder = RefillOrder(
@@ -37,24 +40,13 @@ struct SurvivorCollection: Sendable {
       lostRegions: lost.subtracting(sources).sorted(), holdsProducers: false)
     guard !sources.isEmpty, !order.lostRegions.isEmpty else { return failures }
     var (holders, loaded): ([TopicName: [String: Int64]], Set<TopicName>) = ([:], [])
-    for region in [target] + sources {
-      do {
-        _ = try await ask(region) { try await $0.store(order, in: namespace) }
-        var after: TopicName?
-        while region != target {
-          let page: RefillListing = try await ask(region) { try await $0.refillTopics(in: namespace, after: after) }
-          for topic in page.stored + page.loaded { holders[topic, default: [:]][region] = 0 }
-          loaded.formUnion(page.loaded)
-          guard page.stored.count == RefillListing.pageSize else { break }
-          guard .now() + patience < deadline else {
-            throw FailoverError(.timedOut, "not all topics were listed in time")
-          }
-          after = page.stored.last
-        }
-      } catch {
-        failures.append("\(region): \(error)")
-        if region == target { return failures }
-      }
+    do { _ = try await ask(target) { try await $0.store(order, in: namespace) } } catch {
+      return failures + ["\(target): \(error)"]
+    }
+    for (region, (topics, problem)) in await inEach(sources, { await start(order, in: $0) }) {
+      for topic in topics.stored + topics.loaded { holders[topic, default: [:]][region] = 0 }
+      loaded.formUnion(topics.loaded)
+      if let problem { failures.append("\(region): \(problem)") }
     }
     var queue: RefillQueue = RefillQueue()
     // The last messages of a lost region are most likely in topics that are still loaded.
@@ -62,16 +54,60 @@ struct SurvivorCollection: Sendable {
     return try await failures + wait(for: &queue, order.id)
   }
 
+  private func linkProblem(of region: String) async -> String? {
+    do {
+      try await ask(region) { site in
+        let state: RefillState = try await site.refillState(of: namespace, to: target)
+        if let problem = state.linkProblem { throw FailoverError(.unreachable, problem) }
+      }
+      return nil
+    } catch {
+      return "\(error)"
+    }
+  }
+
+  /// Stores the order in a source. Returns its topics, and why the list is incomplete.
+  private func start(_ order: RefillOrder, in region: String) async -> (RefillListing, String?) {
+    var all: RefillListing = RefillListing(stored: [], loaded: [])
+    do {
+      _ = try await ask(region) { try await $0.store(order, in: namespace) }
+      repeat {
+        let page: RefillListing = try await ask(region) {
+          try await $0.refillTopics(in: namespace, after: all.stored.last)
+        }
+        all.stored += page.stored
+        all.loaded += page.loaded
+        guard page.stored.count == RefillListing.pageSize else { return (all, nil) }
+      } while .now() + patience < deadline
+      return (all, "not all topics were listed in time")
+    } catch {
+      return (all, "\(error)")
+    }
+  }
+
+  private func inEach<Value: Sendable>(_ regions: [String], _ call: @escaping @Sendable (String) async -> Value) async
+    -> [(String, Value)]
+  {
+    await withTaskGroup(of: (String, Value).self) { group in
+      for region in regions { group.addTask { (region, await call(region)) } }
+      var answers: [(String, Value)] = []
+      for await answer in group { answers.append(answer) }
+      return answers.sorted { $0.0 < $1.0 }
+    }
+  }
+
   private func wait(for queue: inout RefillQueue, _ id: Int64) async throws -> [String] {
     var movedAt: NIODeadline = .now()
     while true {
+      let before: Int = queue.remaining
       let isBlocked: Bool = await queue.poll(sites, in: namespace) { _, _ in .progress(order: id, through: nil) }
       guard queue.remaining > 0 else { return [] }
       if !isBlocked || queue.problems.isEmpty || queue.remaining > RefillStep.batchSize { movedAt = .now() }
       let reasons: [String] = ["\(queue.remaining) of \(queue.total) topics are not complete"] + queue.problems
       guard .now() < min(deadline, movedAt + patience) else { return reasons }
       try await onEvent(.waiting(region: target, reason: reasons.joined(separator: "; ")))
-      try await pause(for: .milliseconds(100))
+      if queue.remaining == before { try await pause(for: .milliseconds(100)) }
+      guard .now() < deadline else { return reasons }
     }
   }
 

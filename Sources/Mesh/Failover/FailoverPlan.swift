@@ -103,7 +103,8 @@ package struct FailoverPlan: Encodable, Sendable {
     return checks.findings.filter { $0.code == .wouldSkip }
   }
 
-  /// What a forced failover has left behind. A region's own count is used only once it is fenced and cannot grow.
+  /// An upper bound of what a forced failover has left behind: it includes the messages collected from other survivors.
+  /// A region's own count is used only once it is fenced and cannot grow.
   package func loss(after outcome: FailoverCoordinator.Outcome, in mesh: FailoverMesh) async throws -> [FailoverRisk] {
     var loss: [FailoverRisk] = []
     for name in outcome.home.takeover?.regions ?? [] {

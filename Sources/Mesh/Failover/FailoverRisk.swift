@@ -49,6 +49,8 @@ package struct FailoverRisk: Encodable, Sendable {
     }
   }
 
+  package var hasCount: Bool { unreplicated != nil || lastReported != nil }
+
   /// The figures after `label`, and then what else is known.
   package func lines(_ label: String) -> [String] {
     if let unreplicated { return ["\(label) \(region): \(Self.text(unreplicated))"] }

@@ -18,7 +18,10 @@ package struct RefillRequest: Sendable {
   package var topic: TopicName?
   package var lost: [String] = []
   /// The regions that neither send nor count as lost.
-  package var omitted: [String] = []
+  package var omitted: [String] {
+    get { options.omitted }
+    set { options.omitted = newValue }
+  }
   /// Nil keeps the rate of the refill in progress.
   package var bytesPerSecond: Int64?
   package var allowsProducers: Bool = false

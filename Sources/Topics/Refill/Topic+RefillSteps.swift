@@ -106,6 +106,9 @@ extension Topic {
         throw BrokerError.badRequest("A copy can be replaced only while producers are held")
       }
       let regions: [String] = topic.sharedPolicies.value.plan.remoteClusters.subtracting(order.lostRegions).sorted()
+      guard topic.localCounters.messages == 0 || regions.contains(where: order.sources.contains) else {
+        throw BrokerError(.preconditionFailed, "The copy has local messages and is not replicated to any source")
+      }
       var answer: RefillAnswer = RefillAnswer(
         isDone: topic.progress.pushedCounters.localMessages == topic.localCounters.messages)
       for region in regions where topic.localCounters.messages > 0 {

@@ -44,6 +44,10 @@ struct FailoverResult: Encodable, Sendable {
     }
     lines += (uncollected ?? []).map { "Not collected from the other survivors: \($0)" }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
+    if loss?.contains(where: \.hasCount) == true {
+      lines.append(
+        "  Each count is an upper bound at the time of its report, before any collection from other survivors.")
+    }
     lines += home.takeoverLines(namespace)
     // Producers are still stopped, so this must be the last thing that the operator reads.
     return lines + (findings ?? []).filter { $0.code == .quorum }.flatMap(\.lines)

@@ -93,10 +93,18 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
     do { target = try await directory.region(region) } catch  where cancel { Output.note("Note: \(error)\n") }
     var others: [RegionAdmin] = []
     for name in Arguments.items(from) { others.append(try await directory.region(name)) }
-    let (admins, unavailable) = try await directory.regions(of: request.namespace)
+    let (admins, unanswered) = try await directory.regions(of: request.namespace)
+    var unavailable: [(name: String, reason: String)] = unanswered
     var seen: Set<String> = [target?.name ?? region]
     others = (others + admins).filter { seen.insert($0.name).inserted }
     var report: RefillReport = RefillReport(request, region: target?.name ?? region)
+    // No region lists a source that an earlier run got from --from.
+    let listed: RefillCoordinator = request.coordinator(
+      target: report.region, regions: others + [target].compactMap { $0 })
+    seen.formUnion(unavailable.map(\.name))
+    for name in await listed.missingSources() where !seen.contains(name) {
+      do { others.append(try await directory.region(name)) } catch { unavailable.append((name, "\(error)")) }
+    }
     if let target, !cancel {
       let proposal: RefillRequest.Proposal = try await request.propose(
         for: target, others: others, unavailable: unavailable)
@@ -107,7 +115,9 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
       let coordinator: RefillCoordinator = request.coordinator(
         target: report.region, regions: others + [target].compactMap { $0 })
       report.result = try await coordinator.cancel(topic: report.topic).isEmpty ? .notRunning : .cancelled
-      report.notes = unavailable.map { "\($0.name) is unreachable. If it returns, repeat this command." }
+      report.notes = unavailable.map {
+        "\($0.name) is unreachable. If it returns, repeat this command with --from \($0.name)."
+      }
     }
     if json { try JSONOutput.print(report) } else { print(report.closingLines) }
   }

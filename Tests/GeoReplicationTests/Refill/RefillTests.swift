@@ -1,6 +1,5 @@
 @testable import Catalog
 import EventLoops
-import Failover
 import PulsarWire
 import Schemas
 import TestSupport
@@ -8,13 +7,14 @@ import Testing
 import TopicLog
 
 @testable import Broker
+@testable import Failover
 @testable import Subscriptions
 @testable import Topics
 
 extension GeoMesh {
-  fileprivate func refiller(of target: String) -> RefillCoordinator {
+  fileprivate func refiller(of target: String, without omitted: String? = nil) -> RefillCoordinator {
     var sites: [String: any RefillSite] = [:]
-    for region in regions { sites[region.name] = region.broker.refill }
+    for region in regions where region.name != omitted { sites[region.name] = region.broker.refill }
     var coordinator = RefillCoordinator(namespace, target: target, sites: sites)
     coordinator.stallTimeout = .seconds(20)
     return coordinator
@@ -267,6 +267,97 @@ extension GeoMesh {
         #expect(try await sequences(region.stored(topic)) == ["us": [0, 1, 2], "eu": [0, 1, 2], "new": [0, 1]])
         #expect(try await region.broker.existingTopic(topic).perform { $0.inboundGaps } == [:])
       }
+    }
+  }
+
+  private var replacing: RefillPlan.Options {
+    var options = RefillPlan.Options()
+    options.replaces = true
+    return options
+  }
+
+  @Test func replacingIsRefusedUnlessEveryOriginReturns() async throws {
+    try await GeoMesh.with(GeoMesh.triangle, relays: false) { mesh in
+      var order = RefillOrder(id: 1, region: "us", sources: ["eu"], topic: topic.description)
+      func refusal(_ order: RefillOrder) async throws -> String {
+        try await mesh.refiller(of: "us", without: "ap").plan(order, replacing).refusal ?? "none"
+      }
+      try await publish("u", 1, in: "us", mesh)
+      #expect(try await refusal(order).contains("from us to ap"))
+      try await publish("a", 1, in: "ap", mesh)
+      #expect(try await refusal(order).contains("lose the messages from ap"))
+      order.lostRegions = ["ap"]
+      #expect(try await refusal(order) == "none")
+      try await mesh.cut("ap", "eu")
+      try await TestProducer("b", to: topic, in: mesh["ap"]).send(1)
+      await eventually { try await texts(mesh["us"]).count == 3 }
+      #expect(try await refusal(order).contains("no source can send"))
+      try await mesh["ap"].policies.setReplicationClusters(mesh.namespace, ["ap", "eu"])
+      let plan = try await mesh.refiller(of: "us").plan(mesh.order("us", topic: topic), replacing)
+      #expect(plan.refusal?.contains("ap no longer replicates") == true)
+      let pulsar = RefillTopic.Origin(region: "ap", incarnation: 0, position: .earliest)
+      #expect(RefillSenders().obstacle(to: pulsar, in: plan.topics[0], order)?.contains("Pulsar") == true)
+    }
+  }
+
+  @Test func aMessagePublishedAfterThePlanIsNotDiscarded() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await mesh["us"].policies.setReplicationClusters(mesh.namespace, ["us"])
+      try await publish("e", 1, in: "eu", mesh)
+      let (coordinator, site) = (mesh.refiller(of: "us"), mesh["us"].broker.refill)
+      let plan = try await coordinator.plan(mesh.order("us", topic: topic), replacing)
+      #expect(plan.refusal == nil)
+      try await TestProducer("late", to: topic, in: mesh["us"]).send(1)
+      let error = await #expect(throws: FailoverError.self) { try await coordinator.run(plan) }
+      #expect(error?.kind == .refused)
+      #expect(try await site.refillState(of: mesh.namespace, to: "us").order == nil)
+      _ = try await site.store(plan.order.at(.preparing), in: mesh.namespace)
+      #expect(try await site.perform([RefillStep(topic, .discard(order: 1))], in: mesh.namespace)[0].problem != nil)
+      #expect(try await texts(mesh["us"]) == ["e-0", "late-0"])
+    }
+  }
+
+  @Test(arguments: [false, true]) func subscriptionsSurviveAnInterruptAfterTheDiscard(isCancelled: Bool) async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      try await publish("e", 2, in: "eu", mesh)
+      try await mesh["us"].broker.createSubscription("s", on: topic)
+      let site = mesh["us"].broker.refill
+      _ = try await site.store(mesh.order("us", topic: topic).at(.preparing), in: mesh.namespace)
+      #expect(try await site.perform([RefillStep(topic, .discard(order: 1))], in: mesh.namespace)[0].isDone)
+      try await mesh.restart("us")
+      if isCancelled { _ = try await mesh.refiller(of: "us").cancel() }
+      try await mesh.refill("us", topic: topic, replaces: true)
+      #expect(try await SubscriptionCopy(mesh["us"]).backlog() == ["e-0", "e-1"])
+      #expect(try await SavedSubscriptions(of: topic, in: mesh["us"].broker.metadata).all() == [])
+    }
+  }
+
+  @Test func aStoredSourceIsDroppedOnlyOnRequest() async throws {
+    try await GeoMesh.with(GeoMesh.triangle, relays: false) { mesh in
+      var (order, options) = (mesh.order("us"), RefillPlan.Options())
+      for region in mesh.regions { _ = try await region.broker.refill.store(order, in: mesh.namespace) }
+      let coordinator = mesh.refiller(of: "us", without: "ap")
+      #expect(await coordinator.missingSources() == ["ap"])
+      (order.sources, options.omitted) = (["eu"], ["ap"])
+      #expect(try await coordinator.plan(order).refusal?.contains("ap is a source") == true)
+      #expect(try await coordinator.plan(order, options).refusal == nil)
+      order.lostRegions = ["ap"]
+      #expect(try await coordinator.plan(order).refusal == nil)
+      try await mesh.kill("us")
+      #expect(await mesh.refiller(of: "us", without: "ap").missingSources() == ["ap"])
+    }
+  }
+
+  @Test func aSourceThatCannotLearnOfARebuildIsReported() async throws {
+    try await GeoMesh.with(GeoMesh.triangle, relays: false) { mesh in
+      try await publish("a", 1, in: "ap", mesh)
+      try await mesh.cut("ap", "eu")
+      try await mesh.rebuild("ap")
+      let (coordinator, order) = (mesh.refiller(of: "us"), mesh.order("us", topic: topic))
+      let plan = try await coordinator.plan(order, replacing)
+      #expect(plan.warnings.first?.contains("eu has no working link to ap") == true && plan.refusal != nil)
+      try await mesh.heal("ap", "eu")
+      await eventually { try await coordinator.plan(order, replacing).refusal == nil }
     }
   }
 

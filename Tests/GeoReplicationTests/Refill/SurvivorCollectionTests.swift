@@ -1,10 +1,43 @@
 import Catalog
 import EventLoops
-import Failover
 import TestSupport
 import Testing
 
 @testable import Broker
+@testable import Failover
+
+/// A region whose topics are complete. One kind of call takes a minute and ignores cancellation.
+private struct SlowSite: RefillSite {
+  var slowCall = ""
+  var topics = 1
+  let checked = NIOLockedValueBox(0)
+
+  private func answer<Value>(_ call: String, _ value: Value) async throws -> Value {
+    if call == slowCall {
+      try await Task(on: MultiThreadedEventLoopGroup.singleton.any()) { try await pause(for: .seconds(60)) }.value
+    }
+    return value
+  }
+
+  func refillState(of _: NamespaceName, to _: String) async throws -> RefillState {
+    try await answer("state", RefillState(incarnation: 1))
+  }
+
+  func store(_: RefillOrder, in _: NamespaceName) async throws -> RefillState {
+    try await answer("store", RefillState(incarnation: 1))
+  }
+
+  func removeOrder(_: Int64, in _: NamespaceName, restored _: String?) -> RefillState { RefillState(incarnation: 1) }
+
+  func refillTopics(in _: NamespaceName, after _: TopicName?) async throws -> RefillListing {
+    try await answer("topics", RefillListing(stored: (0..<topics).map { try GeoMesh.topic("t\($0)") }, loaded: []))
+  }
+
+  func perform(_ steps: [RefillStep], in _: NamespaceName) async throws -> [RefillAnswer] {
+    checked.withLockedValue { $0 += steps.count }
+    return try await answer("steps", steps.map { _ in RefillAnswer() })
+  }
+}
 
 /// A forced failover from `us` to `eu`, when `ap` has more of the messages.
 @Suite(.oneCore, .virtualTime) struct SurvivorCollectionTests {
@@ -100,6 +133,30 @@ import Testing
       _ = try await coordinator(mesh).endHold(discarding: false)
       await wait(for: 12, in: mesh["eu"])
     }
+  }
+
+  private func collect(from sites: [String: SlowSite], within time: TimeAmount) async throws -> [String] {
+    try await SurvivorCollection(
+      namespace: topic.namespace, target: "eu", sites: sites, deadline: .now() + time, patience: .seconds(3),
+      onEvent: { _ in }
+    ).run(lost: ["us"])
+  }
+
+  @Test(arguments: ["state", "store", "topics", "steps"]) func hungSurvivorsDoNotExtendTheDeadline(call: String)
+    async throws
+  {
+    let (slow, healthy, begun) = (SlowSite(slowCall: call), SlowSite(), NIODeadline.now())
+    let failures = try await collect(
+      from: ["eu": SlowSite(), "a": slow, "b": slow, "c": slow, "d": healthy], within: .seconds(10))
+    #expect(.now() < begun + .seconds(11))
+    #expect(failures.last?.contains("timed out") == true)
+    #expect(healthy.checked.withLockedValue { $0 } == 1)
+    // The abandoned calls end within the test.
+    try await pause(for: .seconds(60))
+  }
+
+  @Test func roundsWithProgressFollowEachOtherWithoutAPause() async throws {
+    #expect(try await collect(from: ["eu": SlowSite(), "ap": SlowSite(topics: 4000)], within: .seconds(2)) == [])
   }
 
   @Test func aBarrierIsReportedAndNotPassed() async throws {
