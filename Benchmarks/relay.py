@@ -1,4 +1,4 @@
-"""Measures what a relay hop costs, and how soon a relay replaces a failed link, in under three minutes.
+"""Measures what a relay hop costs, and how soon a relay replaces a failed link.
 
 Three regions run on this machine, on free loopback ports. MERIDIAN_BIN selects the binary.
 Example: make bench-relay RELAY="--only latency --seconds 10"
@@ -138,8 +138,20 @@ def instructions(options: argparse.Namespace) -> bool:
         counts.prepare(BINARY, work)
         regions = {name: stack.enter_context(contextlib.closing(counts.Region(name, work))) for name in REGIONS}
         us, ap, eu = regions.values()
-        counts.until(lambda: all(r.call("GET", "/admin/v2/clusters") for r in regions.values()), "the regions")
-        counts.run(BINARY, "join", *(f"{name}={r.admin}" for name, r in regions.items()), "--namespace", "bench/warm")
+
+        def are_up() -> bool:
+            for region in regions.values():
+                if region.process.poll() is not None:
+                    raise SystemExit(f"a region exited under callgrind:\n{(region.home / 'log').read_text()}")
+            return all(region.call("GET", "/admin/v2/clusters") for region in regions.values())
+
+        def join() -> bool:
+            counts.run(BINARY, "join", *(f"{n}={r.admin}" for n, r in regions.items()), "--namespace", "bench/warm")
+            return True
+
+        counts.until(are_up, "the regions")
+        # Under callgrind, the first TLS handshakes can outlast the link tests.
+        eventually(join, within=240, what="the regions are joined")
 
         def fill(namespace: str, count: int, has_relays: bool) -> None:
             """Leaves a backlog in us, which does not replicate the namespace yet."""
