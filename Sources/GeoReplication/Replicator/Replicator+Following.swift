@@ -219,7 +219,8 @@ extension Replicator {
       state.follow(nil, incarnation: incarnation)
       perform(
         state.resume(
-          watermark: known, firstAvailable: log.firstPosition, trimmed: log.trimmedThrough, head: log.lastConfirmed,
+          watermark: known, firstAvailable: log.firstPosition,
+          trimmed: max(log.trimmedThrough, topic.restoredThrough ?? .earliest), head: log.lastConfirmed,
           owed: owed ?? .backlog(.deleted), nowMs: WallClock.nowMs()))
       saveProperties()
       relay?.renewGrant()

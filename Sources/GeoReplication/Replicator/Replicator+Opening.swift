@@ -70,7 +70,8 @@ extension Replicator {
 
   private func history() -> EventLoopFuture<ReplicatorState.Owed?> {
     let promise: EventLoopPromise<ReplicatorState.Owed?> = eventLoop.makePromise(of: ReplicatorState.Owed?.self)
-    let hasRestored: Bool = topic.restoredThrough != nil
+    // Without a stream, a relay or a refill can still deliver the restored entries first.
+    let hasRestored: Bool = stream != nil && topic.restoredThrough != nil
     topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { result in
       switch result {
       case .failure(let error): promise.fail(error)

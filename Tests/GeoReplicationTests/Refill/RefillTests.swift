@@ -237,6 +237,10 @@ extension GeoMesh {
       for (seeker, other, first) in [(us, eu, 2090), (eu, us, 3)] {
         try await seeker.subscription.seek(to: seeker.position("p-\(first)"))
         try await seeker.flush()
+        // The regions order the origins differently, so the copy rewinds further and then acknowledges up to the start.
+        await eventually {
+          try await other.topic.perform { $0.subscriptions["s"]?.replica?.hasEarlyAcknowledgements == false }
+        }
         #expect(try await other.backlog().filter { $0.hasPrefix("p") } == numbered("p", first..<2100).sorted())
       }
     }
