@@ -45,7 +45,8 @@ def build(texts: dict[Path, str]) -> Path:
             if not copy.exists() or copy.read_bytes() != content:
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 copy.write_bytes(content)
-    subprocess.run(["swift", "build", "--quiet", "--product", "Simulator"], cwd=COPY, check=True)
+    lean: list[str] = ["--disable-index-store", "-debug-info-format", "none"]
+    subprocess.run(["swift", "build", "--quiet", *lean, "--product", "Simulator"], cwd=COPY, check=True)
     return COPY / ".build/debug/Simulator"
 
 
