@@ -68,7 +68,8 @@ final class RelayOperator: @unchecked Sendable {
   @discardableResult
   func trim(_ record: History.Record, in region: RegionLife) throws -> Bool {
     try expect(record, in: region)
-    for _ in 0...mesh.shape.entriesPerLedger { try publish(in: region, only: [region.name]) }
+    // The deduplication cursor moves only after four entries.
+    for _ in 0..<mesh.shape.entriesPerLedger + 4 { try publish(in: region, only: [region.name]) }
     for _ in 0..<16 {
       let trimmed = inspect(region) { $0.log.trimmedThrough } ?? .earliest
       if trimmed >= record.position(in: region) ?? .latest { return true }
