@@ -57,7 +57,8 @@ final class LogReader: @unchecked Sendable {
         self.later { completion(.success(entries)) }
       case .failure(let error):
         if self.log.chain.contains(start) {
-          self.later { completion(.failure(.readFailed(topic: self.log.name, reason: "\(error)"))) }
+          // The log may have been released by the next turn.
+          self.later { [name = log.name] in completion(.failure(.readFailed(topic: name, reason: "\(error)"))) }
         } else {
           // Trimmed meanwhile: go on with what is left.
           self.read(
