@@ -172,3 +172,41 @@ def test_a_throttled_refill_of_two_brokers_is_interrupted_and_continued(tmp_path
         run("verify demo/orders")
     finally:
         mesh.down()
+
+
+def test_a_refill_keeps_listeners_and_stored_sources(tmp_path):
+    sites = Sites(tmp_path)
+    for site in sites.all:
+        plain, secure = (url.rsplit(":", 1)[1] for url in (site.url, site.tls_url))
+        site.settings["advertisedListeners"] = ",".join(
+            f"{name}:pulsar://{host}:{plain},{name}:pulsar+ssl://{host}:{secure}"
+            for name, host in (("internal", "127.0.0.1"), ("external", "localhost"))
+        )
+    with sites:
+        us, eu = sites.all
+
+        def records():
+            return [us.admin("GET", "clusters/eu"), eu.admin("GET", "clusters/us")]
+
+        cli(sites, "join us eu --listener external --namespace acme/orders")
+        joined = records()
+        assert [record["listenerName"] for record in joined] == ["external"] * 2
+        refill = "replication refill acme/orders --region us --yes"
+        cli(sites, refill)
+        assert records() == joined
+        us.kill()
+        shutil.rmtree(us.directory / "data")
+        us.start()
+        cli(sites, refill)
+        assert records() == joined
+
+        # Neither region lists the other, so only the order leads to the source.
+        order = {"id": 1, "purpose": "refill", "region": "us", "sources": ["eu"], "lostRegions": []}
+        order |= {"holdsProducers": True, "bytesPerSecond": 0}
+        path = "/meridian/v1/namespaces/acme/orders/refill"
+        for flag in ("", "--cancel"):
+            for site in sites.all:
+                site.admin("POST", "namespaces/acme/orders/replication", [site.name])
+                site.admin("POST", path, order)
+            cli(sites, f"{refill} {flag}")
+            assert all("order" not in site.admin("GET", path) for site in sites.all)
