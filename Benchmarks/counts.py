@@ -83,7 +83,9 @@ class Region:
         self.process = subprocess.Popen(
             [*tool.split(), work / "meridian", "standalone", "--config", "region.json"],
             cwd=self.home,
-            env=os.environ | {"LD_PRELOAD": str(work / "copies.so"), "COPIES_FILE": "copies"},
+            # With a curve that the machine prefers, a TLS handshake can take longer than its timeout.
+            env=os.environ
+            | {"LD_PRELOAD": str(work / "copies.so"), "COPIES_FILE": "copies", "OPENSSL_CONF": os.devnull},
             stdout=subprocess.DEVNULL,
         )
         self.copied = 0
