@@ -45,6 +45,8 @@ run "installing pytest" scripts/venv.sh || finish
 if [ "${1:-}" = --release-only ]; then
   export MERIDIAN_BIN=$PWD/.build/release/meridian PYTHONPATH=$PWD/Benchmarks:$PWD/Tests/Interop
   run "release tests" "$venv/bin/pytest" Tests/Release
+  # The optimizer has broken these paths while the debug build worked.
+  run "release refill tests" "$venv/bin/pytest" Tests/Interop/test_refill.py
   finish
 fi
 if [ -z "${MERIDIAN_BIN:-}" ]; then run "stamping the commit" Tools/package/stamp.sh .build/debug/meridian; fi

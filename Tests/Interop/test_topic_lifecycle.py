@@ -191,5 +191,5 @@ def test_links_to_the_previous_release_work_in_both_directions(tmp_path):
         eventually(lambda: new.topic("GET", "new/stats")["replication"]["old"]["connected"])
         assert "too old" in new.delete("delete", "new", code=1).stdout
         assert old.read("new") == ["a", "b", "c"]
-        (omission,) = verify("demo/orders/new", "--admin-url", new.admin_url, expect="notCompared")["notCompared"]
+        (omission,) = verify("demo/orders/old", "--admin-url", new.admin_url, expect="notCompared")["notCompared"]
         assert omission["region"] == "old" and "earlier release" in omission["reason"]

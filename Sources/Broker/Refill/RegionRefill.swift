@@ -85,18 +85,21 @@ package struct RegionRefill: RefillSite {
     if let step = steps.first(where: { $0.topic.namespace != namespace || !$0.topic.isPersistent }) {
       throw PolicyError(.badRequest, "\(step.topic) is not a persistent topic of namespace \(namespace)")
     }
-    return await withTaskGroup(of: (Int, RefillAnswer).self) { group in
-      for (index, step) in steps.enumerated() {
+    // Optimized by Swift 6.3, tasks that returned `(index, try await …)` delivered a corrupt index.
+    let answers: NIOLockedValueBox<[RefillAnswer]> = NIOLockedValueBox(steps.map { _ in RefillAnswer(isDone: false) })
+    await withTaskGroup(of: Void.self) { group in
+      for index in steps.indices {
         group.addTask {
-          do { return (index, try await broker.performRefill(step)) } catch {
-            return (index, RefillAnswer(isDone: false, problem: "\(error)"))
-          }
+          let answer: RefillAnswer = await attempt(steps[index])
+          answers.withLockedValue { $0[index] = answer }
         }
       }
-      var answers: [RefillAnswer] = steps.map { _ in RefillAnswer(isDone: false) }
-      for await (index, answer) in group { answers[index] = answer }
-      return answers
     }
+    return answers.withLockedValue { $0 }
+  }
+
+  private func attempt(_ step: RefillStep) async -> RefillAnswer {
+    do { return try await broker.performRefill(step) } catch { return RefillAnswer(isDone: false, problem: "\(error)") }
   }
 
   /// Reads the order from the store, and applies it to this broker's topics.
@@ -121,8 +124,8 @@ package struct RegionRefill: RefillSite {
           let name: String = "\(other.broker)"
           let ask: @Sendable () async throws -> Value = { try await broker.ask(other, request) }
           do {
-            guard let limit else { return (name, .success(try await ask())) }
-            return (name, .success(try await racing(until: .now() + limit, ask)))
+            let value: Value = if let limit { try await racing(until: .now() + limit, ask) } else { try await ask() }
+            return (name, .success(value))
           } catch {
             return (name, .failure(error))
           }

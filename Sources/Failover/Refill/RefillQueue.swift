@@ -68,7 +68,10 @@ extension RefillQueue {
         guard let site = sites[region], let steps = round[region]?.map({ RefillStep($0, action($0, region)) })
         else { continue }
         group.addTask {
-          do { return (region, try await site.perform(steps, in: namespace)) } catch {
+          do {
+            let answers: [RefillAnswer] = try await site.perform(steps, in: namespace)
+            return (region, answers)
+          } catch {
             return (region, steps.map { _ in RefillAnswer(isDone: false, problem: "\(error)") })
           }
         }

@@ -89,7 +89,12 @@ struct SurvivorCollection: Sendable {
     -> [(String, Value)]
   {
     await withTaskGroup(of: (String, Value).self) { group in
-      for region in regions { group.addTask { (region, await call(region)) } }
+      for region in regions {
+        group.addTask {
+          let value: Value = await call(region)
+          return (region, value)
+        }
+      }
       var answers: [(String, Value)] = []
       for await answer in group { answers.append(answer) }
       return answers.sorted { $0.0 < $1.0 }
