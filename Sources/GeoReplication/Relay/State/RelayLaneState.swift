@@ -49,7 +49,7 @@ struct RelayLaneState: Sendable {
     var origin: Watermark = Watermark()
   }
 
-  /// How long a destination that is behind may stand still before the lane looks for an entry to offer.
+  /// How long a lagging destination may make no progress before the lane looks for an entry to offer.
   static let readDelay: TimeAmount = .milliseconds(900)
   /// How long a watermark may take to reach the origin.
   private static let confirmationDelayMs: Int64 = 10_000

@@ -3,7 +3,7 @@ import TopicLog
 
 /// How far a relay has read one origin's chain for one destination, and what the destination does not get from it.
 struct RelayScan: Sendable, Equatable {
-  /// For each region, the last entry for it that the relay lacks or has passed over.
+  /// For each region, the last entry for it that the relay lacks or has skipped.
   struct Notes: Sendable, Equatable {
     /// Producers choose the names in a region list.
     private static let maximumCount: Int = 32
