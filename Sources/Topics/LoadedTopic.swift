@@ -24,8 +24,28 @@ package enum LoadedTopic: Sendable {
     }
   }
 
+  private var publishThrottle: PublishThrottle? {
+    switch self {
+    case .persistent(let topic): topic.publishThrottle
+    case .nonPersistent(let topic): topic.publishThrottle
+    }
+  }
+
   /// On the topic's loop.
   package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
+    if publishThrottle?.admit(run, from: producer, to: self) != false { store(run, from: producer, nowMs: nowMs) }
+  }
+
+  /// Tells the producer's client to reconnect. On the topic's loop.
+  func disconnect(_ producer: TopicProducer) {
+    switch self {
+    case .persistent(let topic): topic.disconnect(producer)
+    case .nonPersistent(let topic): topic.disconnect(producer)
+    }
+  }
+
+  /// Publishes entries that the publish rate has admitted. On the topic's loop.
+  func store(_ run: PublishRun, from producer: TopicProducer, nowMs: Int64) {
     switch self {
     case .persistent(let topic): topic.publish(producer, run, nowMs: nowMs)
     case .nonPersistent(let topic): topic.publish(producer, run, nowMs: nowMs)
@@ -34,6 +54,7 @@ package enum LoadedTopic: Sendable {
 
   /// On the topic's loop.
   package func close(_ producer: TopicProducer, requestID: UInt64?) {
+    if let requestID, publishThrottle?.deferClose(of: producer, requestID: requestID) == true { return }
     switch self {
     case .persistent(let topic): topic.close(producer, requestID: requestID)
     case .nonPersistent(let topic): topic.close(producer, requestID: requestID)

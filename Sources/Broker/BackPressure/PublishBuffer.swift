@@ -13,7 +13,13 @@ final class PublishBuffer: Sendable {
   private let hasWaiters = ManagedAtomic<Bool>(false)
   private let waiters = NIOLockedValueBox<[UInt64: @Sendable () -> Void]>([:])
 
-  init(limit: Int) { self.limit = max(0, limit) }
+  /// For messages that wait for a topic's publish rate. They do not count against `limit`.
+  let queueBudget: PublishQueueBudget
+
+  init(limit: Int) {
+    self.limit = max(0, limit)
+    queueBudget = PublishQueueBudget(publishBufferSize: limit)
+  }
 
   var bytes: Int { used.load(ordering: .relaxed) }
   var isFull: Bool { limit > 0 && bytes >= limit }

@@ -13,7 +13,7 @@ struct ReadGate: Hashable, Sendable {
     static let publishBuffer = Reasons(rawValue: 1 << 2)
     /// Too many of the connection's requests are being worked on.
     static let requests = Reasons(rawValue: 1 << 3)
-    /// A topic has taken all that its publish rate allows for now.
+    /// Too much waits for a topic's publish rate.
     static let topicRate = Reasons(rawValue: 1 << 4)
     /// The broker has taken all that its publish rate allows for now.
     static let brokerRate = Reasons(rawValue: 1 << 5)

@@ -9,7 +9,7 @@ extension ClientSession {
   func receive(_ replies: [PublishReply]) {
     eventLoop.assertInEventLoop()
     guard !isClosed, mayServe() else { return }
-    var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * $1.settled })
+    var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * max(0, $1.settled) })
     for reply in replies { encode(reply, into: &buffer) }
     if buffer.readableBytes > 0 { write(buffer) }
     if pending.isHalfFree(

@@ -70,7 +70,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var held: Deque<ByteBuffer> = []
   private var isDecoding = false
   private var unwritableTicks = 0
-  /// Topics whose publish rate is used up.
+  /// Publish queues that are full and must not discard.
   var holders: Set<ObjectIdentifier> = []
   /// What clients published in the buffer at hand, for the broker's publish rate.
   var published = (messages: 0, bytes: 0)
@@ -302,7 +302,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   func outbox(for loop: any EventLoop) -> TopicOutbox {
     if let outbox = outboxes[loop.id] { return outbox }
     let port = SessionPort(
-      eventLoop: loop, sessionLoop: eventLoop, connection: id,
+      eventLoop: loop, sessionLoop: eventLoop, connection: id, queueBudget: broker.publishBuffer.queueBudget,
       probe: { [weak self] in await self?.isAlive() ?? false },
       receive: { [weak self, pending] replies in
         pending.settle(replies)

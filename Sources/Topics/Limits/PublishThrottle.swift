@@ -1,70 +1,138 @@
 import Subscriptions
 import Catalog
 import EventLoops
+import Queues
 
-/// Holds back those who publish to one topic faster than its policy allows: their connections are not read until the
-/// topic takes more. Nothing is refused.
+/// Enforces one topic's publish rate. Entries above the rate wait in a queue per producer, and the producers take turns.
+/// Their connections are still read, because other topics and consumers share them.
 ///
 /// Confined to the topic's loop.
 final class PublishThrottle: @unchecked Sendable {
+  private final class Waiter {
+    let topic: LoadedTopic
+    let producer: TopicProducer
+    var queue: PublishQueue
+    var isConnectionHeld: Bool = false
+    /// A CLOSE_PRODUCER that came behind the queued entries.
+    var closeRequestID: UInt64?
+
+    init(_ producer: TopicProducer, of topic: LoadedTopic) {
+      self.topic = topic
+      self.producer = producer
+      queue = PublishQueue(mayDiscard: producer.spec.accessMode == .shared)
+    }
+  }
+
   private let eventLoop: any EventLoop
   private var rate: PublishRate?
-  private var limit: RateLimit?
-  private var held: [ObjectIdentifier: SessionPort] = [:]
+  private var limit: RateLimit = RateLimit(messages: 0, bytes: 0, now: .now())
+  private var waiters: [ProducerAdmission.ID: Waiter] = [:]
+  /// May include producers that have left.
+  private var turns: Deque<ProducerAdmission.ID> = []
   private var timer: Scheduled<Void>?
-  /// How often publishers were held back.
+  /// How often a producer began to wait.
   private(set) var times: Int64 = 0
 
   init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
-  /// Puts a rate into force; nil for none. Whoever is held back is judged by it from now on.
-  func apply(_ rate: PublishRate?) {
+  /// Sets the rate, also for the entries that are waiting.
+  func apply(_ rate: PublishRate) {
     eventLoop.assertInEventLoop()
     guard rate != self.rate else { return }
     self.rate = rate
-    limit = rate.map { RateLimit($0, now: .now()) }
-    if limit?.isUnlimited == true { limit = nil }
-    check()
+    limit = RateLimit(rate, now: .now())
+    scheduleTurn()
   }
 
-  /// A message was taken from the connection behind `port`.
-  @inline(__always)
-  func published(messages: Int, bytes: Int, by port: SessionPort) {
-    guard limit != nil else { return }
-    limit?.take(messages: messages, bytes: bytes, now: .now())
-    if limit?.isOverdrawn == true { hold(port) }
+  /// Returns whether the topic may store `run` now. If not, the throttle has taken it over.
+  func admit(_ run: PublishRun, from producer: TopicProducer, to topic: LoadedTopic) -> Bool {
+    // Replicated entries were admitted in their own region.
+    guard !limit.isUnlimited || !waiters.isEmpty, producer.kind == .client, !producer.isClosed else { return true }
+    if waiters.isEmpty, takeAll(of: run) { return true }
+    let waiter: Waiter = waiters[producer.id] ?? addWaiter(producer, of: topic)
+    let budget: PublishQueueBudget = producer.port.queueBudget
+    let before: Int = waiter.queue.footprint
+    let admission: PublishQueue.Admission = waiter.queue.add(run, allowance: budget.allowance)
+    budget.charge(waiter.queue.footprint - before)
+    // While entries wait, they count against the budget instead of their connection.
+    producer.settle(entries: run.count, bytes: run.byteCount)
+    if admission == .queuedInExcess, !waiter.isConnectionHeld {
+      waiter.isConnectionHeld = true
+      producer.port.send(PublishReply(producerID: 0, life: 0, outcome: .hold(ObjectIdentifier(producer))))
+    }
+    if timer == nil { scheduleTurn() }
+    return false
   }
 
-  private func hold(_ port: SessionPort) {
-    guard held[ObjectIdentifier(port)] == nil, let wait = limit?.wait(now: .now()), wait > .zero else { return }
-    held[ObjectIdentifier(port)] = port
-    times += 1
-    port.send(PublishReply(producerID: 0, life: 0, outcome: .hold(ObjectIdentifier(self))))
-    if timer == nil { schedule(wait) }
+  /// Returns whether the producer has waiting entries. If so, the throttle closes it after them.
+  func deferClose(of producer: TopicProducer, requestID: UInt64) -> Bool {
+    guard let waiter = waiters[producer.id], waiter.closeRequestID == nil else { return false }
+    waiter.closeRequestID = requestID
+    return true
   }
 
-  private func schedule(_ wait: TimeAmount) {
-    timer = eventLoop.scheduleTask(in: wait) { [weak self] in self?.check() }
-  }
-
-  private func check() {
-    timer?.cancel()
-    timer = nil
-    let wait = limit?.wait(now: .now()) ?? .zero
-    if wait > .zero {
-      if !held.isEmpty { schedule(wait) }
-    } else {
-      release()
+  /// The producer has left the topic. Its client resends what was waiting, because it has no receipts for it.
+  func remove(_ producer: TopicProducer) {
+    guard let waiter = waiters.removeValue(forKey: producer.id) else { return }
+    producer.port.queueBudget.charge(-waiter.queue.footprint)
+    if waiter.isConnectionHeld {
+      producer.port.send(PublishReply(producerID: 0, life: 0, outcome: .release(ObjectIdentifier(producer))))
+    }
+    if let requestID = waiter.closeRequestID { waiter.topic.close(producer, requestID: requestID) }
+    if waiters.isEmpty {
+      turns = []
+      timer.take()?.cancel()
     }
   }
 
-  /// Lets everybody go on, as when the topic is closed.
-  func release() {
-    timer?.cancel()
+  /// The topic is closing.
+  func removeAll() {
+    for waiter in waiters.values { remove(waiter.producer) }
+  }
+
+  private func takeAll(of run: PublishRun) -> Bool {
+    var after: RateLimit = limit
+    after.take(messages: run.messages, bytes: run.byteCount, now: .now())
+    if !after.isOverdrawn { limit = after }
+    return !after.isOverdrawn
+  }
+
+  private func addWaiter(_ producer: TopicProducer, of topic: LoadedTopic) -> Waiter {
+    let waiter: Waiter = Waiter(producer, of: topic)
+    waiters[producer.id] = waiter
+    turns.append(producer.id)
+    times += 1
+    return waiter
+  }
+
+  private func scheduleTurn() {
+    timer.take()?.cancel()
+    guard !waiters.isEmpty else { return }
+    timer = eventLoop.scheduleTask(in: limit.wait(now: .now())) { [weak self] in self?.takeTurns() }
+  }
+
+  private func takeTurns() {
     timer = nil
-    let ports = held.values
-    held = [:]
-    for port in ports { port.send(PublishReply(producerID: 0, life: 0, outcome: .release(ObjectIdentifier(self)))) }
+    let now: NIODeadline = .now()
+    for _ in 0..<64 {
+      guard limit.wait(now: now) == .zero, let id = turns.popFirst() else { break }
+      if let waiter = waiters[id] { serve(waiter, now: now) }
+    }
+    scheduleTurn()
+  }
+
+  private func serve(_ waiter: Waiter, now: NIODeadline) {
+    let producer: TopicProducer = waiter.producer
+    guard !producer.isClosed else { return remove(producer) }
+    let before: Int = waiter.queue.footprint
+    if let run = waiter.queue.next(within: &limit, now: now) {
+      producer.port.queueBudget.charge(waiter.queue.footprint - before)
+      producer.settle(entries: -run.count, bytes: -run.byteCount)
+      waiter.topic.store(run, from: producer, nowMs: WallClock.nowMs())
+    }
+    guard waiter.queue.isEmpty else { return turns.append(producer.id) }
+    remove(producer)
+    if waiter.queue.hasDiscarded, !producer.isClosed { waiter.topic.disconnect(producer) }
   }
 }
 

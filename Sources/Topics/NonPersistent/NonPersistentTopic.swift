@@ -21,7 +21,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   let createdAtMs = WallClock.nowMs()
   package var policies: EffectivePolicies { sharedPolicies.value }
   private var sharedPolicies: Boxed<EffectivePolicies>
-  private let publishThrottle: PublishThrottle
+  let publishThrottle: PublishThrottle
   private let replication: NonPersistentReplication
   private var producers: [ProducerAdmission.ID: TopicProducer] = [:]
   private var admission: TopicAdmission
@@ -173,7 +173,6 @@ package final class NonPersistentTopic: @unchecked Sendable {
     if let region = producer.spec.sendingRegion {
       replication.received(request, from: region)
     } else {
-      publishThrottle.published(messages: request.messages, bytes: bytes, by: producer.port)
       replication.published(request)
     }
     let entry = LogEntry(
@@ -194,12 +193,13 @@ package final class NonPersistentTopic: @unchecked Sendable {
   }
 
   /// Removes a producer and tells its client, which connects again.
-  private func disconnect(_ producer: TopicProducer) {
+  func disconnect(_ producer: TopicProducer) {
     producer.closeByBroker()
     forget(producer)
   }
 
   private func forget(_ producer: TopicProducer) {
+    publishThrottle.remove(producer)
     if let region = producer.spec.sendingRegion { replication.disconnected(producer, from: region) }
     guard producers.removeValue(forKey: producer.id) != nil, let next = admission.leave(producer.id),
       let promoted = producers[next.id]
@@ -316,7 +316,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
     await eventLoop.perform {
       self.isClosed = true
       self.sampling?.cancel()
-      self.publishThrottle.release()
+      self.publishThrottle.removeAll()
       self.replication.stop()
       for producer in self.producers.values {
         producer.markClosed(mute: false)

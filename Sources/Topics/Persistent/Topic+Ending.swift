@@ -60,7 +60,6 @@ extension Topic {
     onInactive = nil
     onUnusable = nil
     compaction?.stop()
-    publishThrottle?.release()
     for producer in producers.values { disconnect(producer) }
     for subscription in subscriptions.values { subscription.close(reason) }
     subscriptions = [:]

@@ -169,6 +169,7 @@ extension Topic {
 
   private func forget(_ producer: TopicProducer) {
     guard producers.removeValue(forKey: producer.id) != nil else { return }
+    publishThrottle?.remove(producer)
     lastUseMs = WallClock.nowMs()
     switch producer.kind {
     case .client:

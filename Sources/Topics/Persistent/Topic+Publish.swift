@@ -84,10 +84,6 @@ extension Topic {
   ) {
     let sum = PublishCounters(accepted[...])
     traffic.accepted(sum, nowMs: nowMs)
-    // What comes from another region was admitted there, and shares a connection with other topics.
-    if producer.kind == .client {
-      publishThrottle?.published(messages: Int(sum.messages), bytes: Int(sum.bytes), by: producer.port)
-    }
     let start = NIODeadline.now()
     log.append(entries) { indices, result in
       switch result {

@@ -44,7 +44,7 @@ package struct PublishRun: Sendable {
   private static let smallestBatchedMessage: Int = 6
 
   package let producerID: UInt64
-  let bytes: ByteBuffer
+  private(set) var bytes: ByteBuffer
   private(set) var sends: [Send] = []
   private var origins: [OriginStamp] = []
   private var faults: [Fault] = []
@@ -117,6 +117,33 @@ package struct PublishRun: Sendable {
       return .malformed("\(error)")
     }
   }
+
+  /// Some of the entries, in the same buffer.
+  func part(_ indices: Range<Int>) -> PublishRun {
+    guard indices != sends.indices else { return self }
+    var part: PublishRun = self
+    part.sends = Array(sends[indices])
+    part.byteCount = part.sends.reduce(0) { $0 + $1.body.count }
+    part.messages = part.sends.reduce(0) { $0 + $1.messages }
+    return part
+  }
+
+  /// A copy for a run that has to wait. Otherwise one small entry would keep a whole read buffer in memory.
+  func detached() -> PublishRun {
+    var copy: PublishRun = self
+    copy.bytes = ByteBuffer(capacity: byteCount)
+    for (index, send) in sends.enumerated() {
+      let shift: Int = copy.bytes.readableBytes - send.body.lowerBound
+      copy.bytes.writeImmutableBuffer(bytes.subslice(send.body))
+      copy.sends[index].body = send.body.lowerBound + shift..<send.body.upperBound + shift
+      copy.sends[index].metadata =
+        send.metadata.isEmpty ? 0..<0 : send.metadata.lowerBound + shift..<send.metadata.upperBound + shift
+    }
+    return copy
+  }
+
+  /// The approximate memory of a detached run, in bytes.
+  var footprint: Int { byteCount + count * MemoryLayout<Send>.stride + 256 }
 
   func fault(of send: Send) -> Fault? { send.fault.map { faults[Int($0)] } }
 

@@ -12,6 +12,7 @@ package final class SessionPort: @unchecked Sendable {
   package let eventLoop: any EventLoop
   /// The connection, for rules that tell one client from another.
   package let connection: UInt64
+  let queueBudget: PublishQueueBudget
   private let sessionLoop: any EventLoop
   private let receive: Receiver
   /// Whether the connection is alive: false only if it did not answer, and it is closed then.
@@ -22,13 +23,14 @@ package final class SessionPort: @unchecked Sendable {
   private(set) var isEnded = false
 
   package init(
-    eventLoop: any EventLoop, sessionLoop: any EventLoop, connection: UInt64,
+    eventLoop: any EventLoop, sessionLoop: any EventLoop, connection: UInt64, queueBudget: PublishQueueBudget,
     probe: @escaping @Sendable () async -> Bool,
     receive: @escaping Receiver
   ) {
     self.eventLoop = eventLoop
     self.sessionLoop = sessionLoop
     self.connection = connection
+    self.queueBudget = queueBudget
     self.probe = probe
     self.receive = receive
   }

@@ -194,6 +194,9 @@ package final class TopicProducer: @unchecked Sendable {
     }
   }
 
+  /// Takes unanswered entries out of the connection's count of publishes in flight. Negative numbers put them back.
+  func settle(entries: Int, bytes: Int) { port.send(reply(.silent, settled: entries, bytes: bytes)) }
+
   /// Says something that is no answer to a message and that does not wait.
   func announce(_ outcome: PublishReply.Outcome) {
     emit(PublishReply(producerID: spec.producerID, life: spec.life, outcome: outcome))

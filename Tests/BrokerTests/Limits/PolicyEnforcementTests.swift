@@ -29,7 +29,7 @@ import TopicLog
   }
 
   @Test(arguments: ["persistent", "non-persistent"])
-  func whoPublishesFasterThanTheTopicsRateIsReadLater(domain: String) async throws {
+  func whoPublishesFasterThanTheTopicsRateWaits(domain: String) async throws {
     try await TestRegion.with { region in
       try await set(region) { $0.publishRate["eu"] = PublishRate(publishThrottlingRateInByte: 1000) }
       let name = "\(domain)://public/default/t"

@@ -120,6 +120,8 @@ final class WireClient: Sendable {
     return command
   }
 
+  func nextFrame() async throws -> PulsarFrame { try await inbox.next() }
+
   func receipt() async throws -> SendReceiptCommand {
     let frame = try await inbox.next()
     guard case .sendReceipt(let receipt) = frame.command else {
