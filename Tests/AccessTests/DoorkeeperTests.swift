@@ -44,6 +44,14 @@ import Transport
     }
   }
 
+  @Test func theWebSocketServiceActsUnderItsOwnRoleAndNeverAsAProxy() async {
+    let placeholder = "__websocket_dummy_original_principle"
+    #expect(await operates("root", for: placeholder))
+    #expect(await !operates("app", for: placeholder))
+    #expect(await !operates("gate", for: placeholder))
+    #expect(await !operates("root", for: placeholder, isProxied: true))
+  }
+
   @Test func anEmptyFileDoesNotOpenTheRegion() {
     #expect(throws: (any Error).self) { try doorkeeper.use(Authenticator(AccessConfiguration())) }
     #expect(doorkeeper.guards(.operate))

@@ -100,7 +100,7 @@ package struct Authenticator: Sendable {
       guard !settings.proxies.has(role) else {
         throw InputError("a proxy cannot act on behalf of the proxy role \(role)")
       }
-    } else if who.originalRole != nil, settings.authorizes {
+    } else if who.originalRole != nil, !who.isWebSocketService, settings.authorizes {
       throw InputError("role \(role) cannot act on behalf of another role because it is not in proxyRoles")
     }
     (principal.role, principal.endMs) = (Name(role), endMs)

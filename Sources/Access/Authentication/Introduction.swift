@@ -21,6 +21,9 @@ package struct Introduction: Sendable {
   /// Whether the certificate is from the CA of a peer region. Such a connection is restricted even without authentication.
   package var isFromPeerAuthority: Bool { certificate?.peerRegion != nil }
 
+  /// Pulsar's WebSocket service acts under its own role, but sends this placeholder as the original role.
+  var isWebSocketService: Bool { !isProxied && originalRole == "__websocket_dummy_original_principle" }
+
   package init(_ proof: Proof, certificate: TLSPeer?, address: String) {
     (self.proof, self.certificate, self.address) = (proof, certificate, address)
   }
