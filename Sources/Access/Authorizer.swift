@@ -18,6 +18,9 @@ struct Authorizer {
     case .observe: return settings.observers.has(role)
     case .operate: return false
     case .administer: return isAdmin
+    case .manageFunctions: return isAdmin || isGranted("functions")
+    case .manageSources: return isAdmin || isGranted("sources")
+    case .manageSinks: return isAdmin || isGranted("sinks")
     case .lookUp: return isAdmin || isGranted("produce") || isGranted("consume")
     case .produce, .replicate: return isAdmin || isGranted("produce")
     case .consume: return isAdmin || isGranted("consume") && permission.subscription.map { mayUse($0, role) } != false

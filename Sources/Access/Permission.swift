@@ -22,6 +22,12 @@ public struct Permission: Hashable, Sendable, CustomStringConvertible {
     case consume = "consume from"
     /// Streams and global policies of another region.
     case replicate = "replicate into"
+    /// Functions, on a functions worker.
+    case manageFunctions = "manage the functions of"
+    /// Source connectors, on a functions worker.
+    case manageSources = "manage the sources of"
+    /// Sink connectors, on a functions worker.
+    case manageSinks = "manage the sinks of"
   }
 
   /// What is to be done.

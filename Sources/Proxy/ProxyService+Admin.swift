@@ -10,8 +10,11 @@ extension ProxyService {
   private static let largestRequest = 16 << 20
   private static let mostLargeCalls = 32
   private static let largestAnswer = 256 << 20
+  private static let connectTime: TimeAmount = .seconds(2)
   /// Longer than a broker waits for a bundle that moves.
   private static let answerTime = TimeAmount.seconds(120)
+  /// Packages of functions and connectors can be very large. No broker redirects these calls, so they need not be buffered.
+  private static let streamedPaths: [String] = ["/admin/v3/functions", "/admin/v3/source", "/admin/v3/sink"]
   private static let hopFields = [
     "host", "connection", "keep-alive", "content-length", "transfer-encoding", "expect", "upgrade", "te", "date",
     "x-original-principal", "x-meridian-proxy", "x-forwarded-for", "forwarded", "x-real-ip",
@@ -23,8 +26,18 @@ extension ProxyService {
       switch request.head.target {
       case "/metrics", "/metrics/": return Self.response(200, "text/plain; version=0.0.4", Array(metrics.utf8))
       case "/status.html" where !watch.map.brokers.isEmpty: return Self.response(200, "text/plain", Array("ok".utf8))
-      default: return try await forward(request, on: loop)
+      default: break
       }
+      let isStreamed: Bool = Self.streamedPaths.contains { request.head.target.hasPrefix($0) }
+      let role: String? = request.head.headers["Authorization"] == nil ? request.peer?.commonName : nil
+      let response: HTTPResponse =
+        try await isStreamed ? stream(request, for: role, on: loop) : forward(request, for: role, on: loop)
+      if !["GET", "HEAD"].contains(request.head.method), response.status < 300 {
+        let what: String = "\(request.head.method) \(request.head.target.prefix { $0 != "?" })"
+        logger.info(
+          "forwarded admin request", metadata: ["request": what, "client": request.remoteAddress?.ipAddress ?? ""])
+      }
+      return response
     } catch {
       let known = error as? HTTPError
       let reason = known?.reason ?? "The proxy received no response from a broker: \(ErrorText.describe(error))"
@@ -44,8 +57,18 @@ extension ProxyService {
     return false
   }
 
+  private func stream(_ request: HTTPRequest, for role: String?, on loop: any EventLoop) async throws -> HTTPResponse {
+    let relay: HTTPRelay = try await connect(to: nil) { broker, tls in
+      try await HTTPRelay(
+        host: broker.host, port: broker.port, tls: tls, on: loop, connectTimeout: Self.connectTime,
+        idleTimeout: Self.answerTime)
+    }
+    return try await relay.forward(
+      Self.forwarded(request.head, for: role, at: request.remoteAddress?.ipAddress), body: request.body)
+  }
+
   /// A body is held here before any broker has said who may send it.
-  private func forward(_ request: HTTPRequest, on loop: any EventLoop) async throws -> HTTPResponse {
+  private func forward(_ request: HTTPRequest, for role: String?, on loop: any EventLoop) async throws -> HTTPResponse {
     let (isLarge, address) = (request.body.declaredLength ?? .max > 64 << 10, request.remoteAddress?.ipAddress ?? "")
     let hasRoom =
       !isLarge
@@ -65,15 +88,8 @@ extension ProxyService {
         largeCalls.withLockedValue { calls in _ = calls.firstIndex(of: address).map { calls.remove(at: $0) } }
       }
     }
-    let role = request.head.headers["Authorization"] == nil ? request.peer?.commonName : nil
     let body = try await request.body.collect(upTo: Self.largestRequest)
-    let response = try await forward(request.head, body, for: role, at: request.remoteAddress?.ipAddress, on: loop)
-    if !["GET", "HEAD"].contains(request.head.method), response.status < 300 {
-      logger.info(
-        "forwarded admin request",
-        metadata: ["request": "\(request.head.method) \(request.head.target.prefix { $0 != "?" })", "client": address])
-    }
-    return response
+    return try await forward(request.head, body, for: role, at: request.remoteAddress?.ipAddress, on: loop)
   }
 
   private func forward(
@@ -83,20 +99,19 @@ extension ProxyService {
   {
     var wanted: String?
     for _ in 0..<5 {
-      let connection = try await connect(to: wanted, on: loop)
+      let connection: HTTPClientConnection = try await connect(to: wanted) { broker, tls in
+        try await .connect(
+          host: broker.host, port: broker.port, tls: tls, on: loop, timeout: Self.connectTime,
+          maximumAnswer: Self.largestAnswer)
+      }
       let alarm = loop.scheduleTask(in: Self.answerTime) { connection.close() }
       defer {
         alarm.cancel()
         connection.close()
       }
-      var fields = Self.passing(head.headers)
-      // So the broker does not take the proxy's certificate for the client's.
-      fields.append("X-Meridian-Proxy", role.map(PercentCoding.encode) ?? "")
-      if let client { fields.append("X-Forwarded-For", client) }
-      fields.append("Host", head.headers["Host"] ?? "proxy")
-      fields.append("Content-Length", "\(body.readableBytes)")
-      let answer = try await connection.send(
-        HTTPRequestHead(method: head.method, target: head.target, headers: fields), body: body)
+      var sent: HTTPRequestHead = Self.forwarded(head, for: role, at: client)
+      sent.headers.append("Content-Length", "\(body.readableBytes)")
+      let answer = try await connection.send(sent, body: body)
       let leavesRegion = answer.head.headers["X-Meridian-Active-Region"] != nil
       guard answer.head.status == 307, !leavesRegion, let next = answer.head.headers["Location"] else {
         // A response to HEAD has the length of the body that GET would return.
@@ -110,20 +125,29 @@ extension ProxyService {
     throw HTTPError(503, "The topic is moving between brokers: try again")
   }
 
-  private func connect(to wanted: String?, on loop: any EventLoop) async throws -> HTTPClientConnection {
+  private func connect<Client>(
+    to wanted: String?, with open: (BrokerEndpoint, TLSContext?) async throws -> Client
+  ) async throws -> Client {
     var failure: any Error = HTTPError(503, "No broker is available for this request")
     let brokers = watch.map.brokers
     let secure = brokerTLS == nil ? [] : BrokerEndpoint.find(wanted, \.webServiceURLTLS, in: brokers)
     for broker in secure.isEmpty ? BrokerEndpoint.find(wanted, \.webServiceURL, in: brokers) : secure {
       do {
-        return try await .connect(
-          host: broker.host, port: broker.port, tls: secure.isEmpty ? nil : brokerTLS, on: loop, timeout: .seconds(2),
-          maximumAnswer: Self.largestAnswer)
+        return try await open(broker, secure.isEmpty ? nil : brokerTLS)
       } catch {
         failure = error
       }
     }
     throw failure
+  }
+
+  private static func forwarded(_ head: HTTPRequestHead, for role: String?, at client: String?) -> HTTPRequestHead {
+    var fields = Self.passing(head.headers)
+    // So the broker does not take the proxy's certificate for the client's.
+    fields.append("X-Meridian-Proxy", role.map(PercentCoding.encode) ?? "")
+    if let client { fields.append("X-Forwarded-For", client) }
+    fields.append("Host", head.headers["Host"] ?? "proxy")
+    return HTTPRequestHead(method: head.method, target: head.target, headers: fields)
   }
 
   private static func passing(_ headers: HTTPHeaders) -> HTTPHeaders {

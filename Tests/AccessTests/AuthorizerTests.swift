@@ -30,6 +30,17 @@ import Testing
       ])
   }
 
+  @Test func functionsSourcesAndSinksAreGrantedSeparately() {
+    var (auth, namespace) = (AuthPolicies(), NamespacePolicies())
+    auth.namespaceAuth = ["f": ["functions"], "in": ["sources"], "out": ["sinks"]]
+    namespace.authPolicies = auth
+    let authorizer = Authorizer(settings: AccessConfiguration(), tenant: nil, namespace: namespace)
+    for (role, own) in [("f", Permission.Action.manageFunctions), ("in", .manageSources), ("out", .manageSinks)] {
+      let allowed = Permission.Action.allCases.filter { authorizer.allows(role, Permission($0, .publicDefault)) }
+      #expect(allowed == [.probe, .scrape, .enter, own])
+    }
+  }
+
   @Test func subscriptionsCanBeReserved() {
     #expect(["one", "a.1", "ungranted"].filter { mayConsume($0, "t", "reserved") } == ["one"])
     #expect(mayConsume("one", "t", "one-s", mode: "Prefix") && !mayConsume("one", mode: "Prefix"))

@@ -23,7 +23,7 @@ import Testing
       sources: sources,
       configure: {
         try $0.doorkeeper.use(Authenticator(access))
-        // Whoever is let in gets as far as 413, so nothing is changed.
+        // Whoever is let in gets as far as 413, or the 409 of a missing functions worker, so nothing is changed.
         $0.maximumBodySize = 0
       }, body)
   }
@@ -50,8 +50,10 @@ import Testing
         for route in try await api.server.routes.get().handlers {
           let isAllowed = try #require(rows.first { $0.first == "\(route.action)" })[column] == "yes"
           let path = route.pattern.replacing(":tenant", with: "public").replacing(":namespace", with: "default")
+          let admitted = route.streamsBody ? 409 : 413
           #expect(
-            await caller.status(route.method, path, "1") == (isAllowed ? 413 : role == "unauthenticated" ? 401 : 403),
+            await caller.status(route.method, path, "1")
+              == (isAllowed ? admitted : role == "unauthenticated" ? 401 : 403),
             "\(role): \(route.method) \(path)")
         }
       }

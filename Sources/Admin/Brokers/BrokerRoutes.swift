@@ -54,10 +54,11 @@ struct BrokerRoutes {
       try .json(services.configuration.runtimeConfiguration())
     }
     routes.get("\(base)/internal-configuration", needs: .operate) { _ in
-      // One store has everything; there are no functions, so nothing keeps their state.
+      // One store has everything. A functions worker looks for its own ZooKeeper in BookKeeper's field.
       let store = services.configuration.metadataStoreURL
       return try .json([
-        "metadataStoreUrl": store, "configurationMetadataStoreUrl": store, "bookkeeperMetadataServiceUri": store,
+        "metadataStoreUrl": store, "configurationMetadataStoreUrl": store,
+        "bookkeeperMetadataServiceUri": services.configuration.functionPackageStoreURI ?? store,
         "stateStorageServiceUrl": "",
       ])
     }

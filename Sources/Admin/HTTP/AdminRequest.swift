@@ -40,6 +40,8 @@ struct AdminRequest: Sendable {
   var isTLS = false
   /// For a body that needs more than its route does.
   var principal = Principal()
+  /// The unread body, in place of `body`, if the route streams it.
+  var bodyStream: HTTPRequestBody?
 
   /// Whether a report is wanted of all brokers, and not of this one.
   var isForRegion: Bool { get throws { try word("scope", of: ["broker", "region"]) == "region" } }

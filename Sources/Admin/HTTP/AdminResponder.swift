@@ -33,7 +33,8 @@ struct AdminResponder: Sendable {
     var headers = HTTPHeaders()
     if let contentType = answer.contentType { headers.append("Content-Type", contentType) }
     for (name, value) in answer.headers { headers.append(name, value) }
-    return HTTPResponse(status: answer.status, headers: headers, body: .bytes(ByteBuffer(bytes: answer.body)))
+    return HTTPResponse(
+      status: answer.status, headers: headers, body: answer.bodyStream ?? .bytes(ByteBuffer(bytes: answer.body)))
   }
 
   private func answer(_ request: HTTPRequest, by routes: RouteTable<Route>) async -> AdminResponse {
@@ -70,7 +71,9 @@ struct AdminResponder: Sendable {
       }
       let answer = await run(route, request, target, parameters, as: principal)
       // Of reads, those that can show messages or settings; not what monitors ask all the time.
-      if !isRead || [.consume, .operate].contains(route.action), answer.status != 307 {
+      if !isRead || [.consume, .operate, .manageFunctions, .manageSources, .manageSinks].contains(route.action),
+        answer.status != 307
+      {
         doorkeeper.audit?.record(
           principal, "\(method) \(request.head.target)", .allowed,
           ["HTTP \(answer.status)", answer.audited].compactMap { $0 }.joined(separator: ": "))
@@ -85,17 +88,19 @@ struct AdminResponder: Sendable {
   ) async -> AdminResponse {
     let (method, body): (String, ByteBuffer)
     do {
-      (method, body) = (request.head.method, try await request.body.collect(upTo: maximumBodySize))
+      method = request.head.method
+      body = route.streamsBody ? ByteBuffer() : try await request.body.collect(upTo: maximumBodySize)
     } catch let error as HTTPError {
       return .failure(error.status, error.reason)
     } catch { return .failure(400, "Failed to read the request body: \(error)") }
     let call = AdminRequest(
       method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView),
-      target: request.head.target, headers: request.head.headers, isTLS: isTLS, principal: principal)
+      target: request.head.target, headers: request.head.headers, isTLS: isTLS, principal: principal,
+      bodyStream: route.streamsBody ? request.body : nil)
     let what = "\(method) /\(target.components.joined(separator: "/"))"
     do {
       let answer = try await route.handler(call)
-      if method != "GET", method != "HEAD", answer.status != 307, request.head.target != PeerPaths.request {
+      if method != "GET", method != "HEAD", answer.status < 300, request.head.target != PeerPaths.request {
         noteChange(what, request, principal)
       }
       return answer

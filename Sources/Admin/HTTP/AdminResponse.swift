@@ -1,6 +1,7 @@
 import AdminAPI
 import Catalog
 import EventLoops
+import HTTP
 
 /// What a handler answers.
 struct AdminResponse: Sendable {
@@ -10,6 +11,8 @@ struct AdminResponse: Sendable {
   var body: [UInt8] = []
   /// What the audit log says beside the path. Bodies are not logged as they are: they may have secrets.
   var audited: String?
+  /// If set, it is sent in place of `body`.
+  var bodyStream: HTTPResponse.Body?
 
   /// A change that has nothing to say.
   static let noContent = AdminResponse(status: 204)

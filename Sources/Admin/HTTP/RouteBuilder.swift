@@ -38,6 +38,13 @@ struct RouteBuilder {
     add("DELETE", path, action, handler)
   }
 
+  /// Adds a route whose handler reads `bodyStream`, so that the limit on the size of bodies does not apply.
+  mutating func streaming(
+    _ method: String, _ path: String, needs action: Permission.Action, _ handler: @escaping Handler
+  ) {
+    table.add(method, path, Route(method: method, pattern: path, action: action, streamsBody: true, handler: handler))
+  }
+
   /// Pulsar sets some policies with POST and some with PUT; both are taken everywhere.
   mutating func set(_ path: String, needs action: Permission.Action, _ handler: @escaping Handler) {
     post(path, needs: action, handler)
@@ -50,6 +57,7 @@ struct Route: Sendable {
   let method: String
   let pattern: String
   let action: Permission.Action
+  var streamsBody: Bool = false
   let handler: AdminResponder.Handler
 
   /// The action, on what the path names.

@@ -33,6 +33,7 @@ enum AdminRoutes {
     RackRoutes(services: services).register(&routes)
     MetricsRoutes(services: services).register(&routes)
     MeridianRoutes(services: services).register(&routes)
+    FunctionRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     if let storage = services.sources.storage {

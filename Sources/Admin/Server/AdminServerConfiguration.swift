@@ -27,6 +27,10 @@ public struct AdminServerConfiguration: Sendable {
   package var doorkeeper = Doorkeeper()
   /// Host and port of this broker as other processes reach its admin API, for `/brokers`; nil: host and port of the server.
   public var brokerID: String?
+  /// Where calls for functions and connectors are forwarded; nil: they are refused.
+  package var functionsWorkers: FunctionsWorkers?
+  /// The workers' package store, which they read from `/brokers/internal-configuration`.
+  package var functionPackageStoreURI: String?
   /// How bundles are split.
   package var balance = BalanceConfiguration()
   /// Whether metrics are of topics, and not of namespaces (`exposeTopicLevelMetricsInPrometheus`).

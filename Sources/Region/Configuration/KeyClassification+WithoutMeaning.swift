@@ -53,15 +53,14 @@ extension KeyClassification {
       """
     ),
     (
-      "Functions, packages and connectors are not supported.",
+      "Pulsar's functions worker runs as a separate process, and package management is not supported.",
       """
       functionsWorkerEnabled functionsWorkerServiceNarPackage functionsWorkerEnablePackageManagement
       enablePackagesManagement packagesManagementStorageProvider packagesReplicas packagesManagementLedgerRootPath
-      functionWorkerWebServiceURL functionWorkerWebServiceURLTLS
       """
     ),
     (
-      "The WebSocket service is not supported.",
+      "Pulsar's WebSocket service runs as a separate process.",
       """
       webSocketServiceEnabled isRunningStandalone webSocketNumIoThreads webSocketNumServiceThreads
       webSocketConnectionsPerBroker webSocketPulsarClientMemoryLimitInMB webSocketSessionIdleTimeoutMillis

@@ -70,6 +70,11 @@ struct BrokerRole: Sendable {
     adminConfiguration.writeQuorum = configuration.broker.defaults.persistence.bookkeeperWriteQuorum
     adminConfiguration.defaults = configuration.broker.defaults
     adminConfiguration.brokerID = name
+    let workers: FunctionsWorkers? = try configuration.functionsWorker.workers(
+      trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
+      rules: configuration.clientTLSRules)
+    adminConfiguration.functionsWorkers = workers
+    adminConfiguration.functionPackageStoreURI = configuration.functionsWorker.packageStoreURI
     adminConfiguration.showsConsumerMetrics = configuration.exposeConsumerLevelMetricsInPrometheus
     adminConfiguration.balance = configuration.balance
     adminConfiguration.showsTopicMetrics = configuration.exposeTopicLevelMetricsInPrometheus
@@ -138,6 +143,9 @@ struct BrokerRole: Sendable {
       },
       CertificateWatch("the links", logger: logger) { try replication.reloadCertificates() },
       CertificateWatch("connections to bookies", logger: logger) { try ledgers.reloadCertificates() },
+      CertificateWatch("connections to functions workers", logger: logger) {
+        try workers?.reloadCertificates() ?? false
+      },
     ]
     let access = configuration.file.map {
       AccessWatch($0, .broker, doorkeeper, logger: logger) { broker.authenticateAgain() }

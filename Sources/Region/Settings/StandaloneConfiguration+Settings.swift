@@ -9,13 +9,17 @@ extension StandaloneConfiguration {
     addressSettings, listenerSettings, loadSettings, splitSettings, tlsSettings, doorSettings, metadataSettings,
     topicSettings,
     policySettings, backlogSettings,
-    rateSettings, deliverySettings, ledgerSettings, offloadSettings, clientSettings,
+    rateSettings, deliverySettings, ledgerSettings, offloadSettings, clientSettings, functionSettings,
   ].flatMap { $0 }
 
   private static let doorSettings: [RegionSetting] =
     AccessSettings.ofBroker.map { $0.of(\StandaloneConfiguration.accessSettings) }
     + PortSettings.arrivals.map { $0.of(\StandaloneConfiguration.broker.arrivals) }
     + PortSettings.http.map { $0.of(\StandaloneConfiguration.http) }
+
+  private static let functionSettings: [RegionSetting] = FunctionsWorkerSettings.settings.map {
+    $0.of(\StandaloneConfiguration.functionsWorker)
+  }
 
   /// How bookies are used.
   private static let clientSettings: [RegionSetting] = BookkeeperClientSettings.settings.map {

@@ -54,6 +54,7 @@ public struct StandaloneConfiguration: Sendable {
   /// Limits, defaults of policies and intervals of the broker. What it shares with this configuration is set from here.
   public var broker = BrokerConfiguration(clusterName: "")
   var tieredStorage: TieredStorageConfiguration = TieredStorageConfiguration()
+  var functionsWorker: FunctionsWorkerSettings = FunctionsWorkerSettings()
   /// How links to other regions are made.
   public var replication = ReplicationConfiguration()
   /// Namespaces that are made at the start unless they exist.
