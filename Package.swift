@@ -249,7 +249,7 @@ let targets: [Target] = [
       "PulsarWire",
       "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
-  tests("Region", ["Catalog", "Inputs", "Ledgers", "Transport"] + ground),
+  tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
   tests(
     "Mesh", ["AdminClient", "Catalog", "Failover", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),

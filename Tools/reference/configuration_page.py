@@ -8,7 +8,8 @@ INTRODUCTION = """
 These are the keys of the file that `--config` passes to `meridian standalone`, `meridian broker` and
 `meridian bookie run`. The file can contain JSON, YAML or `key=value` lines. Command-line flags override the file.
 An empty value closes a plaintext port, is an error for a security switch, and otherwise means the default.
-An unknown key is an error. Changes take effect after a restart.
+An unknown key is an error. Changes take effect after a restart. Keys marked **Dynamic** can also be
+[changed at run time](../guides/dynamic-configuration.md).
 
 `meridian config show` prints the effective values, and `meridian config explain KEY` describes one key.
 See [Configure a server](../guides/configure.md) for examples. In the tables, an empty default means "not set".
@@ -44,13 +45,17 @@ STORAGE_SECTIONS = {
 }
 
 
+def description(setting: Record) -> str:
+    return escape(setting["meaning"]) + (" **Dynamic.**" if setting["isDynamic"] else "")
+
+
 def sections(prefix: str, settings: list[Record], titles: dict[str, str]) -> Iterator[str]:
     starts = [index for index, setting in enumerate(settings) if setting["key"] in titles]
     if len(starts) != len(titles) or starts[0] != 0:
         raise SystemExit(f"the {prefix} settings were renamed or reordered; update the sections in {__file__}")
     for start, end in zip(starts, [*starts[1:], len(settings)]):
         yield f"### {prefix}: {titles[settings[start]['key']]}"
-        rows = ([code(s["key"]), code(s["defaultValue"]), escape(s["meaning"])] for s in settings[start:end])
+        rows = ([code(s["key"]), code(s["defaultValue"]), description(s)] for s in settings[start:end])
         yield table(["key", "default", "description"], rows)
 
 
@@ -85,6 +90,14 @@ def render(configuration: Record) -> str:
                     [codes(g["keys"]), escape(g["accepted"]), sentence(g["reason"])]
                     for g in configuration["unsupported"]
                 ),
+            ),
+        ],
+        "Settings that cause a warning": [
+            "These keys are ignored, unless they are listed above for that kind of server. If a value requests "
+            "behavior that Meridian lacks, the server logs a warning at startup, and `meridian config check` prints it.",
+            table(
+                ["keys", "no warning for", "warning"],
+                ([codes(g["keys"]), escape(g["accepted"]), sentence(g["reason"])] for g in configuration["warned"]),
             ),
         ],
         "Ignored settings": [

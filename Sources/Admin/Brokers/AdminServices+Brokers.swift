@@ -36,6 +36,13 @@ extension AdminServices {
       request.headers, isTLS: request.isTLS, in: sources.member?.configuration.advertisedListeners ?? [])
   }
 
+  /// 307 to the broker in the query parameter `brokerId`; nil if that is absent or specifies this broker.
+  func redirectToNamedBroker(_ request: AdminRequest) throws -> AdminResponse? {
+    guard let name = request.query["brokerId"], name != brokerID() else { return nil }
+    guard let other = ownership?.others.first(where: { $0.broker == name }) else { throw BundleOwnership.unknown(name) }
+    return try redirect(request, to: other)
+  }
+
   /// 307 to the same path at another broker; nil if `owner` is none, or this one.
   func redirect(_ request: AdminRequest, to owner: BrokerSession?) throws -> AdminResponse? {
     guard let owner, owner.broker != brokerID() else { return nil }

@@ -35,11 +35,7 @@ struct BrokerRoutes {
     routes.get("/status.html", needs: .probe, ready)
     let check = HealthCheck(services)
     routes.get("\(base)/health", needs: .probe) { request in
-      if let name = request.query["brokerId"], name != services.brokerID() {
-        let other = services.ownership?.others.first { $0.broker == name }
-        guard let redirect = try services.redirect(request, to: other) else { throw BundleOwnership.unknown(name) }
-        return redirect
-      }
+      if let redirect = try services.redirectToNamedBroker(request) { return redirect }
       _ = try await ready(request)
       let health = await check.health()
       guard health.isWhole else { throw AdminFailure(503, health.text) }
@@ -47,12 +43,6 @@ struct BrokerRoutes {
       return .text(try request.flag("details") ? health.text : "ok")
     }
     routes.get("\(base)/version", needs: .enter) { _ in .text(services.configuration.version) }
-    // No setting can be changed by the admin API.
-    routes.get("\(base)/configuration", needs: .operate) { _ in try .json([String]()) }
-    routes.get("\(base)/configuration/values", needs: .operate) { _ in try .json([String: String]()) }
-    routes.get("\(base)/configuration/runtime", needs: .operate) { _ in
-      try .json(services.configuration.runtimeConfiguration())
-    }
     routes.get("\(base)/internal-configuration", needs: .operate) { _ in
       // One store has everything. A functions worker looks for its own ZooKeeper in BookKeeper's field.
       let store = services.configuration.metadataStoreURL

@@ -21,6 +21,7 @@ struct AdminResponder: Sendable {
   var maximumBodySize: Int
   var logger: Logger
   var isTLS = false
+  private let warnings: NIOLockedValueBox<WarningThrottle> = NIOLockedValueBox(WarningThrottle())
 
   /// Answers one request.
   func respond(to request: HTTPRequest) async -> HTTPResponse {
@@ -100,12 +101,23 @@ struct AdminResponder: Sendable {
     let what = "\(method) /\(target.components.joined(separator: "/"))"
     do {
       let answer = try await route.handler(call)
+      logWarnings(of: answer, what)
       if method != "GET", method != "HEAD", answer.status < 300, request.head.target != PeerPaths.request {
         noteChange(what, request, principal)
       }
       return answer
     } catch {
       return failure(error, what)
+    }
+  }
+
+  /// pulsar-admin and most other tools do not show the header.
+  private func logWarnings(of answer: AdminResponse, _ what: String) {
+    for (name, value) in answer.headers where name == "Warning" {
+      guard let suppressed = warnings.withLockedValue({ $0.admit(what + value, now: .now()) }) else { continue }
+      var metadata: Logger.Metadata = ["request": what, "warning": String(value.drop { $0 != "\"" })]
+      if suppressed > 0 { metadata["suppressed"] = "\(suppressed)" }
+      logger.warning("accepted admin request with a warning", metadata: metadata)
     }
   }
 

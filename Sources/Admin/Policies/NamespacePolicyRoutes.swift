@@ -44,6 +44,7 @@ struct NamespacePolicyRoutes {
           $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
+        if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
         if endpoint.path.hasPrefix("offload") {
           warning = try await services.offloadPolicyChanged(in: request.namespace)
         }

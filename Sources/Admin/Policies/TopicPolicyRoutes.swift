@@ -117,6 +117,7 @@ struct TopicPolicyRoutes {
         try endpoint.set(&$0, request)
         $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
       }
+      if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
       guard endpoint.path == "offloadPolicies" else { return services.stored(endpoint.facts) }
       return .noContent(
         warning: try await services.offloadPolicyChanged(in: request.namespace, topic: request.topic(domain)))

@@ -28,6 +28,8 @@ enum AdminRoutes {
     SchemaRoutes(services: services).register(&routes)
     BrokerRoutes(services: services).register(&routes)
     MembershipRoutes(services: services).register(&routes)
+    ConfigurationRoutes(services: services).register(&routes)
+    ShutdownRoutes(services: services, logger: logger).register(&routes)
     BundleRoutes(services: services).register(&routes)
     PlacementRoutes(services: services).register(&routes)
     RackRoutes(services: services).register(&routes)

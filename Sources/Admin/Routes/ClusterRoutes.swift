@@ -20,9 +20,9 @@ struct ClusterRoutes {
       return try .json(data)
     }
     routes.put("\(base)/:cluster", needs: .operate) { request in
-      try await policies.createCluster(
-        try request.parameter("cluster"), try request.json(ClusterData.self, "cluster data"))
-      return .noContent
+      let data: ClusterData = try request.json(ClusterData.self, "cluster data")
+      try await policies.createCluster(try request.parameter("cluster"), data)
+      return services.stored(lacking: MissingFeature.requested(by: data))
     }
     routes.post("\(base)/:cluster", needs: .operate) { request in
       let data = try request.json(ClusterData.self, "cluster data")
@@ -35,7 +35,7 @@ struct ClusterRoutes {
         // Peers have an endpoint of their own.
         present.peerClusterNames = data.peerClusterNames ?? before.peerClusterNames
       }
-      return .noContent
+      return services.stored(lacking: MissingFeature.requested(by: data))
     }
     routes.delete("\(base)/:cluster", needs: .operate) { request in
       try await policies.deleteCluster(try request.parameter("cluster"))
@@ -47,7 +47,7 @@ struct ClusterRoutes {
     routes.post("\(base)/:cluster/peers", needs: .operate) { request in
       let peers = request.isBodyEmpty ? [] : try request.json([String].self, "list of peers")
       try await policies.setPeers(of: try request.parameter("cluster"), peers)
-      return .noContent
+      return services.stored(lacking: peers.isEmpty ? [] : [.peerClusters])
     }
     routes.get("\(base)/:cluster/migrate", needs: .operate) { request in
       let data = try await policies.cluster(try request.parameter("cluster"))

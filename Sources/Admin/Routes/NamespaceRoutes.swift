@@ -53,7 +53,7 @@ struct NamespaceRoutes {
       if body.offloadPolicies != nil, warning == nil {
         warning = try await services.offloadPolicyChanged(in: request.namespace)
       }
-      return .noContent(warning: warning)
+      return services.stored(lacking: MissingFeature.requested(by: body), warning: warning)
     }
     routes.delete(one, needs: .administer) { request in
       try await services.broker.deleteNamespace(try request.namespace, force: try request.flag("force"))

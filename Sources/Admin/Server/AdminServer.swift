@@ -37,7 +37,7 @@ public final class AdminServer: Sendable {
   ) async throws -> AdminServer {
     let brokerID = NIOLockedValueBox(configuration.brokerID ?? "\(configuration.host):\(configuration.port)")
     let services = AdminServices(
-      broker: broker, policies: policies, metadata: metadata, sources: sources, configuration: configuration,
+      broker: broker, policies: policies, metadata: metadata, sources: sources, initialConfiguration: configuration,
       startedAtMs: WallClock.nowMs(), loop: group.next(), brokerID: { brokerID.withLockedValue { $0 } })
     let routes = LazyRoutes {
       (opening ?? services.loop.makeSucceededFuture(())).flatMap {

@@ -17,6 +17,10 @@ public struct AdminSources: Sendable {
   package var member: Broker?
   /// Decides where namespaces may offload to; nil without tiered storage.
   package var offload: (any OffloadAuthority)?
+  /// The region's dynamic settings.
+  package var settings: (any DynamicSettingsAuthority)?
+  /// Starts the graceful shutdown of the process.
+  package var requestShutdown: (@Sendable () -> Void)?
   /// The reports of the whole mesh; nil if no replication service runs.
   package var mesh: (any MeshReporting)?
   /// The regions that this one is joined with.
@@ -45,11 +49,18 @@ struct AdminServices: Sendable {
   var policies: PolicyStore
   var metadata: any MetadataStore
   var sources: AdminSources
-  var configuration: AdminServerConfiguration
+  var initialConfiguration: AdminServerConfiguration
   var startedAtMs: Int64
   var loop: any EventLoop
   /// Host and port of this broker's admin API.
   var brokerID: @Sendable () -> String
 
   var localCluster: String { policies.localCluster }
+
+  /// The current configuration, including dynamic settings.
+  var configuration: AdminServerConfiguration {
+    var current: AdminServerConfiguration = initialConfiguration
+    sources.settings?.apply(to: &current)
+    return current
+  }
 }

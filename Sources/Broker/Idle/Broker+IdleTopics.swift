@@ -211,7 +211,7 @@ extension Broker {
   /// Decides what a topic needs next, and when.
   /// - Parameter look: nil if the topic has just been closed.
   private func record(_ name: TopicName, _ topic: IdleTopic, look: UInt64?) {
-    let (revision, nowMs) = (policies.revision, WallClock.nowMs())
+    let (revision, nowMs) = (policyRevision, WallClock.nowMs())
     guard let effective = cachedEffectivePolicies(of: name), owns(name) else { return }
     let inventory: TopicInventory = topic.inventory(
       name, plan: effective.plan, hasRetention: effective.retentionTimeMinutes != 0)
@@ -238,7 +238,7 @@ extension Broker {
     }
     guard idleTopics.set(name, record, look: look) else { return }
     if !record.profile.replicas.isEmpty { (replicatorFactory as? any UnloadedReplicaAccount)?.topicSettled(name) }
-    if policies.revision != revision { idleTopics.recheck(name, regions: remoteRegions(of: name)) }
+    if policyRevision != revision { idleTopics.recheck(name, regions: remoteRegions(of: name)) }
   }
 
   private var idleCheckIntervalMs: Int64 {

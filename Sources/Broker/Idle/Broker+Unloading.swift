@@ -17,12 +17,12 @@ extension Broker {
 
   /// Runs until it is cancelled.
   func keepUnloading() async {
-    let idleMs: Int64 = configuration.topicIdleUnloadTime.milliseconds
     var last: NIODeadline = .now()
     var pause: TimeAmount = .seconds(1)
     while !Task.isCancelled {
       await pauseUnlessCancelled(for: Duration(pause))
       pause = .seconds(1)
+      let idleMs: Int64 = configuration.topicIdleUnloadTime.milliseconds
       guard isAboveTopicLimit || idleMs > 0 && .now() - last >= .milliseconds(idleMs / 10) else { continue }
       last = .now()
       // Clients keep loading topics during a long round, so the next one follows at once.

@@ -15,8 +15,10 @@ import Transport
 ///
 /// Its methods can be called from anywhere. Those that can fail throw ``BrokerError``.
 public final class Broker: Sendable {
-  /// How the broker was configured.
-  public let configuration: BrokerConfiguration
+  /// The current configuration, including dynamic settings.
+  public var configuration: BrokerConfiguration { loader.liveConfiguration.current.value }
+  /// The configuration at startup. Reading it takes no lock, so code that runs per message uses it for static settings.
+  let initialConfiguration: BrokerConfiguration
   /// Policies of clusters, tenants, namespaces and topics.
   public let policies: PolicyStore
 
@@ -32,7 +34,8 @@ public final class Broker: Sendable {
   let publishBuffer: PublishBuffer
   let lookups: RequestLimit
   let connectionLimit = NIOLockedValueBox(ConnectionLimit())
-  let publishLimit: BrokerPublishLimit?
+  private let publishRate: BrokerPublishLimit
+  var publishLimit: BrokerPublishLimit? { publishRate.isActive ? publishRate : nil }
   let schemas: SchemaRegistry
   let loader: TopicLoader
   let loadQueue: TopicLoadQueue
@@ -66,7 +69,7 @@ public final class Broker: Sendable {
     group: any EventLoopGroup, ownership: BundleOwnership? = nil, peers: (any BrokerPeers)? = nil,
     archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
-    self.configuration = configuration
+    initialConfiguration = configuration
     self.policies = policies
     self.metadata = metadata
     self.group = group
@@ -80,7 +83,7 @@ public final class Broker: Sendable {
     self.logger = logger
     publishBuffer = PublishBuffer(limit: configuration.maxMessagePublishBufferSize)
     lookups = RequestLimit(configuration.maxConcurrentLookupRequest)
-    publishLimit = BrokerPublishLimit(
+    publishRate = BrokerPublishLimit(
       messages: configuration.brokerPublisherThrottlingMaxMessageRate,
       bytes: configuration.brokerPublisherThrottlingMaxByteRate)
     schemas = SchemaRegistry(metadata: metadata)
@@ -284,7 +287,7 @@ public final class Broker: Sendable {
   func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
     let ticket: LoadSchedule.Ticket? = name.isPersistent ? try await loadQueue.enter(name) : nil
     defer { if let ticket { loadQueue.leave(ticket) } }
-    let revision = policies.revision
+    let revision = policyRevision
     let namespace = try await namespacePolicies(name.namespace)
     try ownership?.require(name)
     let record = try await requireExistence(
@@ -332,7 +335,7 @@ public final class Broker: Sendable {
       throw error
     }
     // Policies that changed while the topic was being loaded.
-    if policies.revision != revision { await refresh(.persistent(topic)) }
+    if policyRevision != revision { await refresh(.persistent(topic)) }
     return .persistent(topic)
   }
 
@@ -342,6 +345,28 @@ public final class Broker: Sendable {
   }
 
   // MARK: Policies
+
+  /// Changes whenever a policy or a default changes.
+  var policyRevision: UInt64 { policies.revision + loader.liveConfiguration.revision }
+
+  /// Applies changed dynamic settings, and returns when the loaded topics have them. Calls must not overlap.
+  package func reconfigure(_ configuration: BrokerConfiguration) async {
+    var (old, new): (BrokerConfiguration, BrokerConfiguration) = (self.configuration, configuration)
+    new.incarnation = old.incarnation
+    loader.liveConfiguration.replace(with: new)
+    policies.defaultBundles.store(new.defaultNumberOfNamespaceBundles, ordering: .relaxed)
+    lookups.setLimit(new.maxConcurrentLookupRequest)
+    publishRate.set(
+      messages: new.brokerPublisherThrottlingMaxMessageRate, bytes: new.brokerPublisherThrottlingMaxByteRate)
+    guard new.defaults != old.defaults else { return }
+    for namespace in policies.namespaces() { recheckIdleTopics(in: namespace) }
+    await withTaskGroup(of: Void.self) { tasks in
+      for (index, topic) in directory.all.enumerated() {
+        if index >= 64 { await tasks.next() }
+        tasks.addTask { await self.refresh(topic) }
+      }
+    }
+  }
 
   func namespacePolicies(_ namespace: NamespaceName) async throws -> NamespacePolicies {
     if let cached = policies.cachedPolicies(for: namespace) { return cached }

@@ -25,7 +25,7 @@ extension ClientSession {
     var greeting: Boxed<ProtoCommandConnect>?
   }
 
-  var doorkeeper: Doorkeeper { broker.configuration.doorkeeper }
+  var doorkeeper: Doorkeeper { broker.initialConfiguration.doorkeeper }
 
   func require(_ permission: Permission) throws {
     try doorkeeper.require(permission, of: identity.principal, by: broker.policies)

@@ -3,7 +3,7 @@ import EventLoops
 /// When a connection is read, and when it waits.
 extension ClientSession {
   func shutIfTooMuchIsPending() {
-    let configuration = broker.configuration
+    let configuration = broker.initialConfiguration
     if pending.isTooMuch(
       count: configuration.maxPendingPublishRequestsPerConnection,
       bytes: configuration.maxPendingPublishBytesPerConnection)
@@ -30,7 +30,8 @@ extension ClientSession {
   }
 
   private func waitForBrokerRate(_ wait: TimeAmount) {
-    eventLoop.scheduleTask(in: wait) { [weak self] in
+    // The limit may be raised or removed during a long wait.
+    eventLoop.scheduleTask(in: min(wait, .seconds(1))) { [weak self] in
       guard let self, !isClosed else { return }
       // Others may have used up meanwhile what there was.
       let more = broker.publishLimit?.wait ?? .zero
@@ -83,12 +84,12 @@ extension ClientSession {
   func requestBegan() {
     eventLoop.assertInEventLoop()
     pendingRequests += 1
-    if pendingRequests >= broker.configuration.maxPendingRequestsPerConnection { shutGate(.requests) }
+    if pendingRequests >= broker.initialConfiguration.maxPendingRequestsPerConnection { shutGate(.requests) }
   }
 
   func requestEnded() {
     eventLoop.assertInEventLoop()
     pendingRequests -= 1
-    if pendingRequests <= broker.configuration.maxPendingRequestsPerConnection / 2 { openGate(.requests) }
+    if pendingRequests <= broker.initialConfiguration.maxPendingRequestsPerConnection / 2 { openGate(.requests) }
   }
 }

@@ -25,6 +25,7 @@ extension ClientSession {
     do {
       topicName = try TopicName(command.topic)
       try spec.checkTexts()
+      try spec.check(against: broker.configuration)
       try requireRoom(for: Permission(.consume, topicName, subscription: spec.subscription))
     } catch {
       return send(.error(requestID, error))

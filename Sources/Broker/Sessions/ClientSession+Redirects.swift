@@ -31,7 +31,7 @@ extension ClientSession {
 
   /// This region's address in its cluster record, unless that is a broker's and the client cannot reach brokers directly.
   private var regionAddress: BrokerAddress? {
-    guard let record = broker.policies.cachedCluster(broker.configuration.clusterName) else { return nil }
+    guard let record = broker.policies.cachedCluster(broker.initialConfiguration.clusterName) else { return nil }
     let address = BrokerAddress(record)
     guard client?.isProxied == true || listener != nil else { return address }
     let brokers = [broker.address] + (broker.ownership?.others ?? []).map(\.listeners.standard)
@@ -108,7 +108,7 @@ extension ClientSession {
   func noteOpened(_ kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
     if let home = broker.policies.cachedPolicies(for: namespace)?.home, home.epoch > 0 {
       failoverViews[namespace, default: FailoverView()].ids = broker.messageIDs(in: namespace)
-      if home.region == broker.configuration.clusterName {
+      if home.region == broker.initialConfiguration.clusterName {
         failoverViews[namespace]?.activeAddress = home.address
       } else if home.region == nil, WallClock.nowMs() - home.sinceMs < Self.releaseGraceMs {
         keepHere(kind, id, at: regionAddress)
@@ -129,7 +129,7 @@ extension ClientSession {
   /// with higher ids, when it reconnects. After a release it keeps its ids, so that those of its own region are higher.
   func hasOutdatedIDs(_ sink: SessionConsumerSink, in namespace: NamespaceName) -> Bool {
     sink.ids.mayDiscard && sink.ids.ids.epoch < broker.messageIDs(in: namespace).epoch
-      && broker.home(of: namespace).region == broker.configuration.clusterName
+      && broker.home(of: namespace).region == broker.initialConfiguration.clusterName
   }
 
   /// Applies the failover state of a namespace to the open producers and consumers.

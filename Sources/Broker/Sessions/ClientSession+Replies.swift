@@ -13,8 +13,8 @@ extension ClientSession {
     for reply in replies { encode(reply, into: &buffer) }
     if buffer.readableBytes > 0 { write(buffer) }
     if pending.isHalfFree(
-      count: broker.configuration.maxPendingPublishRequestsPerConnection,
-      bytes: broker.configuration.maxPendingPublishBytesPerConnection)
+      count: broker.initialConfiguration.maxPendingPublishRequestsPerConnection,
+      bytes: broker.initialConfiguration.maxPendingPublishBytesPerConnection)
     {
       openGate(.publishes)
     }

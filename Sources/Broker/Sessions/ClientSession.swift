@@ -98,7 +98,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     self.logger = logger
     self.logger[metadataKey: "client"] = address
     pending = PendingPublishes(buffer: broker.publishBuffer)
-    decoder = PulsarFrameDecoder(maxMessageSize: broker.configuration.maxMessageSize)
+    decoder = PulsarFrameDecoder(maxMessageSize: broker.initialConfiguration.maxMessageSize)
   }
 
   /// What is known of the program at the other end.
@@ -123,7 +123,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   func opened(_ connection: Connection) {
     isOpen = true
     broker.sessionOpened(self)
-    let interval = TimeAmount.milliseconds(broker.configuration.keepAliveInterval.milliseconds)
+    let interval = TimeAmount.milliseconds(broker.initialConfiguration.keepAliveInterval.milliseconds)
     keepAlive = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [weak self] _ in
       self?.checkLiveness()
     }
@@ -164,7 +164,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
         held = []
         if case PulsarWireError.frameTooLarge = error { Limit.frameSize.reached() }
         guard client == nil, let stranger = MisdirectedRequest.name(of: buffer) else { return abort("\(error)") }
-        let adminURL = broker.configuration.webServiceURL
+        let adminURL = broker.initialConfiguration.webServiceURL
         if let answer = MisdirectedRequest.answer(to: buffer, adminURL: adminURL) { connection.writeAndFlush(answer) }
         return abort(stranger)
       }
@@ -182,7 +182,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
         outbox.append(.sinkBecameWritable(consumer))
       }
       flushOutboxes()
-    } else if broker.configuration.pulsarChannelPauseReceivingRequestsIfUnwritable {
+    } else if broker.initialConfiguration.pulsarChannelPauseReceivingRequestsIfUnwritable {
       shutGate(.unwritable)
     }
   }
@@ -280,7 +280,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       return self.reads
     }
     guard let before else { return false }
-    let deadline = NIODeadline.now() + TimeAmount(broker.configuration.connectionLivenessCheckTimeout)
+    let deadline = NIODeadline.now() + TimeAmount(broker.initialConfiguration.connectionLivenessCheckTimeout)
     while NIODeadline.now() < deadline {
       await pauseUnlessCancelled(for: .milliseconds(50))
       let answer = await eventLoop.perform { () -> (reads: UInt64, isUnread: Bool)? in

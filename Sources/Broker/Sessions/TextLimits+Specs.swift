@@ -16,4 +16,14 @@ extension SubscribeSpec {
     try TextLimits.check(options.metadata, "consumer properties")
     try TextLimits.check(properties, "subscription properties")
   }
+
+  func check(against configuration: BrokerConfiguration) throws(BrokerError) {
+    let (size, limit): (Int, Int) = (TextLimits.size(options.metadata), configuration.maxConsumerMetadataSize)
+    guard limit == 0 || size <= limit else {
+      throw .badRequest("The consumer properties must total at most \(limit) bytes (got \(size))")
+    }
+    guard type != .keyShared || configuration.subscriptionKeySharedEnable else {
+      throw BrokerError(.notAllowed, "Key_Shared subscription is disabled by broker.")
+    }
+  }
 }

@@ -394,8 +394,10 @@ public final class PolicyTable: Sendable {
 
   package let clusterDispatchRate = ClusterPolicy<DispatchRate>("the dispatch rate limit of a cluster", .byCluster())
     .namespace("clusterDispatchRate", path: nil)
+    .withoutEffect(.clusterDispatchRate)
     .checked(PolicyCheck.itself)
 
   package let latencyStatsSampleRate = StandingPolicy<[String: Int]>("how often latency is sampled", .startingAs([:]))
     .namespace("latency_stats_sample_rate", path: nil)
+    .withoutEffect(.latencySampling)
 }

@@ -16,8 +16,8 @@ public struct AppliedPolicies: Hashable, Sendable {
   }
 
   /// Whether it was made of these.
-  package func isOf(topic: TopicPolicies, namespace: NamespacePolicies) -> Bool {
-    self.topic == topic && self.namespace == namespace
+  package func isOf(topic: TopicPolicies, namespace: NamespacePolicies, defaults: PolicyDefaults) -> Bool {
+    self.topic == topic && self.namespace == namespace && self.defaults == defaults
   }
 
   /// The value of a policy that declares a default.

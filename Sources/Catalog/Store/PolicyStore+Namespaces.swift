@@ -12,7 +12,7 @@ extension PolicyStore {
     return policies
   }
 
-  /// Creates a namespace. Replication clusters default to the local cluster, bundles to four.
+  /// Creates a namespace. Replication clusters default to the local cluster, bundles to `defaultBundles`.
   /// Throws `notFound` for the tenant, `conflict` if the namespace exists, and as `validate` does.
   public func createNamespace(_ namespace: NamespaceName, _ policies: NamespacePolicies = .init()) async throws {
     _ = try await tenant(namespace.tenant)
@@ -30,7 +30,7 @@ extension PolicyStore {
     try policies.check()
     let bundles = policies.bundles?.numBundles ?? 0
     if bundles <= 0 {
-      policies.bundles = BundlesData(count: Self.defaultNumberOfNamespaceBundles)
+      policies.bundles = BundlesData(count: defaultBundles.load(ordering: .relaxed))
     } else if bundles > 65_536 {
       throw PolicyError(.badRequest, "Invalid number of bundles \(bundles): must be between 1 and 65536")
     } else if policies.bundles?.boundaries.count != bundles + 1 {

@@ -13,6 +13,8 @@ public final class PolicyStore: Sendable {
   package let metadata: any MetadataStore
   /// Stamps the changes of synced namespaces.
   package let syncClock: StoredSyncClock
+  /// The number of bundles of a new namespace whose creator specifies none.
+  package let defaultBundles: ManagedAtomic<Int> = ManagedAtomic(PolicyStore.defaultNumberOfNamespaceBundles)
   private let logger: Logger
 
   private struct State: Sendable {

@@ -10,7 +10,7 @@ struct Shedder {
     var broker: String
   }
 
-  private let settings: BalanceConfiguration
+  var settings: BalanceConfiguration
   private var hits: [BrokerSession.ID: Int] = [:]
   private var movedAt: [BundleName: NIODeadline] = [:]
 

@@ -60,7 +60,7 @@ extension BundleOwnership {
   /// The leader finds owners without waiting for a client, because replicators need one too, and evens the load out.
   func lead() async {
     var shedder = Shedder(settings)
-    var nextRound = NIODeadline.now() + TimeAmount(settings.sheddingInterval)
+    var lastRound: NIODeadline = .now()
     var takers: Set<BrokerSession.ID> = []
     await repeating("balance load across brokers", every: settings.sheddingInterval) {
       let map = watch.map
@@ -69,11 +69,12 @@ extension BundleOwnership {
       try await tables.settleAll()
       try await tables.removeUnused()
       let spreads = settings.spreadsEvenly && !present.isSubset(of: takers)
-      let sheds = settings.sheds && nextRound <= .now()
+      let sheds = settings.sheds && lastRound + TimeAmount(settings.sheddingInterval) <= .now()
       if settings.isEnabled, present.count > 1, spreads || sheds {
         var placement = tables.placement(try await loads())
+        shedder.settings = settings
         let shed = sheds ? shedder.shed(&placement, now: .now()) : []
-        if sheds { nextRound = .now() + TimeAmount(settings.sheddingInterval) }
+        if sheds { lastRound = .now() }
         for move in shed { logger.info("shed bundle", metadata: ["bundle": "\(move.bundle)", "to": move.broker]) }
         try await tables.unload((shed + (spreads ? Shedder.spread(&placement) : [])).map { ($0.bundle, $0.broker) })
         counts.withLockedValue { counts in
@@ -113,7 +114,8 @@ extension BundleOwnership {
           logger.info("split bundle", metadata: ["bundle": "\(bundle)"])
         }
       }
-      await pauseUnlessCancelled(for: settings.reportInterval)
+      let interval: Duration = settings.reportInterval
+      _ = await watch.changes.wait(atMost: interval) { settings.reportInterval != interval }
     }
   }
 

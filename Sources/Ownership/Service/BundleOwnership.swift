@@ -24,7 +24,8 @@ package final class BundleOwnership: Sendable {
   package let watch: RegionWatch
   package let counts = NIOLockedValueBox(Counts())
   package let lastReport = NIOLockedValueBox(LoadReport())
-  let settings: BalanceConfiguration
+  var settings: BalanceConfiguration { currentSettings.withLockedValue { $0 } }
+  private let currentSettings: NIOLockedValueBox<BalanceConfiguration>
   let membership: Membership
   let tables: OwnerTables
   let policies: PolicyStore
@@ -36,11 +37,19 @@ package final class BundleOwnership: Sendable {
     name: String, sessionTimeout: Duration, settings: BalanceConfiguration, policies: PolicyStore,
     on loop: any EventLoop, logger: Logger
   ) {
-    (self.settings, self.policies, self.loop, self.logger) = (settings, policies, loop, logger)
+    let current: NIOLockedValueBox<BalanceConfiguration> = NIOLockedValueBox(settings)
+    (currentSettings, self.policies, self.loop, self.logger) = (current, policies, loop, logger)
     watch = RegionWatch(policies.metadata, on: loop, logger: logger)
     membership = Membership(
       name: name, timeout: sessionTimeout, metadata: policies.metadata, watch: watch, logger: logger)
-    tables = OwnerTables(policies: policies, watch: watch, threshold: settings.threshold, on: loop)
+    tables = OwnerTables(
+      policies: policies, watch: watch, threshold: { current.withLockedValue { $0.threshold } }, on: loop)
+  }
+
+  /// Applies changed dynamic settings.
+  package func reconfigure(_ settings: BalanceConfiguration) {
+    currentSettings.withLockedValue { $0 = settings }
+    watch.changes.signal()
   }
 
   package var name: String { membership.name }
@@ -122,12 +131,12 @@ package final class BundleOwnership: Sendable {
   }
 
   /// Runs `step` after every change and at least at an interval; soon again if it fails.
-  func repeating(_ what: String, every interval: Duration, _ step: () async throws -> Void) async {
+  func repeating(_ what: String, every interval: @autoclosure () -> Duration, _ step: () async throws -> Void) async {
     while !Task.isCancelled {
       let seen = watch.changes.count
       do {
         try await step()
-        await watch.changes.wait(since: seen, until: .now() + TimeAmount(interval))
+        await watch.changes.wait(since: seen, until: .now() + TimeAmount(interval()))
       } catch {
         logger.debug("failed to \(what)", metadata: ["reason": "\(error)"])
         await pauseUnlessCancelled(for: .milliseconds(200))

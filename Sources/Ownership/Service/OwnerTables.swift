@@ -7,11 +7,11 @@ final class OwnerTables: Sendable {
   private let metadata: any MetadataStore
   private let policies: PolicyStore
   private let watch: RegionWatch
-  private let threshold: Double
+  private let threshold: @Sendable () -> Double
   private let loop: any EventLoop
   private let settling = NIOLockedValueBox<[NamespaceName: Task<Void, any Error>]>([:])
 
-  init(policies: PolicyStore, watch: RegionWatch, threshold: Double, on loop: any EventLoop) {
+  init(policies: PolicyStore, watch: RegionWatch, threshold: @escaping @Sendable () -> Double, on loop: any EventLoop) {
     (self.policies, self.watch, self.threshold, self.loop) = (policies, watch, threshold, loop)
     metadata = policies.metadata
   }
@@ -30,7 +30,7 @@ final class OwnerTables: Sendable {
       let own = policies.cachedPolicies(for: name)
       namespaces[name] = .init(bundles: BundleMap(own?.bundles), antiAffinityGroup: own?.antiAffinityGroup)
     }
-    return Placement(watch.map, namespaces, loads: loads, threshold: threshold)
+    return Placement(watch.map, namespaces, loads: loads, threshold: threshold())
   }
 
   /// Once for all who ask at the same time, as the clients of a broker do that has died.

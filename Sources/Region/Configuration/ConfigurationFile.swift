@@ -5,6 +5,8 @@ import Telemetry
 struct ConfigurationFile {
   /// Keys that this role has no use for.
   let keysWithoutMeaning: [String]
+  /// One line for each ignored key whose value requests something. Values are left out, because they may be secrets.
+  let warnings: [String]
   /// The ports whose keys have no value.
   let emptyPorts: Set<String>
   /// Whether it has no key at all.
@@ -23,6 +25,7 @@ struct ConfigurationFile {
   init(_ texts: [String: String], from path: String, role: ProcessRole) throws {
     var values: [String: String] = [:]
     var others: [String] = []
+    var warnings: [String] = []
     var emptyPorts: Set<String> = []
     for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
       let text = String(text.trimmed)
@@ -40,6 +43,9 @@ struct ConfigurationFile {
       case .promise(let promise):
         do throws(InputError) { try promise.check(text) } catch { throw error.at(key).at(path) }
         others.append(key)
+      case .warned(let promise):
+        do { try promise.check(text) } catch { warnings.append("\(key) is ignored: \(promise.reason)") }
+        others.append(key)
       case .nothing:
         others.append(key)
       }
@@ -48,19 +54,25 @@ struct ConfigurationFile {
     self.values = values
     self.emptyPorts = emptyPorts
     keysWithoutMeaning = others
+    self.warnings = warnings
     isEmpty = texts.isEmpty
   }
 
-  /// Puts what it has into a configuration.
-  func apply<Target>(_ settings: [Setting<Target>], to target: inout Target) throws {
+  /// Puts what it has into a configuration. Returns a warning for each invalid value that is tolerated.
+  @discardableResult
+  func apply<Target>(_ settings: [Setting<Target>], to target: inout Target) throws -> [String] {
+    var warnings: [String] = []
     for setting in settings {
       guard let text = values[setting.name] else { continue }
       do {
         try setting.read(&target, text)
+      } catch  where KeyClassification.formerlyIgnored.contains(setting.name) {
+        warnings.append("\(setting.name) is ignored: \(error)")
       } catch let error as InputError {
         throw error.at(setting.name).at(path)
       }
     }
+    return warnings
   }
 }
 
@@ -72,7 +84,8 @@ extension Logger {
   }
 
   /// Says once what a configuration file has for nothing.
-  func noteKeysWithoutMeaning(_ keys: [String]) {
+  func noteKeysWithoutMeaning(_ keys: [String], warnings: [String]) {
+    for line in warnings { warning(line) }
     guard !keys.isEmpty else { return }
     notice(
       "ignored these configuration keys (`meridian config explain KEY` says why): \(keys.joined(separator: ", "))"

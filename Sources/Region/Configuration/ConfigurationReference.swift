@@ -4,6 +4,7 @@ package struct ConfigurationReference: Encodable, Sendable {
     var key: String
     var defaultValue: String
     var meaning: String
+    var isDynamic: Bool
   }
 
   /// Keys of Pulsar and BookKeeper that have no effect for the same reason.
@@ -18,6 +19,7 @@ package struct ConfigurationReference: Encodable, Sendable {
   private let settings: [String: [Entry]]
   private let aliases: [String: String]
   private let unsupported: [KeyGroup]
+  private let warned: [KeyGroup]
   private let ignored: [KeyGroup]
 
   /// Reads the tables of all roles.
@@ -25,12 +27,15 @@ package struct ConfigurationReference: Encodable, Sendable {
     var settings: [String: [Entry]] = [:]
     for role in ProcessRole.allCases {
       settings[role.rawValue] = try EffectiveConfiguration(role: role).entries.map {
-        Entry(key: $0.key, defaultValue: $0.value, meaning: $0.meaning)
+        Entry(
+          key: $0.key, defaultValue: $0.value, meaning: $0.meaning,
+          isDynamic: role != .bookie && DynamicSettings.names.contains($0.key))
       }
     }
     self.settings = settings
     aliases = KeyClassification.otherNames
     unsupported = KeyClassification.promises.map { KeyGroup(keys: $0.keys, reason: $0.reason, accepted: $0.form) }
+    warned = KeyClassification.warned.map { KeyGroup(keys: $0.keys, reason: $0.reason, accepted: $0.form) }
     ignored = KeyClassification.keysWithoutMeaning.map {
       KeyGroup(keys: $0.keys.split(whereSeparator: \.isWhitespace).map(String.init), reason: $0.reason)
     }

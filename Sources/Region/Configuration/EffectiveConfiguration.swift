@@ -31,6 +31,19 @@ public struct EffectiveConfiguration: Sendable {
     }
   }
 
+  /// Checks a configuration file without starting a server. Returns its warnings, and throws its first error.
+  package static func check(_ file: String, role: ProcessRole) throws -> [String] {
+    guard role != .bookie else {
+      // The other checks of a bookie need values that are usually given as flags.
+      let configuration: BookieProcessConfiguration = try .load(file)
+      try configuration.validateDisks()
+      return configuration.fileWarnings
+    }
+    let configuration: StandaloneConfiguration = try .load(file, role: role)
+    if role == .standalone { try configuration.validate() } else { try configuration.validateBroker() }
+    return configuration.fileWarnings + SecurityWarnings.all(in: configuration)
+  }
+
   /// The setting `key`, by whichever of its names.
   /// - Throws: an error if there is none that does something, with the nearest name if nobody knows it.
   public func entry(_ key: String) throws -> Entry {

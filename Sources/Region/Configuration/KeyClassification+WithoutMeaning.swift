@@ -4,9 +4,9 @@ extension KeyClassification {
     (
       "Meridian has a single load balancing strategy with its own settings; see docs/concepts/brokers.md.",
       """
-      failureDomainsEnabled defaultNumberOfNamespaceBundles resourceUsageTransportClassName
+      failureDomainsEnabled
       resourceUsageTransportPublishIntervalInSecs enableNamespaceIsolationUpdateOnTime
-      loadBalancerPlacementStrategy loadBalancerLoadSheddingStrategy lowerBoundarySheddingEnabled
+      loadBalancerPlacementStrategy lowerBoundarySheddingEnabled
       loadBalancerLoadPlacementStrategy loadBalancerReportUpdateThresholdPercentage
       loadBalancerReportUpdateMaxIntervalMinutes
       loadBalancerHostUsageCheckIntervalMinutes
@@ -23,7 +23,6 @@ extension KeyClassification {
       loadBalancerDirectMemoryResourceWeight loadBalancerBundleUnloadMinThroughputThreshold
       loadBalancerResourceQuotaUpdateIntervalMinutes loadBalancerBrokerComfortLoadLevelPercentage
       loadBalancerAutoUnloadSplitBundlesEnabled
-      loadManagerClassName topicBundleAssignmentStrategy
       supportedNamespaceBundleSplitAlgorithms
       loadBalancerDebugModeEnabled
       loadBalancerBrokerLoadTargetStd loadBalancerTransferEnabled
@@ -34,13 +33,12 @@ extension KeyClassification {
       loadBalancerInFlightServiceUnitStateWaitingTimeInMillis loadBalancerServiceUnitStateMonitorIntervalInSeconds
       loadBalancerMultiPhaseBundleUnload loadManagerServiceUnitStateTableViewClassName
       loadBalancerServiceUnitTableViewSyncer loadBalancerServiceUnitStateMaxConcurrentOverrides lookupPropertyPrefix
-      preferLaterVersions exposeBundlesMetricsInPrometheus
       """
     ),
     (
       "Transactions are not supported.",
       """
-      transactionCoordinatorEnabled transactionMetadataStoreProviderClassName transactionBufferProviderClassName
+      transactionMetadataStoreProviderClassName transactionBufferProviderClassName
       transactionPendingAckStoreProviderClassName numTransactionReplayThreadPoolSize
       transactionBufferSnapshotMaxTransactionCount transactionBufferSnapshotMinTimeInMillis
       transactionBufferSnapshotSegmentSize transactionBufferSegmentedSnapshotEnabled
@@ -55,14 +53,14 @@ extension KeyClassification {
     (
       "Pulsar's functions worker runs as a separate process, and package management is not supported.",
       """
-      functionsWorkerEnabled functionsWorkerServiceNarPackage functionsWorkerEnablePackageManagement
-      enablePackagesManagement packagesManagementStorageProvider packagesReplicas packagesManagementLedgerRootPath
+      functionsWorkerServiceNarPackage
+      packagesManagementStorageProvider packagesReplicas packagesManagementLedgerRootPath
       """
     ),
     (
       "Pulsar's WebSocket service runs as a separate process.",
       """
-      webSocketServiceEnabled isRunningStandalone webSocketNumIoThreads webSocketNumServiceThreads
+      isRunningStandalone webSocketNumIoThreads webSocketNumServiceThreads
       webSocketConnectionsPerBroker webSocketPulsarClientMemoryLimitInMB webSocketSessionIdleTimeoutMillis
       webSocketPingDurationSeconds webSocketMaxTextFrameSize cryptoKeyReaderFactoryClassName
       """
@@ -77,16 +75,12 @@ extension KeyClassification {
       """
     ),
     (
-      "Google Cloud Storage is used through its S3 API; put an HMAC key in managedLedgerOffloadCredentialsFile.",
-      "gcsManagedLedgerOffloadServiceAccountKeyFile"
-    ),
-    (
       "Metadata is stored in RocksDB or etcd, not in ZooKeeper.",
       """
-      zookeeperServers globalZookeeperServers configurationStoreServers configurationMetadataStoreUrl
+      zookeeperServers
       zooKeeperSessionTimeoutMillis zooKeeperOperationTimeoutSeconds zooKeeperCacheExpirySeconds
-      zooKeeperAllowReadOnlyOperations configurationStoreConfigPath configurationMetadataSyncEventTopic
-      zookeeperSessionExpiredPolicy bookkeeperMetadataServiceUri managedLedgerMaxUnackedRangesToPersistInZooKeeper
+      zooKeeperAllowReadOnlyOperations configurationStoreConfigPath
+      zookeeperSessionExpiredPolicy managedLedgerMaxUnackedRangesToPersistInZooKeeper
       zookeeperSessionTimeoutMs ledgerManagerFactoryClass ledgerManagerType zkLedgersRootPath
       allowShadedLedgerManagerFactoryClass shadedLedgerManagerFactoryClassPrefix zkServers zkTimeout
       zkRetryBackoffStartMs zkRetryBackoffMaxMs gcMetadataOpRateLimit zkRequestRateLimit zkReplicationTaskRateLimit
@@ -97,9 +91,9 @@ extension KeyClassification {
       """
       metadataStoreOperationTimeoutSeconds metadataStoreCacheExpirySeconds metadataStoreAllowReadOnlyOperations
       metadataStoreBatchingEnabled metadataStoreBatchingMaxDelayMillis metadataStoreBatchingMaxOperations
-      metadataStoreBatchingMaxSizeKb metadataStoreConfigPath metadataSyncEventTopic topicNameCacheMaxCapacity
-      maxSecondsToClearTopicNameCache systemTopicEnabled systemTopicSchemaCompatibilityStrategy
-      topicLevelPoliciesEnabled managedLedgerMaxUnackedRangesToPersistInMetadataStore schemaLedgerForceRecovery
+      metadataStoreBatchingMaxSizeKb metadataStoreConfigPath topicNameCacheMaxCapacity
+      maxSecondsToClearTopicNameCache systemTopicSchemaCompatibilityStrategy
+      managedLedgerMaxUnackedRangesToPersistInMetadataStore schemaLedgerForceRecovery
       managedLedgerMetadataOperationsTimeoutSeconds managedLedgerInfoCompressionType
       managedLedgerInfoCompressionThresholdInBytes managedCursorInfoCompressionType
       managedCursorInfoCompressionThresholdInBytes topicPoliciesCacheInitTimeoutSeconds metadataStoreSerDesThreads
@@ -131,21 +125,21 @@ extension KeyClassification {
     (
       "Certificates are PEM files and are reloaded when they change.",
       """
-      webServiceTlsProvider tlsEnabled tlsCertRefreshCheckDurationSec tlsAllowInsecureConnection
-      tlsHostnameVerificationEnabled sslFactoryPlugin sslFactoryPluginParams bookkeeperTLSProviderFactoryClass
+      webServiceTlsProvider tlsEnabled tlsCertRefreshCheckDurationSec
+      tlsHostnameVerificationEnabled sslFactoryPluginParams bookkeeperTLSProviderFactoryClass
       bookkeeperTlsCertFilesRefreshDurationSeconds tlsKeyStorePassword tlsTrustStorePassword brokerClientSslProvider
-      brokerClientTlsTrustStoreType brokerClientTlsTrustStore brokerClientTlsTrustStorePassword
-      brokerClientTlsKeyStoreType brokerClientTlsKeyStore brokerClientTlsKeyStorePassword brokerClientSslFactoryPlugin
+      brokerClientTlsTrustStoreType brokerClientTlsTrustStorePassword
+      brokerClientTlsKeyStoreType brokerClientTlsKeyStorePassword
       brokerClientSslFactoryPluginParams tlsEnableHostnameVerification useKeyStoreTls tlsTrustStorePath
       tlsKeyStorePath webserviceTlsProvider tlsCertFilesRefreshDurationSeconds httpServerKeyStorePath
-      httpServerKeyStorePassword httpServerTrustStorePath httpServerTrustStorePassword tlsProvider tlsKeyStore
-      tlsKeyStoreType tlsTrustStore tlsTrustStoreType
+      httpServerKeyStorePassword httpServerTrustStorePath httpServerTrustStorePassword tlsProvider
+      tlsKeyStoreType tlsTrustStoreType
       """
     ),
     (
       "Delayed messages are tracked in memory.",
       """
-      delayedDeliveryTrackerFactoryClassName delayedDeliveryTickTimeMillis isDelayedDeliveryDeliverAtTimeStrict
+      isDelayedDeliveryDeliverAtTimeStrict
       delayedDeliveryMinIndexCountPerBucket delayedDeliveryMaxTimeStepPerBucketSnapshotSegmentSeconds
       delayedDeliveryMaxIndexesPerBucketSnapshotSegment delayedDeliveryMaxNumBuckets
       delayedDeliveryFixedDelayDetectionLookahead
@@ -159,10 +153,10 @@ extension KeyClassification {
       dbStorage_rocksDB_bloomFilterBitsPerKey dbStorage_rocksDB_numLevels dbStorage_rocksDB_numFilesInLevel0
       dbStorage_rocksDB_maxSizeInLevel1MB allowMultipleDirsUnderSameDiskPartition minUsableSizeForIndexFileCreation
       allowStorageExpansion skipListArenaChunkSize skipListArenaMaxAllocSize verifyMetadataOnGC forceAllowCompaction
-      indexDirectories sortedLedgerStorageEnabled skipListSizeLimit openFileLimit fileInfoFormatVersionToWrite
+      sortedLedgerStorageEnabled skipListSizeLimit openFileLimit fileInfoFormatVersionToWrite
       pageSize pageLimit entryLogFilePreallocationEnabled flushEntrylogBytes readBufferSizeBytes writeBufferSizeBytes
       entryLogPerLedgerEnabled compactionRate compactionMaxOutstandingRequests compactionRateByEntries
-      readOnlyModeEnabled persistBookieStatusEnabled minUsableSizeForEntryLogCreation
+      persistBookieStatusEnabled minUsableSizeForEntryLogCreation
       minUsableSizeForHighPriorityWrites numOfMemtableFlushThreads entrylogMapAccessExpiryTimeInSeconds
       maximumNumberOfActiveEntryLogs entryLogPerLedgerCounterLimitsMultFactor minorCompactionMaxTimeMillis
       majorCompactionMaxTimeMillis entryLocationCompactionInterval useTransactionalCompaction
@@ -178,8 +172,8 @@ extension KeyClassification {
     (
       "The journal has a single format and always syncs an entry before acknowledging it.",
       """
-      journalSyncData journalFormatVersionToWrite journalMaxBackups journalWriteBufferSizeKB
-      journalRemoveFromPageCache journalWriteData journalAdaptiveGroupWrites numJournalCallbackThreads
+      journalFormatVersionToWrite journalMaxBackups journalWriteBufferSizeKB
+      journalRemoveFromPageCache journalAdaptiveGroupWrites numJournalCallbackThreads
       journalAlignmentSize journalBufferedEntriesThreshold journalQueueSize journalPageCacheFlushIntervalMSec
       journalChannelProvider
       """
@@ -189,10 +183,10 @@ extension KeyClassification {
       """
       bookkeeperClientExposeStatsToPrometheus bookkeeperClientLimitStatsLogging managedLedgerStatsPeriodSeconds
       managedLedgerPrometheusStatsLatencyRolloverSeconds replicationMetricsEnabled
-      metricsBufferResponse exposeProducerLevelMetricsInPrometheus
-      exposeManagedLedgerMetricsInPrometheus exposeManagedCursorMetricsInPrometheus jvmGCMetricsLoggerClassName
+      metricsBufferResponse
+      exposeManagedLedgerMetricsInPrometheus jvmGCMetricsLoggerClassName
       exposePreciseBacklogInPrometheus metricsServletTimeoutMs exposeSubscriptionBacklogSizeInPrometheus
-      splitTopicAndPartitionLabelInPrometheus exposePublisherStats statsUpdateFrequencyInSecs
+      exposePublisherStats statsUpdateFrequencyInSecs
       statsUpdateInitialDelayInSecs healthCheckMetricsUpdateTimeInSeconds aggregatePublisherStatsByProducerName
       enableStatistics statsProviderClass sanityCheckMetricsEnabled enableTaskExecutionStats
       prometheusStatsLatencyRolloverSeconds exposeDefaultJVMMetrics codahaleStatsPrefix
@@ -203,19 +197,19 @@ extension KeyClassification {
     (
       "Java plugins are not supported.",
       """
-      topicFactoryClassName dispatchRateLimiterFactoryClassName dispatcherEntryFilterRescheduledMessageDelay
+      dispatchRateLimiterFactoryClassName dispatcherEntryFilterRescheduledMessageDelay
       entryFiltersDirectory allowOverrideEntryFilters brokerInterceptorsDirectory protocolHandlerDirectory
-      useSeparateThreadPoolForProtocolHandlers messagingProtocols topicsPatternRegexImplementation
+      useSeparateThreadPoolForProtocolHandlers topicsPatternRegexImplementation
       topicPoliciesServiceClassName brokerEntryMetadataInterceptors managedLedgerStorageClassName
       schemaRegistryStorageClassName schemaRegistryCompatibilityCheckers compactionServiceFactoryClassName
-      additionalServletDirectory additionalServlets disableBrokerInterceptors reppDnsResolverClass httpServerClass
-      extraServerComponents ignoreExtraServerComponentsStartupFailures
+      additionalServletDirectory disableBrokerInterceptors reppDnsResolverClass httpServerClass
+      ignoreExtraServerComponentsStartupFailures
       """
     ),
     (
       "Threads, connections and memory are sized automatically.",
       """
-      webServiceTrustXForwardedFor webServiceLogDetailedAddresses numAcceptorThreads numOrderedExecutorThreads
+      webServiceLogDetailedAddresses numAcceptorThreads numOrderedExecutorThreads
       numHttpServerThreads numExecutorThreadPoolSize numCacheExecutorThreadPoolSize enableBusyWait
       maxConcurrentHttpRequests httpServerThreadPoolQueueSize httpServerAcceptQueueSize
       httpServerGzipCompressionExcludedPaths pulsarChannelWriteBufferHighWaterMark
@@ -225,14 +219,14 @@ extension KeyClassification {
       dispatcherDispatchMessagesInSubscriptionThread maxConcurrentTopicLoadRequest
       maxConcurrentNonPersistentMessagePerConnection numWorkerThreadsForNonPersistentTopic
       topicOrderedExecutorThreadNum lazyCursorRecovery httpRequestsMaxPerSecond
-      httpRequestsFailOnUnknownPropertiesEnabled bookkeeperNumberOfChannelsPerBookie bookkeeperUseV2WireProtocol
+      bookkeeperNumberOfChannelsPerBookie bookkeeperUseV2WireProtocol
       bookkeeperClientThrottleValue bookkeeperClientNumWorkerThreads bookkeeperClientNumIoThreads
       bookkeeperClientSeparatedIoThreadsEnabled managedLedgerCacheCopyEntries managedLedgerMaxReadsInFlightSizeInMB
       managedLedgerMaxReadsInFlightPermitsAcquireTimeoutMillis managedLedgerMaxReadsInFlightPermitsAcquireQueueSize
       managedLedgerCacheEvictionWatermark managedLedgerCacheEvictionFrequency managedLedgerCacheEvictionIntervalMs
       managedLedgerCursorBackloggedThreshold managedLedgerNumSchedulerThreads
       managedLedgerPersistIndividualAckAsLongArray managedLedgerUnackedRangesOpenCacheSetEnabled
-      managedLedgerForceRecovery managedLedgerTraceTaskExecution managedLedgerNewEntriesCheckDelayInMillis
+      managedLedgerTraceTaskExecution managedLedgerNewEntriesCheckDelayInMillis
       managedLedgerMinimumBacklogCursorsForCaching managedLedgerMinimumBacklogEntriesForCaching
       managedLedgerMaxBacklogBetweenCursorsForCaching replicationConnectionsPerBroker replicationProducerQueueSize
       cacheEvictionByMarkDeletedPosition maxTopicListInFlightHeapMemSizeMB maxTopicListInFlightDirectMemSizeMB
@@ -261,7 +255,7 @@ extension KeyClassification {
     (
       "A bookie is identified only by its configured id and address.",
       """
-      enableRunBookieTogether enableRunBookieAutoRecoveryTogether allowLoopback bookieDeathWatchInterval
+      allowLoopback bookieDeathWatchInterval
       allowEphemeralPorts enableLocalTransport useShortHostName networkTopologyScriptNumberArgs
       bookieAddressResolverEnabled
       """
@@ -274,10 +268,6 @@ extension KeyClassification {
       """
     ),
     (
-      "Replicated subscriptions cannot be disabled for a whole broker; turn them on or off per subscription or namespace.",
-      "enableReplicatedSubscriptions"
-    ),
-    (
       "Subscription snapshots are used only with Apache Pulsar peers, and their timing and number are fixed.",
       """
       replicatedSubscriptionsSnapshotFrequencyMillis
@@ -286,28 +276,25 @@ extension KeyClassification {
     ),
     (
       "A migration starts immediately, and moves only namespaces that are already replicated to the target.",
-      "clusterMigrationCheckDurationSeconds clusterMigrationAutoResourceCreation"
+      "clusterMigrationCheckDurationSeconds"
     ),
     (
       "This part of replication is not configurable.",
-      "replicatorPrefix replicationPolicyCheckDurationSeconds createTopicToRemoteClusterForReplication"
+      "replicationPolicyCheckDurationSeconds createTopicToRemoteClusterForReplication"
     ),
     (
       "This dispatch setting has no equivalent in Meridian.",
       """
-      acknowledgmentAtBatchIndexLevelEnabled activeConsumerFailoverConsistentHashing subscriptionBacklogScanMaxTimeMs
-      subscriptionBacklogScanMaxEntries subscriptionRedeliveryTrackerEnabled subscriptionExpiryCheckIntervalInMinutes
-      subscriptionKeySharedEnable subscriptionKeySharedUseConsistentHashing
+      acknowledgmentAtBatchIndexLevelEnabled subscriptionBacklogScanMaxTimeMs
+      subscriptionBacklogScanMaxEntries subscriptionExpiryCheckIntervalInMinutes
       subscriptionKeySharedUseClassicPersistentImplementation subscriptionSharedUseClassicPersistentImplementation
-      keySharedUnblockingIntervalMs maxUnackedMessagesPerSubscriptionOnBrokerBlocked maxConsumerMetadataSize
-      unblockStuckSubscriptionEnabled dispatchThrottlingOnBatchMessageEnabled
-      dispatchThrottlingRateRelativeToPublishRate dispatchThrottlingOnNonBacklogConsumerEnabled
+      keySharedUnblockingIntervalMs maxUnackedMessagesPerSubscriptionOnBrokerBlocked
+      unblockStuckSubscriptionEnabled
       enableBrokerSideSubscriptionPatternEvaluation subscriptionPatternMaxLength
       dispatchThrottlingForFilteredEntriesEnabled dispatcherMinReadBatchSize
       dispatcherReadFailureBackoffInitialTimeInMs dispatcherReadFailureBackoffMaxTimeInMs
       dispatcherReadFailureBackoffMandatoryStopTimeInMs dispatcherRetryBackoffInitialTimeInMs
       dispatcherRetryBackoffMaxTimeInMs dispatcherMaxRoundRobinBatchSize preciseDispatcherFlowControl
-      dispatcherPauseOnAckStatePersistentEnabled
       """
     ),
     (
@@ -321,18 +308,15 @@ extension KeyClassification {
       "This behavior is not configurable in Meridian.",
       """
       skipBrokerShutdownOnOOM topicLoadTimeoutSeconds preciseTimeBasedBacklogQuotaCheck
-      additionalSystemCursorNames brokerDeleteInactivePartitionedTopicMetadataEnabled
-      brokerDeduplicationSnapshotFrequencyInSeconds brokerDeduplicationProducerInactivityTimeoutMinutes
-      clientLibraryVersionCheckEnabled statusFilePath topicFencingTimeoutSeconds strictTopicNameEnabled
-      exposingBrokerEntryMetadataToClientEnabled strictBookieAffinityEnabled disableHttpDebugMethods
+      brokerDeduplicationSnapshotFrequencyInSeconds
+      topicFencingTimeoutSeconds
+      exposingBrokerEntryMetadataToClientEnabled disableHttpDebugMethods
       bookkeeperClientQuarantineRatio bookkeeperClientGetBookieInfoIntervalSeconds
       bookkeeperClientGetBookieInfoRetryIntervalSeconds bookkeeperExplicitLacIntervalInMills
-      managedLedgerCursorPositionFlushSeconds managedLedgerMaxEnsembleSize managedLedgerMaxWriteQuorum
-      managedLedgerMaxAckQuorum strictlyVerifySubscriptionName
+      managedLedgerCursorPositionFlushSeconds
       managedLedgerCursorResetLedgerCloseTimestampMaxClockSkewMillis managedLedgerMaxBatchDeletedIndexToPersist
-      persistentUnackedRangesWithMultipleEntriesEnabled autoSkipNonRecoverableData
-      managedLedgerReadEntryTimeoutSeconds managedLedgerAddEntryTimeoutSeconds
-      managedLedgerInactiveLedgerRolloverTimeSeconds bookkeeperClientMinAvailableBookiesInIsolationGroups
+      persistentUnackedRangesWithMultipleEntriesEnabled
+      bookkeeperClientMinAvailableBookiesInIsolationGroups
       """
     ),
   ]

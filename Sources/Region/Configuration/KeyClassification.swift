@@ -8,6 +8,8 @@ public enum KeyClassification {
     case setting(String)
     /// It would promise too much.
     case promise(KeyPromise)
+    /// Nothing, with a warning if the value requests something.
+    case warned(KeyPromise)
     /// Nothing, for this reason.
     case nothing(String)
   }
@@ -40,11 +42,14 @@ public enum KeyClassification {
     .bookie: Set(BookieProcessConfiguration.settings.map(\.name)),
   ]
 
-  private static let promisesByKey: [String: KeyPromise] = {
+  private static let promisesByKey: [String: KeyPromise] = byKey(promises)
+  private static let warnedByKey: [String: KeyPromise] = byKey(warned)
+
+  private static func byKey(_ promises: [KeyPromise]) -> [String: KeyPromise] {
     var result: [String: KeyPromise] = [:]
     for promise in promises { for key in promise.keys { result[key] = promise } }
     return result
-  }()
+  }
 
   private static let reasons: [String: String] = {
     var result: [String: String] = [:]
@@ -56,13 +61,15 @@ public enum KeyClassification {
 
   /// Every key that is known.
   static let all: Set<String> = Set(otherNames.keys).union(reasons.keys).union(promisesByKey.keys).union(
-    settings.values.joined())
+    settings.values.joined()
+  ).union(warnedByKey.keys)
 
   /// What `role` does with a key; nil if nobody knows it.
   static func use(of key: String, by role: ProcessRole) -> Use? {
     let name = otherNames[key] ?? key
     if settings[role]?.contains(name) == true { return .setting(name) }
     if let promise = promisesByKey[key] { return .promise(promise) }
+    if let promise = warnedByKey[key] { return .warned(promise) }
     if let reason = reasons[key] { return .nothing(reason) }
     if let user = ProcessRole.allCases.first(where: { settings[$0]?.contains(name) == true }) {
       return .nothing("This setting applies only to `meridian \(user == .bookie ? "bookie run" : user.rawValue)`.")
@@ -94,6 +101,12 @@ public enum KeyClassification {
         let entry = try EffectiveConfiguration(role: role).entries.first { $0.key == name }
         explanation.meaning = (name == key ? "" : "Alias of \(name). ") + (entry?.meaning ?? "")
         explanation.standard = entry?.value
+        if role != .bookie, DynamicSettings.names.contains(name) {
+          explanation.meaning += " Dynamic: `meridian brokers update-dynamic-config` changes it without a restart."
+        }
+      case .warned(let promise):
+        explanation.meaning =
+          "Accepted but ignored; anything other than \(promise.form) causes a warning: \(promise.reason)."
       case .promise(let promise):
         explanation.meaning = "Unsupported; only \(promise.form) is accepted: \(promise.reason)."
       case .nothing(let reason):

@@ -1,7 +1,7 @@
 import Inputs
 
-/// Keys of Pulsar and BookKeeper that promise something which Meridian does not do. A value that asks for it is refused, so that
-/// nobody counts on it; the others are taken, and do nothing.
+/// Keys of Pulsar and BookKeeper that promise something which Meridian does not do. A value that asks for it is refused or
+/// warned about, so that nobody counts on it; the others are taken, and do nothing.
 struct KeyPromise: Sendable {
   /// Which values ask for nothing.
   enum Harmless: Sendable {
@@ -10,6 +10,8 @@ struct KeyPromise: Sendable {
     case empty
     /// One of these, or parts of them.
     case words([String])
+    /// One of these classes, in any package.
+    case javaClass([String])
   }
 
   let keys: [String]
@@ -30,7 +32,7 @@ struct KeyPromise: Sendable {
     case .yes: "true"
     case .zero: "0"
     case .empty: "an empty value"
-    case .words(let words): words.joined(separator: " or ")
+    case .words(let words), .javaClass(let words): words.joined(separator: " or ")
     }
   }
 
@@ -42,6 +44,7 @@ struct KeyPromise: Sendable {
     case .yes: isHarmless = try BooleanText.read(text)
     case .zero: isHarmless = Double(text).map { $0 <= 0 } ?? false
     case .empty: isHarmless = false
+    case .javaClass(let names): isHarmless = names.contains { ".\(text)".hasSuffix(".\($0)") }
     case .words(let words): isHarmless = words.contains { $0.lowercased() == text.lowercased() }
     }
     guard isHarmless else { throw InputError(reason, write: form) }

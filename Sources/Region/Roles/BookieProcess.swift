@@ -26,7 +26,7 @@ public struct BookieProcess: Sendable {
     try configuration.validate()
     DataDirectory.makeNewFilesPrivate()
     configuration.bookie.httpPort = configuration.httpServerPort.flatMap { $0 > 0 ? $0 : nil }
-    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
+    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning, warnings: configuration.fileWarnings)
     let metadata = try await MetadataStoreURL.open(
       configuration.metadataStoreURL, tls: configuration.metadataTLS, rules: configuration.bookie.tlsRules,
       logger: logger)

@@ -46,6 +46,7 @@ package struct BrokerCore: Sendable {
     let policies = try await PolicyStore.open(
       metadata: metadata, localCluster: configuration.clusterName, logger: logger)
     parts.add("the policy store") { policies.close() }
+    policies.defaultBundles.store(configuration.defaultNumberOfNamespaceBundles, ordering: .relaxed)
     try await policies.bootstrap(cluster: cluster, namespaces: namespaces)
 
     replication = ReplicationService(

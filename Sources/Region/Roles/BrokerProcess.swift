@@ -30,7 +30,7 @@ public struct BrokerProcess: Sendable {
           + (url.isEmpty ? "" : ", and \(SecretText.hide(url).shown) cannot be shared")
           + "; specify --metadata-store-url etcd://host:port[,host:port]")
     }
-    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
+    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning, warnings: configuration.fileWarnings)
     DataDirectory.makeNewFilesPrivate()
     try DataDirectory.create(configuration.dataDirectory)
     let metadata = try await MetadataStoreURL.open(

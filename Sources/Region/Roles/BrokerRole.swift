@@ -27,7 +27,9 @@ struct BrokerRole: Sendable {
     _ configuration: StandaloneConfiguration, metadata: any MetadataStore, ledgers: LedgerClient,
     own: RegionCertificate?, sources: AdminSources, in parts: Assembly, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerRole {
-    let configuration = try await configuration.choosingFreePorts(group: group)
+    let dynamic: DynamicConfiguration = try await DynamicConfiguration(
+      over: configuration.choosingFreePorts(group: group), metadata: metadata, logger: logger)
+    let configuration: StandaloneConfiguration = dynamic.current
     try await RegionName.record(configuration.clusterName, in: metadata, logger: logger)
     let doorkeeper = try configuration.accessSettings.start(in: parts, logger: logger)
     for line in StartNotice.warnings(configuration) + SecurityWarnings.all(in: configuration) {
@@ -54,6 +56,10 @@ struct BrokerRole: Sendable {
       offload: configuration.tieredStorage, in: parts, group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
+    dynamic.follow(in: parts, on: group.next()) { [brokerTLS = peerTrust.brokerTLS] changed in
+      broker.ownership?.reconfigure(changed.balance)
+      await broker.reconfigure(brokerConfiguration(changed, doorkeeper, brokerTLS))
+    }
     var adminConfiguration = AdminServerConfiguration()
     adminConfiguration.host = configuration.bindAddress
     adminConfiguration.port = configuration.webServicePort ?? 0
@@ -68,18 +74,14 @@ struct BrokerRole: Sendable {
     adminConfiguration.incarnation = replication.incarnation
     adminConfiguration.doorkeeper = doorkeeper
     adminConfiguration.writeQuorum = configuration.broker.defaults.persistence.bookkeeperWriteQuorum
-    adminConfiguration.defaults = configuration.broker.defaults
     adminConfiguration.brokerID = name
     let workers: FunctionsWorkers? = try configuration.functionsWorker.workers(
       trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
       rules: configuration.clientTLSRules)
     adminConfiguration.functionsWorkers = workers
     adminConfiguration.functionPackageStoreURI = configuration.functionsWorker.packageStoreURI
-    adminConfiguration.showsConsumerMetrics = configuration.exposeConsumerLevelMetricsInPrometheus
-    adminConfiguration.balance = configuration.balance
-    adminConfiguration.showsTopicMetrics = configuration.exposeTopicLevelMetricsInPrometheus
     adminConfiguration.runtimeConfiguration = {
-      var present = configuration
+      var present = dynamic.current
       present.access = doorkeeper.settings
       return present.settings
     }
@@ -102,6 +104,8 @@ struct BrokerRole: Sendable {
     sources.mesh = mesh
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker
+    sources.settings = dynamic
+    sources.requestShutdown = configuration.requestShutdown
     if let storage = core.tieredStorage {
       sources.offload = storage
       sources.metrics.append { storage.samples }
@@ -151,7 +155,8 @@ struct BrokerRole: Sendable {
       AccessWatch($0, .broker, doorkeeper, logger: logger) { broker.authenticateAgain() }
     }
     if member != nil {
-      await SharedSettingsPublisher(configuration, doorkeeper, metadata, salt: replication.incarnation, logger: logger)
+      // The files must agree even where a dynamic value overrides them, because that value can be deleted.
+      await SharedSettingsPublisher(dynamic.base, doorkeeper, metadata, salt: replication.incarnation, logger: logger)
         .start(in: parts, on: group)
     }
     let memory = MemoryWatch(logger: logger)

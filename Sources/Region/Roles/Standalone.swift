@@ -40,7 +40,7 @@ public struct Standalone: Sendable {
   ) async throws -> Standalone {
     if configuration.isFileEmpty { logger.noteEmptyConfiguration(configuration.file) }
     try configuration.validate()
-    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning)
+    logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning, warnings: configuration.fileWarnings)
     return try await Assembly.start(logger) { parts in
       Standalone(
         configuration: configuration, role: try await assemble(configuration, in: parts, group, logger), parts: parts)

@@ -41,6 +41,8 @@ public struct BookieProcessConfiguration: Sendable {
   public var logLevel = "info"
   /// What the configuration file has and this process does not need.
   public internal(set) var keysWithoutMeaning: [String] = []
+  /// The behavior that the configuration file requests and does not get.
+  var fileWarnings: [String] = []
 
   /// A bookie with its data below ./data on BookKeeper's port.
   public init() {
@@ -56,7 +58,8 @@ public struct BookieProcessConfiguration: Sendable {
 
   init(_ file: ConfigurationFile) throws {
     self.init()
-    try file.apply(Self.settings, to: &self)
+    let tolerated: [String] = try file.apply(Self.settings, to: &self)
+    fileWarnings = file.warnings + tolerated
     keysWithoutMeaning = file.keysWithoutMeaning
     isFileEmpty = file.isEmpty
     if file.emptyPorts.contains("httpServerPort") { httpServerPort = nil }

@@ -57,6 +57,9 @@ extension StandaloneConfiguration {
   ]
 
   static let splitSettings: [RegionSetting] = [
+    .integer(
+      "defaultNumberOfNamespaceBundles", \.broker.defaultNumberOfNamespaceBundles, 1...65_536,
+      "Number of bundles of a new namespace, unless its creator specifies a number."),
     .flag(
       "loadBalancerAutoBundleSplitEnabled", \.balance.splits, "Automatically split bundles that exceed a bundle limit."),
     .limit(

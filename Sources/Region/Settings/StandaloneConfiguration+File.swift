@@ -9,7 +9,8 @@ extension StandaloneConfiguration {
 
   init(_ file: ConfigurationFile, _ role: ProcessRole) throws {
     self.init()
-    try file.apply(Self.settings, to: &self)
+    let tolerated: [String] = try file.apply(Self.settings, to: &self)
+    fileWarnings = file.warnings + tolerated
     if role == .standalone { try file.apply(Self.bookieSettings, to: &self) }
     keysWithoutMeaning = file.keysWithoutMeaning
     isFileEmpty = file.isEmpty

@@ -48,6 +48,10 @@ extension StandaloneConfiguration {
       "maxConsumersPerConnection", \.broker.maxConsumersPerConnection,
       "Maximum number of consumers per connection; 0 means no limit."),
     .limit(
+      "maxConsumerMetadataSize", \.broker.maxConsumerMetadataSize,
+      "Maximum total size, in bytes, of a consumer's properties. The general limit of 64 KiB always applies; 0 adds no other limit."
+    ),
+    .limit(
       "maxMessageMetadataSize", \.broker.entryLimits.metadataSize,
       "Maximum size, in bytes, of an entry's metadata, including key and properties; 0 means no limit."),
     .limit(
@@ -84,6 +88,15 @@ extension StandaloneConfiguration {
       "dispatchThrottlingRatePerSubscriptionInByte",
       \.broker.defaults.subscriptionDispatchRate.dispatchThrottlingRateInByte,
       "Default dispatch rate limit per subscription, in bytes per second; 0 means no limit."),
+    RegionSetting(
+      "dispatchThrottlingRateRelativeToPublishRate",
+      "Treat the default dispatch rate limits of topics and subscriptions as headroom above the current publish rate.",
+      show: { "\($0.broker.defaults.dispatchRate.relativeToPublishRate)" },
+      read: {
+        let isRelative: Bool = try BooleanText.read($1)
+        $0.broker.defaults.dispatchRate.relativeToPublishRate = isRelative
+        $0.broker.defaults.subscriptionDispatchRate.relativeToPublishRate = isRelative
+      }),
     .limit(
       "dispatchThrottlingRatePerReplicatorInMsg", \.broker.defaults.replicatorDispatchRate.dispatchThrottlingRateInMsg,
       "Default replication rate limit per topic and remote region, in messages per second; 0 means no limit."),
@@ -130,6 +143,9 @@ extension StandaloneConfiguration {
     .integer(
       "dispatcherMaxReadSizeBytes", \.broker.subscriptions.dispatcherMaxReadSizeBytes, 1024...1_073_741_824,
       "Maximum bytes that a subscription may have read but not yet dispatched."),
+    .flag(
+      "subscriptionKeySharedEnable", \.broker.subscriptionKeySharedEnable,
+      "Allow Key_Shared subscriptions; if false, they are rejected even where a policy allows them."),
     .integer(
       "keySharedLookAheadMsgInReplayThresholdPerConsumer",
       \.broker.subscriptions.keySharedLookAheadMsgInReplayThresholdPerConsumer, 1...10_000_000,

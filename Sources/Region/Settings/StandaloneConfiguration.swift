@@ -85,6 +85,8 @@ public struct StandaloneConfiguration: Sendable {
   }
   /// Whether the operator has said that it is meant to run without authentication.
   package var isKnownToBeOpen = false
+  /// Called when an operator stops the broker through the admin API; nil refuses such requests.
+  package var requestShutdown: (@Sendable () -> Void)?
   /// The configuration file.
   var file: String?
   var isFileEmpty: Bool = false
@@ -100,6 +102,8 @@ public struct StandaloneConfiguration: Sendable {
 
   /// What the configuration file has and this process does not need.
   public internal(set) var keysWithoutMeaning: [String] = []
+  /// The behavior that the configuration file requests and does not get.
+  var fileWarnings: [String] = []
 
   /// The defaults of `meridian standalone`.
   public init() {}

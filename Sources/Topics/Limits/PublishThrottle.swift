@@ -140,12 +140,22 @@ final class PublishThrottle: @unchecked Sendable {
 /// `brokerPublisherThrottlingMaxByteRate`), shared by the connections of all loops.
 package final class BrokerPublishLimit: Sendable {
   private let limit: NIOLockedValueBox<RateLimit>
+  private let isLimited: ManagedAtomic<Bool> = ManagedAtomic(false)
 
-  /// nil if nothing is limited.
-  package init?(messages: Int, bytes: Int64) {
-    let limit = RateLimit(messages: Double(messages), bytes: Double(bytes), now: .now())
-    guard !limit.isUnlimited else { return nil }
-    self.limit = NIOLockedValueBox(limit)
+  /// 0 means no limit.
+  package init(messages: Int, bytes: Int64) {
+    limit = NIOLockedValueBox(RateLimit(messages: 0, bytes: 0, now: .now()))
+    set(messages: messages, bytes: bytes)
+  }
+
+  /// Whether anything is limited. Takes no lock.
+  package var isActive: Bool { isLimited.load(ordering: .relaxed) }
+
+  package func set(messages: Int, bytes: Int64) {
+    limit.withLockedValue { limit in
+      limit = RateLimit(messages: Double(messages), bytes: Double(bytes), now: .now())
+      isLimited.store(!limit.isUnlimited, ordering: .relaxed)
+    }
   }
 
   /// Counts what a connection read.

@@ -29,9 +29,9 @@ public final class Topic: @unchecked Sendable {
   /// The stored messages. Owned by the topic; replicators read it.
   public let log: TopicLog
   /// The region this broker serves.
-  public var localCluster: String { configuration.clusterName }
+  public var localCluster: String { liveConfiguration.initial.clusterName }
   /// Which life of the region it is.
-  public var incarnation: UInt64 { sharedConfiguration.value.incarnation }
+  public var incarnation: UInt64 { liveConfiguration.initial.incarnation }
   /// What the namespace and the topic set.
   public internal(set) var policies: EffectivePolicies {
     get { sharedPolicies.value }
@@ -41,8 +41,8 @@ public final class Topic: @unchecked Sendable {
   /// box, since `policies` may copy them.
   private(set) var sharedPolicies: Boxed<EffectivePolicies>
 
-  package var configuration: BrokerConfiguration { sharedConfiguration.value }
-  private let sharedConfiguration: Boxed<BrokerConfiguration>
+  package var configuration: BrokerConfiguration { liveConfiguration.current.value }
+  let liveConfiguration: LiveConfiguration
   let schemas: SchemaRegistry
   /// The topic as the registry names it.
   lazy var schemaPrefix = schemas.prefix(name)
@@ -94,7 +94,7 @@ public final class Topic: @unchecked Sendable {
 
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
-    policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: Boxed<BrokerConfiguration>,
+    policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: LiveConfiguration,
     schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, compactionSlots: CompactionSlots,
     createdAtMs: Int64
   ) {
@@ -106,7 +106,7 @@ public final class Topic: @unchecked Sendable {
     self.progress = progress
     self.traffic = TopicTraffic(publishTimes: publishTimes)
     self.sharedPolicies = policies
-    self.sharedConfiguration = configuration
+    self.liveConfiguration = configuration
     self.schemas = schemas
     self.createdAtMs = createdAtMs
     self.lastUseMs = createdAtMs

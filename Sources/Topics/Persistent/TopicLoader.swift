@@ -14,8 +14,8 @@ package struct TopicLoader: Sendable {
   /// Entries read at once while the log is replayed.
   private static let replayBatch = 1000
 
-  package var configuration: BrokerConfiguration { sharedConfiguration.value }
-  private let sharedConfiguration: Boxed<BrokerConfiguration>
+  package var configuration: BrokerConfiguration { liveConfiguration.current.value }
+  package let liveConfiguration: LiveConfiguration
   /// Those of the topic that was loaded last: most have the same.
   private let lastPolicies = LastBox<EffectivePolicies>()
   package let metadata: any MetadataStore
@@ -35,7 +35,7 @@ package struct TopicLoader: Sendable {
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
     schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
-    self.sharedConfiguration = Boxed(configuration)
+    self.liveConfiguration = LiveConfiguration(configuration)
     self.metadata = metadata
     self.ledgers = ledgers
     self.archives = archives
@@ -48,7 +48,9 @@ package struct TopicLoader: Sendable {
 
   /// What holds for a topic. It is worked out once for those in a row that set the same.
   package func policies(namespace: NamespacePolicies, topic: TopicPolicies, limits: RegionLimits) -> EffectivePolicies {
-    if let last = lastPolicies.value, last.limits == limits, last.applied.isOf(topic: topic, namespace: namespace) {
+    if let last = lastPolicies.value, last.limits == limits,
+      last.applied.isOf(topic: topic, namespace: namespace, defaults: configuration.defaults)
+    {
       return last
     }
     return EffectivePolicies(configuration: configuration, namespace: namespace, topic: topic, limits: limits)
@@ -139,7 +141,7 @@ package struct TopicLoader: Sendable {
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
-        policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: sharedConfiguration, schemas: schemas,
+        policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: liveConfiguration, schemas: schemas,
         publishTimes: publishTimes, compactionSlots: compactionSlots, createdAtMs: WallClock.nowMs())
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
       topic.metadata = metadata

@@ -72,6 +72,12 @@ public struct BrokerConfiguration: Sendable {
   public var maxProducersPerConnection = 100_000
   /// Consumers on one connection, 0 for no limit.
   public var maxConsumersPerConnection = 100_000
+  /// Bytes of a consumer's properties; 0 for only the general limit on properties.
+  package var maxConsumerMetadataSize: Int = 0
+  /// Whether Key_Shared subscriptions are allowed, whatever the policies say.
+  package var subscriptionKeySharedEnable: Bool = true
+  /// Bundles of a new namespace whose creator specifies no number.
+  package var defaultNumberOfNamespaceBundles: Int = PolicyStore.defaultNumberOfNamespaceBundles
   /// Limits before CONNECT.
   public var arrivals = ArrivalLimits()
   /// What an application's entry may ask of its consumers.

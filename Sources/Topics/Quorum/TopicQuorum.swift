@@ -154,7 +154,9 @@ final class TopicQuorum: @unchecked Sendable {
   /// Why the topic takes no messages from clients; nil if it does.
   var refusal: String? {
     if gate.hasTooFewRegions { return gate.activation.wanted.refusal(destinations: gate.copies.count) }
-    guard gate.heldCount > 0, let limit = topic?.configuration.maxHeldReceiptsPerTopic, gate.heldCount >= limit else {
+    guard gate.heldCount > 0, let limit = topic?.liveConfiguration.initial.maxHeldReceiptsPerTopic,
+      gate.heldCount >= limit
+    else {
       return nil
     }
     return "the replication quorum holds \(gate.heldCount) receipts (maxHeldReceiptsPerTopic is \(limit))"

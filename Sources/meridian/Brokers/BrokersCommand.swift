@@ -4,9 +4,11 @@ import JSONCoding
 /// `meridian brokers`: the brokers of a region.
 struct BrokersCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "brokers", abstract: "Show and drain the brokers of a region.",
+    commandName: "brokers", abstract: "Show, configure, drain and stop the brokers of a region.",
     discussion: "Example: meridian brokers drain broker-2:8080",
-    subcommands: [List.self, Load.self, Health.self, Drain.self, Undrain.self])
+    subcommands: [
+      List.self, Load.self, Health.self, Drain.self, Undrain.self, Shutdown.self,
+    ] + BrokerConfigVerbs.all)
 
   static let all = AdminCall.get("/meridian/v1/brokers")
 
@@ -82,6 +84,13 @@ struct BrokersCommand: AsyncParsableCommand {
       example: "brokers drain broker-2:8080")
     @OptionGroup var target: Named
     func call() -> AdminCall { .put("\(target.path)/drain") }
+  }
+
+  struct Shutdown: AdminChange {
+    static let configuration: CommandConfiguration = .verb(
+      "shutdown", "Stop a broker gracefully, as SIGTERM does.", example: "brokers shutdown broker-2:8080")
+    @OptionGroup var target: Named
+    func call() -> AdminCall { .post("brokers/shutdown", query: [("brokerId", target.broker)]) }
   }
 
   struct Undrain: AdminChange {

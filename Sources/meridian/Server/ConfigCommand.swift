@@ -6,13 +6,13 @@ import Commands
 /// `meridian config`: what configuration files can say, and what comes of them.
 struct ConfigCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "config", abstract: "Show the effective settings, and explain configuration keys.",
+    commandName: "config", abstract: "Show the effective settings, check a file, and explain configuration keys.",
     discussion: """
       Configuration files are JSON, YAML or key=value lines. Pulsar and BookKeeper files are accepted unchanged.
 
       Example: meridian config show --role broker --config broker.conf
       """,
-    subcommands: [Show.self, Explain.self])
+    subcommands: [Show.self, Check.self, Explain.self])
 
   enum Role: String, CaseIterable, ExpressibleByArgument {
     case standalone, broker, bookie
@@ -55,6 +55,29 @@ struct ConfigCommand: AsyncParsableCommand {
       if keys.isEmpty, !configuration.keysWithoutMeaning.isEmpty {
         Output.note("these keys in the file are ignored: \(configuration.keysWithoutMeaning.count)\n")
       }
+    }
+  }
+
+  struct Check: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "check",
+      abstract: "Check a configuration file, and warn about requested behavior that Meridian lacks.",
+      discussion: """
+        Command-line flags of the server and dynamic settings are not included. Exits 0 if the file is valid.
+
+        Example: meridian config check --role broker --config broker.conf
+        """)
+
+    @Option(help: "Process role: standalone, broker or bookie.") var role: Role = .standalone
+    @Option(help: ArgumentHelp("Configuration file.", valueName: "file")) var config: String
+    @Flag(help: "Treat warnings as errors.") var strict: Bool = false
+
+    func run() throws {
+      let warnings: [String] = try EffectiveConfiguration.check(config, role: role.role)
+      for warning in warnings { print("warning: \(warning)") }
+      let count: String = warnings.count == 1 ? "1 warning" : "\(warnings.count) warnings"
+      if strict, !warnings.isEmpty { throw CommandFailure("\(config) has \(count)") }
+      print("\(config) is valid" + (warnings.isEmpty ? "" : ", with \(count)"))
     }
   }
 

@@ -22,7 +22,8 @@ struct StandaloneCommand: AsyncParsableCommand {
     let interrupt = Interrupt.installForServer()
     let warming = Standalone.warmUp()
     defer { warming.join() }
-    let settings = try options.settings(.standalone)
+    var settings = try options.settings(.standalone)
+    settings.requestShutdown = { interrupt.set() }
     let logger = try ServerLog.start(settings.clusterName, level: settings.logLevel)
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let region: Standalone

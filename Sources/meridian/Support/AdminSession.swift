@@ -7,9 +7,14 @@ import EventLoops
 import Glibc
 
 extension AdminClient.Response {
-  /// The text of the `Warning` header, without its code and quotes.
-  fileprivate var warningText: String? {
-    guard let quoted = header("Warning")?.drop(while: { $0 != "\"" }), !quoted.isEmpty else { return nil }
+  fileprivate var warnings: [String] {
+    headers.filter { $0.name.lowercased() == "warning" }.compactMap { Self.text(ofWarning: $0.value) }
+  }
+
+  /// The text of a `Warning` header, without its code and quotes.
+  private static func text(ofWarning value: String) -> String? {
+    let quoted: Substring = value.drop { $0 != "\"" }
+    guard !quoted.isEmpty else { return nil }
     var (text, isEscaped) = ("", false)
     for character in quoted.dropFirst() {
       if character == "\"", !isEscaped { break }
@@ -86,7 +91,7 @@ struct AdminSession {
     let ask = { try await client.send(call.method.rawValue, target, body: bytes) }
     let answer = try await hasAnswered ? ask() : lastWord.connecting(to: address, ask)
     progress.withLockedValue { $0 = Progress(done: $0.asked ?? $0.done, hasAnswered: true) }
-    if let warning = answer.warningText { Output.note("warning: \(warning)\n") }
+    for warning in answer.warnings { Output.note("warning: \(warning)\n") }
     return answer
   }
 

@@ -35,6 +35,23 @@ import Testing
     #expect(configuration.replication.heartbeatTimeout.nanoseconds == 20_000_000_000)
   }
 
+  @Test func aRequestForMissingBehaviorIsAcceptedWithAWarning() throws {
+    for promise in KeyClassification.warned {
+      for key in promise.keys {
+        #expect(try region([key: "a secret"]).fileWarnings == ["\(key) is ignored: \(promise.reason)"])
+      }
+    }
+    #expect(
+      try region(["transactionCoordinatorEnabled": "true", "systemTopicEnabled": "false"]).fileWarnings.count == 2)
+  }
+
+  @Test func anInvalidValueOfAFormerlyIgnoredKeyIsTolerated() throws {
+    let configuration = try region(["defaultNumberOfNamespaceBundles": "0"])
+    #expect(configuration.settings["defaultNumberOfNamespaceBundles"] == "4")
+    #expect(
+      configuration.fileWarnings == ["defaultNumberOfNamespaceBundles is ignored: `0` is outside the range 1 to 65536"])
+  }
+
   @Test func noRoleHasTwoSettingsOfOneName() {
     let region = (StandaloneConfiguration.settings + StandaloneConfiguration.bookieSettings).map(\.name)
     let bookie = BookieProcessConfiguration.settings.map(\.name)

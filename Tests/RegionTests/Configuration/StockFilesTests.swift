@@ -43,6 +43,9 @@ import Testing
     let broker = try StandaloneConfiguration(
       ConfigurationFile(Self.file("broker.conf"), from: "broker.conf", role: .broker), .broker)
     try broker.validateBroker()
+    #expect(broker.fileWarnings == [])
+    let warned = region.fileWarnings.map { String($0.prefix { $0 != " " }) }
+    #expect(warned == ["journalSyncData", "statusFilePath", "webSocketServiceEnabled"])
     #expect(
       broker.broker.defaults.persistence.bookkeeperWriteQuorum == 2
         && broker.metadataStoreSessionTimeout == .seconds(30))
@@ -53,6 +56,7 @@ import Testing
     var bookie = try BookieProcessConfiguration(ConfigurationFile(Self.file(name), from: name, role: .bookie))
     bookie.metadataStoreURL = "etcd://127.0.0.1:2379"
     try bookie.validate()
+    #expect(bookie.fileWarnings == [])
     #expect(bookie.metricsPort == (name == "bookkeeper.conf" ? 8000 : nil))
     #expect(bookie.bookie.port == 3181 && bookie.httpServerPort == nil && bookie.bookie.journalDirectories.count == 1)
   }
