@@ -108,7 +108,7 @@ public enum AdminErrorCode: String, CaseIterable, Codable, Sendable {
     case .internalError: (500, "The server failed unexpectedly; its log has the details.")
     case .storageError: (500, "Reading from or writing to the bookies failed.")
     case .metadataError: (500, "Reading from or writing to the metadata store failed.")
-    case .notImplemented: (501, "This BookKeeper route is not implemented.")
+    case .notImplemented: (501, "This Pulsar or BookKeeper route is not implemented.")
     case .badGateway: (502, "The proxy received no response from a broker, or a broker none from a functions worker.")
     case .unavailable: (503, "The server or a service that it needs is temporarily unavailable; retry later.")
     }

@@ -5,7 +5,7 @@ package enum JSON {
     try JSONTreeEncoder.encode(value, isIndented: isIndented)
   }
 
-  /// - Parameter takesQuoted: whether numbers and truth values may be in quotes.
+  /// - Parameter takesQuoted: whether a scalar of another type, such as a number in quotes, is converted.
   package static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8], takesQuoted: Bool = false)
     throws
     -> Value

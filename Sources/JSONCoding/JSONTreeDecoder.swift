@@ -5,7 +5,7 @@ import Inputs
 struct JSONTreeDecoder: Decoder {
   let tree: JSONTree
   let codingPath: [any CodingKey]
-  /// Whether numbers and truth values may be in quotes.
+  /// Whether scalars are converted as Pulsar's REST API does: `"7"` and `7.5` to 7, `1` to true, `7` to "7".
   let takesQuoted: Bool
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
@@ -62,6 +62,9 @@ extension JSONTreeDecoder: SingleValueDecodingContainer {
   func decode(_ type: Bool.Type) throws -> Bool {
     switch tree {
     case .bool(let value): return value
+    case .number(let text) where takesQuoted:
+      guard let number = Int64(text) else { throw mismatch(type) }
+      return number != 0
     case .string(let text) where takesQuoted:
       switch text.trimmed.lowercased() {
       case "true": return true
@@ -73,8 +76,12 @@ extension JSONTreeDecoder: SingleValueDecodingContainer {
   }
 
   func decode(_ type: String.Type) throws -> String {
-    guard case .string(let value) = tree else { throw mismatch(type) }
-    return value
+    switch tree {
+    case .string(let value): return value
+    case .number(let text) where takesQuoted: return text
+    case .bool(let value) where takesQuoted: return "\(value)"
+    default: throw mismatch(type)
+    }
   }
 
   func decode(_ type: Double.Type) throws -> Double {
@@ -83,6 +90,9 @@ extension JSONTreeDecoder: SingleValueDecodingContainer {
     case .string("Infinity"): return .infinity
     case .string("-Infinity"): return -.infinity
     case .string("NaN"): return .nan
+    case .string(let text) where takesQuoted:
+      guard let value = Double(text.trimmed), value.isFinite else { throw mismatch(type) }
+      return value
     case .number(let text):
       guard let value = Double(text), value.isFinite else { throw unrepresentable(text) }
       return value
@@ -110,7 +120,10 @@ extension JSONTreeDecoder: SingleValueDecodingContainer {
     if takesQuoted, case .string(let text) = tree, let value = Value(text.trimmed) { return value }
     guard case .number(let text) = tree else { throw mismatch(type) }
     if let value = Value(text) { return value }
-    guard let double = Double(text), let value = Value(exactly: double) else { throw unrepresentable(text) }
+    guard var double = Double(text) else { throw unrepresentable(text) }
+    // A fraction never becomes 0, which means "unlimited" or "keep nothing" in most policies.
+    if takesQuoted, abs(double) >= 1 { double.round(.towardZero) }
+    guard let value = Value(exactly: double) else { throw unrepresentable(text) }
     return value
   }
 

@@ -12,7 +12,9 @@ public indirect enum JSONValue: Codable, Hashable, Sendable {
 
   /// Decodes whatever stands there; integers keep 64 bits.
   public init(from decoder: any Decoder) throws {
-    let container = try decoder.singleValueContainer()
+    // No type is expected here, so nothing may be converted: every number would pass as a truth value.
+    let exact: (any Decoder)? = (decoder as? JSONTreeDecoder).map { JSONTreeDecoder($0.tree, at: $0.codingPath) }
+    let container = try (exact ?? decoder).singleValueContainer()
     if container.decodeNil() {
       self = .null
     } else if let value = try? container.decode(Bool.self) {

@@ -32,7 +32,7 @@ extension ProxyService {
       let role: String? = request.head.headers["Authorization"] == nil ? request.peer?.commonName : nil
       let response: HTTPResponse =
         try await isStreamed ? stream(request, for: role, on: loop) : forward(request, for: role, on: loop)
-      if !["GET", "HEAD"].contains(request.head.method), response.status < 300 {
+      if !["GET", "HEAD", "OPTIONS"].contains(request.head.method), response.status < 300 {
         let what: String = "\(request.head.method) \(request.head.target.prefix { $0 != "?" })"
         logger.info(
           "forwarded admin request", metadata: ["request": what, "client": request.remoteAddress?.ipAddress ?? ""])

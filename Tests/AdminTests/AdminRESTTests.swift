@@ -22,7 +22,7 @@ struct AdminRESTTests {
       #expect(await api.status("PUT", "\(base)/eu", #"{"serviceUrl":"http://eu:8080"}"#) == 204)
       #expect(await api.status("PUT", "\(base)/eu", "{}") == 409)
       #expect(await api.status("PUT", "\(base)/a%2Fb", "{}") == 412)
-      #expect(await api.status("PUT", "\(base)/x", #"{"serviceUrl":7}"#) == 400)
+      #expect(await api.status("PUT", "\(base)/x", #"{"serviceUrl":[7]}"#) == 400)
       #expect(await api.status("PUT", "\(base)/x") == 400)
       #expect(await api.status("POST", "\(base)/eu", #"{"serviceUrl":"http://eu:9090"}"#) == 204)
       #expect(await api.call("GET", "\(base)/eu").text.contains(#""serviceUrl":"http://eu:9090""#))
@@ -94,7 +94,7 @@ struct AdminRESTTests {
       "subscriptionTypesEnabled": #"["Shared"]"#, "allowedTopicPropertyKeysForMetrics": #"["a"]"#,
       "properties": #"{"a":"b"}"#, "replicationStartAt": #""latest""#, "antiAffinity": "group-without-quotes",
       "persistence/bookieAffinity": #"{"bookkeeperAffinityGroupPrimary":"fast"}"#,
-      "residencyDeny": #"["eu"]"#, "resourcegroup": #""g""#, "schemaAutoUpdateCompatibilityStrategy": #""Full""#,
+      "residencyDeny": #"["eu"]"#, "resourcegroup": "g", "schemaAutoUpdateCompatibilityStrategy": #""Full""#,
       "relay": #"{"links":{"us":["eu"],"eu":["us"]}}"#,
       "refill":
         #"{"id":1,"purpose":"refill","region":"us","sources":["eu"],"lostRegions":[],"holdsProducers":true,"bytesPerSecond":0}"#,

@@ -22,7 +22,7 @@ struct BrokerRoutesTests {
   @Test("A check of backlog quotas that is asked for is made")
   func quotaCheck() async throws {
     try await AdminFixture.run { api in
-      #expect(await api.call("GET", "/admin/v2/brokers/backlog-quota-check") == (200, "ok"))
+      #expect(await api.call("GET", "/admin/v2/brokers/backlog-quota-check") == (204, ""))
       #expect(api.broker.calls == ["check quotas"])
     }
   }

@@ -50,6 +50,7 @@ import Testing
         for route in try await api.server.routes.get().handlers {
           let isAllowed = try #require(rows.first { $0.first == "\(route.action)" })[column] == "yes"
           let path = route.pattern.replacing(":tenant", with: "public").replacing(":namespace", with: "default")
+            .replacing(":range", with: "0x0")
           let admitted = route.streamsBody ? 409 : 413
           #expect(
             await caller.status(route.method, path, "1")

@@ -144,3 +144,10 @@ def test_the_admin_ports_of_the_proxy_read_the_proxy_protocol(cluster):
 def test_the_mode_of_the_proxy_protocol_is_checked():
     refusal = run("proxy", "--metadata-store-url=etcd://127.0.0.1:1", "--admin-proxy-protocol=sometimes", code=64)
     assert "--admin-proxy-protocol" in refusal and "off, optional or required" in refusal
+
+
+def test_options_and_load_reports_pass_the_proxy(cluster):
+    url = f"http://127.0.0.1:{cluster.untrusted[2]}/admin/v2/broker-stats/load-report"
+    options = requests.options(url, timeout=30)
+    assert (options.status_code, options.headers["Allow"]) == (200, "GET, HEAD, OPTIONS")
+    eventually(lambda: requests.get(url, headers=ROOT, timeout=30).json()["memory"]["usage"] > 0)

@@ -18,7 +18,9 @@ curl -fsS http://localhost:18080/admin/v2/namespaces/demo/orders/replication
 
 - **Authentication.** Send a token as `Authorization: Bearer TOKEN`, or present a client certificate.
   [Permissions](permissions.md) lists the roles that have each permission.
-- **Bodies** are JSON. Boolean query parameters accept `true` and `false`.
+- **Bodies** are JSON. Boolean query parameters accept `true` and `false`. As in Pulsar, a scalar of another type is
+  converted: `"7"` and `7.9` to 7, `1` to true, and `7` to "7". A fraction that would become 0 is refused.
+- **`HEAD` and `OPTIONS`.** Every `GET` route answers `HEAD`. `OPTIONS` lists a path's methods and needs no credentials.
 - **Errors** have an HTTP status of 400 or above and a JSON body. See [Error codes](error-codes.md).
 - **Redirects.** A broker can answer with 307 if another broker owns the topic. Use `curl --location-trusted` to follow
   the redirect with your token.

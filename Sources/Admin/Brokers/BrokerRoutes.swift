@@ -1,7 +1,5 @@
 import Ownership
-import Statistics
 import Catalog
-import Bytes
 import Ledgers
 import MetadataStore
 
@@ -47,6 +45,7 @@ struct BrokerRoutes {
       // One store has everything. A functions worker looks for its own ZooKeeper in BookKeeper's field.
       let store = services.configuration.metadataStoreURL
       return try .json([
+        "zookeeperServers": store, "configurationStoreServers": store, "ledgersRootPath": "/ledgers",
         "metadataStoreUrl": store, "configurationMetadataStoreUrl": store,
         "bookkeeperMetadataServiceUri": services.configuration.functionPackageStoreURI ?? store,
         "stateStorageServiceUrl": "",
@@ -54,28 +53,12 @@ struct BrokerRoutes {
     }
     routes.get("\(base)/backlog-quota-check", needs: .operate) { _ in
       services.broker.checkBacklogQuotas()
-      return .text("ok")
+      return .noContent
     }
     routes.get("\(AdminRoutes.base)/bookies/all", needs: .observe) { _ in
       let prefix = "/bookies/available/"
       let keys = try await services.metadata.keys(prefix: prefix)
       return try .json(Bookies(bookies: keys.map { BookieInfo(bookieId: String($0.dropFirst(prefix.count))) }))
     }
-
-    routes.get("\(AdminRoutes.base)/broker-stats/topics", needs: .observe) { request in
-      var all = await services.broker.loadedTopicStats(StatsOptions())
-      for (broker, topics) in try request.isForRegion ? await services.statsByBroker() : [] {
-        guard let topics else {
-          throw AdminFailure(503, "Cannot list the topics of broker \(broker): it is not responding")
-        }
-        all.merge(topics) { $1 }
-      }
-      var byNamespace: [String: NameMap<TopicStats>] = [:]
-      for (topic, stats) in all {
-        byNamespace[topic.namespace.description, default: [:]][topic.description] = stats
-      }
-      return try .json(byNamespace)
-    }
-    routes.get("\(AdminRoutes.base)/resourcegroups", needs: .observe) { _ in try .json([String]()) }
   }
 }

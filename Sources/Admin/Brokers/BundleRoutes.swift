@@ -18,6 +18,7 @@ struct BundleRoutes {
     routes.put("\(one)/unload", needs: .operate) { try await unload($0, .whole) }
     routes.put("\(one)/:bundle/unload", needs: .operate) { try await unload($0, HashRange($0.parameter("bundle"))) }
     routes.put("\(one)/:bundle/split", needs: .operate) { try await split($0) }
+    routes.delete("\(one)/:range", needs: .administer) { try await delete($0) }
     routes.get("\(one)/:bundle/topicHashPositions", needs: .administer) { request in
       let bundle = try await bundle(request)
       var topics: [TopicName] = []
@@ -69,6 +70,20 @@ struct BundleRoutes {
       try await NamespaceRoutes.forEachTopic(in: namespace, range: range, services) {
         try await services.broker.unloadTopic($0)
       }
+    }
+    return .noContent(
+      warning: isOfWholeBundles
+        ? nil : "\(range) is not a bundle of \(namespace): its topics were closed, but did not move")
+  }
+
+  /// As in Pulsar, this only closes the bundle's topics. The range stays in the namespace, and no message is deleted.
+  private func delete(_ request: AdminRequest) async throws -> AdminResponse {
+    let bundle: BundleName = try BundleName(request.namespace, HashRange(request.parameter("range")))
+    try await BundleMap(services.policies.policies(for: bundle.namespace).bundles).require(bundle.range)
+    let force: Bool = try request.flag("force")
+    try await NamespaceRoutes.forEachTopic(in: bundle.namespace, range: bundle.range, services) { topic in
+      guard force else { throw PolicyError(code: .notEmpty, "Cannot delete non empty bundle: it contains \(topic)") }
+      try await services.broker.unloadTopic(topic)
     }
     return .noContent
   }

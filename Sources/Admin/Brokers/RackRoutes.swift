@@ -23,15 +23,19 @@ struct RackRoutes {
       guard let group = request.query["group"] else {
         throw AdminFailure(412, "Missing query parameter: group (for example ?group=default)")
       }
-      let rack = try request.json(RackInfo.self, "rack").rack
+      let info: RackInfo = try request.json(RackInfo.self, "rack")
       try await operations.setRack(
-        rack.hasPrefix("/") ? rack : "/" + rack, group: group == "default" ? nil : group,
-        of: request.parameter("bookie"))
-      return .noContent
+        info.rack.hasPrefix("/") ? info.rack : "/" + info.rack, group: group == "default" ? nil : group,
+        hostname: info.hostname, of: request.parameter("bookie"))
+      guard info.rack.split(separator: "/").count > 1 else { return .noContent }
+      return .noContent(
+        warning: "Rack \(info.rack) is set. It has several levels, which Pulsar's default placement refuses")
     }
     routes.delete("\(base)/:bookie", needs: .operate) { request in
-      try await operations.setRack(nil, group: nil, of: request.parameter("bookie"))
-      return .noContent
+      let bookie: String = try request.parameter("bookie")
+      let wasSet: Bool = try await operations.assignedRacks()[bookie] != nil
+      try await operations.setRack(nil, group: nil, of: bookie)
+      return .noContent(warning: wasSet ? nil : "No rack was set for bookie \(bookie)")
     }
   }
 
@@ -46,9 +50,15 @@ struct RackRoutes {
 
   private func groups() async throws -> [String: [String: RackInfo]] {
     guard services.sources.storage?.ledgers != nil else { return [:] }
-    return try await operations.bookies().filter { $0.group != nil || $0.networkLocation?.isEmpty == false }.reduce(
-      into: [:]) {
-        $0[$1.group ?? "default", default: [:]][$1.id] = RackInfo(rack: $1.rack, hostname: $1.host)
-      }
+    var known: [String: (rack: String?, group: String?, hostname: String?)] = try await operations.assignedRacks()
+    for bookie in try await operations.bookies() {
+      let set = known[bookie.id]
+      guard set != nil || bookie.group != nil || bookie.networkLocation?.isEmpty == false else { continue }
+      known[bookie.id] = (set?.rack ?? bookie.rack, set?.group ?? bookie.group, set?.hostname ?? bookie.host)
+    }
+    return known.reduce(into: [:]) { groups, bookie in
+      groups[bookie.value.group ?? "default", default: [:]][bookie.key] = RackInfo(
+        rack: bookie.value.rack ?? BookieInfo.defaultRack, hostname: bookie.value.hostname)
+    }
   }
 }

@@ -101,10 +101,15 @@ struct AdminRequest: Sendable {
   }
 
   /// Whether there is no body, or only the word `null`.
-  var isBodyEmpty: Bool {
-    let text = body.drop { $0 == 0x20 || $0 == 0x0a || $0 == 0x0d || $0 == 0x09 }
-    return text.isEmpty || text.starts(with: Array("null".utf8))
+  var isBodyEmpty: Bool { isBodyNull || body.allSatisfy(Self.isSpace) }
+
+  /// Whether the body is the word `null`.
+  var isBodyNull: Bool {
+    let text: ArraySlice<UInt8> = body.drop(while: Self.isSpace)
+    return text.starts(with: "null".utf8) && text.dropFirst(4).allSatisfy(Self.isSpace)
   }
+
+  private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x0a || byte == 0x0d || byte == 0x09 }
 
   /// The body as JSON, in whichever Unicode encoding, with the last value of a key that comes twice; throws `badRequest` that names the field.
   func json<Value: Decodable>(_ type: Value.Type, _ what: String) throws -> Value {

@@ -47,13 +47,18 @@ struct AdminResponder: Sendable {
     let isRead = method == "GET" || method == "HEAD"
     switch routes.match(isRead ? "GET" : method, target.components) {
     case .notFound:
+      if policies != nil, let feature = UnsupportedAPI.find(target.components) {
+        return .failure(code: feature.code, feature.reason)
+      }
       let hint = target.components.contains("") ? ": a name in the path is empty" : ""
       return .failure(code: .routeNotFound, "No route matches /\(target.components.joined(separator: "/"))\(hint)")
     case .methodNotAllowed(let routed):
       let methods = routed.flatMap { $0 == "GET" ? ["GET", "HEAD"] : [$0] }
+      let allowed: String = (methods + ["OPTIONS"]).joined(separator: ", ")
       var answer = AdminResponse.failure(
         code: .methodNotAllowed, "Method \(method) is not allowed: expected \(methods.joined(separator: ", "))")
-      answer.headers.append(("Allow", methods.joined(separator: ", ")))
+      if method == "OPTIONS" { answer = .text(allowed) }
+      answer.headers.append(("Allow", allowed))
       return answer
     case .found(let route, let parameters):
       let (what, permission) = ("\(method) \(request.head.target.prefix { $0 != "?" })", route.permission(parameters))

@@ -5,6 +5,8 @@
 ///
 /// An empty component does not count, but where a name may stand it is none: `POST …/clearBacklog/` is not the call that clears
 /// the backlog of every subscription.
+///
+/// A last parameter named `range` matches only text that begins with `0x`, so that a misspelled policy is not taken for a bundle.
 struct RouteTable<Handler: Sendable>: Sendable {
   /// What a lookup found.
   enum Match {
@@ -18,6 +20,8 @@ struct RouteTable<Handler: Sendable>: Sendable {
   private struct Route: Sendable {
     var handler: Handler
     var names: [String]
+
+    func accepts(last value: String?) -> Bool { names.last != "range" || value?.hasPrefix("0x") == true }
   }
 
   private struct Node: Sendable {
@@ -70,13 +74,15 @@ struct RouteTable<Handler: Sendable>: Sendable {
     _ node: Int, _ rest: ArraySlice<String>, _ method: String, _ values: inout [String], _ allowed: inout Set<String>
   ) -> Route? {
     guard let component = rest.first else {
-      if let route = nodes[node].routes[method] { return route }
-      allowed.formUnion(nodes[node].routes.keys)
+      if let route = nodes[node].routes[method], route.accepts(last: values.last) { return route }
+      allowed.formUnion(nodes[node].routes.filter { $0.value.accepts(last: values.last) }.keys)
       return nil
     }
     if component.isEmpty {
       if let next = nodes[node].parameter {
-        guard rest.count == 1, method == "GET" || nodes[next].routes[method] == nil else { return nil }
+        guard rest.count == 1, method == "GET" || nodes[next].routes[method]?.accepts(last: "") != true else {
+          return nil
+        }
       }
       return search(node, rest.dropFirst(), method, &values, &allowed)
     }

@@ -7,18 +7,23 @@ struct NamespacePolicyEndpoint: Sendable {
   let path: String
   let facts: PolicyFacts
   /// The answer to GET: JSON, or no content when nothing is set.
-  let get: @Sendable (NamespacePolicies, _ cluster: String) throws -> AdminResponse
+  let get: @Sendable (NamespacePolicies, PolicyDefaults, _ cluster: String) throws -> AdminResponse
   /// Applies a body.
   let set: @Sendable (inout NamespacePolicies, AdminRequest, _ cluster: String) throws -> Void
   /// Back to "not set".
   let clear: @Sendable (inout NamespacePolicies, _ cluster: String) -> Void
 
   private init?(_ field: some PolicyDeclaration) {
-    guard let path = field.facts.namespace?.path else { return nil }
+    guard let place = field.facts.namespace, let path = place.path else { return nil }
     self.path = path
     facts = field.facts
-    get = { policies, cluster in try .optional(policies[field, in: cluster] ?? field.shownIfUnset) }
-    set = { policies, request, cluster in policies[field, in: cluster] = try request.value(of: field, path) }
+    get = { policies, defaults, cluster in
+      let unset = field.facts.answer == .brokerDefault ? defaults[field] : field.shownIfUnset
+      guard let value = policies[field, in: cluster] ?? unset else { return .noContent }
+      if field.facts.answer == .unquoted, let text = value as? String { return .text(text) }
+      return try .json(value)
+    }
+    set = { policies, request, cluster in policies[field, in: cluster] = try request.value(of: field, at: place) }
     clear = { policies, cluster in policies[field, in: cluster] = nil }
   }
 }
@@ -38,9 +43,16 @@ extension AdminRequest {
     }
   }
 
-  /// The body as a value that the route of a policy takes.
-  func value<Field: PolicyDeclaration>(of field: Field, _ what: String) throws -> Field.Value {
-    let value = try value(Field.Value.self, what)
+  /// The body as a value that the route of a policy takes; nil if the request removes the policy.
+  func value<Field: PolicyDeclaration>(of field: Field, at place: PolicyFacts.Place) throws -> Field.Value? {
+    var request: AdminRequest = self
+    switch place.nullBody {
+    case .removes where isBodyEmpty: return nil
+    case .enables where isBodyEmpty: request.body = Array("true".utf8)
+    case .setsZero where isBodyNull: request.body = Array("0".utf8)
+    default: break
+    }
+    let value = try request.value(Field.Value.self, place.syncName)
     try field.routeCheck?(value)
     return value
   }

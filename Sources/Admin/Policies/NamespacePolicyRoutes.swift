@@ -15,7 +15,9 @@ struct NamespacePolicyRoutes {
     for endpoint in NamespacePolicyEndpoint.all {
       let key = PolicySyncKey.policy(endpoint.path)
       routes.get("\(one)/\(endpoint.path)", needs: .administer) { request in
-        try endpoint.get(await policies.policies(for: try request.namespace).hidingSecrets, cluster)
+        var shown: NamespacePolicies = try await policies.policies(for: request.namespace).hidingSecrets
+        shown.offloadPolicies = shown.offloadPolicies ?? shown.separateOffloadSettings
+        return try endpoint.get(shown, services.configuration.defaults, cluster)
       }
       routes.set("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) { request in
         var warning: String?
@@ -45,6 +47,7 @@ struct NamespacePolicyRoutes {
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
         if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
+        if endpoint.path == "retention" { return try await services.quotaOrRetentionChanged(in: request.namespace) }
         if endpoint.path.hasPrefix("offload") {
           warning = try await services.offloadPolicyChanged(in: request.namespace)
         }
@@ -63,7 +66,10 @@ struct NamespacePolicyRoutes {
       }
     }
     routes.delete("\(one)/removeOffloadPolicies", needs: .administer) { request in
-      try await policies.updateNamespace(try request.namespace) { $0.offloadPolicies = nil }
+      try await policies.updateNamespace(try request.namespace) {
+        ($0.offloadPolicies, $0.offloadDeletionLagMs) = (nil, nil)
+        ($0.offloadThreshold, $0.offloadThresholdInSeconds) = (nil, nil)
+      }
       return .noContent
     }
     registerClusters(&routes, one)
@@ -106,7 +112,7 @@ struct NamespacePolicyRoutes {
     }
     routes.get("\(one)/property/:key", needs: .administer) { request in
       let key = try request.parameter("key")
-      return try .optional(await policies.policies(for: try request.namespace).properties[key])
+      return try await policies.policies(for: request.namespace).properties[key].map { .text($0) } ?? .noContent
     }
     routes.set("\(one)/property/:key/:value", needs: .administer) { request in
       let key = try request.parameter("key")
@@ -118,7 +124,7 @@ struct NamespacePolicyRoutes {
       let key = try request.parameter("key")
       var removed: String?
       try await policies.updateNamespace(try request.namespace) { removed = $0.properties.removeValue(forKey: key) }
-      return try .optional(removed)
+      return removed.map { .text($0) } ?? .noContent
     }
   }
 }

@@ -13,15 +13,17 @@ struct TopicPolicyEndpoint: Sendable {
   let clear: @Sendable (inout TopicPolicies) -> Void
 
   private init?(_ field: some PolicyDeclaration) {
-    guard let path = field.facts.topic?.path else { return nil }
+    guard let place = field.facts.topic, let path = place.path else { return nil }
     self.path = path
     facts = field.facts
     get = { own, inherited, cluster in
-      guard let (namespace, defaults) = inherited else { return try .optional(own[field]) }
+      let unset =
+        field.facts.answer == .neverAbsent ? NamespacePolicies()[field, in: cluster] ?? field.shownIfUnset : nil
+      guard let (namespace, defaults) = inherited else { return try .optional(own[field] ?? unset) }
       return try .optional(
-        AppliedPolicies(topic: own, namespace: namespace, defaults: defaults, cluster: cluster)[field])
+        AppliedPolicies(topic: own, namespace: namespace, defaults: defaults, cluster: cluster)[field] ?? unset)
     }
-    set = { policies, request in policies[field] = try request.value(of: field, path) }
+    set = { policies, request in policies[field] = try request.value(of: field, at: place) }
     clear = { $0[field] = nil }
   }
 }

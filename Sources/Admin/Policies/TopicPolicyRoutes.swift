@@ -15,7 +15,8 @@ struct TopicPolicyRoutes {
     let domain = domain
     routes.set("\(one)/messageTTL", needs: .administer) { request in
       // Pulsar's tools name the value in the query.
-      let seconds = try request.queryNumber("messageTTL") ?? request.value(Int.self, "messageTTL")
+      let seconds =
+        try request.queryNumber("messageTTL") ?? (request.isBodyEmpty ? nil : request.value(Int.self, "messageTTL"))
       try await policies.updateTopicPolicies(
         try request.wholeTopic(domain), isGlobal: try request.flag("isGlobal"), request.edit(of: .policy("messageTTL"))
       ) {
@@ -25,14 +26,14 @@ struct TopicPolicyRoutes {
     }
     routes.set("\(one)/backlogQuota", needs: .administer) { request in
       let type = try NamespaceRoutes.quotaType(request)
-      let quota = try request.json(BacklogQuota.self, "backlog quota")
+      let quota = try request.backlogQuota()
       try await policies.updateTopicPolicies(
         try request.wholeTopic(domain), isGlobal: try request.flag("isGlobal"),
         request.edit(of: .backlogQuota(type: type))
       ) {
         $0.backlogQuotaMap = ($0.backlogQuotaMap ?? [:]).merging([type: quota]) { $1 }
       }
-      return .noContent
+      return try await services.quotaOrRetentionChanged(in: request.namespace, topic: request.topic(domain))
     }
     routes.delete("\(one)/backlogQuota", needs: .administer) { request in
       let type = try NamespaceRoutes.quotaType(request)
@@ -86,7 +87,7 @@ struct TopicPolicyRoutes {
       let inherited = try await policies.policies(for: topic.namespace).hidingSecrets
       let record = try await policies.topicPolicies(for: topic)
       if try request.flag("applied") {
-        return try endpoint.get(record.effective.hidingSecrets, (inherited, services.configuration.defaults), cluster)
+        return try endpoint.get(record.effective.hidingSecrets, (inherited, services.shownDefaults), cluster)
       }
       let own = try request.flag("isGlobal") ? record.global : record.local
       return try endpoint.get(own.hidingSecrets, nil, cluster)
@@ -118,6 +119,9 @@ struct TopicPolicyRoutes {
         $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
       }
       if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
+      if endpoint.path == "retention" {
+        return try await services.quotaOrRetentionChanged(in: request.namespace, topic: request.topic(domain))
+      }
       guard endpoint.path == "offloadPolicies" else { return services.stored(endpoint.facts) }
       return .noContent(
         warning: try await services.offloadPolicyChanged(in: request.namespace, topic: request.topic(domain)))

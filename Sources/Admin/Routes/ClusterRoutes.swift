@@ -42,7 +42,7 @@ struct ClusterRoutes {
       return .noContent
     }
     routes.get("\(base)/:cluster/peers", needs: .operate) { request in
-      try .json(await policies.cluster(try request.parameter("cluster")).peerClusterNames ?? [])
+      try .optional(await policies.cluster(try request.parameter("cluster")).peerClusterNames)
     }
     routes.post("\(base)/:cluster/peers", needs: .operate) { request in
       let peers = request.isBodyEmpty ? [] : try request.json([String].self, "list of peers")

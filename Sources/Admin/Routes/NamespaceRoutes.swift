@@ -57,7 +57,9 @@ struct NamespaceRoutes {
     }
     routes.delete(one, needs: .administer) { request in
       try await services.broker.deleteNamespace(try request.namespace, force: try request.flag("force"))
-      return .noContent
+      let warning: String =
+        "Deleted by force, which Pulsar refuses by default; forceDeleteNamespaceAllowed=false prevents it"
+      return .noContent(warning: try request.flag("force") ? warning : nil)
     }
     routes.get("\(one)/topics", needs: .lookUp) { request in
       let shown: TopicListMode
@@ -130,11 +132,11 @@ struct NamespaceRoutes {
     }
     routes.set("\(one)/backlogQuota", needs: .administer) { request in
       let type = try Self.quotaType(request)
-      let quota = try request.json(BacklogQuota.self, "backlog quota")
+      let quota = try request.backlogQuota()
       try await policies.updateNamespace(request.namespace, request.edit(of: .backlogQuota(type: type))) {
         $0.backlogQuotaMap[type] = quota
       }
-      return .noContent
+      return try await services.quotaOrRetentionChanged(in: request.namespace)
     }
     routes.delete("\(one)/backlogQuota", needs: .administer) { request in
       let type = try Self.quotaType(request)
@@ -193,8 +195,12 @@ struct NamespaceRoutes {
 
   /// The actions that a body names, each known.
   static func actions(_ request: AdminRequest) throws -> [String] {
+    try known(actions: request.json([String].self, "list of actions"))
+  }
+
+  /// Returns the actions, or throws if one is unknown.
+  static func known(actions: [String]) throws -> [String] {
     let known = ["produce", "consume", "functions", "sources", "sinks", "packages"]
-    let actions = try request.json([String].self, "list of actions")
     if let unknown = actions.first(where: { !known.contains($0) }) {
       throw PolicyError(.badRequest, "Unknown action \"\(unknown)\": expected \(known.joined(separator: ", "))")
     }

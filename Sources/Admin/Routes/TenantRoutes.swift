@@ -23,7 +23,9 @@ struct TenantRoutes {
     }
     routes.delete("\(base)/:tenant", needs: .operate) { request in
       try await services.broker.deleteTenant(try request.parameter("tenant"), force: try request.flag("force"))
-      return .noContent
+      let warning: String =
+        "Deleted by force, which Pulsar refuses by default; forceDeleteTenantAllowed=false prevents it"
+      return .noContent(warning: try request.flag("force") ? warning : nil)
     }
   }
 }

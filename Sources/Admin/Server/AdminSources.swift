@@ -15,6 +15,8 @@ public struct AdminSources: Sendable {
   package var lagPart: (@Sendable () async throws -> any Encodable & Sendable)?
   /// The broker as one of its region's.
   package var member: Broker?
+  /// Measures the CPU and memory use of the process since the last call.
+  package var load: @Sendable () async -> LoadReport = { LoadReport() }
   /// Decides where namespaces may offload to; nil without tiered storage.
   package var offload: (any OffloadAuthority)?
   /// The region's dynamic settings.

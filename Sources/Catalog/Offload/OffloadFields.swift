@@ -53,6 +53,16 @@ package struct OffloadFields: Hashable, Sendable {
 }
 
 extension NamespacePolicies {
+  /// The thresholds and the deletion lag in the form of an offload policy; nil if none of them is set.
+  package var separateOffloadSettings: JSONValue? {
+    let applied: OffloadFields = OffloadFields(self)
+    var fields: NameMap<JSONValue> = [:]
+    for key in [OffloadFields.thresholdBytes, OffloadFields.thresholdSeconds, OffloadFields.deletionLagMs] {
+      fields[key] = applied[key].flatMap { Int64($0) }.map(JSONValue.integer)
+    }
+    return fields.isEmpty ? nil : .object(fields)
+  }
+
   /// Copies a separate offload setting into the offload policy if that has the same field, so that the later change applies.
   /// - Parameter path: the last part of the route that made the change.
   package mutating func alignOffloadPolicy(changedAt path: String) {

@@ -6,6 +6,29 @@ public struct PolicyFacts: Sendable {
     public let key: String
     /// Below the namespace or topic in REST; nil if it has no route, or one that is written by hand.
     public let path: String?
+    package var nullBody: NullBody = .refused
+  }
+
+  /// What setting a policy to `null` means in REST. In Pulsar, it follows from the Java type of the route's parameter.
+  package enum NullBody: Sendable {
+    case refused
+    /// `null` sets 0 or false. A missing body is refused.
+    case setsZero
+    /// `null` or a missing body removes the policy.
+    case removes
+    /// `null` or a missing body sets true.
+    case enables
+  }
+
+  /// Where Pulsar's answer to GET is not simply the JSON of what is set. Its clients rely on each of these.
+  package enum Answer: Sendable {
+    case plain
+    /// Text without JSON's quotes.
+    case unquoted
+    /// A namespace without the policy shows the broker's default.
+    case brokerDefault
+    /// A topic without the policy shows what a new namespace does.
+    case neverAbsent
   }
 
   /// What it says, to follow "Show" and "Set".
@@ -24,6 +47,7 @@ public struct PolicyFacts: Sendable {
   public var isRegional = false
   /// Whether it is a map of which each element is synced by itself.
   public var isSyncedByElement = false
+  package var answer: Answer = .plain
 
   var isSyncedWhole: Bool { !isRegional && !isSyncedByElement }
 }

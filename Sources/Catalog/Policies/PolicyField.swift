@@ -58,6 +58,15 @@ public struct PolicyField<Value: PolicyValue, Stored: PolicyValue>: PolicyDeclar
     changed { $0.facts.verb = PolicyVerb(name: name, topicName: forTopics ?? name, flags: flags, example: example) }
   }
 
+  /// Must follow `namespace` and `topic`.
+  func nullBody(_ rule: PolicyFacts.NullBody, forTopics: PolicyFacts.NullBody? = nil) -> Self {
+    changed {
+      $0.facts.namespace?.nullBody = rule
+      $0.facts.topic?.nullBody = forTopics ?? rule
+    }
+  }
+
+  func answered(_ answer: PolicyFacts.Answer) -> Self { changed { $0.facts.answer = answer } }
   func byDefault(_ value: Value) -> Self { changed { $0.standard = value } }
   func merged(_ merge: @escaping Merge) -> Self { changed { $0.merge = merge } }
   func shown(ifUnset value: Value) -> Self { changed { $0.shownIfUnset = value } }

@@ -98,11 +98,13 @@ public final class PolicyTable: Sendable {
   .namespace("publishMaxMessageRate", path: "publishRate").topic("publishRate")
   .byDefault(PublishRate(publishThrottlingRateInMsg: 0, publishThrottlingRateInByte: 0)).checked(PolicyCheck.itself)
   .verb("publish-rate", .publishRate, example: "--msg-publish-rate 1000")
+  .nullBody(.removes)
 
   package let dispatchRate = ClusterPolicy<DispatchRate>("the dispatch rate limit of each topic", .byCluster())
     .namespace("topicDispatchRate", path: "dispatchRate").topic("dispatchRate")
     .byDefault(.unlimited).checked(PolicyCheck.itself)
     .verb("dispatch-rate", .dispatchRate, example: "--msg-dispatch-rate 1000")
+    .nullBody(.removes)
 
   package let subscriptionDispatchRate = ClusterPolicy<DispatchRate>(
     "the dispatch rate limit of each subscription", .byCluster()
@@ -110,6 +112,7 @@ public final class PolicyTable: Sendable {
   .namespace("subscriptionDispatchRate").topic("subscriptionDispatchRate")
   .byDefault(.unlimited).checked(PolicyCheck.itself)
   .verb("subscription-dispatch-rate", .dispatchRate, example: "--byte-dispatch-rate 10M")
+  .nullBody(.removes)
 
   package let dispatchRateBySubscription = Policy<NameMap<DispatchRate>>(
     "the dispatch rate limits of individual subscriptions"
@@ -123,11 +126,13 @@ public final class PolicyTable: Sendable {
   .namespace("replicatorDispatchRate").topic("replicatorDispatchRate")
   .byDefault(.unlimited).checked(PolicyCheck.itself)
   .verb("replicator-dispatch-rate", .dispatchRate, example: "--byte-dispatch-rate 10M")
+  .nullBody(.removes)
 
   package let subscribeRate = ClusterPolicy<SubscribeRate>("the subscribe rate limit of each consumer", .byCluster())
     .namespace("clusterSubscribeRate", path: "subscribeRate").topic("subscribeRate")
     .byDefault(SubscribeRate(subscribeThrottlingRatePerConsumer: 0)).checked(PolicyCheck.itself)
     .verb("subscribe-rate", .subscribeRate, example: "--subscribe-rate 10 --subscribe-rate-period 30")
+    .nullBody(.removes)
 
   // MARK: What is kept, where and how long
 
@@ -154,6 +159,7 @@ public final class PolicyTable: Sendable {
     .namespace("message_ttl_in_seconds", path: "messageTTL").topic("messageTTLInSeconds", path: "messageTTL")
     .byDefault(0).checked(PolicyCheck.timeToLive)
     .verb("message-ttl", .timeToLive, example: "--ttl 1h")
+    .nullBody(.setsZero, forTopics: .removes)
 
   package let backlogQuotaMap = StandingPolicy<[String: BacklogQuota]>(
     "the backlog quotas by size and by age", .startingAs([:])
@@ -161,12 +167,14 @@ public final class PolicyTable: Sendable {
   .namespace("backlog_quota_map", path: nil).topic("backlogQuotaMap")
   .byDefault([:]).merged { $0.completed }.checked(PolicyCheck.quotas)
   .syncedByElement()
+  .answered(.neverAbsent)
 
   package let inactiveTopicPolicies = Policy<InactiveTopicPolicies>("when inactive topics are deleted")
     .namespace("inactive_topic_policies", path: "inactiveTopicPolicies").topic("inactiveTopicPolicies")
     .byDefault(.afterAMinute)
     .checked(PolicyCheck.itself)
     .verb("inactive-topic-policies", .inactiveTopics, example: "-e -t 1h -m delete_when_no_subscriptions")
+    .nullBody(.removes)
 
   package let subscriptionExpirationTimeMinutes = Policy<Int>(
     "how long a subscription without consumers is kept"
@@ -174,6 +182,7 @@ public final class PolicyTable: Sendable {
   .namespace("subscription_expiration_time_minutes", path: "subscriptionExpirationTime")
   .byDefault(0).checked(PolicyCheck.count("subscription expiration time in minutes"))
   .verb("subscription-expiration-time", .minutes, example: "--time 7d")
+  .nullBody(.setsZero)
 
   // MARK: What clients may bring and ask for
 
@@ -181,12 +190,14 @@ public final class PolicyTable: Sendable {
     .namespace("deduplicationEnabled", path: "deduplication").topic("deduplicationEnabled")
     .byDefault(false)
     .verb("deduplication", .toggle(), example: "--enable")
+    .nullBody(.setsZero, forTopics: .removes)
 
   package let deduplicationSnapshotIntervalSeconds = Policy<Int>("the interval between deduplication snapshots")
     .namespace("deduplicationSnapshotIntervalSeconds", path: "deduplicationSnapshotInterval").topic(
       "deduplicationSnapshotIntervalSeconds", path: "deduplicationSnapshotInterval"
     )
     .byDefault(120).checked(PolicyCheck.count("deduplication snapshot interval in seconds"))
+    .nullBody(.removes)
 
   package let delayedDeliveryPolicies = Policy<DelayedDeliveryPolicies>(
     "whether delayed delivery is enabled"
@@ -194,6 +205,7 @@ public final class PolicyTable: Sendable {
   .namespace("delayed_delivery_policies", path: "delayedDelivery").forSuperusers().topic("delayedDelivery")
   .byDefault(DelayedDeliveryPolicies(tickTime: 1000, active: true))
   .verb("delayed-delivery", .delayedDelivery, example: "--enable --maxDelay 7d")
+  .nullBody(.removes)
 
   package let autoTopicCreationOverride = Policy<AutoTopicCreationOverride>(
     "whether topics are created automatically"
@@ -201,6 +213,7 @@ public final class PolicyTable: Sendable {
   .namespace("autoTopicCreationOverride", path: "autoTopicCreation")
   .checked(PolicyCheck.itself)
   .verb("auto-topic-creation", .topicCreation, example: "--enable --type partitioned --num-partitions 4")
+  .nullBody(.removes)
 
   package let autoSubscriptionCreationOverride = Policy<AutoSubscriptionCreationOverride>(
     "whether subscriptions are created automatically"
@@ -210,6 +223,7 @@ public final class PolicyTable: Sendable {
   )
   .byDefault(AutoSubscriptionCreationOverride(allowAutoSubscriptionCreation: true))
   .verb("auto-subscription-creation", .toggle(field: "allowAutoSubscriptionCreation"), example: "--enable")
+  .nullBody(.removes)
 
   package let subscriptionTypesEnabled = StandingPolicy<[String]>(
     "the allowed subscription types", .startingAs([])
@@ -217,6 +231,7 @@ public final class PolicyTable: Sendable {
   .namespace("subscription_types_enabled", path: "subscriptionTypesEnabled").topic("subscriptionTypesEnabled")
   .byDefault([]).merged { $0.nearestUnlessEmpty }.checkedByRoute(PolicyCheck.subscriptionTypes)
   .verb("subscription-types-enabled", .subscriptionTypes, example: "--types Shared,Key_Shared")
+  .answered(.neverAbsent)
 
   package let encryptionRequired = StandingPolicy<Bool>(
     "whether producers must encrypt their messages", .startingAs(false)
@@ -224,11 +239,13 @@ public final class PolicyTable: Sendable {
   .namespace("encryption_required", path: "encryptionRequired")
   .byDefault(false).merged { $0.demanded }
   .verb("encryption-required", .toggle(), example: "--enable")
+  .nullBody(.setsZero)
 
   package let maxMessageSize = Policy<Int>("the maximum message size")
     .topic("maxMessageSize")
     .checkedByRoute(PolicyCheck.notNegative("maxMessageSize"))
     .verb("max-message-size", .messageSize, example: "-m 1M")
+    .nullBody(.setsZero)
 
   // MARK: Schemas
 
@@ -238,14 +255,17 @@ public final class PolicyTable: Sendable {
     )
     .byDefault(.full).merged { $0.firstDefined }.shown(ifUnset: .undefined)
     .verb("schema-compatibility-strategy", .schemaCompatibility, example: "-c BACKWARD")
+    .nullBody(.removes)
 
   package let schemaAutoUpdateCompatibilityStrategy = Policy<String>("the legacy schema compatibility strategy")
     .namespace("schema_auto_update_compatibility_strategy", path: "schemaAutoUpdateCompatibilityStrategy")
+    .nullBody(.removes)
 
   package let isAllowAutoUpdateSchema = Policy<Bool>("whether producers may register new schema versions")
     .namespace("is_allow_auto_update_schema", path: "isAllowAutoUpdateSchema")
     .byDefault(true).shown(ifUnset: true)
     .verb("is-allow-auto-update-schema", .toggle(), example: "--disable")
+    .nullBody(.setsZero).answered(.brokerDefault)
 
   package let schemaValidationEnforced = StandingPolicy<Bool>(
     "whether topics with a schema refuse producers without one", .startingAs(false)
@@ -253,6 +273,7 @@ public final class PolicyTable: Sendable {
   .namespace("schema_validation_enforced", path: "schemaValidationEnforced").topic("schemaValidationEnforced")
   .byDefault(false).merged { $0.demanded }
   .verb("schema-validation-enforce", .toggle(), example: "--enable")
+  .nullBody(.setsZero).answered(.neverAbsent)
 
   // MARK: Limits; 0 is none
 
@@ -262,6 +283,7 @@ public final class PolicyTable: Sendable {
     )
     .byDefault(0).checked(PolicyCheck.count("maxProducersPerTopic"))
     .verb("max-producers-per-topic", forTopics: "max-producers", .limit("p"), example: "-p 100")
+    .nullBody(.setsZero)
 
   package let maxConsumersPerTopic = Policy<Int>("the maximum number of consumers per topic")
     .namespace("max_consumers_per_topic", path: "maxConsumersPerTopic").topic(
@@ -269,6 +291,7 @@ public final class PolicyTable: Sendable {
     )
     .byDefault(0).checked(PolicyCheck.count("maxConsumersPerTopic"))
     .verb("max-consumers-per-topic", forTopics: "max-consumers", .limit("c"), example: "-c 100")
+    .nullBody(.setsZero)
 
   package let maxConsumersPerSubscription = Policy<Int>("the maximum number of consumers per subscription")
     .namespace("max_consumers_per_subscription", path: "maxConsumersPerSubscription").topic(
@@ -276,16 +299,19 @@ public final class PolicyTable: Sendable {
     )
     .byDefault(0).checked(PolicyCheck.count("maxConsumersPerSubscription"))
     .verb("max-consumers-per-subscription", .limit("c"), example: "-c 100")
+    .nullBody(.setsZero)
 
   package let maxSubscriptionsPerTopic = Policy<Int>("the maximum number of subscriptions per topic")
     .namespace("max_subscriptions_per_topic", path: "maxSubscriptionsPerTopic").topic("maxSubscriptionsPerTopic")
     .byDefault(0).checked(PolicyCheck.count("maxSubscriptionsPerTopic"))
     .verb("max-subscriptions-per-topic", .limit("m"), example: "-m 100")
+    .nullBody(.setsZero)
 
   package let maxTopicsPerNamespace = Policy<Int>("the maximum number of topics in the namespace")
     .namespace("max_topics_per_namespace", path: "maxTopicsPerNamespace")
     .byDefault(0).checked(PolicyCheck.count("maxTopicsPerNamespace"))
     .verb("max-topics-per-namespace", .limit("t"), example: "-t 100")
+    .nullBody(.setsZero).shown(ifUnset: 0)
 
   package let maxUnackedMessagesPerConsumer = Policy<Int>("the limit of unacknowledged messages per consumer")
     .namespace("max_unacked_messages_per_consumer", path: "maxUnackedMessagesPerConsumer").topic(
@@ -293,6 +319,7 @@ public final class PolicyTable: Sendable {
     )
     .byDefault(50_000).checked(PolicyCheck.count("maxUnackedMessagesPerConsumer"))
     .verb("max-unacked-messages-per-consumer", .limit("c"), example: "-c 100")
+    .nullBody(.setsZero, forTopics: .removes)
 
   package let maxUnackedMessagesPerSubscription = Policy<Int>(
     "the limit of unacknowledged messages per subscription"
@@ -302,6 +329,7 @@ public final class PolicyTable: Sendable {
   )
   .byDefault(200_000).checked(PolicyCheck.count("maxUnackedMessagesPerSubscription"))
   .verb("max-unacked-messages-per-subscription", .limit("c"), example: "-c 100")
+  .nullBody(.setsZero, forTopics: .removes)
 
   // MARK: Descriptions
 
@@ -346,6 +374,7 @@ public final class PolicyTable: Sendable {
     .namespace("compaction_threshold", path: "compactionThreshold").topic("compactionThreshold")
     .byDefault(0).checkedByRoute(PolicyCheck.notNegative("compactionThreshold"))
     .verb("compaction-threshold", .compactionThreshold, example: "--threshold 100M")
+    .nullBody(.setsZero)
 
   package let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
     .namespace("offload_threshold", path: "offloadThreshold")
@@ -370,6 +399,7 @@ public final class PolicyTable: Sendable {
   package let entryFilters = Policy<EntryFilters>("the entry filters that the broker runs")
     .namespace("entryFilters").topic("entryFilters")
     .withoutEffect(.entryFilters)
+    .nullBody(.removes)
 
   package let shadowTopics = Policy<[String]>("the shadow topics")
     .topic("shadowTopics")
@@ -379,10 +409,12 @@ public final class PolicyTable: Sendable {
     .namespace("resource_group_name", path: "resourcegroup")
     .withoutEffect(.resourceGroups)
     .regional()
+    .answered(.unquoted)
 
   package let antiAffinityGroup = Policy<String>("the anti-affinity group")
     .namespace("antiAffinityGroup", path: "antiAffinity")
     .regional()
+    .answered(.unquoted)
 
   package let dispatcherPauseOnAckStatePersistentEnabled = Policy<Bool>(
     "whether dispatch pauses until acknowledgements are persisted"
@@ -391,6 +423,7 @@ public final class PolicyTable: Sendable {
     "dispatcherPauseOnAckStatePersistentEnabled", path: "dispatcherPauseOnAckStatePersistent"
   )
   .shown(ifUnset: false).withoutEffect(.pausing)
+  .nullBody(.enables).answered(.neverAbsent)
 
   package let clusterDispatchRate = ClusterPolicy<DispatchRate>("the dispatch rate limit of a cluster", .byCluster())
     .namespace("clusterDispatchRate", path: nil)

@@ -11,7 +11,7 @@ public enum PolicyJSON {
   }
 
   /// Decodes `bytes`, or throws a `badRequest` that names the field and what was expected there.
-  /// - Parameter takesQuoted: whether numbers and truth values may be in quotes, as templates write them.
+  /// - Parameter takesQuoted: whether a scalar of another type, such as a number in quotes, is converted.
   public static func decode<Value: Decodable>(
     _ type: Value.Type, from bytes: [UInt8], what: String, takesQuoted: Bool = false
   ) throws(PolicyError) -> Value {

@@ -14,6 +14,9 @@ package enum PolicyKey: Hashable {
   package static let namespaces = "/admin/namespaces/"
   package static let topicPolicies = "/admin/topic-policies/"
   package static let partitionedTopics = "/admin/partitioned-topics/"
+  // These two are read on demand, and are not cached.
+  package static let resourceGroups: String = "/admin/resource-groups/"
+  package static let resourceQuotas: String = "/admin/resource-quotas/"
 
   package var path: String {
     switch self {

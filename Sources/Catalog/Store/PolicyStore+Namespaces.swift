@@ -97,7 +97,7 @@ extension PolicyStore {
   public func deleteNamespace(_ namespace: NamespaceName) async throws {
     guard try await read(.namespace(namespace), NamespacePolicies.self) != nil else { throw Self.missing(namespace) }
     // The namespace goes last: a crash in between leaves something that can be deleted again.
-    for prefix in [PolicyKey.topicPolicies, PolicyKey.partitionedTopics] {
+    for prefix in [PolicyKey.topicPolicies, PolicyKey.partitionedTopics, PolicyKey.resourceQuotas] {
       for path in try await metadata.keys(prefix: "\(prefix)\(namespace)/") {
         switch PolicyKey(path: path) {
         case .topicPolicies(let topic): try await update(.topicPolicies(topic), TopicPolicyRecord.self) { _ in nil }

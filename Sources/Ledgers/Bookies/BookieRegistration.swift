@@ -35,6 +35,8 @@ enum BookieRegistration {
   struct Rack: Codable {
     var rack: String?
     var group: String?
+    /// Only shown, for Pulsar's tools.
+    var hostname: String?
   }
 
   /// The bookie whose registration this is, or nil if it is not one.

@@ -157,6 +157,19 @@ public struct LedgerOperator: Sendable {
   /// Sets a bookie's failure domain (a path such as `/zone-a/rack-3`) and its affinity group; they go before what the
   /// bookie tells itself. Both nil: what was set is forgotten.
   public func setRack(_ rack: String?, group: String?, of bookie: String) async throws {
+    try await setRack(rack, group: group, hostname: nil, of: bookie)
+  }
+
+  /// What operators have set for each bookie, including those that are down or have never started.
+  package func assignedRacks() async throws -> [String: (rack: String?, group: String?, hostname: String?)] {
+    try await client.marks.store.list(prefix: BookieRegistration.racks).reduce(into: [:]) { all, record in
+      guard let set = try? JSONDecoder().decode(BookieRegistration.Rack.self, from: Data(record.value)) else { return }
+      all[String(record.key.dropFirst(BookieRegistration.racks.count))] = (set.rack, set.group, set.hostname)
+    }
+  }
+
+  /// Sets the rack and group, and a host name that is shown with them.
+  package func setRack(_ rack: String?, group: String?, hostname: String?, of bookie: String) async throws {
     try Self.validate(bookie)
     guard rack?.hasPrefix("/") != false, rack != "/" else {
       throw LedgerError.invalidRequest("a rack must be a path such as /zone-a/rack-3.")
@@ -164,7 +177,8 @@ public struct LedgerOperator: Sendable {
     let key = BookieRegistration.racks + bookie
     let store = client.marks.store
     if rack == nil, group == nil { return try await store.delete(key, expected: .any) }
-    try await store.put(key, Array(try JSONEncoder().encode(BookieRegistration.Rack(rack: rack, group: group))))
+    try await store.put(
+      key, Array(try JSONEncoder().encode(BookieRegistration.Rack(rack: rack, group: group, hostname: hostname))))
   }
 
   /// Begins, or continues, to take a bookie out of service for good: it gets no new entries, and auto-recovery makes copies

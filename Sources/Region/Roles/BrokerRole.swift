@@ -106,6 +106,7 @@ struct BrokerRole: Sendable {
     sources.member = broker
     sources.settings = dynamic
     sources.requestShutdown = configuration.requestShutdown
+    sources.load = LoadMeter().measure
     if let storage = core.tieredStorage {
       sources.offload = storage
       sources.metrics.append { storage.samples }
