@@ -99,7 +99,7 @@ let targets: [Target] = [
 
   // Floor 6
   floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
-  floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "PulsarWire"] + ground, cold),
+  floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "Protobuf", "PulsarWire"] + ground, cold),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
   floor("AdminClient", ["AdminAPI", "Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
   floor("TopicLog", ["Ledgers", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),

@@ -16,6 +16,9 @@ public struct SchemaDefinition: Hashable, Sendable {
     self.data = data
     self.properties = properties
   }
+
+  /// As in Pulsar, the properties are not compared.
+  func isIdentical(to other: SchemaDefinition) -> Bool { type == other.type && data == other.data }
 }
 
 /// One version of a topic's schema.
@@ -57,7 +60,7 @@ extension SchemaCompatibilityStrategy {
   /// The new schema must read what the last one wrote.
   var newReadsOld: Bool {
     switch self {
-    case .backward, .backwardTransitive, .full, .fullTransitive: true
+    case .backward, .backwardTransitive, .full, .fullTransitive, .undefined: true
     default: false
     }
   }
@@ -65,7 +68,7 @@ extension SchemaCompatibilityStrategy {
   /// The last schema must read what the new one writes.
   var oldReadsNew: Bool {
     switch self {
-    case .forward, .forwardTransitive, .full, .fullTransitive: true
+    case .forward, .forwardTransitive, .full, .fullTransitive, .undefined: true
     default: false
     }
   }

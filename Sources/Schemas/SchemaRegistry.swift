@@ -18,9 +18,7 @@ package final class SchemaRegistry: Sendable {
 
   /// Every version of the topic's schema since it was last deleted, oldest first.
   package func versions(_ topic: TopicName) async throws -> [SchemaRecord] {
-    let all = try await allVersions(topic)
-    let live = all.lastIndex(where: \.isDeleted).map { all[(all.index(after: $0))...] } ?? all[...]
-    return Array(live)
+    SchemaHistory(try await allVersions(topic)).versions
   }
 
   /// The topic's present schema; nil if it has none.
@@ -38,22 +36,14 @@ package final class SchemaRegistry: Sendable {
   /// The version of `schema`: an old one if it is known, else a new one if the rules allow it.
   /// Throws ``BrokerError`` (`incompatibleSchema`, `invalidSchema`).
   package func register(
-    _ topic: TopicName, _ schema: SchemaDefinition, strategy: SchemaCompatibilityStrategy, isUpdateAllowed: Bool
+    _ topic: TopicName, _ schema: SchemaDefinition, from source: SchemaSource, strategy: SchemaCompatibilityStrategy,
+    allowsAutoUpdate: Bool
   ) async throws -> SchemaRecord {
     while true {
       let all = try await allVersions(topic)
-      let live = all.lastIndex(where: \.isDeleted).map { Array(all[(all.index(after: $0))...]) } ?? all
-      if let known = live.last(where: { $0.schema.type == schema.type && $0.schema.data == schema.data }) {
-        return known
-      }
-      if !live.isEmpty, !isUpdateAllowed {
-        throw BrokerError(
-          .incompatibleSchema, "Schema not found and schema auto updating is disabled.")
-      }
-      if let reason = SchemaCompatibility.malformation(of: schema) { throw BrokerError(.invalidSchema, reason) }
-      if let objection = SchemaCompatibility.objection(to: schema, after: live.map(\.schema), strategy: strategy) {
-        throw BrokerError(.incompatibleSchema, objection)
-      }
+      let known: SchemaRecord? = try SchemaHistory(all).admit(
+        schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
+      if let known { return known }
       let record = SchemaRecord(
         version: (all.last?.version ?? -1) + 1, schema: schema, timestampMs: WallClock.nowMs(), isDeleted: false)
       if try await add(topic, record) { return record }
@@ -64,7 +54,7 @@ package final class SchemaRegistry: Sendable {
   /// another schema, which stored messages may refer to.
   package func restore(_ topic: TopicName, _ records: [SchemaRecord]) async throws -> Bool {
     let present: [SchemaRecord] = try await allVersions(topic)
-    guard zip(present, records).allSatisfy({ $0.schema.type == $1.schema.type && $0.schema.data == $1.schema.data })
+    guard zip(present, records).allSatisfy({ $0.schema.isIdentical(to: $1.schema) })
     else { return false }
     for record in records.dropFirst(present.count) {
       guard try await add(topic, record) else { return false }
@@ -76,9 +66,13 @@ package final class SchemaRegistry: Sendable {
   package func objection(
     _ topic: TopicName, to schema: SchemaDefinition, strategy: SchemaCompatibilityStrategy
   ) async throws -> String? {
-    let existing = try await versions(topic).map(\.schema)
-    if existing.contains(where: { $0.type == schema.type && $0.data == schema.data }) { return nil }
-    return SchemaCompatibility.objection(to: schema, after: existing, strategy: strategy)
+    let history: SchemaHistory = SchemaHistory(try await allVersions(topic))
+    do {
+      _ = try history.admit(schema, from: .upload, strategy: strategy)
+      return nil
+    } catch {
+      return error.message
+    }
   }
 
   /// Marks the topic's schema as deleted, or removes every version when `force` is set. Returns the version of the mark.

@@ -31,10 +31,24 @@ struct SchemaRoutes {
   private struct Compatibility: Codable {
     var compatibility: Bool
     var schemaCompatibilityStrategy: String
+    var reason: String?
   }
 
   private struct Answers: Codable {
     var getSchemaResponses: [Answer]
+  }
+
+  private struct Metadata: Encodable {
+    /// Pulsar stores each version in a ledger. Here it is in the metadata store and has no position.
+    struct Entry: Encodable {
+      let ledgerId: Int64 = -1
+      let entryId: Int64 = -1
+      var version: Int64
+    }
+
+    var version: Int64
+    var info: Entry
+    var index: [Entry]
   }
 
   var services: AdminServices
@@ -58,7 +72,7 @@ struct SchemaRoutes {
     }
     routes.post("\(one)/schema", needs: .produce) { request in
       let topic = try request.wholeTopic(.persistent)
-      let record = try await services.broker.postSchema(try Self.definition(request), to: topic)
+      let record = try await services.broker.postSchema(Self.definition(request, of: topic, services), to: topic)
       return try .json(NestedVersion(version: Version(version: record.version)))
     }
     routes.delete("\(one)/schema", needs: .administer) { request in
@@ -68,21 +82,25 @@ struct SchemaRoutes {
     }
     routes.post("\(one)/compatibility", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
-      let (reason, strategy) = try await services.broker.schemaObjection(to: try Self.definition(request), of: topic)
-      return try .json(Compatibility(compatibility: reason == nil, schemaCompatibilityStrategy: strategy.rawValue))
+      let schema: SchemaDefinition = try await Self.definition(request, of: topic, services)
+      let (reason, strategy) = try await services.broker.schemaObjection(to: schema, of: topic)
+      return try .json(
+        Compatibility(compatibility: reason == nil, schemaCompatibilityStrategy: strategy.rawValue, reason: reason))
     }
     routes.post("\(one)/version", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
-      let wanted = try Self.definition(request)
+      let wanted = try await Self.definition(request, of: topic, services)
       let records = try await services.broker.schemaVersions(of: topic)
-      let found = records.last { $0.schema.type == wanted.type && $0.schema.data == wanted.data }
+      let found = SchemaHistory(records).version(of: wanted)
       return try .json(Version(version: found?.version ?? -1))
     }
     routes.get("\(one)/metadata", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let records = try await services.broker.schemaVersions(of: topic)
       guard let last = records.last else { throw Self.missing(topic) }
-      return try .json(Version(version: last.version))
+      return try .json(
+        Metadata(
+          version: last.version, info: .init(version: last.version), index: records.map { .init(version: $0.version) }))
     }
   }
 
@@ -93,9 +111,24 @@ struct SchemaRoutes {
 
   private static func answer(_ record: SchemaRecord, _ topic: TopicName) throws -> Answer {
     guard !record.isDeleted else { throw missing(topic) }
+    let pair: String? = record.schema.type == .keyValue ? KeyValueDefinition(binary: record.schema.data)?.json : nil
     return Answer(
-      version: record.version, type: name(of: record.schema.type), timestamp: record.timestampMs,
-      data: String(decoding: record.schema.data, as: UTF8.self), properties: record.schema.properties)
+      version: record.version, type: SchemaTypeNames.name(of: record.schema.type), timestamp: record.timestampMs,
+      data: pair ?? String(decoding: record.schema.data, as: UTF8.self), properties: record.schema.properties)
+  }
+
+  /// The request's schema in the form that is stored.
+  private static func definition(
+    _ request: AdminRequest, of topic: TopicName, _ services: AdminServices
+  ) async throws -> SchemaDefinition {
+    var schema: SchemaDefinition = try definition(request)
+    // Earlier releases stored the JSON form unconverted, and repeating such an upload must find its version.
+    if schema.type == .keyValue, let pair = KeyValueDefinition(json: schema.data),
+      SchemaHistory(try await services.broker.schemaVersions(of: topic)).identical(to: schema) == nil
+    {
+      schema.data = pair.binary
+    }
+    return schema
   }
 
   private static func definition(_ request: AdminRequest) throws -> SchemaDefinition {
@@ -106,28 +139,10 @@ struct SchemaRoutes {
     }
     let type: ProtoSchema.TypeEnum
     do throws(InputError) {
-      type = try self.type(named: body.type)
+      type = SchemaTypeNames.type(named: try WordText.read(body.type, of: SchemaTypeNames.all)) ?? .none
     } catch {
       throw PolicyError(.badRequest, "Invalid schema type: \(error)")
     }
     return SchemaDefinition(type: type, data: Array((body.schema ?? "").utf8), properties: body.properties ?? [:])
-  }
-
-  private static let names: [(ProtoSchema.TypeEnum, String)] = [
-    (.none, "NONE"), (.string, "STRING"), (.json, "JSON"), (.protobuf, "PROTOBUF"), (.avro, "AVRO"),
-    (.bool, "BOOLEAN"), (.int8, "INT8"), (.int16, "INT16"), (.int32, "INT32"), (.int64, "INT64"), (.float, "FLOAT"),
-    (.double, "DOUBLE"), (.date, "DATE"), (.time, "TIME"), (.timestamp, "TIMESTAMP"), (.keyValue, "KEY_VALUE"),
-    (.instant, "INSTANT"), (.localDate, "LOCAL_DATE"), (.localTime, "LOCAL_TIME"),
-    (.localDateTime, "LOCAL_DATE_TIME"), (.protobufNative, "PROTOBUF_NATIVE"), (.external, "EXTERNAL"),
-  ]
-
-  static func name(of type: ProtoSchema.TypeEnum) -> String {
-    names.first { $0.0 == type }?.1 ?? "NONE"
-  }
-
-  private static func type(named name: String) throws(InputError) -> ProtoSchema.TypeEnum {
-    // What has no schema is bytes.
-    let word = try WordText.read(name, of: names.map(\.1) + ["BYTES"])
-    return names.first { $0.1 == word }?.0 ?? .none
   }
 }

@@ -367,14 +367,12 @@ extension Broker {
   /// `incompatibleSchema`.
   @discardableResult
   public func postSchema(_ schema: SchemaDefinition, to name: TopicName) async throws -> SchemaRecord {
-    try await register(schema, of: name, isForced: true)
+    try await schemaAdmission(of: name).register(schema, from: .upload)
   }
 
-  func register(_ schema: SchemaDefinition, of name: TopicName, isForced: Bool) async throws -> SchemaRecord {
+  func schemaAdmission(of name: TopicName) async throws -> SchemaAdmission {
     let policies = try await effectivePolicies(name, namespacePolicies(name.namespace))
-    return try await schemas.register(
-      name, schema, strategy: policies.schemaCompatibility,
-      isUpdateAllowed: isForced || policies.applied.isAllowAutoUpdateSchema)
+    return SchemaAdmission(topic: name, schemas: schemas, policies: policies)
   }
 
   /// Deletes the topic's schema: marks it as deleted, or with `force` removes all versions. Returns the mark's version.
@@ -388,9 +386,9 @@ extension Broker {
   public func schemaObjection(
     to schema: SchemaDefinition, of name: TopicName
   ) async throws -> (reason: String?, strategy: SchemaCompatibilityStrategy) {
-    let policies = try await effectivePolicies(name, namespacePolicies(name.namespace))
-    let reason = try await schemas.objection(name, to: schema, strategy: policies.schemaCompatibility)
-    return (reason, policies.schemaCompatibility)
+    let strategy: SchemaCompatibilityStrategy = try await schemaAdmission(of: name).strategy
+    let reason = try await schemas.objection(name, to: schema, strategy: strategy)
+    return (reason, strategy)
   }
 }
 

@@ -63,6 +63,7 @@ extension ClientSession {
       metadata: NameMap<String>(command.metadata), address: address, clientVersion: client?.version ?? "",
       role: identity.principal.role?.text)
     options.wantsCompacted = command.readCompacted
+    options.acceptsAnySchema = command.hasSchema && command.schema.type == .autoConsume
     return SubscribeSpec(
       subscription: command.subscription, type: type, options: options, isDurable: command.durable,
       start: command.hasStartMessageID ? MessageIDData(command.startMessageID) : nil,

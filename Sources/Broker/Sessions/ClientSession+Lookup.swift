@@ -3,6 +3,7 @@ import Access
 import Catalog
 import FoundationEssentials
 import PulsarWire
+import Topics
 
 /// Requests about topics that need no producer or consumer. Each is answered in its own form: a plain ERROR would not be
 /// heard, and the client would wait for its timeout.
@@ -121,20 +122,35 @@ extension ClientSession {
     }
   }
 
+  /// Nil if this connection has no producer on the topic. Only its producer identifies a replicator of Pulsar.
+  private func schemaSource(ofProducersOn name: String) -> SchemaSource? {
+    let name: TopicName? = try? TopicName(name)
+    var source: SchemaSource?
+    for case .open(_, let topic, let producer, _) in producers.values where topic.name == name {
+      source = producer.spec.schemaSource
+      if source != .client { break }
+    }
+    return source
+  }
+
   func handle(_ command: ProtoCommandGetOrCreateSchema) {
     let requestID = command.requestID
-    // A link would stand still at the first message of that schema.
-    let isLink = replicatorAdmission.isRegion
-    run(needing: Permission(isLink ? .replicate : .produce, try TopicName(command.topic))) { () -> SchemaRecord in
-      guard let schema = SchemaDefinition(command.schema) else {
-        throw BrokerError.badRequest("A schema of type None cannot be registered")
+    let source: SchemaSource? = replicatorAdmission.isRegion ? .region : schemaSource(ofProducersOn: command.topic)
+    let isClient: Bool = source == nil || source == .client
+    run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
+      let topic: TopicName = try TopicName(command.topic)
+      let admission: SchemaAdmission = try await self.broker.schemaAdmission(of: topic)
+      if source == nil, try await !self.broker.exists(topic),
+        try await self.broker.partitionedMetadata(of: topic.partitionedTopic)?.partitions ?? 0 <= topic.partition ?? 0
+      {
+        throw BrokerError.topicNotFound(topic)
       }
-      return try await self.broker.register(schema, of: try TopicName(command.topic), isForced: isLink)
+      return try await admission.version(of: SchemaDefinition(command.schema), from: source ?? .client)
     } then: { session, result in
       var response = ProtoCommandGetOrCreateSchemaResponse()
       response.requestID = requestID
       switch result {
-      case .success(let record): response.schemaVersion = Data(record.versionBytes)
+      case .success(let version): response.schemaVersion = Data(version ?? [])
       case .failure(let error):
         let error = BrokerError.wrap(error)
         response.errorCode = error.serverError

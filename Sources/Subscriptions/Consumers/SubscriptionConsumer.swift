@@ -18,6 +18,8 @@ package struct ConsumerOptions: Sendable {
   package var clientVersion: String
   /// The role the connection authenticated as; nil without authentication.
   var role: String?
+  /// Whether it declared AUTO_CONSUME.
+  package var acceptsAnySchema: Bool = false
   /// Whether it asked for the last message of each key only.
   package var wantsCompacted = false
 

@@ -1,40 +1,58 @@
 import Catalog
 import Schemas
 
-/// Checks the schema of a new producer or consumer against those of its topic, persistent or not.
-struct SchemaAdmission: Sendable {
-  let topic: TopicName
-  let schemas: SchemaRegistry
-  let policies: EffectivePolicies
+/// Checks the schema of a producer or consumer against those of its topic, persistent or not.
+package struct SchemaAdmission: Sendable {
+  private let topic: TopicName
+  private let schemas: SchemaRegistry
+  private let policies: EffectivePolicies
+
+  package init(topic: TopicName, schemas: SchemaRegistry, policies: EffectivePolicies) {
+    (self.topic, self.schemas, self.policies) = (topic, schemas, policies)
+  }
+
+  /// The schemas of system topics change with Pulsar's releases, whatever the namespace requires of applications.
+  package var strategy: SchemaCompatibilityStrategy {
+    topic.isSystemTopic ? .alwaysCompatible : policies.schemaCompatibility
+  }
 
   /// Registers the producer's schema and returns its version; nil if it has none.
   func admit(_ spec: ProducerSpec) async throws -> [UInt8]? {
-    if let schema = spec.schema { return try await register(schema) }
-    if !spec.isFromReplicator, policies.isSchemaValidationEnforced, try await schemas.latest(topic) != nil {
-      throw BrokerError(.incompatibleSchema, "Producers cannot connect without a schema to topics with a schema")
+    try await version(of: spec.schema, from: spec.schemaSource)
+  }
+
+  /// The version that messages of this schema carry; nil for plain bytes.
+  package func version(of schema: SchemaDefinition?, from source: SchemaSource) async throws -> [UInt8]? {
+    if let schema { return try await register(schema, from: source).versionBytes }
+    if source == .client, policies.isSchemaValidationEnforced, try await schemas.latest(topic) != nil {
+      throw BrokerError(
+        .incompatibleSchema, "Producers cannot connect or send message without a schema to topics with a schema")
     }
     return nil
   }
 
-  /// Throws unless the consumer can read what is being written. The first schema of a topic is registered.
-  func admit(_ spec: SubscribeSpec) async throws {
+  /// Throws unless the consumer can read the topic. On an unused topic, its schema becomes the first version.
+  ///
+  /// - Parameter isInUse: whether the topic has messages, or clients that rely on its schema.
+  func admit(_ spec: SubscribeSpec, isInUse: () async throws -> Bool) async throws {
     guard let schema = spec.schema, schema.type != .autoConsume, schema.type != .none else { return }
-    guard let latest = try await schemas.latest(topic) else {
-      _ = try await register(schema)
-      return
-    }
-    let strategy: SchemaCompatibilityStrategy =
-      policies.schemaCompatibility == .alwaysCompatible ? .alwaysCompatible : .backward
-    if latest.schema.data != schema.data || latest.schema.type != schema.type,
-      let objection = SchemaCompatibility.objection(to: schema, after: [latest.schema], strategy: strategy)
-    {
-      throw BrokerError(.incompatibleSchema, objection)
+    // In this order: a client that attaches concurrently registers its schema before it counts as a user.
+    let isInUse: Bool = try await isInUse()
+    let history: SchemaHistory = SchemaHistory(try await schemas.allVersions(topic))
+    if history.versions.isEmpty, !isInUse {
+      _ = try await register(schema, from: .client)
+    } else {
+      try history.admitConsumer(schema, strategy: strategy)
     }
   }
 
-  private func register(_ schema: SchemaDefinition) async throws -> [UInt8] {
+  package func register(_ schema: SchemaDefinition, from source: SchemaSource) async throws -> SchemaRecord {
     try await schemas.register(
-      topic, schema, strategy: policies.schemaCompatibility, isUpdateAllowed: policies.applied.isAllowAutoUpdateSchema
-    ).versionBytes
+      topic, schema, from: source, strategy: strategy,
+      allowsAutoUpdate: topic.isSystemTopic || policies.applied.isAllowAutoUpdateSchema)
   }
+}
+
+extension ProducerSpec {
+  package var schemaSource: SchemaSource { stream != nil ? .region : isFromReplicator ? .pulsarReplicator : .client }
 }

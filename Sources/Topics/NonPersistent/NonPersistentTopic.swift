@@ -218,7 +218,12 @@ package final class NonPersistentTopic: @unchecked Sendable {
       try self.admission.admit(spec, to: self.name, consumers: consumers, self.policies)
       return self.policies
     }.get()
-    try await SchemaAdmission(topic: name, schemas: schemas, policies: policies).admit(spec)
+    try await SchemaAdmission(topic: name, schemas: schemas, policies: policies).admit(spec) {
+      try await eventLoop.submit {
+        self.lastPublishMs > 0 || self.producers.values.contains { !$0.spec.isFromReplicator }
+          || self.subscriptions.values.contains { $0.consumers.contains { !$0.options.acceptsAnySchema } }
+      }.get()
+    }
     do {
       return try await attach(spec, sink)
     } catch let error as BrokerError where error.kind == .consumerBusy {

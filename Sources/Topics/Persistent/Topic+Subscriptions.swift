@@ -53,7 +53,12 @@ extension Topic {
       try topic.admission.admit(spec, to: topic.name, consumers: consumers, topic.policies)
       return topic.policies
     }
-    try await SchemaAdmission(topic: name, schemas: schemas, policies: policies).admit(spec)
+    try await SchemaAdmission(topic: name, schemas: schemas, policies: policies).admit(spec) {
+      try await onLoop { topic in
+        topic.log.totalEntries > 0 || topic.producers.values.contains { !$0.spec.isFromReplicator }
+          || topic.subscriptions.values.contains { $0.consumers.contains { !$0.options.acceptsAnySchema } }
+      }
+    }
     do {
       return try await attach(spec, policies, sink)
     } catch let error as BrokerError where error.kind == .consumerBusy {

@@ -132,6 +132,8 @@ import Testing
         return try await client.receive(.getOrCreateSchemaResponse).getOrCreateSchemaResponse
       }
       let a = #"{"name":"a","type":"int"}"#
+      #expect(try await register(a).errorCode == .topicNotFound)
+      try await client.producer(topic)
       #expect(Array(try await register(a).schemaVersion) == [0, 0, 0, 0, 0, 0, 0, 0])
       #expect(Array(try await register(#"\#(a),{"name":"b","type":"int","default":0}"#).schemaVersion).last == 1)
       #expect(Array(try await register(a).schemaVersion).last == 0)

@@ -1,0 +1,96 @@
+import Catalog
+import FoundationEssentials
+import PulsarWire
+import TestSupport
+import Testing
+
+@testable import Schemas
+
+/// The answers of Apache Pulsar 4.0.8, recorded by Tests/Interop/schema_verdicts.py.
+@Suite(.oneCore) struct PulsarVerdictTests {
+  private struct Sample: Decodable {
+    var group: String
+    var type: String
+    var schema: String
+    var properties: [String: String]
+  }
+
+  private struct Question: Decodable {
+    var group: String
+    var ask: String
+    var strategy: SchemaCompatibilityStrategy
+    var history: [Int]
+    var verdicts: String
+  }
+
+  private var groups: [String: [SchemaDefinition]] = [:]
+  private var questions: [Question] = []
+
+  init() throws {
+    let tests = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+    for line in try Data(contentsOf: URL(filePath: "/\(tests)/Interop/schema-verdicts.jsonl")).split(separator: 10) {
+      guard let sample = try? JSONDecoder().decode(Sample.self, from: line) else {
+        questions.append(try JSONDecoder().decode(Question.self, from: line))
+        continue
+      }
+      var schema = SchemaDefinition(try #require(SchemaTypeNames.type(named: sample.type)), sample.schema)
+      schema.properties = sample.properties
+      if schema.type == .keyValue, let pair = KeyValueDefinition(json: schema.data) { schema.data = pair.binary }
+      groups[sample.group, default: []].append(schema)
+    }
+  }
+
+  @Test func verdictsAreThoseOfPulsar() throws {
+    #expect(questions.count > 300)
+    for question in questions {
+      let schemas = try #require(groups[question.group])
+      let history = SchemaHistory(of: question.history.map { schemas[$0] })
+      let isConsumer = question.ask == "subscribe"
+      var expected = question.verdicts
+      if isConsumer, question.strategy == .alwaysIncompatible {
+        // Pulsar refuses every consumer here, even one with the topic's own schema.
+        let backward = questions.first { $0.group == question.group && $0.ask == "subscribe" }
+        expected = try #require(backward).verdicts
+      }
+      let verdicts = schemas.map {
+        isConsumer ? history.acceptsConsumer($0, question.strategy) : history.accepts($0, question.strategy)
+      }
+      #expect(String(verdicts.map { $0 ? "y" : "." }) == expected, "\(question)")
+      for (schema, isAccepted) in zip(schemas, verdicts) where isAccepted && !isConsumer {
+        #expect(history.accepts(schema, question.strategy, from: .region), "\(question)")
+      }
+    }
+  }
+
+  @Test(arguments: [UInt64(1), 2]) func mutatedDefinitionsGetConsistentVerdicts(seed: UInt64) throws {
+    var random = SeededGenerator(seed: seed)
+    func mutated(_ bytes: [UInt8]) -> [UInt8] {
+      var bytes = bytes
+      let place = Int.random(in: bytes.indices, using: &random)
+      switch Int.random(in: 0..<4, using: &random) {
+      case 0: bytes.remove(at: place)
+      case 1: bytes[place] = .random(in: 0...255, using: &random)
+      default: bytes[place] = bytes[Int.random(in: bytes.indices, using: &random)]
+      }
+      return bytes
+    }
+    for original in groups.sorted(by: { $0.key < $1.key }).flatMap(\.value) where !original.data.isEmpty {
+      for _ in 0..<([.keyValue, .protobufNative].contains(original.type) ? 20 : 2) {
+        var changed = original
+        changed.data = mutated(original.data)
+        let (before, after) = (SchemaHistory(of: [original]), SchemaHistory(of: [changed]))
+        #expect(after.accepts(changed) && after.acceptsConsumer(changed))
+        if ParsedSchema(changed).malformation != nil {
+          #expect(before.accepts(changed, from: .region))
+        } else if ParsedSchema(original).malformation == nil {
+          #expect(before.accepts(changed, .backward) == after.accepts(original, .forward))
+        }
+        guard let json = KeyValueDefinition(binary: changed.data)?.json,
+          let pair = KeyValueDefinition(json: mutated(Array(json.utf8)))
+        else { continue }
+        #expect(KeyValueDefinition(binary: pair.binary) == pair)
+        #expect(KeyValueDefinition(json: Array(try #require(pair.json).utf8)) == pair)
+      }
+    }
+  }
+}
