@@ -162,7 +162,7 @@ let targets: [Target] = [
       "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "Failover", "GeoReplication",
       "HTTP",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
-      "Statistics", "TopicLog", "Transport", "Verification",
+      "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 13
@@ -180,7 +180,7 @@ let targets: [Target] = [
     "Mesh",
     [
       "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
-      "JSONCoding", "MeshHealth", "Region", "Statistics", "TopicLog", "Transport", "Verification",
+      "JSONCoding", "MeshHealth", "Region", "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 15

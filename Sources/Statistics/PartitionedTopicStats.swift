@@ -140,7 +140,7 @@ extension SubscriptionStats {
     sum.drainingHashesCount += other.drainingHashesCount
     sum.drainingHashesClearedTotal &+= other.drainingHashesClearedTotal
     sum.drainingHashesUnackedMessages += other.drainingHashesUnackedMessages
-    sum.type = type ?? other.type
+    if type == nil || type == Self.noType { sum.type = other.type ?? type }
     sum.keySharedMode = keySharedMode ?? other.keySharedMode
     sum.consumers += other.consumers
     return sum

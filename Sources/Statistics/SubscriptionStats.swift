@@ -3,6 +3,9 @@ import Bytes
 
 /// A subscription of a topic, under Pulsar's names. Timestamps are milliseconds since 1970, 0 for never.
 public struct SubscriptionStats: Codable, Hashable, Sendable {
+  /// The `type` in the admin API if no consumer has connected since the topic was loaded.
+  package static let noType: String = "None"
+
   /// Messages a second sent to consumers.
   @Defaulted public var msgRateOut: Double = 0
   /// Bytes a second sent to consumers.

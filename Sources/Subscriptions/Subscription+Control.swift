@@ -225,6 +225,11 @@ extension Subscription {
 
   // MARK: The end
 
+  /// Whether nothing is left to deliver, from the log or from the compacted view. On the loop.
+  package var isCaughtUp: Bool {
+    state != .resetting && cursor.backlogEntries == 0 && CompactedStart.position(of: cursor) == nil
+  }
+
   /// Deletes the subscription at the request of its only consumer, whose session answers it.
   /// - Throws: `notAllowed` if there are other consumers, or the consumer is not one of this subscription.
   package func unsubscribe(_ consumer: SubscriptionConsumer, record: @Sendable () async throws -> Void = {})
@@ -252,7 +257,7 @@ extension Subscription {
   package func delete(force: Bool, record: @Sendable () async throws -> Void = {}) async throws {
     try await eventLoop.submit {
       guard self.consumers.isEmpty || force else {
-        throw SubscriptionError.consumerBusy("Subscription \(self.name) has connected consumers.")
+        throw SubscriptionError.consumerBusy("Subscription has active connected consumers: \(self.name)")
       }
       guard self.state != .closed else { throw SubscriptionError.closed(self.name) }
       self.state = .resetting

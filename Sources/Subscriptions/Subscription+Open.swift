@@ -67,17 +67,15 @@ extension Subscription {
   }
 
   /// Replaces the subscription's properties; durable when it returns.
-  func setProperties(_ properties: NameMap<String>) async throws {
-    let place = try await eventLoop.submit { () -> Position in
-      self.properties = properties
-      return self.cursor.markDelete
-    }.get()
-    guard isDurable else { return }
+  package func setProperties(_ properties: NameMap<String>) async throws {
     do {
-      try await cursor.setMarkDelete(place, attachment: SubscriptionProperties.encode(properties))
+      // Not the current position, which would undo a concurrent reset.
+      try await cursor.setMarkDelete(.earliest, attachment: SubscriptionProperties.encode(properties))
     } catch {
       throw Self.translated(error)
     }
+    // Of concurrent updates, the stored one applies.
+    await eventLoop.perform { self.properties = SubscriptionProperties.decode(self.cursor.attachment ?? []) }
   }
 }
 

@@ -229,7 +229,10 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   func disconnectAll(_ reason: ConsumerCloseReason) {
     let leaving = consumers
     for consumer in leaving { _ = detach(consumer) }
-    begin(type ?? .exclusive)
+    let known: SubscriptionType? = type
+    begin(known ?? .exclusive)
+    // Only a consumer gives the subscription a type.
+    type = known
     for consumer in leaving { consumer.sink.close(reason) }
   }
 

@@ -12,6 +12,7 @@ struct PolicyEffectTests {
     try await AdminFixture.run { api in
       let namespace = "/admin/v2/namespaces/public/default"
       let topic = "/admin/v2/persistent/public/default/t"
+      #expect(await api.status("PUT", topic) == 204)
       let cases: [(path: String, body: String, missing: String?)] = [
         ("\(namespace)/resourcegroup", "\"g\"", "resource groups are not supported"),
         ("\(topic)/compactionThreshold", "7", nil),

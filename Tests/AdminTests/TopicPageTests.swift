@@ -11,7 +11,9 @@ import Testing
 
   private func withTopics(_ body: (AdminFixture) async throws -> Void) async throws {
     try await AdminFixture.run { admin in
-      for name in ["A", "__a", "__b", "__c", "b", "c", "d", "\u{e9}"] {
+      for name in [
+        "A", "__change_events", "__transaction_buffer_snapshot", "__transaction_log_1", "b", "c", "d", "\u{e9}",
+      ] {
         try await admin.broker.createTopic(try TopicName(prefix + name), properties: [:])
       }
       try await body(admin)
@@ -29,7 +31,8 @@ import Testing
     try await withTopics { admin in
       let all = "\(route)?includeSystemTopic=true"
       let pages: [(query: String, names: [String])] = [
-        ("limit=3", ["\u{e9}", "A", "__a"]), ("limit=3&after=\(prefix)__a", ["__b", "__c", "b"]),
+        ("limit=3", ["\u{e9}", "A", "__change_events"]),
+        ("limit=3&after=\(prefix)__change_events", ["__transaction_buffer_snapshot", "__transaction_log_1", "b"]),
         ("limit=3&after=\(prefix)b", ["c", "d"]), ("limit=3&after=\(prefix)d", []),
         // The last topic of a page may be deleted before the next request.
         ("after=\(prefix)bb", ["c", "d"]),
@@ -43,7 +46,7 @@ import Testing
 
   @Test(arguments: routes) func hiddenTopicsDoNotShortenAPage(route: String) async throws {
     try await withTopics { admin in
-      let names = try await page(admin, "\(route)?includeSystemTopic=false&limit=2&after=\(prefix)A")
+      let names = try await page(admin, "\(route)?limit=2&after=\(prefix)A")
       #expect(names == ["b", "c"])
     }
   }
@@ -60,7 +63,7 @@ import Testing
 
   @Test(arguments: [0, 1, 5000, 15_001]) func aWholeListingIsOneArray(count: Int) async throws {
     let names = try (0..<count).map { try TopicName($0 / 5000 == 1 ? "__\($0)" : "t\"\($0)") }
-    let response = try await AdminResponse.topics(names, includingSystemTopics: false)
+    let response = try await AdminResponse.topics(names, where: { !$0.localName.hasPrefix("__") })
     #expect(try response.body == PolicyJSON.encode(names.filter { $0.localName.hasPrefix("t") }))
   }
 }

@@ -89,9 +89,14 @@ def test_a_partitioned_topic_is_administered_from_any_broker(cluster, space):
     cluster.admin("POST", f"namespaces/{space}/{bundle}/clearBacklog", at=1)
     assert inside and backlog(0) == 16 - 2 * len(inside)
     assert len(cluster.admin("GET", f"{base}/partitioned-internalStats")["partitions"]) == 8
-    assert cluster.call("DELETE", f"{base}/partitions").status_code == 412
+    assert len(cluster.admin("GET", f"{base}/internal-info")["partitions"]) == 8
+    cluster.admin("PUT", f"{base}/subscription/s/properties", {"a": "b"})
+    parts = [f"{base}-partition-{n}/subscription/s" for n in range(8)]
+    assert all(cluster.admin("GET", f"{part}/properties") == {"a": "b"} for part in parts)
+    assert sum(cluster.admin("POST", f"{part}/analyzeBacklog")["messages"] for part in parts) == backlog(0)
     client.close()
-    cluster.admin("DELETE", f"{base}/subscription/s")
+    assert cluster.call("DELETE", f"{base}/partitions").status_code == 412
+    cluster.admin("POST", f"{base}/subscription/s/skip_all")
     cluster.admin("DELETE", f"{base}/partitions", at=1)
     assert cluster.admin("GET", f"namespaces/{space}/topics") == []
 

@@ -35,6 +35,8 @@ Route = tuple[str, str]
 
 def normalize(pattern: str) -> str:
     """Maps the variants of a route (non-persistent topics, a named bookie, `sink` for `sinks`) to one path."""
+    if pattern.endswith("/non-persistent/:tenant/:namespace/:bundle"):
+        return re.sub(r":(\w+)", r"{\1}", pattern)
     pattern = re.sub(r"^/bookies/:bookie/", "/", pattern.replace("/non-persistent/", "/persistent/"))
     pattern = re.sub(r"^(/admin/v3/(source|sink))/", r"\1s/", pattern)
     return re.sub(r":(\w+)", r"{\1}", pattern)

@@ -23,13 +23,11 @@ struct AdminResponse: Sendable {
   }
 
   /// 200 with a JSON array of names. It is encoded in pieces, because a million names would block the loop for seconds.
-  static func topics(_ names: [TopicName], includingSystemTopics: Bool) async throws -> AdminResponse {
+  static func topics(_ names: [TopicName], where isShown: (TopicName) -> Bool) async throws -> AdminResponse {
     var body: [UInt8] = [UInt8(ascii: "[")]
     for start in stride(from: 0, to: names.count, by: 5000) {
       if start > 0 { try await pause(for: .milliseconds(1)) }
-      let piece: [TopicName] = names[start...].prefix(5000).filter {
-        includingSystemTopics || !$0.localName.hasPrefix("__")
-      }
+      let piece: [TopicName] = names[start...].prefix(5000).filter(isShown)
       if body.count > 1, !piece.isEmpty { body.append(UInt8(ascii: ",")) }
       body += try PolicyJSON.encode(piece.map(\.description)).dropFirst().dropLast()
     }

@@ -1,13 +1,24 @@
 import Catalog
 import Access
+import HTTP
+
 /// Collects routes with their handlers.
 struct RouteBuilder {
   typealias Handler = AdminResponder.Handler
 
   typealias Redirect = @Sendable (AdminRequest) async throws -> AdminResponse?
+  typealias Warnings = @Sendable (AdminRequest) async throws -> [String]
 
   var table = RouteTable<Route>()
   private var redirect: Redirect?
+  private var warnings: Warnings?
+
+  /// The responses of the routes that `register` adds get a Warning header for each text that `warnings` returns.
+  mutating func warning(_ warnings: @escaping Warnings, _ register: (inout RouteBuilder) -> Void) {
+    self.warnings = warnings
+    register(&self)
+    self.warnings = nil
+  }
 
   /// The routes that `register` adds are answered by their handlers only if `redirect` does not send the caller elsewhere.
   mutating func atOwner(_ redirect: @escaping Redirect, _ register: (inout RouteBuilder) -> Void) {
@@ -18,9 +29,13 @@ struct RouteBuilder {
 
   private mutating func add(_ method: String, _ path: String, _ action: Permission.Action, _ handler: @escaping Handler)
   {
-    let route = Route(method: method, pattern: path, action: action) { [redirect] request in
+    let route = Route(method: method, pattern: path, action: action) { [redirect, warnings] request in
       if let elsewhere = try await redirect?(request) { return elsewhere }
-      return try await handler(request)
+      var response: AdminResponse = try await handler(request)
+      for text in try await warnings?(request) ?? [] {
+        response.headers.append(("Warning", HTTPFieldText.warning(text)))
+      }
+      return response
     }
     table.add(method, path, route)
   }

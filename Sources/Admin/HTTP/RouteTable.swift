@@ -70,6 +70,12 @@ struct RouteTable<Handler: Sendable>: Sendable {
     return allowed.isEmpty ? .notFound : .methodNotAllowed(allowed.sorted())
   }
 
+  /// False if only a literal other than `component` can follow the node, so that no name is missing before `component`.
+  private func mayContinue(_ node: Int, with component: String?) -> Bool {
+    guard let component, nodes[node].routes.isEmpty, nodes[node].parameter == nil else { return true }
+    return nodes[node].literals[component] != nil
+  }
+
   private func search(
     _ node: Int, _ rest: ArraySlice<String>, _ method: String, _ values: inout [String], _ allowed: inout Set<String>
   ) -> Route? {
@@ -79,7 +85,7 @@ struct RouteTable<Handler: Sendable>: Sendable {
       return nil
     }
     if component.isEmpty {
-      if let next = nodes[node].parameter {
+      if let next = nodes[node].parameter, mayContinue(next, with: rest.first(where: { !$0.isEmpty })) {
         guard rest.count == 1, method == "GET" || nodes[next].routes[method]?.accepts(last: "") != true else {
           return nil
         }

@@ -12,6 +12,7 @@ enum AdminRoutes {
     TenantRoutes(services: services).register(&routes)
     NamespaceRoutes(services: services).register(&routes)
     NamespacePolicyRoutes(services: services).register(&routes)
+    TopicListRoutes(services: services).register(&routes)
     for domain in TopicDomain.allCases {
       TopicRoutes(services: services, domain: domain).register(&routes)
       routes.atOwner(
@@ -19,10 +20,14 @@ enum AdminRoutes {
         { routes in
           TopicStatsRoutes(services: services, domain: domain).register(&routes)
           SubscriptionRoutes(services: services, domain: domain).register(&routes)
+          BacklogRoutes(services: services, domain: domain).register(&routes)
           OffloadRoutes(services: services, domain: domain).register(&routes)
           MessageRoutes(services: services, domain: domain).register(&routes)
         })
-      TopicPolicyRoutes(services: services, domain: domain).register(&routes)
+      routes.warning(TopicWarnings(services: services, domain: domain).ofPolicyCall) { routes in
+        TopicPolicyRoutes(services: services, domain: domain).register(&routes)
+        SubscriptionPolicyRoutes(services: services, domain: domain).register(&routes)
+      }
       LookupRoutes(services: services, domain: domain).register(&routes)
     }
     SchemaRoutes(services: services).register(&routes)

@@ -1,6 +1,7 @@
 import Statistics
 import Broker
 import Bytes
+import Credentials
 import HTTP
 import PulsarWire
 
@@ -14,6 +15,8 @@ struct MessageHeaders {
   private static let maximumBytes = 48 << 10
   /// Of these, what all properties together may take.
   private static let maximumObject = 24 << 10
+  /// Pulsar's batch size includes the entry's magic number, checksum and metadata length.
+  private static let framingBytes: Int = 10
 
   private(set) var fields: [(String, String)] = []
   private var bytes = 0
@@ -25,7 +28,13 @@ struct MessageHeaders {
     add("event-time", ISO8601.string(ms: metadata.eventTimeMs))
     add("sequence-id", metadata.sequenceID)
     add("num-batch-message", metadata.numMessagesInBatch)
-    add("deliver-at-time", metadata.deliverAtTimeMs)
+    add("deliver-at-time", metadata.deliverAtTimeMs.flatMap { ISO8601.string(ms: $0) })
+    if metadata.numMessagesInBatch != nil { add("batch-size", message.payload.readableBytes + Self.framingBytes) }
+    if metadata.highestSequenceID > 0 { add("highest-sequence-id", Int64(bitPattern: metadata.highestSequenceID)) }
+    if metadata.uncompressedSize > 0 { add("uncompressed-size", Int32(clamping: metadata.uncompressedSize)) }
+    if metadata.partitionKeyIsBase64 { add("partition-key-b64-encoded", "true") }
+    if metadata.nullPartitionKey { add("null-partition-key", "true") }
+    add("total-chunk-msg-size", metadata.totalChunkMessageSize)
     add("chunk-id", metadata.chunkID)
     add("num-chunks-from-msg", metadata.numChunksFromMessage)
     add("marker-type", metadata.markerType)
@@ -33,12 +42,16 @@ struct MessageHeaders {
     add("Broker-Entry-Metadata-index", message.broker?.index)
     if metadata.nullValue { add("null-value", "true") }
     if !metadata.encryptionKeys.isEmpty { add("Is-Encrypted", "true") }
-    if isCompressed { add("compression", metadata.compression.rawValue) }
+    if isCompressed { add("compression", "\(metadata.compression)".uppercased()) }
     add("producer-name", text: metadata.producerName)
     add("partition-key", text: metadata.partitionKey)
     add("partition-key-base64", metadata.key?.base64IfBinary)
     add("replicated-from", text: metadata.replicatedFrom)
-    if !metadata.replicateTo.isEmpty { add("replicated-to", metadata.replicateTo.joined(separator: ",")) }
+    add("Base64-ordering-key", bytes: metadata.orderingKey)
+    add("Base64-schema-version", bytes: metadata.schemaVersion)
+    add("Base64-encryption-param", bytes: metadata.encryptionParameter)
+    add("encryption-algo", metadata.encryptionAlgorithm)
+    for region in metadata.replicateTo { add("replicated-to", region) }
     add("uuid", metadata.uuid)
     if let binary = metadata.properties.base64OfBinary {
       let members = binary.sorted { $0.key < $1.key }.map { "\(Self.quoted($0.key)):\(Self.quoted($0.value))" }
@@ -92,6 +105,10 @@ struct MessageHeaders {
   private mutating func add(_ name: String, _ value: (some CustomStringConvertible)?) {
     guard let value, !append(name, value.description) else { return }
     leftOut += 1
+  }
+
+  private mutating func add(_ name: String, bytes: ByteBuffer?) {
+    add(name, bytes.map { Base64.encode($0.readableBytesView) })
   }
 
   /// Adds a client's text. If a field cannot carry it unchanged, `NAME-json` has it as a JSON string.

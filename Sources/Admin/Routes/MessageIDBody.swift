@@ -5,6 +5,9 @@ import TopicLog
 
 /// A message id as the REST API carries it, and the cursor position that `resetcursor` and `subscription` take.
 struct MessageIDBody: Codable, Equatable {
+  /// Java writes `isExcluded` under this name.
+  private enum JavaKeys: String, CodingKey { case excluded }
+
   var ledgerId: Int64
   var entryId: Int64
   var partitionIndex: Int
@@ -40,7 +43,9 @@ struct MessageIDBody: Codable, Equatable {
     entryId = try container.decode(Int64.self, forKey: .entryId)
     partitionIndex = try container.decodeIfPresent(Int.self, forKey: .partitionIndex) ?? -1
     batchIndex = try container.decodeIfPresent(Int.self, forKey: .batchIndex)
-    isExcluded = try container.decodeIfPresent(Bool.self, forKey: .isExcluded)
+    isExcluded =
+      try container.decodeIfPresent(Bool.self, forKey: .isExcluded)
+      ?? decoder.container(keyedBy: JavaKeys.self).decodeIfPresent(Bool.self, forKey: .excluded)
     properties = try container.decodeIfPresent(NameMap<String>.self, forKey: .properties)
   }
 
@@ -55,6 +60,12 @@ struct MessageIDBody: Codable, Equatable {
 
   /// Whether it names an end of the topic rather than a message.
   var isEnd: Bool { position <= .earliest || ledgerId == .max }
+
+  /// How many messages of the batch come before the wanted one; nil if the ID is that of a whole entry.
+  var skippedInBatch: Int? {
+    guard !isEnd, let batchIndex, batchIndex >= 0 else { return nil }
+    return min(batchIndex, .max - 1) + (isExcluded == true ? 1 : 0)
+  }
 
   /// Where a new subscription begins.
   var initialPosition: InitialPosition {

@@ -51,10 +51,10 @@ struct MessageRoutes {
     routes.get("\(one)/messageid/:timestamp", needs: .consume) { request in
       let topic = try request.topic(domain)
       let since = try request.number("timestamp")
-      guard let position = try await services.broker.position(storedSinceMs: since, in: topic) else {
-        return try .json(MessageIDBody(try await services.broker.lastMessageID(of: topic)))
-      }
-      return try .json(MessageIDBody(position, of: topic))
+      // Read first, so that a message that is published during the search is not before the result.
+      let last: MessageIDData = try await services.broker.lastMessageID(of: topic)
+      let end: Position = last.entryID < 0 ? .earliest : Position(ledgerID: last.ledgerID, entryID: last.entryID + 1)
+      return try .json(MessageIDBody(await services.broker.position(storedSinceMs: since, in: topic) ?? end, of: topic))
     }
   }
 

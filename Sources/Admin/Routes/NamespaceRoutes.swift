@@ -61,20 +61,6 @@ struct NamespaceRoutes {
         "Deleted by force, which Pulsar refuses by default; forceDeleteNamespaceAllowed=false prevents it"
       return .noContent(warning: try request.flag("force") ? warning : nil)
     }
-    routes.get("\(one)/topics", needs: .lookUp) { request in
-      let shown: TopicListMode
-      switch try request.word("mode", of: ["PERSISTENT", "NON_PERSISTENT", "ALL"]) {
-      case "NON_PERSISTENT": shown = .nonPersistent
-      case "ALL": shown = .all
-      default: shown = .persistent
-      }
-      let system = try request.flag("includeSystemTopic")
-      if shown == .persistent, let page = try TopicPage(request, includesSystemTopics: system) {
-        return try .json(await page.read(services).map(\.description))
-      }
-      let topics = try await Self.topics(in: try request.namespace, shown, services)
-      return try await .topics(topics, includingSystemTopics: system)
-    }
     routes.get("\(one)/bundles", needs: .lookUp) { request in
       try .json(
         await policies.policies(for: try request.namespace).bundles

@@ -1,6 +1,15 @@
+import Broker
 import Catalog
 
 extension AdminServices {
+  /// The broker, for the calls on topics that ``BrokerAdministration`` does not have.
+  var topicHost: Broker {
+    get throws {
+      guard let broker = sources.member else { throw BrokerError(.unsupported, "This server does not host topics") }
+      return broker
+    }
+  }
+
   /// The topics that a call on `topic` concerns: its partitions if it is a partitioned topic, else itself.
   func parts(of topic: TopicName) async throws -> [TopicName] {
     guard topic.partition == nil, let metadata = try await policies.partitions(of: topic) else { return [topic] }
@@ -41,7 +50,7 @@ extension AdminServices {
   /// The record of a partitioned topic; throws 404.
   func partitionedTopic(_ topic: TopicName) async throws -> PartitionedTopicMetadata {
     guard let metadata = try await policies.partitions(of: topic) else {
-      throw PolicyError(code: .topicNotFound, "Partitioned Topic not found: \(topic)")
+      throw PolicyError(code: .topicNotFound, "Partitioned Topic \(topic) not found")
     }
     return metadata
   }

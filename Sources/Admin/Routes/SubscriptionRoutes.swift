@@ -1,10 +1,14 @@
 import Statistics
 import Catalog
 import Bytes
+import Broker
 import TopicLog
 
 /// `…/{topic}/subscriptions` and `…/{topic}/subscription/{name}/…`
 struct SubscriptionRoutes {
+  private static let partitionedWarning: String =
+    "Applied to every partition; Pulsar accepts a position only for a single partition"
+
   var services: AdminServices
   var domain: TopicDomain
 
@@ -47,7 +51,9 @@ struct SubscriptionRoutes {
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
         try await services.broker.deleteSubscription(name, on: part, force: force)
       }
-      return .noContent
+      guard domain == .nonPersistent, !force else { return .noContent }
+      return .noContent(
+        warning: "Pulsar answers 404 here: it deletes a non-persistent subscription when its last consumer leaves")
     }
     registerPositions(&routes, topic, one)
     registerProperties(&routes, one)
@@ -56,19 +62,25 @@ struct SubscriptionRoutes {
   private func registerPositions(_ routes: inout RouteBuilder, _ topic: String, _ one: String) {
     let services = services
     let domain = domain
+    let warnings: TopicWarnings = TopicWarnings(services: services, domain: domain)
     routes.post("\(one)/resetcursor", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let body = try request.json(MessageIDBody.self, "message id")
       let topic = try request.topic(domain)
-      if !body.isEnd, try await services.policies.partitions(of: topic) != nil {
+      let isPartitioned: Bool = try await services.policies.partitions(of: topic) != nil
+      if !body.isEnd, isPartitioned {
         throw AdminFailure(
           405, "Cannot reset a partitioned topic to a message id: specify a partition, or reset by time")
+      }
+      if let skipped = body.skippedInBatch, skipped > 0 {
+        try await services.topicHost.resetCursor(name, on: topic, to: body.position, skipping: skipped)
+        return .noContent
       }
       try await services.forEachPart(having: name, of: topic) { part in
         try await services.broker.resetCursor(
           name, on: part, to: body.position, isExcluded: !body.isEnd && body.isExcluded == true)
       }
-      return .noContent
+      return .noContent(warning: isPartitioned ? Self.partitionedWarning : nil)
     }
     routes.post("\(one)/resetcursor/:timestamp", needs: .consume) { request in
       let name = try request.parameter("subscription")
@@ -100,7 +112,8 @@ struct SubscriptionRoutes {
       let name = try request.parameter("subscription")
       let body = try request.json(MessageIDBody.self, "message id")
       let topic = try request.topic(domain)
-      if !body.isEnd, try await services.policies.partitions(of: topic) != nil {
+      let isPartitioned: Bool = try await services.policies.partitions(of: topic) != nil
+      if !body.isEnd, isPartitioned {
         throw AdminFailure(
           405, "Cannot expire messages by message id on a partitioned topic: specify a partition, or expire by time")
       }
@@ -108,22 +121,26 @@ struct SubscriptionRoutes {
         try await services.broker.expireMessages(
           through: body.position, isExcluded: !body.isEnd && body.isExcluded == true, of: name, on: part)
       }
-      return .noContent
+      return .noContent(warning: isPartitioned ? Self.partitionedWarning : nil)
     }
     routes.post("\(one)/expireMessages/:seconds", needs: .consume) { request in
       let name = try request.parameter("subscription")
       let seconds = try Self.age(request)
+      var warning: String?
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
+        if warning == nil { warning = try await warnings.ofExpiry(name, on: part) }
         try await services.broker.expireMessages(olderThanSeconds: seconds, of: name, on: part)
       }
-      return .noContent
+      return .noContent(warning: warning)
     }
     routes.post("\(topic)/all_subscription/expireMessages/:seconds", needs: .administer) { request in
       let seconds = try Self.age(request)
+      var warning: String?
       try await services.forEachPart(of: try request.topic(domain)) { part in
+        if warning == nil { warning = try await warnings.ofExpiry(nil, on: part) }
         try await services.broker.expireMessages(olderThanSeconds: seconds, of: nil, on: part)
       }
-      return .noContent
+      return .noContent(warning: warning)
     }
   }
 
@@ -141,14 +158,23 @@ struct SubscriptionRoutes {
     routes.get("\(one)/properties", needs: .consume) { request in
       let name = try request.parameter("subscription")
       var properties: NameMap<String> = [:]
-      try await services.forEachPart(of: try request.topic(domain)) { part in
+      try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
         let stats = try await services.broker.topicStats(part, StatsOptions())
         guard let subscription = stats.subscriptions[name] else {
-          throw PolicyError(code: .subscriptionNotFound, "Subscription not found: \(name)")
+          throw BrokerError.subscriptionNotFound(name, part)
         }
         properties.merge(subscription.subscriptionProperties) { $1 }
       }
       return try .json(properties)
+    }
+    routes.put("\(one)/properties", needs: .consume) { request in
+      let name: String = try request.parameter("subscription")
+      let properties: NameMap<String> =
+        request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "subscription properties")
+      try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
+        try await services.topicHost.setProperties(properties, of: name, on: part)
+      }
+      return .noContent
     }
     routes.get("\(one)/replicatedSubscriptionStatus", needs: .consume) { request in
       let name = try request.parameter("subscription")
@@ -156,7 +182,7 @@ struct SubscriptionRoutes {
       try await services.forEachPart(of: try request.topic(domain)) { part in
         let stats = try await services.broker.topicStats(part, StatsOptions())
         guard let subscription = stats.subscriptions[name] else {
-          throw PolicyError(code: .subscriptionNotFound, "Subscription not found: \(name)")
+          throw BrokerError.subscriptionNotFound(name, part)
         }
         answer[part.description] = subscription.isReplicated
       }

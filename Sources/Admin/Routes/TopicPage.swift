@@ -7,15 +7,13 @@ struct TopicPage {
   private let namespace: NamespaceName
   private let after: TopicName?
   private let limit: Int
-  private let includesSystemTopics: Bool
 
   /// Nil if the request has neither `limit` nor `after`.
-  init?(_ request: AdminRequest, includesSystemTopics: Bool) throws {
+  init?(_ request: AdminRequest) throws {
     guard request.query["limit"] != nil || request.query["after"] != nil else { return nil }
     namespace = try request.namespace
     limit = try request.queryNumber("limit") ?? 1000
     after = try request.query["after"].map { try TopicName($0) }
-    self.includesSystemTopics = includesSystemTopics
     guard Self.limits.contains(limit) else {
       throw BrokerError.badRequest("invalid limit \(limit): expected 1 to \(Self.limits.upperBound)")
     }
@@ -24,16 +22,14 @@ struct TopicPage {
     }
   }
 
-  func read(_ services: AdminServices) async throws -> [TopicName] {
-    _ = try await services.policies.policies(for: namespace)
+  func read(_ services: AdminServices, where isShown: (TopicName) -> Bool) async throws -> [TopicName] {
     var (topics, last): ([TopicName], TopicName?) = ([], after)
     while topics.count < limit {
       let page: [TopicName] = try await services.broker.listTopics(
         in: namespace, after: last, limit: limit - topics.count)
       guard !page.isEmpty else { break }
       topics += page.filter { name in
-        (includesSystemTopics || !name.localName.hasPrefix("__"))
-          && (name.partition == nil || !services.policies.isBeingDeleted(name))
+        isShown(name) && (name.partition == nil || !services.policies.isBeingDeleted(name))
       }
       last = page.last
     }

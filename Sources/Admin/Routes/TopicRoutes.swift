@@ -14,25 +14,11 @@ struct TopicRoutes {
     let namespace = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace"
     let one = "\(namespace)/:topic"
 
-    routes.get(namespace, needs: .lookUp) { request in
-      let system: Bool = try request.flag("includeSystemTopic", default: true)
-      if domain == .persistent, let page = try TopicPage(request, includesSystemTopics: system) {
-        return try .json(await page.read(services).map(\.description))
-      }
-      let topics = try await NamespaceRoutes.topics(
-        in: try request.namespace, domain == .persistent ? .persistent : .nonPersistent, services)
-      return try await .topics(topics, includingSystemTopics: system)
-    }
-    routes.get("\(namespace)/partitioned", needs: .lookUp) { request in
-      let name = try request.namespace
-      _ = try await services.policies.policies(for: name)
-      return try .json(services.policies.partitionedTopics(in: name, domain: domain).map(\.description))
-    }
     routes.put(one, needs: .administer) { request in
       let properties = request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "topic properties")
       let topic = try properties.isEmpty ? request.topic(domain) : request.wholeTopic(domain)
       try await services.broker.createTopic(topic, properties: properties)
-      return .noContent
+      return .noContent(warning: TopicWarnings.ofProperties(properties))
     }
     routes.delete(one, needs: .administer) { request in
       let topic = try request.topic(domain)
@@ -59,7 +45,9 @@ struct TopicRoutes {
     }
     routes.post("\(one)/terminate/partitions", needs: .administer) { request in
       let topic = try request.topic(domain)
-      _ = try await services.partitionedTopic(topic)
+      guard try await services.broker.partitions(of: topic, allowAutoCreation: false) > 0 else {
+        throw AdminFailure(405, "Termination of a non-partitioned topic is not allowed here: use …/terminate")
+      }
       var ends: [String: MessageIDBody] = [:]
       try await services.forEachPart(of: topic) { part in
         ends[String(part.partition ?? -1)] = MessageIDBody(try await services.broker.terminateTopic(part), of: part)
@@ -86,7 +74,7 @@ struct TopicRoutes {
       return .noContent
     }
     registerPartitions(&routes, one)
-    registerProperties(&routes, one)
+    routes.warning(TopicWarnings(services: services, domain: domain).ofMissingTopic) { registerProperties(&$0, one) }
     registerPermissions(&routes, one)
     CompactionRoutes(services: services, domain: domain).register(&routes, one)
   }
@@ -113,12 +101,12 @@ struct TopicRoutes {
       }
       try await services.broker.createPartitionedTopic(
         topic, partitions: wanted.partitions, properties: wanted.properties)
-      return .noContent
+      return .noContent(warning: TopicWarnings.ofProperties(wanted.properties))
     }
     routes.post("\(one)/partitions", needs: .administer) { request in
       let wanted = try PartitionsBody(request)
       let topic = try request.topic(domain)
-      _ = try await services.partitionedTopic(topic)
+      try await requireGrowth(of: topic, to: wanted.partitions)
       try await services.broker.updatePartitions(topic, to: wanted.partitions)
       return .noContent
     }
@@ -139,6 +127,18 @@ struct TopicRoutes {
     }
   }
 
+  private func requireGrowth(of topic: TopicName, to wanted: Int) async throws {
+    _ = try await services.policies.policies(for: topic.namespace)
+    guard let current = try await services.policies.partitions(of: topic)?.partitions else {
+      throw PolicyError(
+        .conflict, "Topic \(topic) is not the partitioned topic: only a partitioned topic can get more partitions")
+    }
+    guard wanted >= current else {
+      throw PolicyError(
+        .unprocessable, "Desired partitions \(wanted) can't be less than the current partitions \(current)")
+    }
+  }
+
   private func registerProperties(_ routes: inout RouteBuilder, _ one: String) {
     let domain = domain
     let policies = services.policies
@@ -149,7 +149,7 @@ struct TopicRoutes {
       let topic = try request.wholeTopic(domain)
       let properties = try request.json(NameMap<String>.self, "topic properties")
       try await policies.updateProperties(of: topic) { $0.merge(properties) { $1 } }
-      return .noContent
+      return .noContent(warning: TopicWarnings.ofProperties(properties))
     }
     routes.delete("\(one)/properties", needs: .administer) { request in
       let topic = try request.wholeTopic(domain)
@@ -181,12 +181,13 @@ struct TopicRoutes {
     routes.delete("\(one)/permissions/:role", needs: .administer) { request in
       let topic = try request.topic(domain)
       let role = try request.parameter("role")
+      var wasGranted: Bool = false
       try await policies.updateNamespace(topic.namespace) { present in
-        var auth = present.authPolicies ?? AuthPolicies()
-        try auth.revoke(role, on: topic)
-        present.authPolicies = auth
+        wasGranted = try present.authPolicies?.revoke(role, on: topic) ?? false
       }
-      return .noContent
+      return .noContent(
+        warning: wasGranted
+          ? nil : "Nothing was revoked: \(role) has no grant on \(topic) itself. Namespace grants still apply")
     }
   }
 

@@ -1,6 +1,7 @@
 import Statistics
 import Catalog
 import Bytes
+import Ledgers
 import TopicLog
 
 /// Stats, internal stats and last message ids of topics.
@@ -33,7 +34,10 @@ struct TopicStatsRoutes {
     routes.get("\(one)/internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
-      return try .json(await services.broker.topicInternalStats(topic))
+      var stats: TopicInternalStats = try await services.broker.topicInternalStats(topic)
+      guard domain == .persistent else { return try .json(NonPersistentInternalStats(stats)) }
+      if try request.flag("metadata") { try await addLedgerMetadata(to: &stats) }
+      return try .json(stats)
     }
     routes.get("\(one)/partitioned-internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
@@ -46,8 +50,11 @@ struct TopicStatsRoutes {
     }
     routes.get("\(one)/internal-info", needs: .lookUp) { request in
       let topic = try request.topic(domain)
-      try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
-      return try .json(InternalInfo(try await services.broker.topicInternalStats(topic)))
+      guard domain == .persistent else { throw BrokerError(.notAllowed, "\(topic) is not persistent") }
+      guard try await services.parts(of: topic) != [topic] else { return try .json(await internalInfo(of: topic)) }
+      var whole: InternalInfo.Partitioned = InternalInfo.Partitioned()
+      try await services.forEachPart(of: topic) { whole.partitions[$0.description] = try await internalInfo(of: $0) }
+      return try .json(whole)
     }
     routes.get("\(one)/lastMessageId", needs: .consume) { request in
       let topic = try request.topic(domain)
@@ -57,6 +64,27 @@ struct TopicStatsRoutes {
     routes.put("\(one)/backlogSize", needs: .consume) { request in
       let from = try request.json(MessageIDBody.self, "message id")
       return try .json(await services.broker.backlogSize(of: try request.topic(domain), from: from.position))
+    }
+  }
+
+  private func internalInfo(of topic: TopicName) async throws -> InternalInfo {
+    let stats: TopicInternalStats = try await services.broker.topicInternalStats(topic)
+    return try await InternalInfo(
+      stats, RecordTimes(name: topic.storagePath, cursors: Array(stats.cursors.keys), metadata: services.metadata))
+  }
+
+  /// Leaves out the bookies, because their addresses need the permission `observe`.
+  private func addLedgerMetadata(to stats: inout TopicInternalStats) async throws {
+    guard let client = services.sources.storage?.ledgers else { return }
+    for index in stats.ledgers.indices where stats.ledgers[index].bookkeeperDeleted != true {
+      do {
+        let ledger: LedgerSummary = try await LedgerOperator(client: client).show(stats.ledgers[index].ledgerId)
+        stats.ledgers[index].metadata =
+          "LedgerMetadata{ensembleSize=\(ledger.ensembleSize), writeQuorumSize=\(ledger.writeQuorumSize), "
+          + "ackQuorumSize=\(ledger.ackQuorumSize), state=\(ledger.state)}"
+      } catch LedgerError.noSuchLedger {
+        // It was trimmed or offloaded meanwhile.
+      }
     }
   }
 
@@ -72,26 +100,18 @@ struct TopicStatsRoutes {
 
   private static func refusePartitioned(_ topic: TopicName, _ instead: String, _ services: AdminServices) async throws {
     if topic.partition == nil, try await services.policies.partitions(of: topic) != nil {
-      throw PolicyError(.notFound, "\(topic) is a partitioned topic: request \(instead) instead")
+      throw PolicyError(.notFound, "Topic \(topic) not found: it is a partitioned topic, so request \(instead)")
     }
   }
 }
 
-/// `internal-info`: where the data of a topic is, without figures.
-private struct InternalInfo: Encodable {
-  struct Cursor: Encodable {
-    var markDelete: String?
-    var cursorsLedgerId: Int64
-  }
-
-  var version = 1
-  var ledgers: [LedgerInfo]
-  var cursors: NameMap<Cursor>
+/// As in Pulsar, the fields about storage are absent.
+private struct NonPersistentInternalStats: Encodable {
+  let entriesAddedCounter: Int64
+  let cursors: NameMap<[String: Int]>
 
   init(_ stats: TopicInternalStats) {
-    ledgers = stats.ledgers
-    cursors = stats.cursors.mapValues {
-      Cursor(markDelete: $0.markDeletePosition, cursorsLedgerId: $0.cursorLedger)
-    }
+    entriesAddedCounter = stats.entriesAddedCounter
+    cursors = stats.cursors.mapValues { _ in [:] }
   }
 }

@@ -134,6 +134,8 @@ extension Broker {
     case .reset(let subscription, let position, let isExcluded):
       try await resetCursor(subscription, on: name, to: position, isExcluded: isExcluded)
     case .setReplicated(let subscription, let isOn): try await setReplicated(isOn, subscription: subscription, on: name)
+    case .setProperties(let subscription, let properties):
+      try await setProperties(properties, of: subscription, on: name)
     case .skipAll(let subscription): try await skipAll(of: subscription, on: name)
     case .expireByAge(let subscription, let seconds):
       try await expireMessages(olderThanSeconds: seconds, of: subscription, on: name)

@@ -30,6 +30,7 @@ package enum BrokerRequest: Codable, Sendable {
     case unsubscribe(name: String, force: Bool)
     case resetToTime(name: String, ms: Int64)
     case reset(name: String, to: Position, isExcluded: Bool)
+    case setProperties(name: String, properties: NameMap<String>)
     case skipAll(name: String)
     case expireByAge(name: String?, seconds: Int)
     case expire(name: String, through: Position, isExcluded: Bool)

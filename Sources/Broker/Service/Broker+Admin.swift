@@ -36,7 +36,11 @@ extension Broker {
   public func topicStats(_ name: TopicName, _ options: StatsOptions = StatsOptions()) async throws -> TopicStats {
     if let stats: TopicStats = try await askOwner(of: name, .stats(options: options)) { return stats }
     var stats = try await topic(name, createIfMissing: false).stats(options)
-    stats.ownerBroker = address.webServiceURL.isEmpty ? address.serviceURL : address.webServiceURL
+    let url: String? = [address.webServiceURL, address.webServiceURLTLS, address.serviceURL].first { !$0.isEmpty }
+    stats.ownerBroker = url?.split(separator: "/").dropFirst().first.map(String.init)
+    for (name, subscription) in stats.subscriptions where subscription.type == nil {
+      stats.subscriptions[name]?.type = SubscriptionStats.noType
+    }
     return stats
   }
 
@@ -58,7 +62,10 @@ extension Broker {
   /// The storage of a topic. Throws `topicNotFound`.
   public func topicInternalStats(_ name: TopicName) async throws -> TopicInternalStats {
     if let stats: TopicInternalStats = try await askOwner(of: name, .internalStats) { return stats }
-    return try await existingTopic(name).internalStats()
+    switch try await topic(name, createIfMissing: false) {
+    case .persistent(let topic): return try await topic.internalStats()
+    case .nonPersistent(let topic): return await topic.internalStats()
+    }
   }
 
   /// Has the backlogs of all loaded topics compared with their quotas now, not when it would be their turn.
@@ -129,10 +136,10 @@ extension Broker {
       return
     }
     switch try await topic(name, createIfMissing: true) {
-    case .nonPersistent(let topic): try await topic.createSubscription(subscription)
+    case .nonPersistent(let topic): try await topic.createSubscription(subscription, properties: properties)
     case .persistent(let topic):
       if try await topic.onLoop({ $0.subscriptions[subscription] != nil }) {
-        throw BrokerError(.conflict, "Subscription \(subscription) already exists for topic \(name)")
+        throw BrokerError.subscriptionExists(subscription, name)
       }
       var initial = initial
       if case .at(let id) = initial { initial = .at(try await requireResolved(id, in: topic).position) }

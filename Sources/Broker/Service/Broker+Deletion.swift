@@ -10,7 +10,7 @@ extension Broker {
   /// Pause between two looks for deletions that were cut short.
   private static let deletionInterval = Duration.seconds(30)
 
-  /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, subscriptions and replication
+  /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, a backlog and replication
   /// are reasons to refuse. If it fails half way, the topic is gone all the same, and the rest is removed later.
   public func deletePartitionedTopic(_ name: TopicName, force: Bool) async throws {
     guard try await policies.storedPartitions(of: name) != nil else { throw BrokerError.topicNotFound(name) }
@@ -225,13 +225,11 @@ extension Broker {
       try await exists(name)
     else { return }
     switch try await topic(name, createIfMissing: false) {
-    case .nonPersistent(let topic):
-      guard await topic.isUnused() else {
-        throw BrokerError.inUse("Topic has active producers/subscriptions")
-      }
+    case .nonPersistent(let topic): try await topic.requireDeletable()
     case .persistent(let topic):
       try await topic.onLoop { topic in
-        if ignoringReplication { try topic.requireNoClients() } else { try topic.requireUnused() }
+        // A deletion in all regions cannot see their backlogs, so any subscription stops it.
+        if ignoringReplication { try topic.requireNoClients() } else { try topic.requireDeletable() }
         topic.lifecycle.isReserved = true
       }
     }

@@ -11,7 +11,7 @@ extension Broker {
     if let whole = try await partitionedMetadata(around: name) {
       guard (name.partition ?? 0) < whole.partitions else {
         throw BrokerError(
-          .topicNotFound, "Topic \(name) does not exist: \(name.partitionedTopic) has \(whole.partitions) partitions")
+          .topicNotFound, "Topic \(name) not found: \(name.partitionedTopic) has \(whole.partitions) partitions")
       }
       return nil
     }
@@ -27,7 +27,7 @@ extension Broker {
     // A partition without its topic, as when it comes back by itself after a deletion, would be found by nobody.
     guard name.partition == nil else {
       throw BrokerError(
-        .topicNotFound, "Topic \(name) does not exist: \(name.partitionedTopic) is not a partitioned topic")
+        .topicNotFound, "Topic \(name) not found: \(name.partitionedTopic) is not a partitioned topic")
     }
     guard createIfMissing, isReplicator || autoCreation(namespace).isAllowed else {
       throw BrokerError.topicNotFound(name)

@@ -153,6 +153,12 @@ extension Broker {
     return (known + elsewhere).sorted()
   }
 
+  /// The non-persistent topics and partitions of a namespace that some broker has loaded.
+  package func loadedNonPersistentTopics(in namespace: NamespaceName) async throws -> [TopicName] {
+    let loaded: [TopicName] = try await directory.all(in: namespace).map(\.name) + loadedElsewhere(in: namespace)
+    return Set(loaded.filter { !$0.isPersistent }).sorted()
+  }
+
   func knownTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> [TopicName] {
     _ = try await namespacePolicies(namespace)
     var names: Set<TopicName> = []
@@ -217,7 +223,7 @@ extension Broker {
   /// Names of the topics that are loaded.
   public var loadedTopics: [TopicName] { directory.all.map(\.name).sorted() }
 
-  /// Deletes a topic with everything in it. Without `force`, connected clients, subscriptions and replication are
+  /// Deletes a topic with everything in it. Without `force`, connected clients, a backlog and replication are
   /// reasons to refuse.
   public func deleteTopic(_ name: TopicName, force: Bool) async throws {
     if try await passOn(.delete(force: force), for: name) { return }
@@ -228,7 +234,7 @@ extension Broker {
   enum TopicEnd {
     /// Whatever an operator gives up.
     case forced
-    /// Without clients and subscriptions.
+    /// Without clients and backlog.
     case unused
     /// What policies have deleted by itself, with its subscriptions if they say so.
     case forsaken
@@ -240,8 +246,8 @@ extension Broker {
     }
     guard try await exists(name) else { throw BrokerError.topicNotFound(name) }
     guard name.isPersistent else {
-      if end != .forced, case .nonPersistent(let topic)? = directory.loaded(name), await !topic.isUnused() {
-        throw BrokerError.inUse("Topic has active producers/subscriptions")
+      if end != .forced, case .nonPersistent(let topic)? = directory.loaded(name) {
+        try await topic.requireDeletable()
       }
       await directory.remove(name) { await $0.close() }
       return
@@ -250,7 +256,7 @@ extension Broker {
       // Checked and closed in one: nobody can publish in between. Nothing that may fail comes behind that but the removal,
       // after which a topic that is still there is loaded anew.
       try await existingTopic(name).onLoop { topic in
-        if end == .forsaken { try topic.requireForsaken() } else { try topic.requireUnused() }
+        if end == .forsaken { try topic.requireForsaken() } else { try topic.requireDeletable() }
         topic.beginClosing(.subscriptionDeleted)
       }
     }

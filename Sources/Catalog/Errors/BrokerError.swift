@@ -66,7 +66,7 @@ extension BrokerError {
   package static func invalidTopicName(_ message: String) -> BrokerError { BrokerError(.invalidTopicName, message) }
 
   package static func topicNotFound(_ topic: TopicName) -> BrokerError {
-    BrokerError(.topicNotFound, "Topic \(topic) does not exist")
+    BrokerError(.topicNotFound, "Topic \(topic) not found")
   }
 
   package static func namespaceNotFound(_ namespace: NamespaceName) -> BrokerError {
@@ -74,7 +74,15 @@ extension BrokerError {
   }
 
   package static func subscriptionNotFound(_ name: String, _ topic: TopicName) -> BrokerError {
-    BrokerError(.subscriptionNotFound, "Subscription \(name) of \(topic) does not exist")
+    BrokerError(.subscriptionNotFound, "Subscription \(name) not found for topic \(topic)")
+  }
+
+  package static func subscriptionExists(_ name: String, _ topic: TopicName) -> BrokerError {
+    BrokerError(.conflict, "Subscription already exists for topic \(topic): \(name)")
+  }
+
+  package static func hasClients(_ count: Int) -> BrokerError {
+    .inUse("Topic has \(count) connected producers/consumers")
   }
 
   package static func notReady(_ message: String) -> BrokerError { BrokerError(.notReady, message) }

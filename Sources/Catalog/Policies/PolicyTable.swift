@@ -180,6 +180,7 @@ public final class PolicyTable: Sendable {
     "how long a subscription without consumers is kept"
   )
   .namespace("subscription_expiration_time_minutes", path: "subscriptionExpirationTime")
+  .topic("subscriptionExpirationTimeInMinutes", path: "subscriptionExpirationTime")
   .byDefault(0).checked(PolicyCheck.count("subscription expiration time in minutes"))
   .verb("subscription-expiration-time", .minutes, example: "--time 7d")
   .nullBody(.setsZero)

@@ -28,6 +28,9 @@ public struct TopicPolicies: Codable, Hashable, Sendable {
   public func merged(over fallback: TopicPolicies) -> TopicPolicies {
     var merged = self
     merged.record = record.merged(over: fallback.record)
+    if let own = self.dispatchRateBySubscription, let others = fallback.dispatchRateBySubscription {
+      merged.dispatchRateBySubscription = others.merging(own) { $1 }
+    }
     return merged
   }
 

@@ -10,17 +10,18 @@ extension AuthPolicies {
   }
 
   /// Revokes the grants of `role` on a topic and on its partitions, or on one partition.
-  /// Throws `preconditionFailed` if there are none.
-  package mutating func revoke(_ role: String, on topic: TopicName) throws(PolicyError) {
+  /// Returns false if there are none. Throws `preconditionFailed` for a partition whose only grant is on the whole topic.
+  @discardableResult
+  package mutating func revoke(_ role: String, on topic: TopicName) throws(PolicyError) -> Bool {
     let names = grantedNames(within: topic).filter { topicAuth[$0]?[role] != nil }
-    guard !names.isEmpty else {
-      let isInherited = topicAuth[topic.partitionedTopic.description]?[role] != nil
+    if names.isEmpty, topicAuth[topic.partitionedTopic.description]?[role] != nil {
       throw PolicyError(
         .preconditionFailed,
         "Permissions are not set at the topic level for \(role) on \(topic)"
-          + (isInherited ? ": the grant is on all of \(topic.partitionedTopic), so revoke it there" : ""))
+          + ": the grant is on all of \(topic.partitionedTopic), so revoke it there")
     }
     for name in names { topicAuth[name]?[role] = nil }
+    return !names.isEmpty
   }
 
   /// The keys of `topicAuth` that are `topic` or one of its partitions.

@@ -245,7 +245,8 @@ package final class NonPersistentTopic: @unchecked Sendable {
         try TopicAdmission.requireSubscriptionCapacity(of: self.name, count: self.subscriptions.count, self.policies)
       }
       do {
-        return try self.subscription(spec.subscription).addConsumer(spec.options, type: spec.type, sink: sink)
+        return try self.subscription(spec.subscription, spec.properties).addConsumer(
+          spec.options, type: spec.type, sink: sink)
       } catch let error as SubscriptionError {
         throw BrokerError(error)
       }
@@ -258,11 +259,11 @@ package final class NonPersistentTopic: @unchecked Sendable {
     return limits
   }
 
-  private func subscription(_ subscription: String) -> NonPersistentSubscription {
+  private func subscription(_ subscription: String, _ properties: NameMap<String>) -> NonPersistentSubscription {
     if let existing = subscriptions[subscription], !existing.isClosed { return existing }
     let new = NonPersistentSubscription(
       topic: name.description, name: subscription, eventLoop: eventLoop, partitionIndex: name.partition ?? -1,
-      configuration: subscriptionLimits, wallClockMs: { WallClock.nowMs() })
+      configuration: subscriptionLimits, properties: properties, wallClockMs: { WallClock.nowMs() })
     subscriptions[subscription] = new
     return new
   }
@@ -273,7 +274,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
         throw BrokerError.subscriptionNotFound(subscription, self.name)
       }
       guard force || existing.consumers.isEmpty else {
-        throw BrokerError.inUse("Subscription \(subscription) has active connected consumers")
+        throw BrokerError.inUse("Subscription has active connected consumers: \(subscription)")
       }
       self.subscriptions[subscription] = nil
       existing.close(.subscriptionDeleted)
@@ -281,12 +282,21 @@ package final class NonPersistentTopic: @unchecked Sendable {
   }
 
   /// Makes a subscription without consumers, so that it is listed.
-  package func createSubscription(_ subscription: String) async throws {
+  package func createSubscription(_ subscription: String, properties: NameMap<String> = [:]) async throws {
     try await eventLoop.submit {
       guard self.subscriptions[subscription] == nil else {
-        throw BrokerError(.conflict, "Subscription \(subscription) already exists for topic \(self.name)")
+        throw BrokerError.subscriptionExists(subscription, self.name)
       }
-      _ = self.subscription(subscription)
+      _ = self.subscription(subscription, properties)
+    }.get()
+  }
+
+  package func setProperties(_ properties: NameMap<String>, of subscription: String) async throws {
+    try await eventLoop.submit {
+      guard let existing = self.subscriptions[subscription] else {
+        throw BrokerError.subscriptionNotFound(subscription, self.name)
+      }
+      existing.properties = properties
     }.get()
   }
 
@@ -312,9 +322,23 @@ package final class NonPersistentTopic: @unchecked Sendable {
     }
   }
 
-  /// Whether nobody produces to it or consumes from it.
-  package func isUnused() async -> Bool {
-    await eventLoop.perform { self.isLeftByClients }
+  /// Throws if a client is connected.
+  package func requireDeletable() async throws {
+    let clients: Int = await eventLoop.perform {
+      self.subscriptions.values.reduce(self.producers.values.count { !$0.kind.isReplicator }) {
+        $0 + $1.consumers.count
+      }
+    }
+    guard clients == 0 else { throw BrokerError.hasClients(clients) }
+  }
+
+  package func internalStats() async -> TopicInternalStats {
+    await eventLoop.perform {
+      var stats: TopicInternalStats = TopicInternalStats()
+      stats.entriesAddedCounter = self.nextEntryID
+      stats.cursors = self.subscriptions.mapValues { _ in CursorInternalStats() }
+      return stats
+    }
   }
 
   package func close() async {

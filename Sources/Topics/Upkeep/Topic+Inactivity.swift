@@ -44,13 +44,33 @@ extension Topic {
   /// Throws if somebody uses the topic, or another region needs it.
   package func requireUnused() throws(BrokerError) {
     try requireNoClients()
+    try requireUnusedElsewhere()
+  }
+
+  /// Throws unless an operator may delete the topic without `force`. Subscriptions that have consumed everything are deleted with it.
+  package func requireDeletable() throws(BrokerError) {
+    // A reader's subscription has no consumer only while the reader reconnects after a seek.
+    let consumers: Int = subscriptions.values.reduce(0) { $0 + max($1.consumers.count, $1.isDurable ? 0 : 1) }
+    let clients: Int = producers.values.count { !$0.kind.isReplicator } + consumers + openingSubscriptions.count
+    guard clients == 0 else { throw .hasClients(clients) }
+    let waiting: [String] = durableSubscriptions.filter { !$0.isCaughtUp || lifecycle.pendingAppends > 0 }.map(\.name)
+    if let example = waiting.min() {
+      throw .inUse("Topic has active subscriptions with a backlog, such as \(example)")
+    }
+    try requireUnusedElsewhere()
+    if mayMissMessages { throw replicated("another region may still have messages for the topic's subscriptions") }
+  }
+
+  private func requireUnusedElsewhere() throws(BrokerError) {
     for replicator in replicators.all { replicator.rest() }
     relay?.rest()
-    if let reason = useElsewhere {
-      throw BrokerError(
-        .replicated,
-        "Delete forbidden topic is replicated on clusters \(policies.plan.remoteClusters.sorted()): \(reason)")
-    }
+    if let reason = useElsewhere { throw replicated(reason) }
+  }
+
+  private func replicated(_ reason: String) -> BrokerError {
+    BrokerError(
+      .replicated,
+      "Delete forbidden topic is replicated on clusters \(policies.plan.remoteClusters.sorted()): \(reason)")
   }
 
   /// Whether there are producers of clients.

@@ -22,10 +22,8 @@ struct TopicsCommand: AsyncParsableCommand {
     BacklogQuotaVerbs<TopicTarget>.all,
   ]
 
-  struct List: AdminPagedList {
-    static let configuration = CommandConfiguration.verb(
-      "list", "List the topics of a namespace.", example: "topics list demo/orders")
-    @OptionGroup var target: NamespaceTarget
+  /// Which topics a list shows.
+  struct ListFilter: ParsableArguments {
     @Option(
       name: [.customLong("td", withSingleDash: true), .customLong("topic-domain")],
       help: "Topic domain to list: persistent or non_persistent.")
@@ -35,11 +33,17 @@ struct TopicsCommand: AsyncParsableCommand {
       help: "Include system topics.")
     var includesSystem = false
 
+    var query: [(String, String)] { [("includeSystemTopic", String(includesSystem))] }
+  }
+
+  struct List: AdminPagedList {
+    static let configuration = CommandConfiguration.verb(
+      "list", "List the topics of a namespace.", example: "topics list demo/orders")
+    @OptionGroup var target: NamespaceTarget
+    @OptionGroup var filter: ListFilter
+
     var title: String { "TOPIC" }
-    var call: AdminCall {
-      .get(
-        "\(domain.path)/\(target.namespace.path)", query: [("includeSystemTopic", String(includesSystem))])
-    }
+    var call: AdminCall { .get("\(filter.domain.path)/\(target.namespace.path)", query: filter.query) }
   }
 
   struct ListPartitioned: AdminList {
@@ -47,9 +51,10 @@ struct TopicsCommand: AsyncParsableCommand {
       "list-partitioned-topics", "List the partitioned topics of a namespace.",
       example: "topics list-partitioned-topics demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var filter: ListFilter
 
     var title: String { "TOPIC" }
-    var call: AdminCall { .get("persistent/\(target.namespace.path)/partitioned") }
+    var call: AdminCall { .get("\(filter.domain.path)/\(target.namespace.path)/partitioned", query: filter.query) }
   }
 
   /// Properties that a topic is created with.
@@ -133,7 +138,7 @@ struct TopicsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "delete", "Delete a topic.", example: "topics delete demo/orders/created")
     @OptionGroup var target: TopicTarget
-    @Flag(name: .shortAndLong, help: "Disconnect the topic's producers and consumers and delete it anyway.") var force =
+    @Flag(name: .shortAndLong, help: "Delete the topic even if it has connected clients or a backlog.") var force =
       false
     @OptionGroup var scope: TopicDeletionScope
 
@@ -145,7 +150,7 @@ struct TopicsCommand: AsyncParsableCommand {
       "delete-partitioned-topic", "Delete a partitioned topic.",
       example: "topics delete-partitioned-topic demo/orders/created")
     @OptionGroup var target: TopicTarget
-    @Flag(name: .shortAndLong, help: "Disconnect the topic's producers and consumers and delete it anyway.") var force =
+    @Flag(name: .shortAndLong, help: "Delete the topic even if it has connected clients or a backlog.") var force =
       false
     @OptionGroup var scope: TopicDeletionScope
 

@@ -1,6 +1,7 @@
 @testable import Topics
 @testable import Catalog
 import EventLoops
+import MetadataStore
 import PulsarWire
 import TestSupport
 import Testing
@@ -30,6 +31,18 @@ import Testing
       try await loaded.onLoop { $0.checkIdleSubscriptions(nowMs: nowMs + 110_000) }
       await eventually { try await region.broker.subscriptions(of: name) == ["used"] }
       try await client.close()
+    }
+  }
+
+  @Test func aTopicHasItsOwnExpirationTimeEvenWhileUnloaded() async throws {
+    try await TestRegion.with { region in
+      let (name, other) = (try TopicName(topic), try TopicName("other"))
+      for one in [name, other] { try await region.broker.createSubscription("s", on: one) }
+      try await region.broker.unloadTopic(name)
+      try await region.policies.updateTopicPolicies(name) { $0.subscriptionExpirationTimeMinutes = 1 }
+      try await pause(for: .seconds(1200))
+      #expect(try await region.metadata.get("/cursors/\(name.storagePath)/s") == nil)
+      #expect(try await region.metadata.get("/cursors/\(other.storagePath)/s") != nil)
     }
   }
 

@@ -223,6 +223,25 @@ import TopicLog
     }
   }
 
+  @Test func backlogAnalysisSkipsAcknowledgedEntriesAndStopsAtItsLimit() async throws {
+    try await SubscriptionHarness.with { harness in
+      let subscription = try await harness.open()
+      #expect(try await BacklogAnalysis(of: subscription, from: .earliest).first == nil)
+      let positions = try await harness.append(0..<8)
+      try await harness.on { for index in [0, 3, 4, 7] { _ = subscription.cursor.acknowledge(positions[index]) } }
+      for start in 0..<8 {
+        for limit in 1...5 {
+          let open = [1, 2, 5, 6].filter { $0 >= start }.map { positions[$0] }
+          let scan = try await BacklogAnalysis(of: subscription, from: positions[start], maxEntries: limit)
+          #expect(scan.entries == min(limit, open.count))
+          #expect(scan.isAborted == (open.count > limit))
+          #expect(scan.first == open.first && scan.last == open.prefix(limit).last)
+        }
+      }
+      #expect(try await BacklogAnalysis(of: subscription, from: .latest).entries == 0)
+    }
+  }
+
   @Test func endOfTopicIsToldOnce() async throws {
     try await SubscriptionHarness.with { harness in
       let positions = try await harness.append(0..<3)

@@ -1,6 +1,7 @@
 @testable import Catalog
 import MetadataStore
 import PulsarWire
+import Statistics
 import TestSupport
 import Testing
 
@@ -57,10 +58,20 @@ import Testing
       let (broker, name) = (region.broker, try TopicName("p"))
       try await broker.createPartitionedTopic(name, partitions: 3)
       try await broker.createSubscription("s", on: name.partition(2))
+      let sender = try await region.connect()
+      try await sender.producer(name.partition(2).description)
+      try await sender.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
+      _ = try await sender.receipt()
+      try await sender.close()
+      await eventually { try await broker.topicStats(name.partition(2)).publishers.isEmpty }
       #expect(await kind { try await broker.deletePartitionedTopic(name, force: false) } == .preconditionFailed)
       let client = try await region.connect()
       for index in 0..<3 { _ = try await client.producer(name.partition(index).description, id: UInt64(index)) }
+      try await broker.skipAll(of: "s", on: name.partition(2))
+      #expect(await kind { try await broker.deletePartitionedTopic(name, force: false) } == .preconditionFailed)
       try await client.close()
+      await eventually { await kind { try await broker.deletePartitionedTopic(name, force: false) } == nil }
+      #expect(try await stored(region).isEmpty)
     }
   }
 
