@@ -51,5 +51,8 @@ if [ "${1:-}" = --release-only ]; then
 fi
 if [ -z "${MERIDIAN_BIN:-}" ]; then run "stamping the commit" Tools/package/stamp.sh .build/debug/meridian; fi
 export MERIDIAN_BIN="${MERIDIAN_BIN:-$PWD/.build/debug/meridian}"
+# These tests mostly wait, so the release binary can be compiled in their idle time. `make build` reports any error later.
+if [ -n "${MERIDIAN_PREBUILD_RELEASE:-}" ]; then chrt --idle 0 scripts/build.sh >/dev/null 2>&1 & fi
 run "interop tests" "$venv/bin/pytest" Tests/Interop
+wait
 finish
