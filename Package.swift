@@ -160,7 +160,7 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "Failover", "GeoReplication",
-      "HTTP",
+      "HTTP", "PulsarClient",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
       "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
     ] + ground, cold),

@@ -11,6 +11,21 @@ package struct KeyValueDefinition: Equatable, Sendable {
   var key: [UInt8]
   var value: [UInt8]
 
+  private init(key: [UInt8], value: [UInt8]) { (self.key, self.value) = (key, value) }
+
+  /// A schema whose keys are stored as message keys.
+  package static func separated(key: SchemaDefinition, value: SchemaDefinition) throws -> SchemaDefinition {
+    var properties: [String: String] = ["kv.encoding.type": "SEPARATED"]
+    for (role, part) in [("key", key), ("value", value)] {
+      let type: String = part.type == .none ? "BYTES" : SchemaTypeNames.name(of: part.type)
+      properties["\(role).schema.name"] = type
+      properties["\(role).schema.type"] = type
+      properties["\(role).schema.properties"] = String(decoding: try JSON.encode(part.properties), as: UTF8.self)
+    }
+    return SchemaDefinition(
+      type: .keyValue, data: Self(key: key.data, value: value.data).binary, properties: properties)
+  }
+
   package init?(binary: [UInt8]) {
     var rest: ArraySlice<UInt8> = binary[...]
     func next() -> [UInt8]? {

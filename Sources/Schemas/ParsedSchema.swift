@@ -50,7 +50,7 @@ struct ParsedSchema: Sendable {
     }
   }
 
-  private var encoding: String { definition.properties["kv.encoding.type"] ?? "INLINE" }
+  var encoding: String { definition.properties["kv.encoding.type"] ?? "INLINE" }
 
   private static func content(of schema: SchemaDefinition, depth: Int) throws -> Content {
     try SchemaLimits.check(depth: depth)

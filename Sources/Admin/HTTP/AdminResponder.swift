@@ -95,7 +95,9 @@ struct AdminResponder: Sendable {
     let (method, body): (String, ByteBuffer)
     do {
       method = request.head.method
-      body = route.streamsBody ? ByteBuffer() : try await request.body.collect(upTo: maximumBodySize)
+      // Published messages grow when a broker encodes them and passes them to their topic's owner.
+      let limit: Int = route.pattern == PeerPaths.request ? 8 * min(maximumBodySize, .max / 8) : maximumBodySize
+      body = route.streamsBody ? ByteBuffer() : try await request.body.collect(upTo: limit)
     } catch let error as HTTPError {
       return .failure(error.status, error.reason)
     } catch { return .failure(400, "Failed to read the request body: \(error)") }

@@ -106,6 +106,7 @@ extension Broker {
     case .open: try await open(name)
     case .unload: try await unloadTopic(name)
     case .trim: try await trimTopic(name)
+    case .publish(let batch): return try await publish(batch, to: name)
     case .verifiedCopy: return try await self.copy(of: name)
     case .digests(let request): return try await digests(of: name, request)
     case .compact: try await compactTopic(name)

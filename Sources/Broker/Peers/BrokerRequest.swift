@@ -19,6 +19,7 @@ package enum BrokerRequest: Codable, Sendable {
     case divergentEntries(after: Position)
     case readPosition(at: Position)
     case verifiedCopy
+    case publish(batch: PublishBatch)
     case digests(request: DigestRequest)
     case refill(action: RefillStep.Action)
     case compact, compactionStatus

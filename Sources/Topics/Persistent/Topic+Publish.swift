@@ -19,7 +19,7 @@ extension Topic {
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
-    let deduplicates = policies.isDeduplicationEnabled
+    let deduplicates = policies.isDeduplicationEnabled && producer.spec.isDeduplicated
     var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
     var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
     for index in 0..<run.count {

@@ -27,6 +27,8 @@ package struct ProducerSpec: Sendable {
   package var address: String
   package var clientVersion: String
   package var supportsPartialProducer: Bool
+  /// False for REST requests, whose sequence IDs are optional.
+  package var isDeduplicated: Bool = true
 
   package init(
     producerID: UInt64, life: UInt64 = 0, requestID: UInt64, name: String, isNameChosen: Bool, epoch: UInt64,
