@@ -28,7 +28,6 @@ enum AdminRoutes {
         TopicPolicyRoutes(services: services, domain: domain).register(&routes)
         SubscriptionPolicyRoutes(services: services, domain: domain).register(&routes)
       }
-      TopicPolicyRoutes(services: services, domain: domain).register(&routes)
       ProduceRoutes(services: services, domain: domain).register(&routes)
       LookupRoutes(services: services, domain: domain).register(&routes)
     }
