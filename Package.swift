@@ -143,8 +143,8 @@ let targets: [Target] = [
   floor(
     "GeoReplication",
     [
-      "Access", "Catalog", "Credentials", "Failover", "LinkWire", "MetadataStore", "Protobuf", "PulsarClient",
-      "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics", "Transport",
+      "Access", "AdminClient", "Catalog", "Credentials", "Failover", "JSONCoding", "LinkWire", "MetadataStore",
+      "Protobuf", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, exclude: ["Protos"], early),
 
   // Floor 11
@@ -239,7 +239,7 @@ let targets: [Target] = [
     "GeoReplication",
     [
       "Access", "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire",
-      "LinkWire", "Statistics", "Subscriptions", "TopicLog",
+      "JSONCoding", "LinkWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transport", "Verification",
     ] + ground),
   tests(

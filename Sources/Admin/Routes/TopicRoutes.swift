@@ -99,16 +99,19 @@ struct TopicRoutes {
       guard topic.partition == nil else {
         throw PolicyError(.preconditionFailed, "Partitioned Topic Name should not contain '-partition-': \(topic)")
       }
+      let isLocalOnly: Bool = try request.flag("createLocalTopicOnly")
       try await services.broker.createPartitionedTopic(
-        topic, partitions: wanted.partitions, properties: wanted.properties)
-      return .noContent(warning: TopicWarnings.ofProperties(wanted.properties))
+        topic, partitions: wanted.partitions, properties: wanted.properties, isLocalOnly: isLocalOnly)
+      return .noContent(
+        warning: TopicWarnings.ofProperties(wanted.properties) ?? services.warning(topic, isLocalOnly: isLocalOnly))
     }
     routes.post("\(one)/partitions", needs: .administer) { request in
       let wanted = try PartitionsBody(request)
       let topic = try request.topic(domain)
       try await requireGrowth(of: topic, to: wanted.partitions)
-      try await services.broker.updatePartitions(topic, to: wanted.partitions)
-      return .noContent
+      let isLocalOnly: Bool = try request.flag("updateLocalTopicOnly")
+      try await services.broker.updatePartitions(topic, to: wanted.partitions, isLocalOnly: isLocalOnly)
+      return .noContent(warning: services.warning(topic, isLocalOnly: isLocalOnly))
     }
     routes.delete("\(one)/partitions", needs: .administer) { request in
       if try request.flag("allRegions") {

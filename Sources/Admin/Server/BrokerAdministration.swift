@@ -16,6 +16,11 @@ public protocol BrokerAdministration: Sendable {
   func createPartitionedTopic(_ name: TopicName, partitions: Int, properties: NameMap<String>) async throws
   /// Adds partitions; refuses to take any away.
   func updatePartitions(_ name: TopicName, to partitions: Int) async throws
+  /// Creates a partitioned topic. With `isLocalOnly`, it is not created in Pulsar clusters.
+  func createPartitionedTopic(_ name: TopicName, partitions: Int, properties: NameMap<String>, isLocalOnly: Bool)
+    async throws
+  /// Adds partitions. With `isLocalOnly`, they are not added in Pulsar clusters.
+  func updatePartitions(_ name: TopicName, to partitions: Int, isLocalOnly: Bool) async throws
   /// Makes the partitions that do not exist.
   func createMissingPartitions(of name: TopicName) async throws
   /// Partitions of a topic, 0 for one that is not partitioned; `topicNotFound`.

@@ -1,6 +1,7 @@
 import Access
 import Catalog
 import LinkWire
+import Topics
 
 /// Receives the topic policies that another region has set for all regions.
 extension Broker {
@@ -25,8 +26,12 @@ extension Broker {
     }
   }
 
+  func reconcilePolicies(with feed: ChangeEventFeed) {
+    (replicatorFactory as? any PulsarPolicyReconciler)?.reconcilePolicies(with: feed)
+  }
+
   /// A topic that is refused does not keep the others out. Throws the first refusal.
-  private func take(_ all: [GlobalTopicPolicies], from region: String, broughtBy principal: Principal) async throws {
+  func take(_ all: [GlobalTopicPolicies], from region: String, broughtBy principal: Principal) async throws {
     var failure: (any Error)?
     for told in all {
       do {

@@ -56,6 +56,10 @@ extension Broker {
     try await metadata.get("/topics/\(name.storagePath)")
   }
 
+  func allowsAutoCreation(in namespace: NamespaceName) -> Bool {
+    policies.cachedPolicies(for: namespace).map { autoCreation($0).isAllowed } ?? false
+  }
+
   func autoCreation(_ namespace: NamespacePolicies) -> (isAllowed: Bool, partitions: Int) {
     guard let own = namespace.autoTopicCreationOverride else {
       return (configuration.allowAutoTopicCreation, configuration.defaultNumPartitions)

@@ -40,6 +40,13 @@ extension Broker {
   public func createPartitionedTopic(
     _ name: TopicName, partitions: Int, properties: NameMap<String> = [:]
   ) async throws {
+    try await createPartitionedTopic(name, partitions: partitions, properties: properties, isLocalOnly: false)
+  }
+
+  /// Creates a partitioned topic. With `isLocalOnly`, this region does not create it in Pulsar clusters.
+  public func createPartitionedTopic(
+    _ name: TopicName, partitions: Int, properties: NameMap<String>, isLocalOnly: Bool
+  ) async throws {
     guard partitions > 0 else {
       throw BrokerError(.preconditionFailed, "Number of partitions should be more than 0")
     }
@@ -53,8 +60,10 @@ extension Broker {
     if try await exists(name) { throw BrokerError(.conflict, "This topic already exists: \(name)") }
     try await requireRoom(in: name.namespace, namespace, adding: partitions)
     do {
-      try await policies.createPartitionedTopic(
-        name, PartitionedTopicMetadata(partitions: partitions, properties: properties.isEmpty ? nil : properties))
+      var metadata: PartitionedTopicMetadata = PartitionedTopicMetadata(
+        partitions: partitions, properties: properties.isEmpty ? nil : properties)
+      metadata.remotePartitionLimit = isLocalOnly ? 0 : nil
+      try await policies.createPartitionedTopic(name, metadata)
     } catch let error as PolicyError {
       throw BrokerError(error)
     }
@@ -63,6 +72,11 @@ extension Broker {
 
   /// Makes a partitioned topic larger. Throws `preconditionFailed` if it would become smaller.
   public func updatePartitions(_ name: TopicName, to partitions: Int) async throws {
+    try await updatePartitions(name, to: partitions, isLocalOnly: false)
+  }
+
+  /// Adds partitions. With `isLocalOnly`, this region does not add them in Pulsar clusters.
+  public func updatePartitions(_ name: TopicName, to partitions: Int, isLocalOnly: Bool) async throws {
     guard partitions <= configuration.maxNumPartitionsPerPartitionedTopic else {
       throw BrokerError(
         .preconditionFailed,
@@ -76,6 +90,7 @@ extension Broker {
             .preconditionFailed,
             "Number of partitions cannot be reduced from \(metadata.partitions) to \(partitions)")
         }
+        metadata.remotePartitionLimit = isLocalOnly ? metadata.remotePartitionLimit ?? metadata.partitions : nil
         metadata.partitions = partitions
       }
     } catch let error as PolicyError {

@@ -24,6 +24,8 @@ extension Broker: VerifySite {
     guard let topic else {
       listing.topics = try await storedTopics(in: namespace, after: after, limit: Self.listingSize)
       listing.next = listing.topics.count == Self.listingSize ? listing.topics.last : nil
+      // Earlier releases stored Pulsar's policy events, so the copies of upgraded regions differ.
+      listing.topics.removeAll(where: \.isSystemTopic)
       return listing
     }
     if topic.partition == nil, let whole = try await partitionedMetadata(of: topic) {

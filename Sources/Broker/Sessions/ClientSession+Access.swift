@@ -139,6 +139,10 @@ extension ClientSession {
   func reviewRights() {
     func lacks(_ permission: Permission) -> Bool { (try? require(permission)) == nil }
     let admission = replicatorAdmission
+    for (id, feed) in policyFeeds
+    where lacks(Permission(.replicate, feed.topic)) || admission.refusal(of: nil, pulsarCluster: feed.cluster) != nil {
+      closePolicyFeed(id)
+    }
     for case (let id, .open(_, let topic, let producer, let outbox)) in producers {
       let spec = producer.spec
       guard

@@ -87,7 +87,7 @@ extension ClientSession {
       write(buffer)
     case .pong: break
     case .message, .sendReceipt: abort("client sent a command that only brokers may send")
-    case .other(let command): handle(command)
+    case .other(let command): if !answerForChangeEvents(command) { handle(command) }
     }
   }
 

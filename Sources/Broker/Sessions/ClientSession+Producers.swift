@@ -48,6 +48,9 @@ extension ClientSession {
     if let stream = spec.stream, let policies = spec.metadata[GlobalTopicPolicies.property] {
       return take(policies, from: stream.region, for: spec)
     }
+    if let cluster = spec.pulsarCluster, topicName.isChangeEvents {
+      return openPolicyFeed(command, from: cluster, topic: topicName)
+    }
     producers[id] = .opening(life: spec.life, requestID: requestID, isCancelled: false)
     run(needing: Permission(spec.isFromReplicator ? .replicate : .produce, topicName)) {
       [principal = identity.principal] in
@@ -57,12 +60,14 @@ extension ClientSession {
       }
       if !spec.isFromReplicator { try await self.broker.admit(.producer, to: topicName.namespace) }
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
-      if spec.isFromReplicator, isNeeded {
+      // As in Pulsar, a Pulsar cluster's replicator creates topics only where a client could.
+      let mayCreate: Bool = spec.pulsarCluster == nil || self.broker.allowsAutoCreation(in: topicName.namespace)
+      if spec.isFromReplicator, isNeeded, mayCreate {
         try await self.broker.preparePartitions(
           of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions])
       }
       let topic = try await self.broker.sessionTopic(
-        topicName, createIfMissing: isNeeded, isReplicator: spec.isFromReplicator)
+        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion { try await self.broker.requireNoPendingDeletion(of: topicName, in: region) }
       let port = try await self.eventLoop.submit { self.outbox(for: topic.eventLoop).port }.get()
@@ -152,6 +157,7 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandCloseProducer) {
+    policyFeeds[command.producerID] = nil
     switch producers[command.producerID] {
     case .opening(let life, let requestID, _):
       producers[command.producerID] = .opening(life: life, requestID: requestID, isCancelled: true)

@@ -49,6 +49,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   private var bytesAsStranger = 0
   var seats: Set<ConnectionLimit.Seat> = []
   var producers: [UInt64: ProducerState] = [:]
+  var policyFeeds: [UInt64: ChangeEventFeed] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
   var failoverViews: [NamespaceName: FailoverView] = [:]
   let address: String
@@ -217,6 +218,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       outbox.eventLoop.execute { consumer.close() }
     }
     producers = [:]
+    policyFeeds = [:]
     consumers = [:]
     held = []
     flushOutboxes()
@@ -336,8 +338,10 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   /// Ends the run of SENDs: whatever comes next stays behind them.
   func passSends() {
     sendingProducer = nil
+    guard let run = sends.take() else { return }
     // Of a producer that was closed a moment ago, its client knows that nothing it still sends is stored.
-    guard let run = sends.take(), case .open(_, let topic, let producer, let outbox) = producers[run.producerID] else {
+    guard case .open(_, let topic, let producer, let outbox) = producers[run.producerID] else {
+      policyFeeds[run.producerID]?.receive(run, on: self)
       return
     }
     pending.add(count: run.count, bytes: run.byteCount)

@@ -65,9 +65,12 @@ extension TopicPolicyRecord {
 
 extension PolicyStore {
   /// What `region` has to know: the global policies of topics that policies let it have.
-  public func globalPolicies(for region: String) -> [GlobalTopicPolicies] {
+  public func globalPolicies(for region: String) -> [GlobalTopicPolicies] { globalPolicies(for: region, in: nil) }
+
+  /// The global policies for `region` in one namespace, or in all for nil.
+  package func globalPolicies(for region: String, in namespace: NamespaceName?) -> [GlobalTopicPolicies] {
     allTopicPolicies().compactMap { topic, record in
-      guard let stamp = record.stamp(in: localCluster),
+      guard namespace == nil || topic.namespace == namespace, let stamp = record.stamp(in: localCluster),
         [nil, record.effective(in: localCluster)].contains(where: {
           replicationPlan(in: topic.namespace, topic: $0)?.remoteClusters.contains(region) == true
         })

@@ -194,6 +194,12 @@ public final class PolicyStore: Sendable {
       .filter { $0.key.namespace == namespace && $0.key.domain == domain && !$0.value.deleted }.map(\.key).sorted()
   }
 
+  /// The partitioned topics of several namespaces, in order.
+  package func partitionedTopics(in namespaces: Set<NamespaceName>) -> [TopicName] {
+    state.withLockedValue { $0.partitionedTopics.present }
+      .filter { namespaces.contains($0.key.namespace) && !$0.value.deleted }.map(\.key).sorted()
+  }
+
   /// What is marked as deleted and not removed yet.
   package func deletions() -> [Deletion] {
     let (tenants, namespaces, topics) = state.withLockedValue {

@@ -392,6 +392,8 @@ public struct PartitionedTopicMetadata: Codable, Hashable, Sendable {
   @Defaulted public var deleted: Bool = false
   /// Free properties.
   public var properties: NameMap<String>?
+  /// The most partitions to create in Pulsar clusters, after `createLocalTopicOnly` or `updateLocalTopicOnly`; nil for all.
+  package var remotePartitionLimit: Int?
 
   /// Creates a record.
   public init(partitions: Int, properties: NameMap<String>? = nil) {

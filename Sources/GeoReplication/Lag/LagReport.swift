@@ -127,6 +127,8 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var via: [String]?
   /// True if the relay topologies have no direct link to the remote region. The state is then never `down`.
   public var isIndirect: Bool?
+  /// The partitioned topics and global topic policies that could not be synced with a Pulsar cluster; absent if there are none.
+  public var warnings: [String]?
 
   /// A link of which nothing is known yet.
   public init(to: String, state: State, reason: String, sinceMs: Int64, connected: Bool) {

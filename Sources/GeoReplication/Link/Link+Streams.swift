@@ -10,13 +10,23 @@ import PulsarWire
 
 extension Link {
   /// Finds the remote broker that owns a topic and connects to it. Call it on `loop`; the result is on `loop`.
+  /// In a Pulsar cluster, it also creates the partitioned topic of a partition.
   ///
   /// - Parameter last: the connection of the topic's last stream. A lookup takes a round trip, so that broker is tried first, unless it
   ///     is one of several and the stream has ended by itself: then the topic has probably moved.
   func owner(
     of topic: TopicName, last: PulsarConnection? = nil, on loop: any EventLoop
   ) -> EventLoopFuture<PulsarConnection> {
-    owner(of: topic, last: last, on: loop, roundsLeft: 15)
+    let found: EventLoopFuture<PulsarConnection> = owner(of: topic, last: last, on: loop, roundsLeft: 15)
+    guard topic.partition != nil || !configuration.createsRemoteTopics, remoteIncarnation == nil,
+      configuration.linkProtocol == .automatic
+    else { return found }
+    return found.flatMap { [self] connection in
+      loop.makeFutureWithTask {
+        try await self.pulsarMirror.prepareStream(of: topic, self)
+        return connection
+      }
+    }
   }
 
   /// While the owner does not answer, the topic is looked up again about once per second: its region is about to move it.

@@ -43,10 +43,11 @@ final class Link: @unchecked Sendable {
   let configuration: ReplicationConfiguration
   let eventLoop: any EventLoop
   let logger: Logger
-  private let policies: PolicyStore
+  let policies: PolicyStore
   private let shared = NIOLockedValueBox(Shared())
   /// Tells the remote region what is set for all.
   let policyTeller = PolicyTeller()
+  let pulsarMirror: PulsarMirror
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
@@ -63,8 +64,10 @@ final class Link: @unchecked Sendable {
 
   init(
     remote: String, region: String, incarnation: UInt64, policies: PolicyStore,
-    configuration: ReplicationConfiguration, on eventLoop: any EventLoop, logger: Logger
+    configuration: ReplicationConfiguration, feeds: PolicyFeeds = PolicyFeeds(), on eventLoop: any EventLoop,
+    logger: Logger
   ) {
+    pulsarMirror = PulsarMirror(feeds: feeds)
     self.remote = remote
     self.region = region
     self.incarnation = incarnation
@@ -116,6 +119,11 @@ final class Link: @unchecked Sendable {
 
   /// The channel for link messages; nil while link is down.
   var channel: LinkChannel? { shared.withLockedValue { $0.isUp ? $0.channel : nil } }
+
+  /// Whether the link is up, and the other end is an Apache Pulsar cluster.
+  var leadsToPulsar: Bool {
+    configuration.linkProtocol == .automatic && shared.withLockedValue { $0.isUp && $0.remoteIncarnation == nil }
+  }
 
   /// When the certificate that the remote is shown stops being valid.
   var certificateEnd: CertificateEnd? { shared.withLockedValue { $0.endpoint }?.options.tls?.certificateEnd }
@@ -184,7 +192,7 @@ final class Link: @unchecked Sendable {
     shared.withLockedValue { $0.absent = $0.absent.filter { !hasLeft($0.key) } }
   }
 
-  private func isReplicated(_ topic: TopicName) -> Bool {
+  func isReplicated(_ topic: TopicName) -> Bool {
     policies.replicationPlan(of: topic)?.remoteClusters.contains(remote) == true
   }
 

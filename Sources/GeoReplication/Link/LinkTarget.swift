@@ -49,7 +49,12 @@ struct LinkTarget: Sendable, Equatable {
     } catch {
       throw Fault(description: "invalid record for cluster \(cluster): \(error)")
     }
-    guard address.isTLS else { return }
+    if address.isTLS { tls = Self.tls(of: record, defaults: defaults, credential: credential) }
+  }
+
+  static func tls(of record: ClusterData, defaults: TLSConfiguration?, credential: ClientCredential?)
+    -> TLSConfiguration
+  {
     var tls = defaults ?? TLSConfiguration()
     credential?.apply(to: &tls)
     tls.clientAuth = .none
@@ -57,6 +62,6 @@ struct LinkTarget: Sendable, Equatable {
     if let file = record.brokerClientTrustCertsFilePath, !file.isEmpty { tls.trustRootsFile = file }
     if let file = record.brokerClientCertificateFilePath, !file.isEmpty { tls.certificateChainFile = file }
     if let file = record.brokerClientKeyFilePath, !file.isEmpty { tls.privateKeyFile = file }
-    self.tls = tls
+    return tls
   }
 }

@@ -47,6 +47,8 @@ public struct ReplicationConfiguration: Sendable {
   public var isEncrypted = false
   /// Which language links speak.
   public var linkProtocol: LinkProtocol = .automatic
+  /// Whether missing topics are created in Pulsar clusters (`createTopicToRemoteClusterForReplication`).
+  public var createsRemoteTopics: Bool = true
 
   /// The defaults.
   public init() {}

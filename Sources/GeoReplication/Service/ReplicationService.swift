@@ -21,6 +21,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let logger: Logger
   let router: RequestRouter = RequestRouter()
   let backlogLimiter: BacklogLimiter
+  private let policyFeeds: PolicyFeeds = PolicyFeeds()
 
   private struct State {
     var links: [String: Link] = [:]
@@ -55,7 +56,10 @@ public final class ReplicationService: TopicReplicatorFactory {
   }
 
   /// Connects the links that the policies ask for, and follows the policies from now on.
-  public func start() async throws {
+  public func start() async throws { start(isLeader: { true }) }
+
+  /// - Parameter isLeader: whether this broker does the work that only one broker of the region needs to do.
+  package func start(isLeader: @escaping @Sendable () -> Bool) {
     let changes = policies.changes()
     linkNamedRegions()
     let follower = Task(on: group.next()) { [weak self] in
@@ -66,6 +70,7 @@ public final class ReplicationService: TopicReplicatorFactory {
         case .namespace, .tenant: self.linkNamedRegions()
         case .topicPolicies, .partitionedTopic: break
         }
+        for link in self.state.withLockedValue({ Array($0.links.values) }) { link.pulsarMirror.changed(change, link) }
       }
     }
     let sampler = Task(on: group.next()) { [weak self] in
@@ -78,6 +83,7 @@ public final class ReplicationService: TopicReplicatorFactory {
         _ = await self.collect(isTick: true)
         for link in self.state.withLockedValue({ Array($0.links.values) }) {
           link.policyTeller.tick(link, self.policies)
+          link.pulsarMirror.tick(link, isLeader: isLeader())
         }
       }
     }
@@ -163,7 +169,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       if let link = state.links[remote] { return (link, false) }
       let link = Link(
         remote: remote, region: region, incarnation: incarnation, policies: policies, configuration: configuration,
-        on: group.next(), logger: logger)
+        feeds: policyFeeds, on: group.next(), logger: logger)
       state.links[remote] = link
       return (link, !state.isStopped)
     }
@@ -249,6 +255,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       // The budget can shrink below the bytes that are in flight already.
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
       report.topics += rest.current
+      report.warnings = link.pulsarMirror.warnings
       reports.append(report)
       let loaded: [NamespaceLag] = LagAccount.namespaces(to: remote, samples)
       for name in unknown
@@ -281,6 +288,14 @@ public final class ReplicationService: TopicReplicatorFactory {
       }
     }
     return samples
+  }
+}
+
+extension ReplicationService: PulsarPolicyReconciler {
+  package func reconcilePolicies(with feed: any PulsarPolicyFeed) {
+    policyFeeds.add(feed)
+    guard let link = state.withLockedValue({ $0.links[feed.cluster] }) else { return }
+    link.pulsarMirror.request([.policies(feed.namespace)], link)
   }
 }
 

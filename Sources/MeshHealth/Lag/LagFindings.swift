@@ -60,8 +60,13 @@ struct LagFindings {
     return Array(all.prefix(limit)) + (all.count > limit ? ["and \(all.count - limit) more"] : [])
   }
 
+  private var linkWarnings: [String] {
+    lag.relevantLinks.flatMap { link in (link.lag.warnings ?? []).map { "Notice: \(style.name(of: link)): \($0)" } }
+  }
+
   var notices: [String] {
     lag.notices.map { "\(thresholds.isStrict ? "Warning" : "Notice"): \($0)" }
+      + linkWarnings
       + lag.withheld.map { "Notice: \($0)" }
       + lag.regions.filter { $0.isTruncated == true }.map {
         """

@@ -65,6 +65,16 @@ public final class PulsarClient: Sendable {
     pool = ConnectionPool(options: options, connectionsPerBroker: configuration.connectionsPerBroker, logger: logger)
   }
 
+  /// A client that connects with `options` instead of the connection settings of `configuration`.
+  package init(
+    address: ServiceAddress, options: ConnectionOptions, configuration: ClientConfiguration, group: any EventLoopGroup
+  ) throws {
+    (self.configuration, self.group) = (configuration, group)
+    logger = Logger(label: "pulsar-client", factory: { _ in SwiftLogNoOpLogHandler() })
+    regions = NIOLockedValueBox(try RegionList([address.description], delay: configuration.regionFailoverDelay))
+    pool = ConnectionPool(options: options, connectionsPerBroker: 1, logger: logger)
+  }
+
   /// How many partitions a topic has; 0 if it is not partitioned.
   public func partitions(of topic: String) async throws -> Int {
     let topic = Self.fullName(topic)

@@ -92,6 +92,19 @@ extension PulsarClient {
   public func reader(topic: String, start: ReaderStart, receiverQueueSize: Int = 1000) async throws -> Reader {
     var configuration = ConsumerConfiguration()
     configuration.receiverQueueSize = receiverQueueSize
+    return try await reader(topic: topic, start: start, configuration)
+  }
+
+  /// A reader of the compacted topic, from its first message.
+  package func compactedReader(topic: String) async throws -> Reader {
+    var configuration: ConsumerConfiguration = ConsumerConfiguration()
+    configuration.readsCompacted = true
+    return try await reader(topic: topic, start: .earliest, configuration)
+  }
+
+  private func reader(topic: String, start: ReaderStart, _ configuration: ConsumerConfiguration) async throws -> Reader
+  {
+    var configuration: ConsumerConfiguration = configuration
     configuration.acknowledgesBatchIndexes = false
     var chance = Chance()
     let name = "reader-" + String(chance.next(), radix: 16)

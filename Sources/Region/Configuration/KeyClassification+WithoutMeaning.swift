@@ -280,7 +280,7 @@ extension KeyClassification {
     ),
     (
       "This part of replication is not configurable.",
-      "replicationPolicyCheckDurationSeconds createTopicToRemoteClusterForReplication"
+      "replicationPolicyCheckDurationSeconds"
     ),
     (
       "This dispatch setting has no equivalent in Meridian.",

@@ -76,7 +76,7 @@ package struct BrokerCore: Sendable {
   /// - Parameter measure: what the process uses of its machine.
   package func start(in parts: Assembly, measure: @escaping @Sendable () async -> LoadReport) async throws {
     try await broker.start()
-    try await replication.start()
+    replication.start(isLeader: { [weak broker] in broker?.ownership?.isLeader != false })
     policySync.start()
     try await broker.ownership?.join(broker, at: broker.listeners, measure: measure)
     parts.add("bundle ownership") { await broker.ownership?.handOverAll(within: broker.configuration.shutdownTimeout) }

@@ -27,6 +27,10 @@ extension StandaloneConfiguration {
       "Maximum number of bytes that a broker may have in flight (sent but not acknowledged) to one remote "
         + "region, across all topics. On a slow link, the broker keeps fewer bytes in flight."),
     .flag(
+      "createTopicToRemoteClusterForReplication", \.replication.createsRemoteTopics,
+      "Create replicated topics in Apache Pulsar clusters that lack them. If false, the replication of a topic waits "
+        + "until the topic exists there. Meridian regions always create the topics that they receive from each other."),
+    .flag(
       "pulsarChannelPauseReceivingRequestsIfUnwritable", \.broker.pulsarChannelPauseReceivingRequestsIfUnwritable,
       "Pause reading from a connection while the client is not reading its responses."),
     .limit(

@@ -105,7 +105,7 @@ struct TopicsCommand: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: "New number of partitions.") var partitions: Int
     @Flag(
       name: [.customLong("ulo", withSingleDash: true), .customLong("update-local-only")],
-      help: "Update the topic in this region only.")
+      help: "Do not add the partitions in Apache Pulsar clusters.")
     var localOnly = false
     @Flag(name: .shortAndLong, help: "Do not check the new partition count against the existing partitions.")
     var force = false

@@ -62,6 +62,37 @@ import TopicLog
     }
   }
 
+  @Test func aReplicatorCreatesNoTopicWithoutAutoCreation() async throws {
+    try await TestRegion.with(links: true) { region in
+      try await region.policies.updateNamespace(.publicDefault) {
+        $0.autoTopicCreationOverride = try PolicyJSON.decode(
+          AutoTopicCreationOverride.self, from: Array("{}".utf8), what: "policy")
+      }
+      let client = try await region.link(as: "old")
+      for name in [topic, "\(topic)-partition-0"] {
+        var command = ProtoCommandProducer()
+        (command.topic, command.producerID, command.requestID) = (name, 1, 900)
+        command.producerName = "pulsar.repl.old-->eu"
+        try await client.send(ProtoBaseCommand(command))
+        #expect(try await client.receive(.error).error.error == .topicNotFound)
+      }
+      try await region.broker.createTopic(TopicName(topic))
+      try await client.producer(topic, name: "pulsar.repl.old-->eu")
+      try await client.close()
+    }
+  }
+
+  @Test func invalidPolicyEventsAreAcknowledgedAndNotStored() async throws {
+    try await TestRegion.with(links: true) { region in
+      let client = try await region.link(as: "old") { $0.supportsReplDedupByLidAndEid = true }
+      try await client.producer("persistent://public/default/__change_events", name: "pulsar.repl.old-->eu")
+      for entry in 0..<3 { try await send(client, "7:\(entry)") }
+      for entry in 0..<3 { #expect(try await receipt(client) == "7:\(entry)") }
+      #expect(try await region.broker.storedTopics(in: .publicDefault).isEmpty)
+      try await client.close()
+    }
+  }
+
   @Test func partitionsThatComeMakeTheirTopicGrow() async throws {
     try await TestRegion.with(links: true) { region in
       let client = try await region.link(as: "old")
