@@ -67,7 +67,7 @@ def test_the_link_check_finds_missing_files_anchors_and_images(tmp_path):
     assert broken == {"#comment", "page.md#usage-2", "other.md", "lag.svg", "mesh.svg", "gone.md"}
 
 
-@pytest.mark.parametrize("name", sorted(page.parent.name for page in ROOT.glob("topologies/*/README.md")))
+@pytest.mark.parametrize("name", sorted(page.parent.name for page in ROOT.glob("topologies/*/topology.yaml")))
 def test_drill(name, tmp_path):
     (page,) = ROOT.glob("docs/guides/failover.md" if name == "active-standby" else f"topologies/{name}/README.md")
     blocks = re.findall(r"```sh drill\n(.*?)```", page.read_text(), re.S)
