@@ -24,6 +24,8 @@ curl -fsS http://localhost:18080/admin/v2/namespaces/demo/orders/replication
 - **Errors** have an HTTP status of 400 or above and a JSON body. See [Error codes](error-codes.md).
 - **Redirects.** A broker can answer with 307 if another broker owns the topic. Use `curl --location-trusted` to follow
   the redirect with your token.
+- **Subscription names** after a topic's `subscription/` can be percent-encoded once or, as Pulsar's admin clients do,
+  twice. A name that itself contains an escape such as `%2F` must be encoded twice.
 - **Non-persistent topics** have the same routes, with `non-persistent` in place of `persistent`.
 
 Brokers also call each other under `/meridian/v1/peer`. Those routes are internal and are not listed.

@@ -60,7 +60,9 @@ struct AdminResponder: Sendable {
       if method == "OPTIONS" { answer = .text(allowed) }
       answer.headers.append(("Allow", allowed))
       return answer
-    case .found(let route, let parameters):
+    case .found(let route, let matched):
+      let parameters: [String: String] = route.decodingSubscription(
+        in: matched, userAgent: request.head.headers["User-Agent"] ?? "")
       let (what, permission) = ("\(method) \(request.head.target.prefix { $0 != "?" })", route.permission(parameters))
       let who = Introduction(request)
       var principal = Principal(address: who.address)
