@@ -17,6 +17,14 @@ public enum LedgerNumbers {
     return first...first + (1 << bits) - 1
   }
 
+  /// An incarnation for a new region, close to `drawn`, whose ledger IDs have bit 35 clear. Pulsar's function runtime shifts a
+  /// ledger ID left by 28 bits to make a sequence ID, and fails if the result is negative.
+  package static func usableIncarnation(from drawn: UInt64) -> UInt64 {
+    var candidate: UInt64 = drawn
+    while range(incarnation: candidate).lowerBound << 28 < 0 { candidate = (candidate + 3) % UInt64(end - 1) + 1 }
+    return candidate
+  }
+
   /// Has all later ledgers of the region get its own numbers.
   public static func begin(incarnation: UInt64, in store: any MetadataStore) async throws {
     try await store.raiseSequence(sequence, to: range(incarnation: incarnation).lowerBound)

@@ -104,7 +104,7 @@ extension ClientSession {
   }
 
   private func producerSpec(_ command: ProtoCommandProducer) -> ProducerSpec {
-    ProducerSpec(
+    var spec: ProducerSpec = ProducerSpec(
       producerID: command.producerID, life: nextProducerLife(), requestID: command.requestID,
       name: command.producerName.isEmpty ? broker.nextProducerName() : command.producerName,
       isNameChosen: command.userProvidedProducerName, epoch: command.epoch, accessMode: command.producerAccessMode,
@@ -115,6 +115,8 @@ extension ClientSession {
       initialSubscription: command.hasInitialSubscriptionName ? command.initialSubscriptionName : nil,
       hasPositionReceipts: client?.features.supportsReplDedupByLidAndEid ?? false, address: address,
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
+    spec.isDeduplicated = broker.canDeduplicate(spec)
+    return spec
   }
 
   private func producerOpened(

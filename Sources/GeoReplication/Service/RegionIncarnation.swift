@@ -16,7 +16,7 @@ public enum RegionIncarnation {
   public static func loadOrCreate(in metadata: any MetadataStore) async throws -> UInt64 {
     if let known = try await read(metadata) { return known }
     // Kept within what every JSON reader takes as an exact number.
-    let fresh: UInt64 = Chance.number(in: 1...(1 << 53) - 1)
+    let fresh: UInt64 = LedgerNumbers.usableIncarnation(from: Chance.number(in: 1...(1 << 53) - 1))
     do {
       try await metadata.put(key, Array(String(fresh).utf8), expected: .absent)
       return fresh

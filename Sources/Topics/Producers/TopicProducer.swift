@@ -27,7 +27,7 @@ package struct ProducerSpec: Sendable {
   package var address: String
   package var clientVersion: String
   package var supportsPartialProducer: Bool
-  /// False for REST requests, whose sequence IDs are optional.
+  /// False if its sequence IDs need not grow, as with REST requests.
   package var isDeduplicated: Bool = true
 
   package init(
