@@ -134,8 +134,8 @@ let targets: [Target] = [
   floor(
     "Broker",
     [
-      "Access", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "MetadataStore",
-      "Ownership",
+      "Access", "Catalog", "Checksums", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "LinkWire",
+      "MetadataStore", "Ownership",
       "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
       "Verification",
     ] + ground, cold),

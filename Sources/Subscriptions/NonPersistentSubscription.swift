@@ -56,7 +56,9 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
       }
     }
     let now = NIODeadline.now()
-    for index in entries.indices { offer(index, of: entries, now: now) }
+    // Only an exclusive consumer has one.
+    let filter: KeyHashFilter? = consumers.first?.options.keyFilter
+    for index in entries.indices { offer(index, of: entries, filter, now: now) }
     let nowMs = wallClockMs()
     for consumer in consumers where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
@@ -69,9 +71,9 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
     }
   }
 
-  private func offer(_ index: Int, of entries: LogEntries, now: NIODeadline) {
-    let facts = EntryFacts(index, of: entries, needsKey: type == .keyShared)
-    guard !facts.isMarker else { return }
+  private func offer(_ index: Int, of entries: LogEntries, _ filter: KeyHashFilter?, now: NIODeadline) {
+    let facts = EntryFacts(index, of: entries, needsKey: type == .keyShared || filter != nil)
+    guard !facts.isMarker, filter?.contains(facts.keyHash) != false else { return }
     let decision: DispatchDecision
     if usesShared {
       // Nothing is remembered of what was delivered: no key waits for another consumer, and nothing is held back.
@@ -145,6 +147,13 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
     let leaving = consumers
     for consumer in leaving { _ = detach(consumer) }
     for consumer in leaving { consumer.sink.close(reason) }
+  }
+
+  /// Ends the subscription at the request of a consumer, whose session answers it.
+  package func unsubscribe(_ consumer: SubscriptionConsumer, force: Bool) throws(SubscriptionError) {
+    if !force || roster[consumer.key] !== consumer { try checkUnsubscribe(consumer) }
+    _ = detach(consumer)
+    close(.subscriptionDeleted)
   }
 
   /// Whether `consumer` may delete the subscription: it is its only one.

@@ -230,22 +230,26 @@ extension Subscription {
     state != .resetting && cursor.backlogEntries == 0 && CompactedStart.position(of: cursor) == nil
   }
 
-  /// Deletes the subscription at the request of its only consumer, whose session answers it.
+  /// Deletes the subscription at the request of a consumer, whose session answers it.
+  /// - Parameter force: disconnects other consumers; without it they are a reason to refuse.
   /// - Throws: `notAllowed` if there are other consumers, or the consumer is not one of this subscription.
-  package func unsubscribe(_ consumer: SubscriptionConsumer, record: @Sendable () async throws -> Void = {})
+  package func unsubscribe(
+    _ consumer: SubscriptionConsumer, force: Bool = false, record: @Sendable () async throws -> Void = {}
+  )
     async throws
   {
     try await eventLoop.submit {
       guard self.roster[consumer.key] === consumer else {
         throw SubscriptionError.notAllowed("The consumer is not connected to subscription \(self.name).")
       }
-      guard self.consumers.count == 1 else {
+      guard self.consumers.count == 1 || force else {
         throw SubscriptionError.notAllowed(
           "Subscription \(self.name) has \(self.consumers.count) consumers: close the other consumers first.")
       }
       try self.requireOpen()
       _ = self.detach(consumer)
       self.state = .resetting
+      self.disconnectAll(.subscriptionDeleted)
     }.get()
     try await deleteCursor(after: record)
   }

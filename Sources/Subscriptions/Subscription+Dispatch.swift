@@ -82,11 +82,13 @@ extension Subscription {
     guard let key = single.activeConsumer, let consumer = roster[key], single.demand > 0 else { return }
     if let compacted = activeCompacted { return deliver(compacted, to: consumer, budget: &budget) }
     let (entries, isLimited) = (readAhead.waiting, limits.isActive)
+    let filter: KeyHashFilter? = consumer.options.keyFilter
     let most = min(entries.count, budget)
     consumer.outgoing.entries.reserveCapacity(min(most, single.demand))
     var taken = 0
     while taken < most, !isLimited || !limits.isOverdrawn {
-      if let offer = wanted(taken, of: entries, needsKey: false) {
+      if let offer = wanted(taken, of: entries, needsKey: filter != nil), filter?.contains(offer.facts.keyHash) != false
+      {
         guard case .deliver = single.offer(messages: offer.messages) else { break }
         hand(taken, of: entries, offer, redeliveryCount: 0, to: consumer)
       }

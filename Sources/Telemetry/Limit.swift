@@ -5,6 +5,7 @@ public enum Limit: CaseIterable, Sendable {
   case pendingConnections, handshakes, greetingTime, greetingBytes
   case connections, connectionsOfAddress, connectionsOfRole, connectionsOfTenant
   case producers, consumers, lookups, slowReader
+  case watchers, watchedPatterns
   case frameSize, texts, metadataSize, batchCount, uncompressedSize
   case httpConnections, httpHead, httpBody, httpTime, jsonDepth
 

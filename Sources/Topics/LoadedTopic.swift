@@ -76,10 +76,10 @@ package enum LoadedTopic: Sendable {
     }
   }
 
-  package func unsubscribe(_ consumer: SubscriptionConsumer, from subscription: String) async throws {
+  package func unsubscribe(_ consumer: SubscriptionConsumer, from subscription: String, force: Bool) async throws {
     switch self {
-    case .persistent(let topic): try await topic.unsubscribe(consumer, from: subscription)
-    case .nonPersistent(let topic): try await topic.deleteSubscription(subscription, force: true)
+    case .persistent(let topic): try await topic.unsubscribe(consumer, from: subscription, force: force)
+    case .nonPersistent(let topic): try await topic.unsubscribe(consumer, from: subscription, force: force)
     }
   }
 

@@ -26,6 +26,7 @@ class Path:
         self.server = socket.create_server(("127.0.0.1", 0))
         self.flag = f"--link-url={site.name}=pulsar+ssl://localhost:{self.server.getsockname()[1]}"
         self.is_cut, self.sockets, self.lock = False, [], threading.Lock()
+        self.source_ports = []
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve(self):
@@ -39,6 +40,7 @@ class Path:
                         far.close()
                         continue
                     self.sockets += [near, far]
+                    self.source_ports.append(far.getsockname()[1])
                 for ends in ((near, far), (far, near)):
                     threading.Thread(target=self.copy, args=ends, daemon=True).start()
 

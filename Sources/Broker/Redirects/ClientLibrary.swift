@@ -1,4 +1,4 @@
-/// What a client library can do when it is sent to another region.
+/// How a client library reacts to lookups and to being sent to another region.
 struct ClientLibrary: Sendable {
   private enum Family { case java, cPlusPlus, meridian, other }
 
@@ -20,6 +20,15 @@ struct ClientLibrary: Sendable {
 
   /// Replicators use these libraries, and do not say what they are until they open a producer.
   var isUsedByReplicators: Bool { family == .java || family == .meridian }
+
+  /// Whether `proxy_through_service_url` means the address that answered the lookup. Go and early C++ clients take it for their
+  /// own service URL, and would return to the standby region that redirected them.
+  var staysAtRedirectTarget: Bool {
+    family == .meridian || family != .other && !release.lexicographicallyPrecedes([3, 2])
+  }
+
+  /// These clients give up at once only after `NotAllowedError`.
+  var retriesInvalidTopicName: Bool { family == .cPlusPlus }
 
   /// Java uses the URL of TOPIC_MIGRATED permanently, in place of its own failover, and accepts several hosts in it.
   var keepsMigrationURL: Bool { family == .java && !release.lexicographicallyPrecedes([3, 3]) }

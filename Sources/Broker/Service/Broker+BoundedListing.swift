@@ -1,24 +1,38 @@
 import Catalog
+import PulsarWire
 
 /// Lists a namespace for the binary protocol, which has no paging.
 extension Broker {
-  /// The most bytes that Protobuf adds to one name: its tag and its length.
-  private static let nameOverhead: Int = 3
+  /// The bytes of names that fit into one frame. The rest of the frame takes less than 64 bytes.
+  var topicListLimit: Int { configuration.maxMessageSize + PulsarProtocol.frameOverhead - 64 }
 
-  /// The full names of a namespace's topics, in order.
+  func topicListTooLong(in namespace: NamespaceName) -> BrokerError {
+    BrokerError(
+      .notAllowed,
+      "The list of topics in \(namespace) exceeds the frame limit of \(topicListLimit) bytes: "
+        + "subscribe to topics by name, use smaller namespaces, or raise maxMessageSize")
+  }
+
+  /// A namespace's topics, without system topics. A namespace that does not exist has none.
   ///
   /// Clients close a connection on which a frame exceeds `maxMessageSize` by more than the frame overhead. This throws as soon
   /// as the names no longer fit, without reading the rest.
-  func topicNamesForOneFrame(in namespace: NamespaceName, mode: TopicListMode, limit: Int) async throws -> [String] {
-    var (topics, bytes): ([TopicName], Int) = ([], 0)
+  func topicList(of namespace: NamespaceName, mode: TopicListMode, matching pattern: TopicPattern?) async throws
+    -> TopicList
+  {
+    do {
+      _ = try await namespacePolicies(namespace)
+    } catch let error as BrokerError where error.kind == .namespaceNotFound {
+      return TopicList([])
+    }
+    var (names, bytes): ([String], Int) = ([], 0)
     func add(_ page: [TopicName]) throws {
-      topics += page
-      bytes += page.reduce(0) { $0 + $1.description.utf8.count + Self.nameOverhead }
-      guard bytes > limit else { return }
-      throw BrokerError(
-        .notAllowed,
-        "The list of topics in \(namespace) exceeds the frame limit of \(limit) bytes: "
-          + "subscribe to topics by name, use smaller namespaces, or raise maxMessageSize")
+      for topic in page where pattern?.matches(topic) ?? !topic.isSystemTopic {
+        let name: String = topic.description
+        names.append(name)
+        bytes += name.utf8.count + TopicList.nameOverhead
+      }
+      if bytes > topicListLimit { throw topicListTooLong(in: namespace) }
     }
     if mode != .persistent { try add(await listTopics(in: namespace, mode: .nonPersistent)) }
     var after: TopicName?
@@ -28,6 +42,6 @@ extension Broker {
       guard page.count == 1000 else { break }
       after = page.last
     }
-    return topics.sorted().map(\.description)
+    return TopicList(names)
   }
 }

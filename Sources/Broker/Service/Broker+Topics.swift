@@ -91,6 +91,7 @@ extension Broker {
             "Number of partitions cannot be reduced from \(metadata.partitions) to \(partitions)")
         }
         metadata.remotePartitionLimit = isLocalOnly ? metadata.remotePartitionLimit ?? metadata.partitions : nil
+        metadata.initialPartitions = metadata.initialPartitions ?? metadata.partitions
         metadata.partitions = partitions
       }
     } catch let error as PolicyError {
@@ -206,21 +207,25 @@ extension Broker {
 
   /// One page of the topics that have a record, in the order of their encoded names. It is empty after the last topic.
   func storedTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName] {
-    let prefix: String = "/topics/\(namespace)/persistent/"
+    let prefix: String = Self.topicKeyPrefix(of: namespace)
     var (names, last): ([TopicName], String?) = ([], after.map { prefix + $0.encodedLocalName })
     while names.count < limit {
       let wanted: Int = min(Self.topicPageSize, limit - names.count)
       let keys: [String] = try await metadata.keys(prefix: prefix, after: last, limit: wanted)
-      names += keys.compactMap { key in
-        TopicName.decodeLocalName(Substring(key.utf8.dropFirst(prefix.utf8.count))).flatMap {
-          // A key that is not a valid name is not a topic.
-          try? TopicName(domain: .persistent, namespace: namespace, localName: $0)
-        }
-      }
+      names += keys.compactMap { Self.topic(atKey: $0, after: prefix, in: namespace) }
       guard keys.count == wanted else { break }
       last = keys.last
     }
     return names
+  }
+
+  static func topicKeyPrefix(of namespace: NamespaceName) -> String { "/topics/\(namespace)/persistent/" }
+
+  static func topic(atKey key: String, after prefix: String, in namespace: NamespaceName) -> TopicName? {
+    TopicName.decodeLocalName(Substring(key.utf8.dropFirst(prefix.utf8.count))).flatMap {
+      // A key that is not a valid name is not a topic.
+      try? TopicName(domain: .persistent, namespace: namespace, localName: $0)
+    }
   }
 
   /// One page of a namespace's persistent topics, in the order of their percent-encoded names.

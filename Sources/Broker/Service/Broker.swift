@@ -29,6 +29,7 @@ public final class Broker: Sendable {
   package let linkInbox = LinkInbox()
   let homeExchange: HomeExchange
   let deletions = Deletions()
+  let topicListFeeds: TopicListFeeds = TopicListFeeds()
   let idleTopics: IdleTopics
   /// What all clients have published and bookies have not stored.
   let publishBuffer: PublishBuffer

@@ -138,6 +138,7 @@ extension ClientSession {
   /// Sends away the producers and consumers that would not be let in now.
   func reviewRights() {
     func lacks(_ permission: Permission) -> Bool { (try? require(permission)) == nil }
+    usedTopicLists?.reviewRights()
     let admission = replicatorAdmission
     for (id, feed) in policyFeeds
     where lacks(Permission(.replicate, feed.topic)) || admission.refusal(of: nil, pulsarCluster: feed.cluster) != nil {

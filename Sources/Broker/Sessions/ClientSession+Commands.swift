@@ -74,7 +74,8 @@ extension ClientSession {
     case .send: IllegalEvent.note(in: "received a SEND command where only control commands are expected")
     case .ack(let ack): handle(ack)
     case .flow(let flow):
-      if case .open(_, _, let consumer, _, let outbox) = consumers[flow.consumerID] {
+      if case .open(_, _, let consumer, let sink, let outbox) = consumers[flow.consumerID] {
+        sink.releaseNotices()
         outbox.append(.flow(consumer, permits: Int(clamping: flow.messagePermits)))
       }
     case .ping(let clockMs):
@@ -104,7 +105,11 @@ extension ClientSession {
     case .consumerStats: handle(command.consumerStats)
     case .partitionedMetadata: handle(command.partitionMetadata)
     case .lookup: handle(command.lookupTopic)
-    case .getTopicsOfNamespace: handle(command.getTopicsOfNamespace)
+    case .getTopicsOfNamespace: topicLists.handle(command.getTopicsOfNamespace)
+    case .watchTopicList: topicLists.handle(command.watchTopicList)
+    case .watchTopicListClose:
+      usedTopicLists?.close(command.watchTopicListClose.watcherID)
+      send(.success(command.watchTopicListClose.requestID))
     case .getSchema: handle(command.getSchema)
     case .getOrCreateSchema: handle(command.getOrCreateSchema)
     case .meridianLink: handle(command.meridianLink)
@@ -117,7 +122,7 @@ extension ClientSession {
 
   /// Answers a request that this broker does not serve, in the form that its client waits for.
   private func refuse(_ command: ProtoBaseCommand) {
-    let text = "This broker does not support transactions"
+    let text = BrokerError.noTransactions.message
     var response = ProtoCommandTransactionResponse()
     response.error = .notAllowedError
     response.message = text
@@ -153,11 +158,6 @@ extension ClientSession {
       response.error = .notAllowedError
       response.message = text
       answer = ProtoBaseCommand(response)
-    case .watchTopicList:
-      // Clients that ask for it were told by the feature flags that it is not there; ERROR ends their request.
-      answer = .error(command.watchTopicList.requestID, .notAllowedError, "Topic list watching is not supported")
-    case .watchTopicListClose:
-      answer = .success(command.watchTopicListClose.requestID)
     default:
       return abort("client sent unexpected command \(command.type)")
     }
@@ -171,6 +171,10 @@ extension ClientSession {
     client = ConnectedClient(
       version: version, protocolVersion: command.protocolVersion, features: command.featureFlags,
       isProxied: command.hasProxyVersion)
+    // Some clients of earlier protocol versions set the flag but cannot parse the metadata.
+    client?.getsBrokerEntryMetadata =
+      broker.configuration.exposingBrokerEntryMetadataToClientEnabled && command.protocolVersion >= 18
+      && command.featureFlags.supportsBrokerEntryMetadata
     logger[metadataKey: "version"] = "\(version)"
     do {
       for seat in [ConnectionLimit.Seat.any, .address(host)] { try take(seat) }
@@ -191,7 +195,7 @@ extension ClientSession {
     features.supportsAuthRefresh = false
     features.supportsBrokerEntryMetadata = true
     features.supportsPartialProducer = true
-    features.supportsTopicWatchers = false
+    features.supportsTopicWatchers = broker.configuration.enableBrokerSideSubscriptionPatternEvaluation
     features.supportsGetPartitionedMetadataWithoutAutoCreation = true
     features.supportsReplDedupByLidAndEid = true
     if command.featureFlags.hasMeridian {

@@ -17,13 +17,17 @@ extension ClientSession {
     case .opening:
       return send(.error(requestID, .serviceNotReady, "Consumer is already present on the connection"))
     case .open:
-      return send(.success(requestID))
+      send(.success(requestID))
+      // The client has retried after a timeout, and may have raised its epoch in between.
+      if Int64(bitPattern: command.consumerEpoch) > 0 { redeliver([], to: id, epoch: command.consumerEpoch) }
+      return
     case nil: break
     }
-    let spec = subscribeSpec(command)
+    let spec: SubscribeSpec
     let topicName: TopicName
     do {
       topicName = try TopicName(command.topic)
+      spec = try subscribeSpec(command)
       try spec.checkTexts()
       try spec.check(against: broker.configuration)
       try requireRoom(for: Permission(.consume, topicName, subscription: spec.subscription))
@@ -36,6 +40,7 @@ extension ClientSession {
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
       try await self.broker.admit(.consumer, to: topicName.namespace)
       let topic = try await self.broker.sessionTopic(topicName, createIfMissing: creates)
+      sink.epoch = try await self.broker.initialEpoch(for: command, on: topicName)
       var local = spec
       let ids = try await self.broker.prepareIDs(for: &local, on: topic)
       return (topic, try await topic.subscribe(local, sink: sink), ids)
@@ -44,7 +49,7 @@ extension ClientSession {
     }
   }
 
-  private func subscribeSpec(_ command: ProtoCommandSubscribe) -> SubscribeSpec {
+  private func subscribeSpec(_ command: ProtoCommandSubscribe) throws(BrokerError) -> SubscribeSpec {
     let type: SubscriptionType =
       switch command.subType {
       case .exclusive: .exclusive
@@ -53,9 +58,10 @@ extension ClientSession {
       case .keyShared: .keyShared
       }
     let meta = command.keySharedMeta
+    let ranges: [KeyHashRange] = meta.hashRanges.map { KeyHashRange(start: Int($0.start), end: Int($0.end)) }
     let keyShared = KeySharedPolicy(
       mode: meta.keySharedMode == .sticky ? .sticky : .autoSplit,
-      ranges: meta.hashRanges.map { KeyHashRange(start: Int($0.start), end: Int($0.end)) },
+      ranges: ranges,
       allowsOutOfOrderDelivery: meta.allowOutOfOrderDelivery)
     let name = command.consumerName.isEmpty ? "consumer-\(id)-\(command.consumerID)" : command.consumerName
     var options = ConsumerOptions(
@@ -64,6 +70,9 @@ extension ClientSession {
       role: identity.principal.role?.text)
     options.wantsCompacted = command.readCompacted
     options.acceptsAnySchema = command.hasSchema && command.schema.type == .autoConsume
+    if type == .exclusive, !ranges.isEmpty {
+      do { options.keyFilter = try KeyHashFilter(ranges) } catch { throw BrokerError(error) }
+    }
     return SubscribeSpec(
       subscription: command.subscription, type: type, options: options, isDurable: command.durable,
       start: command.hasStartMessageID ? MessageIDData(command.startMessageID) : nil,
@@ -78,7 +87,7 @@ extension ClientSession {
     _ spec: SubscribeSpec, in namespace: NamespaceName, requestID: UInt64, _ sink: SessionConsumerSink,
     _ result: Result<(LoadedTopic, SubscriptionConsumer, ConsumerIDs), any Error>
   ) {
-    guard !isClosed, case .opening(let isCancelled) = consumers[sink.consumerID] else {
+    guard !isClosed, case .opening(let isCancelled, let epoch) = consumers[sink.consumerID] else {
       if case .success((let topic, let consumer, _)) = result { abandon(consumer, sink, of: topic) }
       return
     }
@@ -99,7 +108,9 @@ extension ClientSession {
       consumers[sink.consumerID] = .open(
         topic, subscription: spec.subscription, consumer, sink, outbox(for: topic.eventLoop))
       sink.ids = ids
+      if let epoch { redeliver([], to: sink.consumerID, epoch: epoch) }
       send(.success(requestID))
+      sink.confirm()
       noteOpened(.consumer, sink.consumerID, in: namespace)
       if hasOutdatedIDs(sink, in: namespace) { failoverChanged(in: namespace) }
     }
@@ -163,7 +174,7 @@ extension ClientSession {
     guard ack.txnLeastBits == 0, ack.txnMostBits == 0 else {
       if let requestID = ack.requestID {
         send(
-          ackResponse(ack.consumerID, requestID, BrokerError(.notAllowed, "This broker does not support transactions")))
+          ackResponse(ack.consumerID, requestID, .noTransactions))
       }
       return
     }
@@ -193,9 +204,20 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandRedeliverUnacknowledgedMessages) {
-    guard case .open(_, _, let consumer, let sink, let outbox) = consumers[command.consumerID] else { return }
-    let positions = command.messageIds.map { sink.ids.acknowledged(MessageIDData($0).position) }
-    outbox.append(.redeliver(consumer, positions))
+    // Java writes "no epoch" as -1.
+    let hasEpoch: Bool = Int64(bitPattern: command.consumerEpoch) > 0
+    redeliver(command.messageIds, to: command.consumerID, epoch: hasEpoch ? command.consumerEpoch : nil)
+  }
+
+  private func redeliver(_ ids: [ProtoMessageIdData], to consumerID: UInt64, epoch: UInt64?) {
+    switch consumers[consumerID] {
+    case .opening(let isCancelled, let earlier):
+      consumers[consumerID] = .opening(isCancelled: isCancelled, epoch: epoch ?? earlier)
+    case .open(_, _, let consumer, let sink, let outbox):
+      if let epoch { outbox.append(.advanceEpoch(sink, epoch)) }
+      outbox.append(.redeliver(consumer, ids.map { sink.ids.acknowledged(MessageIDData($0).position) }))
+    case nil: break
+    }
   }
 
   // MARK: Requests
@@ -208,7 +230,7 @@ extension ClientSession {
     flushOutboxes()
     let id = command.consumerID
     run(needing: Permission(.consume, topic.name, subscription: subscription)) {
-      try await topic.unsubscribe(consumer, from: subscription)
+      try await topic.unsubscribe(consumer, from: subscription, force: command.force)
     } then: { session, result in
       switch result {
       case .success:

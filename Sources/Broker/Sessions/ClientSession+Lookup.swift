@@ -11,8 +11,11 @@ extension ClientSession {
   func handle(_ command: ProtoCommandPartitionedTopicMetadata) {
     let requestID = command.requestID
     let autoCreates = command.hasMetadataAutoCreationEnabled ? command.metadataAutoCreationEnabled : true
-    runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
-      try await self.broker.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
+    // Zero partitions tell a client that there are no transactions. That is no secret, so it needs no grant.
+    let isCoordinator: Bool = command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
+    runLookup(needing: isCoordinator ? Permission(.enter) : Permission(.lookUp, try TopicName(command.topic))) {
+      isCoordinator
+        ? 0 : try await self.broker.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
     } then: { session, result in
       var response = ProtoCommandPartitionedTopicMetadataResponse()
       response.requestID = requestID
@@ -23,7 +26,7 @@ extension ClientSession {
       case .failure(let error):
         let error = BrokerError.wrap(error)
         response.response = .failed
-        response.error = error.serverError
+        response.error = session.lookupCode(of: error)
         response.message = error.message
       }
       session.send(ProtoBaseCommand(response))
@@ -53,44 +56,33 @@ extension ClientSession {
 
         response.brokerServiceURL = address.serviceURL
         response.brokerServiceURLTls = address.serviceURLTLS
-        guard session.client?.isProxied == true else { break }
+        guard session.keepsItsAddress(for: command.topic) else { break }
         response.proxyThroughServiceURL = true
-        // Behind a proxy a URL only names the broker, whether or not the client speaks TLS.
+        // The URL then only identifies the broker, whether or not the client speaks TLS.
         if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
         if address.serviceURLTLS.isEmpty { response.brokerServiceURLTls = address.serviceURL }
       case .failure(let error):
         let error = BrokerError.wrap(error)
         response.response = .failed
-        response.error = error.serverError
+        response.error = session.lookupCode(of: error)
         response.message = error.message
       }
       session.send(ProtoBaseCommand(response))
     }
   }
 
-  func handle(_ command: ProtoCommandGetTopicsOfNamespace) {
-    let requestID = command.requestID
-    runLookup(needing: Permission(.lookUp, try NamespaceName(command.namespace))) {
-      let namespace = try NamespaceName(command.namespace)
-      let mode: TopicListMode =
-        switch command.mode {
-        case .persistent: .persistent
-        case .nonPersistent: .nonPersistent
-        case .all: .all
-        }
-      // The rest of the frame takes less than 64 bytes.
-      let limit: Int = self.broker.configuration.maxMessageSize + PulsarProtocol.frameOverhead - 64
-      return try await self.broker.topicNamesForOneFrame(in: namespace, mode: mode, limit: limit)
-    } then: { session, result in
-      switch result {
-      case .success(let topics):
-        var response = ProtoCommandGetTopicsOfNamespaceResponse()
-        response.requestID = requestID
-        response.topics = topics
-        session.send(ProtoBaseCommand(response))
-      case .failure(let error): session.send(.error(requestID, error))
-      }
-    }
+  /// Whether the client should keep using the address that it connected to, which may be a mapped port of a standalone broker.
+  private func keepsItsAddress(for topic: String) -> Bool {
+    if client?.isProxied == true { return true }
+    // Listeners specify the addresses explicitly, and links choose theirs from the cluster record.
+    guard broker.ownership == nil, broker.configuration.advertisedListeners.isEmpty,
+      client?.features.hasMeridian == false, let namespace: NamespaceName = try? TopicName(topic).namespace
+    else { return false }
+    return library.staysAtRedirectTarget || broker.home(of: namespace).region == nil
+  }
+
+  private func lookupCode(of error: BrokerError) -> ProtoServerError {
+    error.kind == .invalidTopicName && !library.retriesInvalidTopicName ? .invalidTopicName : error.serverError
   }
 
   func handle(_ command: ProtoCommandGetSchema) {

@@ -19,7 +19,7 @@ extension ClientSession {
   /// Clients that arrive this soon after a release may still be following the failover before it.
   private static let releaseGraceMs: Int64 = 10_000
 
-  private var library: ClientLibrary { ClientLibrary(version: client?.version ?? "") }
+  var library: ClientLibrary { ClientLibrary(version: client?.version ?? "") }
 
   /// A redirected replicator would write a second copy of its messages into the active region.
   private var mayBeReplicator: Bool {

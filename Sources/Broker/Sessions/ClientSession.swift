@@ -27,7 +27,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   }
 
   enum ConsumerState {
-    case opening(isCancelled: Bool)
+    /// `epoch` is that of a request that arrived meanwhile.
+    case opening(isCancelled: Bool, epoch: UInt64? = nil)
     case open(LoadedTopic, subscription: String, SubscriptionConsumer, SessionConsumerSink, TopicOutbox)
   }
 
@@ -52,6 +53,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var policyFeeds: [UInt64: ChangeEventFeed] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
   var failoverViews: [NamespaceName: FailoverView] = [:]
+  /// Nil until the client lists or watches topics.
+  private(set) var usedTopicLists: TopicListRequests?
   let address: String
   /// The machine at the other end.
   let host: String
@@ -109,6 +112,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     var features: ProtoFeatureFlags
     /// Whether it reaches brokers through a proxy only.
     var isProxied = false
+    var getsBrokerEntryMetadata: Bool = false
 
     /// The C++ client, and those built on it, drop the connection at a command they do not know.
     var isCPlusPlus: Bool {
@@ -220,6 +224,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     producers = [:]
     policyFeeds = [:]
     consumers = [:]
+    usedTopicLists?.closeAll()
     held = []
     flushOutboxes()
     for outbox in outboxes.values { outbox.port.end() }
@@ -300,6 +305,12 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   // MARK: Topics
 
+  var topicLists: TopicListRequests {
+    let requests: TopicListRequests = usedTopicLists ?? TopicListRequests(of: self)
+    usedTopicLists = requests
+    return requests
+  }
+
   /// The way to the topics on a loop.
   func outbox(for loop: any EventLoop) -> TopicOutbox {
     if let outbox = outboxes[loop.id] { return outbox }
@@ -377,12 +388,13 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   /// Sends entries to one consumer, as they are stored.
   @_optimize(speed)
-  func deliver(_ batch: Deliveries, to sink: SessionConsumerSink) {
+  func deliver(_ batch: Deliveries, epoch: UInt64?, to sink: SessionConsumerSink) {
     eventLoop.assertInEventLoop()
     guard !isClosed, sink.isAttached, mayServe(), let client else { return }
-    let keepsBrokerMetadata = client.features.supportsBrokerEntryMetadata
+    let keepsBrokerMetadata = client.getsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))
+    command.consumerEpoch = epoch
     let (entries, hasAckSets) = (batch.entries, !batch.ackSets.isEmpty)
     var capacity = 48 * entries.count
     for index in entries.indices where entries.size(at: index) <= Self.copyLimit { capacity += entries.size(at: index) }

@@ -4,6 +4,12 @@ import PulsarWire
 
 /// The connection's side of one consumer. Its methods are called on the topic's loop and cross over to the session's.
 final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
+  /// Clients register a consumer some time after SUCCESS, and drop notices that arrive before that.
+  private enum Registration { case opening, confirmed, complete }
+
+  /// How long notices wait for a consumer that sends no permits.
+  private static let registrationTime: TimeAmount = .milliseconds(500)
+
   let consumerID: UInt64
   /// -1 for a topic that is no partition.
   let partition: Int32
@@ -12,6 +18,12 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   private(set) var isAttached = true
   /// On the session's loop.
   var ids: ConsumerIDs = ConsumerIDs()
+  /// On the topic's loop, once the consumer is attached. It changes in the same step as the subscription rewinds, so the first
+  /// message of an epoch is the first unacknowledged one. Nil if messages carry no epoch.
+  var epoch: UInt64?
+  // On the session's loop.
+  private var registration: Registration = .opening
+  private var notices: (isActive: Bool?, isAtEnd: Bool) = (nil, false)
 
   init(consumerID: UInt64, partition: Int32, session: ClientSession) {
     self.consumerID = consumerID
@@ -31,26 +43,53 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   func detach() { isAttached = false }
 
   func deliver(_ batch: Deliveries) {
-    onSession { session, sink in session.deliver(batch, to: sink) }
+    onSession { [epoch] session, sink in session.deliver(batch, epoch: epoch, to: sink) }
   }
 
   func activeConsumerChanged(isActive: Bool) {
-    onSession { session, sink in
-      guard sink.isAttached, let client = session.client, client.protocolVersion >= 12 else { return }
-      var change = ProtoCommandActiveConsumerChange()
-      change.consumerID = sink.consumerID
-      change.isActive = isActive
-      session.send(ProtoBaseCommand(change))
+    onSession { _, sink in
+      sink.notices.isActive = isActive
+      sink.sendNotices()
     }
   }
 
   func reachedEndOfTopic() {
-    onSession { session, sink in
-      // Clients built on the C++ one do not know the command and would reconnect for ever.
-      guard sink.isAttached, let client = session.client, client.protocolVersion >= 9, !client.isCPlusPlus
-      else { return }
+    onSession { _, sink in
+      sink.notices.isAtEnd = true
+      sink.sendNotices()
+    }
+  }
+
+  /// SUCCESS was sent. On the session's loop.
+  func confirm() {
+    if registration == .opening { registration = .confirmed }
+    sendNotices()
+  }
+
+  /// The client has registered the consumer. On the session's loop.
+  func releaseNotices() {
+    guard registration != .complete else { return }
+    registration = .complete
+    sendNotices()
+  }
+
+  private func sendNotices() {
+    guard isAttached, registration != .opening, notices != (nil, false), let client = session.client else { return }
+    guard registration == .complete else {
+      session.eventLoop.scheduleTask(in: Self.registrationTime) { [weak self] in self?.releaseNotices() }
+      return
+    }
+    let (isActive, isAtEnd): (Bool?, Bool) = exchange(&notices, with: (nil, false))
+    if let isActive, client.protocolVersion >= 12 {
+      var change = ProtoCommandActiveConsumerChange()
+      change.consumerID = consumerID
+      change.isActive = isActive
+      session.send(ProtoBaseCommand(change))
+    }
+    // Clients built on the C++ one do not know the command and would reconnect for ever.
+    if isAtEnd, client.protocolVersion >= 9, !client.isCPlusPlus {
       var end = ProtoCommandReachedEndOfTopic()
-      end.consumerID = sink.consumerID
+      end.consumerID = consumerID
       session.send(ProtoBaseCommand(end))
     }
   }

@@ -14,6 +14,8 @@ enum TopicRequest: Sendable {
   case acknowledge(SubscriptionConsumer, [Acknowledgement], AckReply?)
   case acknowledgeCumulative(LoadedTopic, SubscriptionConsumer, Acknowledgement, AckReply?)
   case redeliver(SubscriptionConsumer, [Position])
+  /// Starts the epoch, unless it has begun. A `redeliver` of all messages must follow in the same batch.
+  case advanceEpoch(SessionConsumerSink, UInt64)
   case sinkBecameWritable(SubscriptionConsumer)
 
   /// What it costs its topic, in ids.
@@ -95,6 +97,7 @@ final class TopicOutbox: @unchecked Sendable {
         let error = consumer.acknowledgeCumulative(id)
         reply?(error)
       case .redeliver(let consumer, let positions): consumer.redeliver(positions)
+      case .advanceEpoch(let sink, let epoch): sink.epoch = sink.epoch.map { max($0, epoch) }
       case .sinkBecameWritable(let consumer): consumer.sinkBecameWritable()
       }
     }

@@ -388,6 +388,8 @@ public struct EntryFilters: Codable, Hashable, Sendable {
 public struct PartitionedTopicMetadata: Codable, Hashable, Sendable {
   /// Number of partitions; 0: the topic is not partitioned.
   @Defaulted public var partitions: Int = 0
+  /// The number of partitions that the topic was created with; nil if it was never updated.
+  package var initialPartitions: Int?
   /// True while the topic is being deleted.
   @Defaulted public var deleted: Bool = false
   /// Free properties.

@@ -24,6 +24,8 @@ public struct ServiceAddress: Hashable, Sendable, CustomStringConvertible {
 
   /// This proxy as the way to a broker.
   package func leading(to broker: ServiceAddress) -> ServiceAddress {
+    // A standalone broker leads to itself, which needs no second connection.
+    if broker == self { return self }
     var way = self
     way.proxied = "\(HostText(host: broker.host, port: broker.port))"
     return way

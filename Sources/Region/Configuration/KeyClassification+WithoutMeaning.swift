@@ -290,7 +290,6 @@ extension KeyClassification {
       subscriptionKeySharedUseClassicPersistentImplementation subscriptionSharedUseClassicPersistentImplementation
       keySharedUnblockingIntervalMs maxUnackedMessagesPerSubscriptionOnBrokerBlocked
       unblockStuckSubscriptionEnabled
-      enableBrokerSideSubscriptionPatternEvaluation subscriptionPatternMaxLength
       dispatchThrottlingForFilteredEntriesEnabled dispatcherMinReadBatchSize
       dispatcherReadFailureBackoffInitialTimeInMs dispatcherReadFailureBackoffMaxTimeInMs
       dispatcherReadFailureBackoffMandatoryStopTimeInMs dispatcherRetryBackoffInitialTimeInMs
@@ -310,7 +309,7 @@ extension KeyClassification {
       skipBrokerShutdownOnOOM topicLoadTimeoutSeconds preciseTimeBasedBacklogQuotaCheck
       brokerDeduplicationSnapshotFrequencyInSeconds
       topicFencingTimeoutSeconds
-      exposingBrokerEntryMetadataToClientEnabled disableHttpDebugMethods
+      disableHttpDebugMethods
       bookkeeperClientQuarantineRatio bookkeeperClientGetBookieInfoIntervalSeconds
       bookkeeperClientGetBookieInfoRetryIntervalSeconds bookkeeperExplicitLacIntervalInMills
       managedLedgerCursorPositionFlushSeconds

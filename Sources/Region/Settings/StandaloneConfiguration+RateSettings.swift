@@ -56,6 +56,18 @@ extension StandaloneConfiguration {
       "Maximum total size, in bytes, of a consumer's properties. The general limit of 64 KiB always applies; 0 adds no other limit."
     ),
     .limit(
+      "maxTopicListWatchersPerConnection", \.broker.maxTopicListWatchersPerConnection,
+      "Maximum number of topic list watchers per connection; 0 means no limit."),
+    .limit(
+      "maxWatchedTopicPatterns", \.broker.maxWatchedTopicPatterns,
+      "Maximum number of different topic patterns that a broker watches for its clients; 0 means no limit."),
+    .flag(
+      "enableBrokerSideSubscriptionPatternEvaluation", \.broker.enableBrokerSideSubscriptionPatternEvaluation,
+      "Filter topic lists for pattern subscriptions, and notify their clients of new and deleted topics."),
+    .integer(
+      "subscriptionPatternMaxLength", \.broker.subscriptionPatternMaxLength, 0...10_000,
+      "Maximum length, in bytes, of a topic pattern that the broker evaluates. Clients with a longer pattern poll."),
+    .limit(
       "maxMessageMetadataSize", \.broker.entryLimits.metadataSize,
       "Maximum size, in bytes, of an entry's metadata, including key and properties; 0 means no limit."),
     .limit(

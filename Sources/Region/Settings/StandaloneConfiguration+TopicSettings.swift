@@ -89,6 +89,9 @@ extension StandaloneConfiguration {
     .byteLimit(
       "brokerServiceCompactionThresholdInBytes", \.broker.defaults.compactionThreshold,
       "Default uncompacted backlog, in bytes, above which a topic is compacted; 0 disables automatic compaction."),
+    .flag(
+      "exposingBrokerEntryMetadataToClientEnabled", \.broker.exposingBrokerEntryMetadataToClientEnabled,
+      "Send each message's index and broker timestamp to the consumers that support them."),
     .duration(
       "brokerServiceCompactionMonitorIntervalInSeconds", \.broker.compaction.monitorInterval, .seconds(1), 1,
       "Minimum time, in seconds, between two automatic compactions of a topic, and before a failed one is retried."),

@@ -36,16 +36,17 @@ extension Subscription {
   }
 
   func deliver(_ compacted: CompactedDelivery, to consumer: SubscriptionConsumer, budget: inout Int) {
+    let filter: KeyHashFilter? = consumer.options.keyFilter
     var taken: Int = 0
     for (index, entry) in readAhead.waiting.prefix(budget).enumerated() {
       guard !limits.isOverdrawn else { break }
-      let facts: EntryFacts = EntryFacts(entry.payload, needsKey: false)
+      let facts: EntryFacts = EntryFacts(entry.payload, needsKey: filter != nil)
       let remaining: [Int64]? = compacted.remainingBits(of: entry, messages: facts.messages)
       let messages: Int = remaining?.setBits ?? facts.messages
       replica?.applyEarly(to: entry)
       if facts.isMarker || messages == 0 {
         _ = cursor.acknowledge(entry.position)
-      } else if !compacted.isAcknowledged(entry.position) {
+      } else if !compacted.isAcknowledged(entry.position), filter?.contains(facts.keyHash) != false {
         guard case .deliver = single.offer(messages: messages) else { break }
         if consumer.outgoing.isEmpty { touched.append(consumer) }
         readAhead.delivered(messages: messages)

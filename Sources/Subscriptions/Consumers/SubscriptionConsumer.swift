@@ -22,6 +22,8 @@ package struct ConsumerOptions: Sendable {
   package var acceptsAnySchema: Bool = false
   /// Whether it asked for the last message of each key only.
   package var wantsCompacted = false
+  /// Set if an exclusive consumer wants only some keys. Other entries are skipped without being acknowledged.
+  package var keyFilter: KeyHashFilter?
 
   package init(
     consumerID: UInt64, name: String, priorityLevel: Int = 0, keyShared: KeySharedPolicy = KeySharedPolicy(),

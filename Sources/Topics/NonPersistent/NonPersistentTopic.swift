@@ -281,6 +281,19 @@ package final class NonPersistentTopic: @unchecked Sendable {
     }.get()
   }
 
+  /// Deletes a subscription at the request of a consumer. Throws ``BrokerError``.
+  package func unsubscribe(_ consumer: SubscriptionConsumer, from subscription: String, force: Bool) async throws {
+    try await eventLoop.submit {
+      guard let existing = self.subscriptions[subscription] else {
+        throw BrokerError.subscriptionNotFound(subscription, self.name)
+      }
+      do throws(SubscriptionError) { try existing.unsubscribe(consumer, force: force) } catch {
+        throw BrokerError(error)
+      }
+      self.subscriptions[subscription] = nil
+    }.get()
+  }
+
   /// Makes a subscription without consumers, so that it is listed.
   package func createSubscription(_ subscription: String, properties: NameMap<String> = [:]) async throws {
     try await eventLoop.submit {

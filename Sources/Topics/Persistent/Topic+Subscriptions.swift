@@ -297,10 +297,12 @@ extension Topic {
   }
 
   /// Deletes a subscription at the request of its consumer. Throws ``BrokerError``.
-  package func unsubscribe(_ consumer: SubscriptionConsumer, from name: String) async throws {
+  package func unsubscribe(_ consumer: SubscriptionConsumer, from name: String, force: Bool = false) async throws {
     let subscription = try await existingSubscription(name)
     do {
-      try await recordingDeletion(of: subscription) { try await subscription.unsubscribe(consumer, record: $0) }
+      try await recordingDeletion(of: subscription) {
+        try await subscription.unsubscribe(consumer, force: force, record: $0)
+      }
     } catch let error as SubscriptionError {
       throw BrokerError(error)
     }

@@ -78,6 +78,16 @@ public struct BrokerConfiguration: Sendable {
   package var subscriptionKeySharedEnable: Bool = true
   /// Bundles of a new namespace whose creator specifies no number.
   package var defaultNumberOfNamespaceBundles: Int = PolicyStore.defaultNumberOfNamespaceBundles
+  /// Topic list watchers on one connection, 0 for no limit.
+  public var maxTopicListWatchersPerConnection: Int = 100
+  /// Different patterns that the broker's topic list watchers follow, 0 for no limit.
+  public var maxWatchedTopicPatterns: Int = 1000
+  /// Whether the broker filters topic lists and serves topic list watchers.
+  public var enableBrokerSideSubscriptionPatternEvaluation: Bool = true
+  /// The bytes of the longest pattern that the broker evaluates.
+  public var subscriptionPatternMaxLength: Int = 256
+  /// Whether consumers can get the index and the broker timestamp of each entry.
+  public var exposingBrokerEntryMetadataToClientEnabled: Bool = false
   /// Limits before CONNECT.
   public var arrivals = ArrivalLimits()
   /// What an application's entry may ask of its consumers.

@@ -2,6 +2,10 @@ import Catalog
 import PulsarWire
 
 extension BrokerError {
+  /// It starts with Pulsar's sentence, which clients look for.
+  package static let noTransactions: BrokerError = BrokerError(
+    .notAllowed, "Transactions are not enabled. This broker does not support transactions")
+
   /// The code that a Pulsar client understands.
   public var serverError: ProtoServerError {
     switch kind {

@@ -2,6 +2,7 @@ import Topics
 import TestSupport
 @testable import Catalog
 import Access
+import EventLoops
 import PulsarWire
 import Testing
 
@@ -32,6 +33,13 @@ import Testing
           .init(ProtoCommandGetTopicsOfNamespace.with { ($0.namespace, $0.requestID) = ("public/default", 1) }),
           granted != []
         ),
+        (.watch(".*"), granted != []),
+        (
+          .init(
+            ProtoCommandPartitionedTopicMetadata.with {
+              ($0.topic, $0.requestID) = ("persistent://pulsar/system/transaction_coordinator_assign", 1)
+            }), true
+        ),
         (.init(ProtoCommandGetSchema.with { ($0.topic, $0.requestID) = ("t", 1) }), granted != []),
         (.init(producer), granted == ["produce"]), (.init(subscribing), false),
         (
@@ -52,6 +60,33 @@ import Testing
         #expect(String(decoding: answer, as: UTF8.self).contains("Role guest may not") != isAllowed, "\(command.type)")
         try await client.close()
       }
+    }
+  }
+
+  @Test func aWatcherGetsNothingWithoutItsGrantAndStartsAgainWithIt() async throws {
+    try await TestRegion.with(links: false, guarded) { region in
+      func grant(_ actions: [String]) async throws {
+        var auth = AuthPolicies()
+        auth.namespaceAuth["guest"] = actions
+        try await region.policies.updateNamespace(.publicDefault) { $0.authPolicies = auth }
+      }
+      try await grant(["consume"])
+      let client = try await region.connect()
+      _ = try await client.watch(".*")
+      // A second member of the feed shows when the change has been reported.
+      let events = NIOLockedValueBox(0)
+      let member = try region.broker.topicListFeeds.join(
+        TopicPattern(".*", region.broker.configuration), in: .publicDefault, of: region.broker
+      ) { _, _ in events.withLockedValue { $0 += 1 } }
+      await eventually { events.withLockedValue { $0 } == 1 }
+      try await grant([])
+      try await region.broker.createTopic(TopicName("secret"))
+      await eventually { events.withLockedValue { $0 } == 2 }
+      region.broker.topicListFeeds.leave(member)
+      try await client.send(.watch(".*", id: 2))
+      #expect(try await client.receive(.error).error.error == .authorizationError)
+      try await grant(["consume"])
+      try await client.closed()
     }
   }
 

@@ -6,6 +6,7 @@ final class FaultyMetadata: MetadataStore {
   private let store: any MetadataStore
   private let refused = NIOLockedValueBox<String?>(nil)
   private let hidden = NIOLockedValueBox<String?>(nil)
+  private let topicWatches = NIOLockedValueBox<[Task<Void, Never>]>([])
 
   init(_ store: any MetadataStore) {
     self.store = store
@@ -37,7 +38,21 @@ final class FaultyMetadata: MetadataStore {
   func keys(prefix: String, after: String?, limit: Int) async throws -> [String] {
     try await store.keys(prefix: prefix, after: after, limit: limit)
   }
-  func watch(prefix: String) async throws -> AsyncStream<MetadataEvent> { try await store.watch(prefix: prefix) }
+  func watch(prefix: String) async throws -> AsyncStream<MetadataEvent> {
+    let events = try await store.watch(prefix: prefix)
+    guard prefix.hasPrefix("/topics/") else { return events }
+    let (stream, continuation) = AsyncStream.makeStream(of: MetadataEvent.self)
+    let task = Task {
+      for await event in events { continuation.yield(event) }
+      continuation.finish()
+    }
+    topicWatches.withLockedValue { $0.append(task) }
+    return stream
+  }
+
+  /// Ends the watches of topics, as etcd does when it cannot vouch for them.
+  func endTopicWatches() { for task in topicWatches.withLockedValue({ $0 }) { task.cancel() } }
+
   func grantLease(ttl: Duration) async throws -> MetadataLease { try await store.grantLease(ttl: ttl) }
   func nextSequence(_ name: String) async throws -> Int64 { try await store.nextSequence(name) }
   func close() async throws { try await store.close() }

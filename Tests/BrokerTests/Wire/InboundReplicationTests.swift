@@ -210,7 +210,7 @@ import TopicLog
   }
 
   @Test func replicatedMessagesAreNotCountedAsLocalOnes() async throws {
-    try await TestRegion.with(links: true) { region in
+    try await TestRegion.with(links: true, { $0.exposingBrokerEntryMetadataToClientEnabled = true }) { region in
       let client = try await link(region)
       _ = try await stream(client)
       try await send(client, 0, after: -1)

@@ -26,7 +26,7 @@ import Testing
       #expect(try await partitions(client, "persistent://public/default/parts").partitions == 3)
       #expect(try await partitions(client, topic).partitions == 0)
       #expect(try await partitions(client, "persistent://public/nope/x").error == .topicNotFound)
-      #expect(try await partitions(client, "bad://x").error == .notAllowedError)
+      #expect(try await partitions(client, "bad://x").error == .invalidTopicName)
       #expect(try await partitions(client, "parts-partition-9").error == .topicNotFound)
       var lookup = ProtoCommandLookupTopic()
       lookup.topic = topic
@@ -107,13 +107,6 @@ import Testing
       command.tcClientConnectRequest.requestID = 10
       try await client.send(command)
       #expect(try await client.receive(.tcClientConnectResponse).tcClientConnectResponse.requestID == 10)
-      var watch = ProtoCommandWatchTopicList()
-      watch.requestID = 11
-      watch.watcherID = 1
-      watch.namespace = "public/default"
-      watch.topicsPattern = ".*"
-      try await client.send(ProtoBaseCommand(watch))
-      #expect(try await client.receive(.error).error.requestID == 11)
       try await client.close()
     }
   }

@@ -53,12 +53,14 @@ import Testing
     try await withRegion { region in
       let (hung, standby) = (try await region.connect(), try await region.connect())
       try await hung.sendSubscribe("t", "s") { $0.subType = .failover }
-      // That it is subscribed, and that it is active, in either order.
-      for _ in 0..<2 { _ = try await hung.nextCommand() }
+      _ = try await hung.receive(.success)
+      _ = try await hung.receive(.activeConsumerChange)
       try await standby.sendSubscribe("t", "s") {
         $0.subType = .failover
         $0.priorityLevel = 1
       }
+      _ = try await standby.receive(.success)
+      try await standby.flow(1, 1)
       var notices: [Bool] = []
       while notices.last != true {
         let command = try await standby.nextCommand()
