@@ -126,7 +126,7 @@ def test_ignored_input_is_logged_and_printed(cluster):
 def test_a_broker_stops_on_request_and_restarts_with_the_stored_values(cluster, client):
     topic = topic_at(cluster, 1, "shutdown")
     producer = client.create_producer(topic)
-    cluster.cli("brokers", "update-dynamic-config", "-c", "maxProducersPerTopic", "-v", "9")
+    cluster.cli("brokers", "update-dynamic-config", "-c", "maxProducersPerTopic", "-v", "-1")
     url = f"http://127.0.0.1:{cluster.proxy('proxy')[2]}/admin/v2/brokers/shutdown?maxConcurrentUnloadPerSec=100"
     assert requests.post(url, timeout=30).status_code == 412
     assert requests.post(f"{url}&brokerId={cluster.names[1]}", timeout=30).status_code == 204
@@ -135,5 +135,5 @@ def test_a_broker_stops_on_request_and_restarts_with_the_stored_values(cluster, 
     cluster.start(1)
     eventually(lambda: cluster.serves() and len(cluster.admin("GET", "brokers")) == 2)
     settings = json.loads(cluster.cli("brokers", "get-runtime-config", cluster.names[1], "--json"))
-    assert (settings["maxProducersPerTopic"], settings["webServicePort"]) == ("9", str(cluster.ports[1][2]))
+    assert (settings["maxProducersPerTopic"], settings["webServicePort"]) == ("0", str(cluster.ports[1][2]))
     cluster.cli("brokers", "delete-dynamic-config", "-c", "maxProducersPerTopic")

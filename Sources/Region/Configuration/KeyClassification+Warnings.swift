@@ -7,7 +7,7 @@ extension KeyClassification {
   static let formerlyIgnored: Set<String> = [
     "defaultNumberOfNamespaceBundles", "dispatchThrottlingRateRelativeToPublishRate", "maxConsumerMetadataSize",
     "subscriptionKeySharedEnable", "exposingBrokerEntryMetadataToClientEnabled",
-    "createTopicToRemoteClusterForReplication",
+    "createTopicToRemoteClusterForReplication", "functionWorkerWebServiceURL", "functionWorkerWebServiceURLTLS",
     "enableBrokerSideSubscriptionPatternEvaluation", "subscriptionPatternMaxLength",
   ]
 

@@ -39,7 +39,8 @@ enum BrokerConfigVerbs {
       "update-dynamic-config", "Change a setting on all brokers of the region, without a restart.",
       example: "brokers update-dynamic-config --config maxProducersPerTopic --value 100")
     @OptionGroup var target: Key
-    @Option(name: .shortAndLong, help: "New value, written as in a configuration file.") var value: String
+    @Option(name: .shortAndLong, parsing: .unconditional, help: "New value, written as in a configuration file.")
+    var value: String
     func call() -> AdminCall { .post("\(target.path)/\(AdminSession.escape(value))") }
   }
 
