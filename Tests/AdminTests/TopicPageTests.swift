@@ -12,7 +12,7 @@ import Testing
   private func withTopics(_ body: (AdminFixture) async throws -> Void) async throws {
     try await AdminFixture.run { admin in
       for name in [
-        "A", "__change_events", "__transaction_buffer_snapshot", "__transaction_log_1", "b", "c", "d", "\u{e9}",
+        "A", "__change_events", "__transaction_buffer_snapshot", "__transaction_pending_ack", "b", "c", "d", "\u{e9}",
       ] {
         try await admin.broker.createTopic(try TopicName(prefix + name), properties: [:])
       }
@@ -32,7 +32,9 @@ import Testing
       let all = "\(route)?includeSystemTopic=true"
       let pages: [(query: String, names: [String])] = [
         ("limit=3", ["\u{e9}", "A", "__change_events"]),
-        ("limit=3&after=\(prefix)__change_events", ["__transaction_buffer_snapshot", "__transaction_log_1", "b"]),
+        (
+          "limit=3&after=\(prefix)__change_events", ["__transaction_buffer_snapshot", "__transaction_pending_ack", "b"]
+        ),
         ("limit=3&after=\(prefix)b", ["c", "d"]), ("limit=3&after=\(prefix)d", []),
         // The last topic of a page may be deleted before the next request.
         ("after=\(prefix)bb", ["c", "d"]),
