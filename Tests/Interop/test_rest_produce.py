@@ -65,6 +65,11 @@ def test_concurrent_requests_are_all_stored_despite_deduplication(cluster):
     assert len({one for answer in answers for one in results(answer, "messageId")}) == 32
 
 
+def test_a_request_cannot_use_the_name_of_a_client(cluster):
+    assert results(post(cluster, "named", [{"payload": "x", "sequenceId": 1000}], producerName="orders")) == [0]
+    assert first(cluster, "named").producer_name() == "RestProducer-orders"
+
+
 def test_the_largest_request_passes_between_brokers(cluster):
     for at in (0, 1):
         assert results(post(cluster, "large", [{"payload": "x" * 1_900_000}], at=at)) == [0]

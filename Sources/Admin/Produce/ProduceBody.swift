@@ -47,7 +47,8 @@ struct ProduceBody: Decodable {
     guard (1...Self.maximumMessages).contains(messages.count) else {
       throw AdminFailure(400, "A request must have 1 to \(Self.maximumMessages) messages, not \(messages.count)")
     }
-    let name: String = producerName.flatMap { $0.isEmpty ? nil : $0 } ?? "RestProducer"
+    // Deduplication is rebuilt from stored names and sequence IDs, so these must not pass for those of a client.
+    let name: String = producerName.flatMap { $0.isEmpty ? nil : "RestProducer-\($0)" } ?? "RestProducer"
     try TextLimits.check(name, "producer name")
     var batch: PublishBatch = PublishBatch(producerName: name, address: address, schema: schema)
     var subject: String = "schema"

@@ -4,11 +4,23 @@ import JSONCoding
 
 /// Converts a value from Avro's JSON encoding to its binary encoding.
 struct AvroJSONEncoder {
+  /// Bounds the search for each value's branch.
+  private static let maximumBranches: Int = 64
+
   private let document: AvroSchema
+  private let symbolIndices: [Name: [Name: Int]]
   private var bytes: [UInt8] = []
 
-  static func encode(_ value: JSONValue, as document: AvroSchema) throws(InputError) -> [UInt8] {
-    var encoder: AvroJSONEncoder = AvroJSONEncoder(document: document)
+  init(_ document: AvroSchema) {
+    self.document = document
+    symbolIndices = document.types.compactMapValues { type in
+      guard case .enumeration(let symbols, _) = type else { return nil }
+      return Dictionary(zip(symbols, 0...)) { first, _ in first }
+    }
+  }
+
+  func encode(_ value: JSONValue) throws(InputError) -> [UInt8] {
+    var encoder: AvroJSONEncoder = self
     try encoder.write(value, as: document.root, in: "value")
     return encoder.bytes
   }
@@ -29,8 +41,8 @@ struct AvroJSONEncoder {
           try write(item, as: member.type, in: member.name.text)
         }
         guard object.count <= fields.count else { throw mismatch("an object with only the fields of its record") }
-      case (.enumeration(let symbols, _), .string(let symbol)):
-        guard let index = symbols.firstIndex(of: Name(symbol)) else { throw mismatch("a symbol of its enum") }
+      case (.enumeration, .string(let symbol)):
+        guard let index = symbolIndices[name]?[Name(symbol)] else { throw mismatch("a symbol of its enum") }
         write(index)
       case (.fixed(let size, _), .string(let text)):
         guard let raw = Self.latin1(text), raw.count == size else { throw mismatch("a string of \(size) bytes") }
@@ -49,6 +61,9 @@ struct AvroJSONEncoder {
       }
       write(0)
     case (.union(let branches, _), _):
+      guard branches.count <= Self.maximumBranches else {
+        throw mismatch("a union of at most \(Self.maximumBranches) branches")
+      }
       var branch: (key: String, value: JSONValue)? = value == .null ? ("null", .null) : nil
       if case .object(let object) = value, object.count == 1 { branch = object.makeIterator().next() }
       guard let branch, let index = branches.firstIndex(where: { $0.name == Name(branch.key) }) else {

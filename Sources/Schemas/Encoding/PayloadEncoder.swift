@@ -7,7 +7,7 @@ package struct PayloadEncoder: Sendable {
   private static let maximumDepth: Int = 64
 
   private let type: ProtoSchema.TypeEnum
-  private var avro: AvroSchema?
+  private var avro: AvroJSONEncoder?
 
   package init(_ schema: SchemaDefinition) throws(InputError) {
     type = schema.type
@@ -17,7 +17,7 @@ package struct PayloadEncoder: Sendable {
     guard type == .avro else { return }
     let parsed: ParsedSchema = ParsedSchema(schema)
     guard case .avro(let avro) = parsed.content else { throw InputError(parsed.malformation ?? "invalid Avro schema") }
-    self.avro = avro
+    self.avro = AvroJSONEncoder(avro)
   }
 
   /// The encoders of a message's parts. Only a key-value schema encodes the key.
@@ -57,7 +57,7 @@ package struct PayloadEncoder: Sendable {
     case .json, .avro:
       let value: JSONValue = try Self.json(text)
       guard let avro else { return Array(text.utf8) }
-      return try AvroJSONEncoder.encode(value, as: avro)
+      return try avro.encode(value)
     case .protobuf, .protobufNative, .keyValue, .autoConsume, .external:
       throw InputError("values of the schema type \(SchemaTypeNames.name(of: type)) have no text form")
     }
