@@ -41,6 +41,13 @@ def test_routes_and_descriptions_must_match(monkeypatch):
         rest_page.render(routes, [], {"Section": {"base": "", "PUT /old": "Gone."}})
 
 
+def test_a_difference_from_pulsar_needs_a_reason(tmp_path):
+    report = tmp_path / "report"
+    report.write_text("same\ttenants get a\t\nREFUSED\t!broker-stats mbeans\tno JVM\nDIFFERS\ttenants get b\tnew\n")
+    result = tool("Tools/reference/compatibility_page.py", report)
+    assert (result.returncode, result.stdout.splitlines()[:-1]) == (1, ["tenants get b\tnew"])
+
+
 def test_the_chart_matches_its_table():
     result = tool("Tools/images/chart.py", "--check")
     assert result.returncode == 0, result.stderr

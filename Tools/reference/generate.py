@@ -15,6 +15,7 @@ import tomllib
 from collections.abc import Iterator
 
 import cli_page
+import compatibility_page
 import configuration_page
 import rest_page
 import table_pages
@@ -47,6 +48,7 @@ def render(tables: Record) -> dict[str, str]:
         "cli.md": cli_page.render(tables["command"]),
         "configuration.md": configuration_page.render(tables["configuration"]),
         "rest-api.md": rest_page.render(tables["routes"], tables["policies"], descriptions),
+        "compatibility.md": compatibility_page.render(tables["policies"]),
         "metrics.md": table_pages.metrics(tables["metrics"]),
         "policies.md": table_pages.policies(tables["policies"]),
         "error-codes.md": table_pages.error_codes(tables["errorCodes"]),
