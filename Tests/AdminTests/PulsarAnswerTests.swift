@@ -39,6 +39,9 @@ struct PulsarAnswerTests {
       ] {
         #expect(await api.call("GET", path).text == expected, "\(path)")
       }
+      #expect(await api.status("POST", "\(topic)/backlogQuota", quota) == 204)
+      #expect(
+        await api.call("GET", "\(topic)/backlogQuotaMap?applied=true").text == #"{"destination_storage":\#(quota)}"#)
     }
   }
 
@@ -108,6 +111,7 @@ struct PulsarAnswerTests {
       #expect(await api.status("OPTIONS", "/admin/v2/nothing") == 404)
       for (path, status, feature) in [
         ("/admin/v3/transactions/coordinators", 503, "transactionCoordinatorEnabled=true"),
+        ("/admin/v3/transactions/transactionBufferInternalStats/public/default/t", 404, "support transactions"),
         ("/admin/v3/packages/function/public/default", 503, "Package Management"), ("/admin/clusters", 404, "V1"),
         ("/admin/v2/broker-stats/mbeans", 501, "JVM"), ("\(namespace)/scanOffloadedLedgers", 501, "tiered storage"),
       ] {

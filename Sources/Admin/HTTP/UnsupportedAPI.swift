@@ -9,7 +9,11 @@ struct UnsupportedAPI: Sendable {
   let code: AdminErrorCode
   let reason: String
 
+  /// The first match applies.
   static let all: [UnsupportedAPI] = [
+    UnsupportedAPI(
+      prefixes: ["admin/v3/transactions/transactionBufferInternalStats"], code: .notFound,
+      reason: "Transaction buffer Snapshot for the topic does not exist. Meridian does not support transactions."),
     UnsupportedAPI(
       prefixes: ["admin/v3/transactions"], code: .unavailable,
       reason:

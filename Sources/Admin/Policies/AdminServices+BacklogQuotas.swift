@@ -3,13 +3,14 @@ import Catalog
 
 extension AdminServices {
   /// The broker's defaults as `applied=true` shows them: Pulsar also lists the quotas and filters that are turned off.
-  var shownDefaults: PolicyDefaults {
+  func shownDefaults(for topic: TopicPolicies, in namespace: NamespacePolicies) -> PolicyDefaults {
     var defaults: PolicyDefaults = configuration.defaults
+    defaults.entryFilters = EntryFilters(entryFilterNames: "")
+    guard (topic.backlogQuotaMap ?? namespace.backlogQuotaMap).isEmpty else { return defaults }
     let action: BacklogQuota.Policy? = sources.member?.configuration.backlogQuotaDefaultRetentionPolicy
     for type in [BacklogQuota.destinationStorage, BacklogQuota.messageAge] where defaults.backlogQuotaMap[type] == nil {
       defaults.backlogQuotaMap[type] = BacklogQuota(policy: action ?? .producerRequestHold)
     }
-    defaults.entryFilters = EntryFilters(entryFilterNames: "")
     return defaults
   }
 

@@ -87,7 +87,8 @@ struct TopicPolicyRoutes {
       let inherited = try await policies.policies(for: topic.namespace).hidingSecrets
       let record = try await policies.topicPolicies(for: topic)
       if try request.flag("applied") {
-        return try endpoint.get(record.effective.hidingSecrets, (inherited, services.shownDefaults), cluster)
+        let defaults: PolicyDefaults = services.shownDefaults(for: record.effective, in: inherited)
+        return try endpoint.get(record.effective.hidingSecrets, (inherited, defaults), cluster)
       }
       let own = try request.flag("isGlobal") ? record.global : record.local
       return try endpoint.get(own.hidingSecrets, nil, cluster)

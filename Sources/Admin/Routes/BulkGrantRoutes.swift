@@ -41,7 +41,7 @@ struct BulkGrantRoutes {
     let stored: NamespacePolicies = try await services.policies.updateNamespace(namespace) { present in
       guard var auth: AuthPolicies = present.authPolicies else { return }
       for (topic, role, _) in grants {
-        // Revoking an absent grant succeeds, as in Pulsar. Inherited access is reported below.
+        // An inherited grant must not keep the others from being revoked. It is reported below.
         _ = try? auth.revoke(role, on: topic)
       }
       present.authPolicies = auth
