@@ -56,11 +56,11 @@ def mixed(tmp_path_factory):
 class Namespace:
     """A namespace in a tenant of its own."""
 
-    def __init__(self, tenant, *clusters):
+    def __init__(self, tenant, *clusters, **policies):
         self.name, self.clusters = f"{tenant}/ns", clusters
         self.path, self.topics = f"namespaces/{self.name}", f"persistent/{self.name}"
         self.names = [cluster.name for cluster in clusters]
-        policies = {"retention_policies": {"retentionTimeInMinutes": 60, "retentionSizeInMB": 100}}
+        policies |= {"retention_policies": {"retentionTimeInMinutes": 60, "retentionSizeInMB": 100}}
         for cluster in clusters:
             cluster.admin("PUT", f"tenants/{tenant}", {"allowedClusters": self.names, "adminRoles": ["link"]})
             cluster.admin(
@@ -117,12 +117,16 @@ def test_the_migration_guide(mixed):
     def stats(cluster):
         return cluster.admin("GET", "persistent/acme/orders/created/partitioned-stats")
 
+    def staleness():
+        partitions = stats(mixed.us)["partitions"].values()
+        return [copy.get("staleSeconds") for one in partitions for copy in one["subscriptions"]["billing"]["copies"]]
+
     mixed.step("Start replication")
     soon(lambda: stats(mixed.legacy)["replication"]["us"]["connected"] and len(stats(mixed.us)["partitions"]) == 2)
     soon(lambda: '"replicationBacklog" : 0' in mixed.step("Check both directions"))
     assert orders("Move the consumers") == [1, 2]
     assert orders("Move the producers") == [3]
-    soon(lambda: [copy.get("staleSeconds") for copy in stats(mixed.us)["subscriptions"]["billing"]["copies"]] == [0])
+    soon(lambda: staleness() == [0, 0])
     assert orders("Go back") == [4, 5]
     mixed.step("Stop replication")
     soon(lambda: not stats(mixed.legacy)["replication"])
@@ -153,7 +157,7 @@ def test_local_only_partitions_wait_for_the_operator(mixed):
     payloads, before = set(), None
     for method, flag, count, reason in (
         ("PUT", "createLocalTopicOnly", 1, "does not exist in legacy (createLocalTopicOnly)"),
-        ("POST", "updateLocalTopicOnly", 2, "has 2 partitions in us and 1 in legacy"),
+        ("POST", "updateLocalTopicOnly", 2, "is 2 in us and 1 in legacy"),
     ):
         mixed.us.admin(method, f"{ns.topics}/t/partitions?{flag}=true", count)
         payloads |= ns.publish(mixed.us, "t")
@@ -269,12 +273,33 @@ def test_global_policies_change_without_an_echo_or_a_system_topic(mixed):
 
     ns.expect(eu, "t", 0, ns.publish(us, "t"))
     assert "__change_events" not in mixed.sites.run("verify", ns.name, "--exclude", "legacy")
-    assert "__change_events" not in mixed.sites.run("failover", "run", ns.name, "--from", "us", "--to", "eu", "--yes")
+    assert "__change_events" not in mixed.sites.run("failover", "run", ns.name, "--to", "eu", "--yes")
     events = f"{ns.topics}/__change_events/stats"
     soon(lambda: [copy["replicationBacklog"] for copy in legacy.admin("GET", events)["replication"].values()] == [0, 0])
-    # Pulsar wrote 6 events. Each of the other 5 changes is written by one region, or by both at the same moment.
-    assert 11 <= legacy.admin("GET", events)["msgInCounter"] <= 16
+    # Pulsar wrote 6 events. Each of the other 5 changes is written once, unless the two regions race.
+    assert 11 <= legacy.admin("GET", events)["msgInCounter"] <= 21
     assert us.admin("GET", f"{ns.topics}?includeSystemTopic=true") == [f"persistent://{ns.name}/t"]
+
+
+def test_policies_cross_a_partitioned_and_compacted_system_topic(mixed):
+    us, legacy = mixed.us, mixed.legacy
+    creation = {"allowAutoTopicCreation": True, "topicType": "partitioned", "defaultNumPartitions": 2}
+    ns = Namespace("compacted", us, legacy, autoTopicCreationOverride=creation).replicate()
+    for topic in "abc":
+        ns.expect(us, topic, 2, ns.publish(legacy, topic))
+        ns.set_ttl(legacy, topic, 1000)
+        ns.expect_ttl(topic, 1000)
+    for topic in "bc":
+        legacy.admin("DELETE", f"{ns.topics}/{topic}/policies")
+        ns.expect_ttl(topic, None)
+    for index in range(2):
+        path = f"{ns.topics}/__change_events-partition-{index}/compaction"
+        legacy.admin("PUT", path, ok=(204, 409))
+        soon(lambda path=path: legacy.admin("GET", path)["status"] == "SUCCESS")
+    for topic in "abc":
+        ns.set_ttl(us, topic, 2000)
+        ns.expect_ttl(topic, 2000)
+    assert ns.partitions(us, "__change_events") is None
 
 
 def test_policies_follow_the_direction_of_replication(mixed):

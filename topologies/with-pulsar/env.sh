@@ -10,6 +10,9 @@ pulsar-admin() {
     --auth-plugin org.apache.pulsar.client.impl.auth.AuthenticationToken --auth-params "file://$DATA/legacy/admin.token" "$@"
 }
 
+# `legacy meridian ...` does the same with Meridian's command line, which starts faster.
+legacy() { MERIDIAN_ADMIN_URL=http://localhost:28080 MERIDIAN_TOKEN=file://$DATA/legacy/admin.token "$@"; }
+
 # `shop CLUSTER produce|consume ...` is an application. Only its URL and its token depend on the cluster.
 shop() {
   local url=pulsar://localhost:16650

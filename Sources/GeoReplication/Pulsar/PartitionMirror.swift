@@ -54,7 +54,8 @@ struct PartitionMirror {
       let cause: String = wanted > 0 ? "createTopicToRemoteClusterForReplication=false" : "createLocalTopicOnly"
       throw Problem(
         kind: .withheld,
-        reason: "\(topic) does not exist in \(cluster.name) (\(cause)): create it with \(local.partitions) partitions")
+        reason: "\(topic) does not exist in \(cluster.name) (\(cause)): create it with --partitions \(local.partitions)"
+      )
     }
     guard count > 0 else {
       throw Problem(
@@ -69,8 +70,8 @@ struct PartitionMirror {
     guard count != local.partitions else { return }
     throw Problem(
       kind: count < local.partitions ? .withheld : .lasting,
-      reason: "\(topic) has \(local.partitions) partitions in \(cluster.link.region) and \(count) in \(cluster.name): "
-        + "run `topics update-partitioned-topic` to make them equal")
+      reason: "the partition count of \(topic) is \(local.partitions) in \(cluster.link.region) and \(count) in "
+        + "\(cluster.name): run `topics update-partitioned-topic` to make them equal")
   }
 
   private func remotePartitions() async throws -> Int? {
