@@ -72,7 +72,7 @@ def test_clients_stay_with_a_mapped_port(java, region):
                 continue
             assert came_through(path, json.loads(java("producerStats", url, region.admin_url)))
             before = len(path.source_ports)
-            run("produce", "mapped", "-m", "x", "--service-url", url)
+            run("produce", "mapped", "x", "--service-url", url)
             assert len(path.source_ports) >= before + 2, "one connection for the lookup, and one for the producer"
 
 
