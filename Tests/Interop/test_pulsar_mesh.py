@@ -281,6 +281,22 @@ def test_global_policies_change_without_an_echo_or_a_system_topic(mixed):
     assert us.admin("GET", f"{ns.topics}?includeSystemTopic=true") == [f"persistent://{ns.name}/t"]
 
 
+def test_a_deletion_in_pulsar_keeps_the_regions_and_the_retention(mixed):
+    us, legacy = mixed.us, mixed.legacy
+    ns = Namespace("deletion", us, legacy).replicate()
+    ns.expect(legacy, "t", 0, ns.publish(us, "t"))
+    us.admin("POST", f"{ns.topics}/t/replication?isGlobal=true", ns.names)
+    us.admin("POST", f"{ns.topics}/t/retention?isGlobal=true", POLICIES["retention"])
+    ns.set_ttl(us, "t", 1000)
+    ns.expect_ttl("t", 1000)
+    legacy.admin("DELETE", f"{ns.topics}/t/policies")
+    ns.expect_ttl("t", None)
+    soon(lambda: all(ns.policy(cluster, "t/retention") == POLICIES["retention"] for cluster in ns.clusters))
+    assert set(ns.policy(us, "t/replication")) == set(ns.names)
+    legacy.admin("DELETE", f"{ns.topics}/t/retention?isGlobal=true")
+    soon(lambda: ns.policy(us, "t/retention") is None)
+
+
 def test_policies_cross_a_partitioned_and_compacted_system_topic(mixed):
     us, legacy = mixed.us, mixed.legacy
     creation = {"allowAutoTopicCreation": True, "topicType": "partitioned", "defaultNumPartitions": 2}

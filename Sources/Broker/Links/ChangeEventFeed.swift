@@ -31,7 +31,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
 
   func apply(_ event: PulsarPolicyEvent) async throws {
     let present: TopicPolicyRecord = try await broker.policies.topicPolicies(for: event.topic)
-    let policies: TopicPolicies = try event.fields.applied(to: present.global, from: cluster)
+    let policies: TopicPolicies = try event.policies(replacing: present.global, from: cluster)
     // Pulsar sends a tombstone when it deletes a topic. These must not accumulate as records.
     guard !policies.isEmpty || present.stamp(in: cluster) != nil else { return }
     try await broker.take(

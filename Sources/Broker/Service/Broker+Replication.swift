@@ -33,14 +33,17 @@ extension Broker {
   /// Gives a partition that another region sends the partitioned topic around it, with at least as many partitions as
   /// there: clients here would not find its messages otherwise. A Pulsar cluster does not say how many: there the topic grows
   /// with the partitions that come.
-  func preparePartitions(of name: TopicName, atLeast text: String?) async throws {
+  func preparePartitions(of name: TopicName, atLeast text: String?, mayCreate: Bool = true) async throws {
     guard let partition = name.partition else { return }
     let partitions = max(text.flatMap { Int($0) } ?? 0, partition + 1)
     let whole = name.partitionedTopic
     if let present = try await partitionedMetadata(of: whole) {
-      if present.partitions < partitions { try await updatePartitions(whole, to: partitions) }
+      if present.partitions < partitions {
+        try await updatePartitions(whole, to: partitions, isLocalOnly: present.remotePartitionLimit != nil)
+      }
       return
     }
+    guard mayCreate else { return }
     do {
       try await createPartitionedTopic(whole, partitions: partitions)
     } catch let error as BrokerError where error.kind == .conflict {

@@ -62,9 +62,9 @@ extension ClientSession {
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
       // As in Pulsar, a Pulsar cluster's replicator creates topics only where a client could.
       let mayCreate: Bool = spec.pulsarCluster == nil || self.broker.allowsAutoCreation(in: topicName.namespace)
-      if spec.isFromReplicator, isNeeded, mayCreate {
+      if spec.isFromReplicator, isNeeded {
         try await self.broker.preparePartitions(
-          of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions])
+          of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
       let topic = try await self.broker.sessionTopic(
         topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator)

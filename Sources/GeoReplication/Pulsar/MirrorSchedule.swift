@@ -12,7 +12,7 @@ struct MirrorSchedule {
   private struct Failure {
     var reason: String
     var count: Int
-    var since: NIODeadline
+    var since: NIODeadline?
     var retryAt: NIODeadline
   }
 
@@ -54,12 +54,13 @@ struct MirrorSchedule {
   }
 
   /// Records the outcome of an attempt. Returns whether it has failed for a new reason.
-  mutating func note(_ reason: String?, of job: Job, now: NIODeadline) -> Bool {
+  mutating func note(_ reason: String?, of job: Job, isTemporary: Bool = false, now: NIODeadline) -> Bool {
     let before: Failure? = failures.removeValue(forKey: job)
     guard let reason else { return false }
     let count: Int = before?.count ?? 0
     let backoff: TimeAmount = .seconds(min(Self.longestBackoffSeconds, 1 << min(count, 8)))
-    failures[job] = Failure(reason: reason, count: count + 1, since: before?.since ?? now, retryAt: now + backoff)
+    failures[job] = Failure(
+      reason: reason, count: count + 1, since: isTemporary ? before?.since ?? now : nil, retryAt: now + backoff)
     return reason != before?.reason
   }
 
@@ -68,6 +69,7 @@ struct MirrorSchedule {
     for job in exchange(&failures, with: [:]).keys { request(job) }
   }
 
+  /// When the current series of temporary failures began.
   func failingSince(_ job: Job) -> NIODeadline? { failures[job]?.since }
 
   /// The reasons of the jobs that have failed more than once.

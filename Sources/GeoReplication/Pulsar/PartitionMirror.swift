@@ -21,6 +21,7 @@ struct PartitionMirror {
 
   let cluster: PulsarCluster
   let topic: TopicName
+  let adminWorked: @Sendable () -> Void
 
   private var path: String { AdminClient.path(of: topic) + "/partitions" }
 
@@ -65,6 +66,7 @@ struct PartitionMirror {
     if count < wanted {
       // `force` accepts partitions that already exist as non-partitioned topics.
       try await cluster.admin().post(path, query: ["updateLocalTopicOnly": "true", "force": "true"], wanted)
+      adminWorked()
       count = wanted
     }
     guard count != local.partitions else { return }
@@ -87,6 +89,7 @@ struct PartitionMirror {
   private func create(_ count: Int) async throws -> Int {
     do {
       try await cluster.admin().put(path, query: ["createLocalTopicOnly": "true"], count)
+      adminWorked()
       return count
     } catch let error as AdminClientError where error.status == 409 {
       // Either another broker was faster, or partitions exist without their topic. Pulsar adopts those only by auto-creation.

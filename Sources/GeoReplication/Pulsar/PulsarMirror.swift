@@ -10,7 +10,7 @@ import Topics
 final class PulsarMirror: Sendable {
   /// The interval at which everything is compared, to find what was deleted in Pulsar.
   private static let sweepInterval: TimeAmount = .seconds(600)
-  /// How long a new partition waits for the admin API before it is replicated without its partitioned topic.
+  /// How long a new partition waits for an admin API that has never worked, which may be closed to this region.
   private static let creationTimeout: TimeAmount = .seconds(60)
   private static let maximumWarnings: Int = 5
 
@@ -18,6 +18,7 @@ final class PulsarMirror: Sendable {
     var schedule: MirrorSchedule = MirrorSchedule()
     var channel: LinkChannel?
     var isLeader: Bool = false
+    var hasAdminWorked: Bool = false
     var nextSweep: NIODeadline = .distantPast
     /// The streams of all partitions of a topic share one attempt.
     var attempts: [TopicName: Task<PartitionMirror.Problem?, Never>] = [:]
@@ -90,7 +91,8 @@ final class PulsarMirror: Sendable {
     }
     let whole: TopicName = topic.partitionedTopic
     guard let problem = await mirrorPartitions(of: whole, link), problem.kind != .lasting else { return }
-    let since: NIODeadline = state.withLockedValue { $0.schedule.failingSince(.partitions(whole)) } ?? .now()
+    let since: NIODeadline =
+      state.withLockedValue { $0.hasAdminWorked ? nil : $0.schedule.failingSince(.partitions(whole)) } ?? .now()
     if problem.kind == .withheld || .now() < since + Self.creationTimeout { throw LinkError(problem.reason) }
   }
 
@@ -119,9 +121,11 @@ final class PulsarMirror: Sendable {
     let attempt: Task<PartitionMirror.Problem?, Never> = state.withLockedValue { current in
       if let attempt = current.attempts[topic] { return attempt }
       let attempt: Task<PartitionMirror.Problem?, Never> = Task(on: link.eventLoop) { [self] in
-        let mirror: PartitionMirror = PartitionMirror(cluster: PulsarCluster(link: link), topic: topic)
+        let mirror: PartitionMirror = PartitionMirror(cluster: PulsarCluster(link: link), topic: topic) {
+          self.state.withLockedValue { $0.hasAdminWorked = true }
+        }
         let problem: PartitionMirror.Problem? = await mirror.run()
-        note(problem?.reason, of: .partitions(topic), link)
+        note(problem?.reason, of: .partitions(topic), isTemporary: problem?.kind == .temporary, link)
         state.withLockedValue { $0.attempts[topic] = nil }
         return problem
       }
@@ -131,8 +135,9 @@ final class PulsarMirror: Sendable {
     return await attempt.value
   }
 
-  private func note(_ reason: String?, of job: MirrorSchedule.Job, _ link: Link) {
-    guard state.withLockedValue({ $0.schedule.note(reason, of: job, now: .now()) }), let reason, link.status.isUp
+  private func note(_ reason: String?, of job: MirrorSchedule.Job, isTemporary: Bool = false, _ link: Link) {
+    guard state.withLockedValue({ $0.schedule.note(reason, of: job, isTemporary: isTemporary, now: .now()) }),
+      let reason, link.status.isUp
     else { return }
     link.logger.warning("metadata differs from the Pulsar cluster's; retrying", metadata: ["reason": "\(reason)"])
   }

@@ -36,7 +36,9 @@ struct PulsarPolicyLog {
       if remote?.isFromMeridian == true { event.stamp.timeMs -= 1 }
       return .adopt(event)
     }
-    if let remote, remote.event.stamp >= local.stamp {
+    // The policies that outlive a deletion are written back, or Pulsar's next event would remove them after all.
+    let isAppliedDeletion: Bool = remote?.event.isDeletion == true && remote?.event.stamp == local.stamp
+    if let remote, remote.event.stamp >= local.stamp, !isAppliedDeletion {
       return remote.isFromMeridian || remote.event.stamp == local.stamp ? nil : .adopt(remote.event)
     }
     var fields: PulsarPolicyFields = remote?.event.fields ?? PulsarPolicyFields()

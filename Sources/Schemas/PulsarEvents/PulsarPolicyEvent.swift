@@ -34,6 +34,19 @@ package struct PulsarPolicyEvent: Equatable, Sendable {
     self.init(topic: topic, fields: PulsarPolicyFields(isDeletion ? [:] : policies), stamp: stamp)
   }
 
+  package var isDeletion: Bool { fields.values.isEmpty }
+
+  /// The policies that replace `local`. Pulsar also sends a deletion when it deletes its own copy of the topic, which must
+  /// neither send this region's messages to more regions nor end their retention.
+  package func policies(replacing local: TopicPolicies, from cluster: String) throws -> TopicPolicies {
+    var policies: TopicPolicies = try fields.applied(to: local, from: cluster)
+    if isDeletion {
+      policies.replicationClusters = local.replicationClusters
+      policies.retentionPolicies = local.retentionPolicies
+    }
+    return policies
+  }
+
   package var key: String { Self.globalPrefix + topic.description }
 
   /// The payload. A removal is an update too, because compaction would drop a tombstone together with its stamp.

@@ -76,6 +76,11 @@ import TopicLog
         try await client.send(ProtoBaseCommand(command))
         #expect(try await client.receive(.error).error.error == .topicNotFound)
       }
+      let parts = try TopicName("parts")
+      try await region.broker.createPartitionedTopic(parts, partitions: 1, properties: [:], isLocalOnly: true)
+      try await client.producer("\(parts.partition(1))", id: 2, name: "pulsar.repl.old-->eu")
+      let grown = try await region.broker.partitionedTopic(parts)
+      #expect(grown?.partitions == 2 && grown?.remotePartitionLimit == 0)
       try await region.broker.createTopic(TopicName(topic))
       try await client.producer(topic, name: "pulsar.repl.old-->eu")
       try await client.close()

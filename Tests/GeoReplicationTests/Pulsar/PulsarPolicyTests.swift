@@ -129,6 +129,10 @@ private func parse<Value: Decodable>(_ text: String) throws -> Value {
     #expect(schedule.start() == [])
     schedule.requestRetries(now: now + .seconds(2))
     #expect(schedule.start() == [job])
+    for seconds: Int64 in [90, 99] {
+      _ = schedule.note("timeout", of: job, isTemporary: true, now: now + .seconds(seconds))
+    }
+    #expect(schedule.failingSince(job) == now + .seconds(90))
     _ = schedule.note(nil, of: job, now: now)
     #expect(schedule.problems == [])
   }
