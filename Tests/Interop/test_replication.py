@@ -260,3 +260,15 @@ def test_a_silent_region_is_unknown_not_zero(tmp_path):
             os.kill(pid, signal.SIGCONT)
     finally:
         mesh.down()
+
+
+def test_a_typed_consumer_of_untyped_messages_can_change_regions(mesh, orders):
+    us, eu = mesh.client("us"), mesh.client("eu")
+    options = {"schema": pulsar.schema.StringSchema(), "initial_position": pulsar.InitialPosition.Earliest}
+    us.subscribe(orders, "typed", **options)
+    plain = eu.subscribe(orders, "plain")
+    us.create_producer(orders).send(b"text")
+    assert plain.receive(20_000).data() == b"text"
+    assert eu.subscribe(orders, "typed", **options).receive(20_000).value() == "text"
+    us.close()
+    eu.close()
