@@ -83,8 +83,9 @@ class Namespace:
         return payloads
 
     def subscribe(self, cluster, topic):
+        """Retries, because a restarted Pulsar can lose its bookie's registration for a while."""
         return contextlib.closing(
-            cluster.shared_client.subscribe(f"{self.name}/{topic}", "s", initial_position=EARLIEST)
+            soon(lambda: cluster.shared_client.subscribe(f"{self.name}/{topic}", "s", initial_position=EARLIEST))
         )
 
     def expect(self, cluster, topic, partitions, payloads):
@@ -197,6 +198,7 @@ def test_separate_partitions_are_reported_and_repaired(mixed):
     soon(lambda: "#repair-separate-partitions" in mixed.shell("meridian lag || true"))
     creation = {"allowAutoTopicCreation": True, "topicType": "partitioned", "defaultNumPartitions": 1}
     legacy.admin("POST", f"{ns.path}/autoTopicCreation", creation)
+    us.admin("POST", f"{ns.path}/maxConsumersPerTopic", 100)  # Any change of the namespace cuts the backoff short.
     ns.expect(legacy, "t", 3, payloads)
     ns.expect_ttl("t", 3600)
     soon(lambda: not warnings(us))
@@ -393,5 +395,5 @@ def test_sigkill_loses_nothing(mixed, killed):
             assert numbers == sent[origin, key], f"from {origin} in {cluster.name}"
     ns.expect(victim, "new", 2, new)
     ns.expect_ttl("t", 7200)
-    ns.set_ttl(victim, "t", 9000)
+    soon(lambda: ns.set_ttl(victim, "t", 9000) is None)
     ns.expect_ttl("t", 9000)

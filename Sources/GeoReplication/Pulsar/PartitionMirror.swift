@@ -36,11 +36,14 @@ struct PartitionMirror {
     } catch let problem as Problem {
       return problem
     } catch {
+      // Pulsar's server errors end with a Java stack trace.
+      let summary: String = ErrorText.describe(error).split(whereSeparator: \.isWhitespace)
+        .prefix(while: { $0 != "Stacktrace:" }).prefix(60).joined(separator: " ")
       let isDenied: Bool = [401, 403].contains((error as? AdminClientError)?.status)
       let remedy: String = isDenied ? "; make the link's role an admin of tenant \(topic.namespace.tenant) there" : ""
       return Problem(
         kind: isDenied || error is PulsarCluster.NoAdminURL ? .lasting : .temporary,
-        reason: "failed to create the partitions of \(topic) in \(cluster.name): \(ErrorText.describe(error))\(remedy)")
+        reason: "failed to create the partitions of \(topic) in \(cluster.name): \(summary)\(remedy)")
     }
   }
 
