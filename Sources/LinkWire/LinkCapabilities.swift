@@ -4,8 +4,12 @@
 public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   /// The link version that this release announces. Extensions after version 2 are capabilities, not versions.
   public static let linkVersion: UInt32 = 2
-  /// Every kind that this release can send.
-  public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init))
+  /// Every kind that this release can send, and all extensions of streams.
+  public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init)).union(streams)
+  /// A SEND may carry a run of entries. The extensions of streams are numbered from the highest bit down.
+  package static let runs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 63)
+  /// The extensions of streams. Every broker of this release accepts them.
+  package static let streams: LinkCapabilities = [.runs]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

@@ -20,7 +20,10 @@ public struct ByteString: Hashable, Sendable {
 
   /// Any bytes, from borrowed memory.
   public init(copying bytes: UnsafeRawBufferPointer) {
-    if let text = String(validating: bytes, as: UTF8.self) {
+    // Most names are ASCII, and the generic validation costs a thousand instructions.
+    if bytes.allSatisfy({ $0 < 0x80 }) {
+      self.init(String(decoding: bytes, as: UTF8.self))
+    } else if let text = String(validating: bytes, as: UTF8.self) {
       self.init(text)
     } else {
       self.init(binary: Array(bytes))

@@ -10,7 +10,7 @@ extension ClientSession {
     peer.region = broker.configuration.clusterName
     peer.incarnation = broker.configuration.incarnation
     peer.linkVersion = min(LinkCapabilities.linkVersion, other.linkVersion)
-    peer.capabilities = broker.linkInbox.capabilities.rawValue & other.capabilities
+    peer.capabilities = broker.linkInbox.capabilities.union(.streams).rawValue & other.capabilities
     return peer
   }
 

@@ -1,5 +1,7 @@
 import Bytes
+import Catalog
 import EventLoops
+import LinkWire
 import PulsarClient
 import PulsarWire
 
@@ -7,8 +9,6 @@ import PulsarWire
 ///
 /// Small entries are collected in one buffer until the next flush. Confined to the connection's loop.
 final class LinkStreamWriter: @unchecked Sendable {
-  /// Payloads up to this size are copied into the frame buffer, which is cheaper than writing them separately.
-  private static let copyLimit: Int = 8 * 1024
   /// The largest size of a SEND frame without its entry.
   private static let frameOverhead: Int = 256
 
@@ -17,18 +17,25 @@ final class LinkStreamWriter: @unchecked Sendable {
   /// Called when the connection accepts more bytes after ``hasRoom()`` returned false.
   var onRoom: (() -> Void)?
   private(set) var isClosed: Bool = false
+  private let link: Link
+  private let namespace: NamespaceName
   private let region: String
-  private var frames: ByteBuffer = ByteBuffer()
+  private var frames: RunFrameBuilder
   /// Holds the rewritten metadata of one entry at a time, so that a batch allocates it once.
   private var metadata: ByteBuffer = ByteBuffer()
   private var waitsForRoom: Bool = false
   private var isFlushScheduled: Bool = false
 
   /// - Parameter region: the local region, which entries name as their source.
-  init(on connection: PulsarConnection, from region: String) {
+  init(on connection: PulsarConnection, of link: Link, in namespace: NamespaceName, from region: String) {
+    self.link = link
+    self.namespace = namespace
     self.connection = connection
     self.producerID = connection.makeID()
     self.region = region
+    frames = RunFrameBuilder(
+      producerID: producerID, region: region,
+      runLimit: connection.linkCapabilities.contains(.runs) ? connection.maxMessageSize : 0)
   }
 
   /// Whether more can be written. If not, ``onRoom`` is called when that changes.
@@ -57,28 +64,32 @@ final class LinkStreamWriter: @unchecked Sendable {
     return parts
   }
 
-  /// Adds a SEND frame. It is sent by the next flush.
+  /// Adds an entry. It is sent by the next flush.
   func write(_ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, origin: OriginStamp?) {
     guard !isClosed else { return }
-    var command = SendCommand(
-      producerID: producerID, sequenceID: sequenceID, numMessages: Int32(clamping: messages), isChunk: isChunk)
-    command.origin = origin
-    PulsarFrameEncoder.encode(command, payloadLength: parts.readableBytes, into: &frames)
-    frames.writeImmutableBuffer(parts.header)
-    if parts.payload.readableBytes <= Self.copyLimit {
-      frames.writeImmutableBuffer(parts.payload)
-    } else {
-      writeFrames()
-      connection.write(parts.payload)
+    guard !frames.append(parts, sequenceID: sequenceID, messages: messages, isChunk: isChunk, origin: origin) else {
+      return
     }
+    writeFrames()
+    emit(parts.payload)
+  }
+
+  /// Records what the remote region calls a schema version, for ``canExtendRun(with:stamped:)``.
+  func map(schemaVersion local: ByteBuffer, to remote: ByteBuffer) { frames.map(schemaVersion: local, to: remote) }
+
+  /// Whether the entry can join the last frame without being prepared.
+  func canExtendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) -> Bool {
+    !isClosed && frames.continuesRun(origin) && frames.accepts(entry)
+  }
+
+  func extendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) {
+    frames.append(entry, entryID: origin.entryID, storedAtMs: origin.storedAtMs)
   }
 
   /// Sends a marker of Apache Pulsar's replicated subscriptions.
   func write(marker entry: ByteBuffer) {
     guard !isClosed else { return }
-    let command = SendCommand(producerID: producerID, sequenceID: 0, marker: true)
-    PulsarFrameEncoder.encode(command, payloadLength: entry.readableBytes, into: &frames)
-    frames.writeImmutableBuffer(entry)
+    frames.append(SendCommand(producerID: producerID, sequenceID: 0, marker: true), entry: entry)
     flushSoon()
   }
 
@@ -118,8 +129,17 @@ final class LinkStreamWriter: @unchecked Sendable {
 
   /// Every batch of frames reaches the connection here.
   private func writeFrames() {
-    guard frames.readableBytes > 0 else { return }
-    connection.write(frames)
-    frames = ByteBuffer()
+    let batch: ByteBuffer = frames.take()
+    if batch.readableBytes > 0 { emit(batch) }
+  }
+
+  private func emit(_ bytes: ByteBuffer) {
+    connection.write(bytes)
+    noteWritten(bytes: bytes.readableBytes, wireBytes: bytes.readableBytes)
+  }
+
+  /// Accounts for frames by their size before and after compression.
+  private func noteWritten(bytes: Int, wireBytes: Int) {
+    assert(bytes >= 0 && wireBytes >= 0)
   }
 }

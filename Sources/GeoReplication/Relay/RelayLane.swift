@@ -14,7 +14,7 @@ import Transport
 final class RelayLane: @unchecked Sendable {
   let route: RelayRoute
   private(set) var state: RelayLaneState
-  private let topic: Topic
+  let topic: Topic
   private let configuration: ReplicationConfiguration
   /// Called when the lane has a new offer.
   private let onOffer: () -> Void
@@ -200,40 +200,68 @@ final class RelayLane: @unchecked Sendable {
   private func take(_ entries: LogEntries, on stream: RelayStream?) throws {
     guard stream?.share.admits(entries: entries.count, bytes: entries.byteCount) != false else { return }
     let now: NIODeadline = .now()
-    for entry in entries {
-      let header: EntryHeader = try EntryHeader.parse(entry.payload)
-      guard var stamp = stamp(of: header) else {
-        state.pass(entry.position)
-        continue
+    for index in entries.indices {
+      let proceeds: Bool = try entries.withBytes(at: index) {
+        try take($0, at: index, of: entries, on: stream, now: now)
       }
-      let metadata: MessageMetadataView = try MessageMetadataView(header.metadata)
-      switch state.judge(stamp, replicateTo: metadata.replicateTo, at: entry.position) {
-      case .passed: continue
-      case .halted:
-        upcoming = state.permit.passage == .none ? [] : try addressed(among: entries, from: entry.position)
-        // While another source of a refill is sending, the regular exchanges carry the offer.
-        if stream == nil, !isDisputed, !state.offer.entries.isEmpty, !(isEager && hasRival) { onOffer() }
-        return
-      case .send(let previous, let missing):
-        (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
-        // An empty region means the stream's origin.
-        (stamp.region, stamp.incarnation, stamp.hasChain, stamp.missing) = ("", 0, true, missing)
-        guard let stream, try send(stamp, header, metadata, at: entry.position, on: stream, now: now) else { return }
-      }
+      guard proceeds else { return }
     }
   }
 
-  private func stamp(of header: EntryHeader) -> OriginStamp? {
-    guard let stamp = header.brokerEntryMetadata?.origin, stamp.incarnation == route.origin.incarnation,
-      stamp.region == route.origin.region
-    else { return nil }
-    return stamp
+  /// Returns false if the lane stops at this entry. Only an unusual entry, or the first of a frame, is fully decoded.
+  private func take(
+    _ bytes: UnsafeRawBufferPointer, at index: Int, of entries: LogEntries, on stream: RelayStream?, now: NIODeadline
+  ) throws -> Bool {
+    func header() throws -> EntryHeader { try EntryHeader.parse(entries[index].payload) }
+    let (position, summary): (Position, EntrySummary?) = (entries.label(at: index).position, EntrySummary(bytes))
+    guard summary?.hasOrigin != false,
+      var stamp = try summary?.origin(in: bytes) ?? header().brokerEntryMetadata?.origin, isOfRoute(stamp)
+    else {
+      state.pass(position)
+      return true
+    }
+    let entry: OrdinaryEntry? = summary.flatMap { OrdinaryEntry(bytes, $0) }
+    let regions: [String]? = entry == nil ? try MessageMetadataView(header().metadata).replicateTo : nil
+    switch state.judge(stamp, replicateTo: regions, at: position) {
+    case .passed: return true
+    case .halted:
+      upcoming = state.permit.passage == .none ? [] : try addressed(among: entries, from: position)
+      // While another source of a refill is sending, the regular exchanges carry the offer.
+      if stream == nil, !isDisputed, !state.offer.entries.isEmpty, !(isEager && hasRival) { onOffer() }
+      return false
+    case .send(let previous, let missing):
+      (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
+      // An empty region means the stream's origin.
+      (stamp.region, stamp.incarnation, stamp.hasChain, stamp.missing) = ("", 0, true, missing)
+      guard let stream else { return false }
+      guard let entry, stream.writer.canExtendRun(with: entry, stamped: stamp) else {
+        let header: EntryHeader = try header()
+        return try send(stamp, header, MessageMetadataView(header.metadata), at: position, on: stream, now: now)
+      }
+      noteSent(stamp, at: position, bytes: entry.size, messages: entry.messages, on: stream, now: now)
+      stream.writer.extendRun(with: entry, stamped: stamp)
+      return true
+    }
+  }
+
+  private func noteSent(
+    _ stamp: OriginStamp, at local: Position, bytes: Int, messages: Int, on stream: RelayStream, now: NIODeadline
+  ) {
+    state.sent(
+      Watermark(stamp), at: local, bytes: bytes, messages: messages, deliveredBytes: stream.window.deliveredBytes,
+      now: now)
+    throttle.sent(messages: messages, bytes: bytes)
+  }
+
+  private func isOfRoute(_ stamp: OriginStamp) -> Bool {
+    stamp.incarnation == route.origin.incarnation && stamp.region == route.origin.region
   }
 
   private func addressed(among entries: LogEntries, from first: Position) throws -> [Position] {
     try entries.filter { $0.position >= first }.prefix(RelayOffer.maximumEntries).compactMap { entry in
       let header: EntryHeader = try EntryHeader.parse(entry.payload)
-      guard let stamp = stamp(of: header), state.isAddressed(try MessageMetadataView(header.metadata).replicateTo)
+      guard let stamp = header.brokerEntryMetadata?.origin, isOfRoute(stamp),
+        state.isAddressed(try MessageMetadataView(header.metadata).replicateTo)
       else { return nil }
       return Watermark(stamp).position
     }
@@ -247,10 +275,11 @@ final class RelayLane: @unchecked Sendable {
     var schemaVersion: ByteBuffer?
     if let version = metadata.schemaVersion, version.readableBytes > 0 {
       schemaVersion = stream.schemaVersions[version]
-      guard schemaVersion != nil else {
+      guard let schemaVersion else {
         registerSchema(version, on: stream)
         return false
       }
+      stream.writer.map(schemaVersion: version, to: schemaVersion)
     }
     let parts: MetadataRewriter.Parts
     do { parts = try stream.writer.prepare(header, schemaVersion: schemaVersion) } catch {
@@ -260,10 +289,7 @@ final class RelayLane: @unchecked Sendable {
     }
     let bytes: Int = header.entry.readableBytes - header.producerBytesOffset
     let messages: Int = metadata.facts.messageCount(inBytes: bytes)
-    state.sent(
-      Watermark(stamp), at: local, bytes: bytes, messages: messages, deliveredBytes: stream.window.deliveredBytes,
-      now: now)
-    throttle.sent(messages: messages, bytes: bytes)
+    noteSent(stamp, at: local, bytes: bytes, messages: messages, on: stream, now: now)
     stream.writer.write(
       parts, sequenceID: metadata.sequenceID, messages: messages, isChunk: metadata.isChunk, origin: stamp)
     return true

@@ -18,7 +18,7 @@ final class RelayStream: ConnectionProducer, @unchecked Sendable {
 
   init(of lane: RelayLane, over link: Link, on connection: PulsarConnection) {
     (self.lane, self.link) = (lane, link)
-    writer = LinkStreamWriter(on: connection, from: lane.route.origin.region)
+    writer = LinkStreamWriter(on: connection, of: link, in: lane.topic.name.namespace, from: lane.route.origin.region)
     share = link.budget.addStream(on: connection) { [weak lane] in lane?.pump() }
     window = LinkWindow(bounds: link.configuration.replicator.window)
     window.begin(roundTrip: link.status.pathRoundTrip)

@@ -198,7 +198,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
       switch result {
       case .failure(let error): fail(ErrorText.describe(error))
       case .success(let connection):
-        let writer = LinkStreamWriter(on: connection, from: link.region)
+        let writer = LinkStreamWriter(on: connection, of: link, in: topic.namespace, from: link.region)
         let producerID = writer.producerID
         writer.onRoom = { [weak self] in self?.drain() }
         connection.register(self, id: producerID)

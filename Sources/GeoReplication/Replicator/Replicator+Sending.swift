@@ -99,7 +99,10 @@ extension Replicator {
     // The cursor moves once over all of them, not at every one.
     var skipped: Position?
     if let first = entries.first { chain.reading(from: first.position) }
-    for entry in entries {
+    var index: Int = 0
+    while index < entries.count {
+      let entry: LogEntry = entries[index]
+      index += 1
       switch decide(filter.judge(entry), entry) {
       case .skip(let facts):
         audit.filtered(facts.position)
@@ -109,6 +112,7 @@ extension Replicator {
       case .send(let facts, let header, let metadata): outcome = send(facts, header, metadata, on: stream, now: now)
       }
       guard case .done = outcome, state.skipOrder?.left != 0 else { break }
+      if state.skipOrder == nil { index = extendRun(with: entries, from: index, on: stream, &skipped, now: now) }
     }
     stream.share.sent(state.inFlightBytes - inFlightBefore, now: now)
     refillThrottle.sent(state.inFlightBytes - inFlightBefore, of: topic, on: link)
@@ -119,6 +123,49 @@ extension Replicator {
     if case .blocked(let reason) = outcome { return fail(stream.epoch, reason) }
     finishSkipping(isAtEnd: false)
     if skipped != nil { topic.replicatorAdvanced() }
+  }
+
+  /// Handles the usual entries without decoding their headers: skips those of other regions, and adds local ones to the
+  /// open frame. Returns the index of the first entry that needs more than that.
+  private func extendRun(
+    with entries: LogEntries, from start: Int, on stream: ReplicatorStream, _ skipped: inout Position?, now: NIODeadline
+  ) -> Int {
+    let (writer, hasGaps): (LinkStreamWriter, Bool) = (stream.writer, state.remote.gaps.count > 0)
+    var sent: (messages: Int, bytes: Int) = (0, 0)
+    defer { throttle.sent(messages: sent.messages, bytes: sent.bytes) }
+    var stamp: OriginStamp = OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
+    (stamp.hasChain, stamp.grantEpoch) = (true, stream.grantEpoch)
+    for index in start..<entries.count {
+      let position: Position = entries.label(at: index).position
+      let isDone: Bool = entries.withBytes(at: index) { bytes in
+        guard let summary = EntrySummary(bytes) else { return false }
+        var facts: ReplicatorState.EntryFacts = ReplicatorState.EntryFacts(
+          position: position, bytes: 0, messages: 0, storedAtMs: summary.storedAtMs,
+          localMessages: summary.localMessages, localBytes: summary.localBytes)
+        let previous: Position = state.lastSent
+        if summary.hasOrigin {
+          audit.filtered(position)
+          chain.skip(facts, lastSent: previous) { [] }
+          if state.skip(facts) { skipped = position }
+          return true
+        }
+        (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
+        (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
+        guard let entry = OrdinaryEntry(bytes, summary), writer.canExtendRun(with: entry, stamped: stamp),
+          !hasGaps || !state.remote.gaps.isSkipped(position),
+          previous == position.predecessor
+            || chain.missing(between: previous, and: position, gaps: state.remote.gaps) == nil
+        else { return false }
+        (facts.bytes, facts.messages) = (entry.size, entry.messages)
+        guard state.send(facts, now: now) != nil, upholds(audit.sending(position, isLocal: true)) else { return false }
+        writer.extendRun(with: entry, stamped: stamp)
+        sent = (sent.messages + facts.messages, sent.bytes + facts.bytes)
+        return true
+      }
+      // A violation has stopped the stream.
+      if !isDone { return state.stage.flow == .sending ? index : entries.count }
+    }
+    return entries.count
   }
 
   private func send(
@@ -133,6 +180,7 @@ extension Replicator {
         return .waiting
       }
       schemaVersion = mapped
+      stream.writer.map(schemaVersion: version, to: mapped)
     }
     let position = facts.position
     let property =

@@ -38,7 +38,8 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
 
   init(epoch: UInt64, connection: PulsarConnection, replicator: Replicator) {
     self.epoch = epoch
-    self.writer = LinkStreamWriter(on: connection, from: replicator.link.region)
+    self.writer = LinkStreamWriter(
+      on: connection, of: replicator.link, in: replicator.topic.name.namespace, from: replicator.link.region)
     self.share = replicator.link.budget.addStream(on: connection) { [weak replicator] in replicator?.pump() }
     self.replicator = replicator
     self.openedAtMs = WallClock.nowMs()

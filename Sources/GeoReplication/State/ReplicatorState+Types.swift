@@ -91,12 +91,11 @@ extension ReplicatorState {
     /// When it was stored, by the loop's clock.
     var bornAtMs: Int64
     var sentAt: NIODeadline
-    /// Whether it was never sent before.
-    var isNew: Bool
     var deliveredWhenSent: Int
     /// The last entry that was skipped right after this one: acknowledged along with it.
-    var skippedThrough: Position?
     var skippedFacts: Counters?
+    /// Whether it was never sent before.
+    var isNew: Bool
   }
 
   /// Reasons for a failed stream, as operators read them.

@@ -326,7 +326,6 @@ public struct ReplicatorState: Sendable {
       lag.acknowledged(counters)
       return true
     }
-    inFlight[inFlight.count - 1].skippedThrough = facts.position
     inFlight[inFlight.count - 1].skippedFacts = counters
     return false
   }
@@ -344,7 +343,7 @@ public struct ReplicatorState: Sendable {
     inFlight.append(
       InFlight(
         facts: facts, bornAtMs: lag.bornAtMs(facts.position, storedAtMs: facts.storedAtMs, now: now), sentAt: now,
-        isNew: isNew, deliveredWhenSent: window.deliveredBytes))
+        deliveredWhenSent: window.deliveredBytes, isNew: isNew))
     inFlightBytes += facts.bytes
     return previous
   }
@@ -384,7 +383,7 @@ public struct ReplicatorState: Sendable {
     lastProgress = now
     window.acknowledged(
       bytes: bytes, sentAt: newest.sentAt, deliveredWhenSent: newest.deliveredWhenSent, now: now)
-    acknowledged = newest.skippedThrough ?? newest.facts.position
+    acknowledged = newest.skippedFacts?.position ?? newest.facts.position
     lag.acknowledged(newest.skippedFacts ?? Counters(newest.facts))
     return [.markDelete(acknowledged), .read]
   }

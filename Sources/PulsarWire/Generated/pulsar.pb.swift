@@ -2219,6 +2219,10 @@ public struct ProtoCommandSend: Message {
   public var meridianOrigin: ProtoMeridianOrigin { get { _meridianOrigin?.value ?? ProtoMeridianOrigin() } set { _meridianOrigin = Boxed(newValue) } }
   public var hasMeridianOrigin: Bool { _meridianOrigin != nil }
   public mutating func clearMeridianOrigin() { _meridianOrigin = nil }
+  /// Set if more entries may follow the first one in the payload. Sent only if runs were negotiated in MeridianPeer.
+  public var meridianFirstEntrySize: UInt32 { get { _meridianFirstEntrySize ?? 0 } set { _meridianFirstEntrySize = newValue } }
+  public var hasMeridianFirstEntrySize: Bool { _meridianFirstEntrySize != nil }
+  public mutating func clearMeridianFirstEntrySize() { _meridianFirstEntrySize = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _producerID: UInt64?
@@ -2231,6 +2235,7 @@ public struct ProtoCommandSend: Message {
   private var _marker: Bool?
   private var _messageID: Boxed<ProtoMessageIdData>?
   private var _meridianOrigin: Boxed<ProtoMeridianOrigin>?
+  private var _meridianFirstEntrySize: UInt32?
 
   public var missingField: String? {
     if _producerID == nil { return "CommandSend.producer_id" }
@@ -2252,6 +2257,7 @@ public struct ProtoCommandSend: Message {
       case 64: _marker = try reader.bool()
       case 74: try reader.message(&_messageID)
       case 8002: try reader.message(&_meridianOrigin)
+      case 8008: _meridianFirstEntrySize = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2260,6 +2266,7 @@ public struct ProtoCommandSend: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint32(8008, _meridianFirstEntrySize)
     writer.message(8002, _meridianOrigin)
     writer.message(74, _messageID)
     writer.bool(64, _marker)

@@ -19,6 +19,8 @@ public struct SendCommand: Hashable, Sendable {
   public var isChunk: Bool
   /// Whether the entry is a marker of a replicator and not a message.
   public var marker: Bool
+  /// Between Meridian regions: the size of the first entry if the payload is a run of entries, and otherwise 0.
+  public var firstEntrySize: UInt32
   /// Position of the entry in its source; used by shadow topics only.
   public var messageID: MessageIDData? {
     get { boxedMessageID?.value }
@@ -44,7 +46,7 @@ public struct SendCommand: Hashable, Sendable {
     self.highestSequenceID = highestSequenceID
     self.isChunk = isChunk
     self.marker = marker
-
+    self.firstEntrySize = 0
     self.origin = origin
     if let messageID { self.messageID = messageID }
   }
@@ -57,6 +59,7 @@ public struct SendCommand: Hashable, Sendable {
       marker: proto.marker, messageID: proto.hasMessageID ? MessageIDData(proto.messageID) : nil,
       origin: proto.hasMeridianOrigin ? OriginStamp(proto.meridianOrigin) : nil,
       txnLeastBits: proto.txnidLeastBits, txnMostBits: proto.txnidMostBits)
+    firstEntrySize = proto.meridianFirstEntrySize
   }
 }
 
@@ -85,6 +88,7 @@ extension SendCommand {
       case 8002:
         var nested = try reader.nested()
         origin = try OriginStamp.decode(&nested, merging: origin)
+      case 8008: firstEntrySize = try reader.uint32()
       default: try reader.skip(tag)
       }
     }
@@ -103,6 +107,7 @@ extension SendCommand {
     if marker { size += ProtobufSize.field(64, true) }
     if let messageID = boxedMessageID?.value { size += ProtobufSize.delimited(74, messageID.encodedSize) }
     if let origin { size += ProtobufSize.delimited(8002, origin.encodedSize) }
+    if firstEntrySize != 0 { size += ProtobufSize.field(8008, firstEntrySize) }
     return size
   }
 
@@ -123,5 +128,6 @@ extension SendCommand {
       writer.field(8002, UInt64(origin.encodedSize))
       origin.write(to: &writer)
     }
+    if firstEntrySize != 0 { writer.field(8008, firstEntrySize) }
   }
 }

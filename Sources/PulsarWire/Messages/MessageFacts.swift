@@ -76,6 +76,12 @@ public struct MessageFacts: Hashable, Sendable {
   /// Whether the message came from another region.
   @inlinable public var isReplicated: Bool { replicatedFromPlace.range != nil }
 
+  /// Where the name of that region is in the metadata.
+  package var replicatedFromRange: Range<Int>? { replicatedFromPlace.range }
+
+  /// Whether the payload is compressed or encrypted, so that compressing it gains nothing.
+  package var isOpaque: Bool { isEncrypted || compression != .none }
+
   /// Messages in the entry, at least 1 whatever the producer says.
   @inlinable public var messageCount: Int { Int(max(1, numMessagesInBatch ?? 1)) }
 
@@ -89,7 +95,7 @@ public struct MessageFacts: Hashable, Sendable {
   /// Whether the entry is one chunk of a message in more than one.
   @inlinable public var isChunk: Bool { (numChunksFromMessage ?? 0) > 1 }
 
-  private mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
+  mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
     var hasName = false
     var hasSequence = false
     var hasTime = false

@@ -26,21 +26,22 @@ enum StoredRunCheck {
   ///
   /// - Parameter mayReturn: whether a refill restores a topic that this region has lost.
   static func violation(
-    of marks: ArraySlice<PublishJudge.Mark>, from key: OriginKey, watermark: OriginPosition, local: OriginKey,
+    of steps: some Sequence<OriginStep>, stamped origin: OriginStamp?, from key: OriginKey, watermark: OriginPosition,
+    local: OriginKey,
     mayReturn: Bool = false
   ) -> Violation? {
     guard key != local || mayReturn else { return (.permittedRegion, "entries of \(key) returned to their origin") }
-    guard let origin = marks.last?.origin, origin.incarnation == key.incarnation, origin.region == key.region else {
+    guard let origin, origin.incarnation == key.incarnation, origin.region == key.region else {
       return (.watermarkKey, "an entry from \(key) was stored without that origin")
     }
     var last = watermark
-    for mark in marks {
-      let position = OriginPosition(ledgerID: mark.origin?.ledgerID ?? -1, entryID: mark.origin?.entryID ?? -1)
+    for step in steps {
+      let position = step.position
       guard position > last else {
         return (position == last ? .exactlyOnce : .order, "entry \(position) of \(key) was stored after \(last)")
       }
-      guard mark.predecessor == last else {
-        return (.contiguousWatermark, "entry \(position) of \(key) follows \(mark.predecessor), not \(last)")
+      guard step.previous == last else {
+        return (.contiguousWatermark, "entry \(position) of \(key) follows \(step.previous), not \(last)")
       }
       last = position
     }

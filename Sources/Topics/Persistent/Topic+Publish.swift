@@ -15,7 +15,7 @@ extension Topic {
       quorum.watch(producer)
       if quorum.refusal != nil { disconnect(producer) }
     }
-    if !inbound.turns.isEmpty, case .stream(let origin, _) = kind { takeTurn(producer, of: origin) }
+    if case .stream(let origin, _) = kind { return publish(run, of: origin, from: producer, nowMs: nowMs) }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
@@ -60,7 +60,7 @@ extension Topic {
   }
 
   /// Answers with an error. A replicator's stream ends here: what it sends behind a refused entry must not be stored.
-  private func refuse(_ producer: TopicProducer, _ send: PublishRun.Send, of run: PublishRun, _ error: BrokerError) {
+  func refuse(_ producer: TopicProducer, _ send: PublishRun.Send, of run: PublishRun, _ error: BrokerError) {
     if admission.reject(send, of: run, from: producer, error, stopsStream: producer.kind.isReplicator, logger: logger) {
       disconnect(producer)
     }
@@ -69,7 +69,7 @@ extension Topic {
   // MARK: Storing
 
   /// Counts an entry in, and puts the counters into the broker's header.
-  private func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {
+  func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {
     // What this region counts as its own is what its clients published; the bytes are the producer's.
     pending.counters = progress.push(messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
     header.index = Int64(bitPattern: pending.counters.nextIndex) - 1
@@ -77,8 +77,8 @@ extension Topic {
     header.localBytes = Int64(bitPattern: pending.counters.localBytes)
   }
 
-  /// - Parameter marks: one for each entry, or none at all.
-  private func append(
+  /// - Parameter marks: one for each entry, or none at all. The entries of a stream share one, which names their origin.
+  func append(
     _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark], of producer: TopicProducer,
     in run: PublishRun, nowMs: Int64
   ) {
@@ -94,7 +94,8 @@ extension Topic {
         var rest = accepted[indices]
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
-          self.stored(producer, part, marks.isEmpty ? [] : marks[part.indices], in: run, from: position)
+          self.stored(
+            producer, part, marks.count < accepted.count ? marks[...] : marks[part.indices], in: run, from: position)
           position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
           rest = rest.dropFirst(part.count)
         }
@@ -127,7 +128,9 @@ extension Topic {
       Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(index - part.startIndex))
     }
     let sum = PublishCounters(part)
-    if let (invariant, detail) = violation(by: producer, marks, first: first, messages: sum.messages, last.counters) {
+    if let (invariant, detail) = violation(
+      by: producer, part, of: run, marks.last, first: first, messages: sum.messages, last.counters)
+    {
       log.fence(violating: invariant, detail)
       let error = TopicLogError.invariantViolated(topic: log.name, reason: detail)
       for pending in part { failed(producer, pending, error) }
@@ -140,7 +143,11 @@ extension Topic {
 
     if case .stream(let key, _) = producer.kind {
       // A stream's entries are a chain: the last one stands for all.
-      if let mark = marks.last { progress.judge.persist(mark) }
+      let step: OriginStep = run.step(at: Int(last.indexInRun))
+      let origin: OriginStamp = OriginStamp(
+        region: key.region, incarnation: key.incarnation, ledgerID: step.position.ledgerID,
+        entryID: step.position.entryID, storedAtMs: step.storedAtMs)
+      progress.judge.persist(PublishJudge.Mark(origin: origin))
       let watermark = PublishReply.Outcome.watermark(sequenceID: last.sequenceID, progress.judge.origins.stamp(key))
       producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
       // A stream that took over from this one waits for what this one had in flight.
@@ -162,12 +169,14 @@ extension Topic {
   }
 
   private func violation(
-    by producer: TopicProducer, _ marks: ArraySlice<PublishJudge.Mark>, first: Position, messages: Int64,
+    by producer: TopicProducer, _ part: ArraySlice<PendingPublish>, of run: PublishRun, _ mark: PublishJudge.Mark?,
+    first: Position, messages: Int64,
     _ counters: TopicCounters
   ) -> StoredRunCheck.Violation? {
     if case .stream(let key, _) = producer.kind,
       let violation = StoredRunCheck.violation(
-        of: marks, from: key, watermark: progress.judge.origins.watermark(key),
+        of: part.lazy.map { run.step(at: Int($0.indexInRun)) }, stamped: mark?.origin, from: key,
+        watermark: progress.judge.origins.watermark(key),
         local: OriginKey(region: localCluster, incarnation: incarnation),
         mayReturn: producer.isRelay && counters.localMessages == 0)
     {

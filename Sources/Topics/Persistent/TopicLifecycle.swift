@@ -20,9 +20,9 @@ package struct TopicLifecycle: Sendable {
   /// Whether clients are kept out for a moment, because the topic is about to be deleted or terminated.
   package var isReserved = false
 
-  mutating func appendStarted() {
+  mutating func appendStarted(count: Int = 1) {
     if state != .open { IllegalEvent.note(in: state) }
-    pendingAppends += 1
+    pendingAppends += count
   }
 
   mutating func appendEnded(count: Int = 1) {

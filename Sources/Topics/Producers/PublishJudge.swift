@@ -21,8 +21,6 @@ struct PublishJudge: Sendable {
   struct Mark {
     var deduplication: (name: String, sequence: ProducerDeduplication.Sequence)?
     var origin: OriginStamp?
-    /// For an entry of a stream, the entry that its origin sent before it.
-    var predecessor: OriginPosition = .none
   }
 
   var deduplication: ProducerDeduplication
@@ -56,6 +54,17 @@ struct PublishJudge: Sendable {
       if hasPositionReceipts { return decide(metadata, ofPulsar: key, deduplicates: deduplicates, &pending, &mark) }
       return deduplicates ? deduplicate(metadata.producerName, send, &pending, &mark) : .store
     }
+  }
+
+  /// Admits the entries of a frame that follow the one that was admitted last.
+  mutating func push(followers: Range<Int>, of run: PublishRun, from key: OriginKey, deduplicates: Bool) {
+    let (first, last): (OriginStep, OriginStep) = (
+      run.step(at: followers.lowerBound), run.step(at: followers.upperBound - 1)
+    )
+    let verdict: OriginWatermarks.Verdict = origins.push(key, last.position, previous: first.previous)
+    precondition(verdict == .store, "the entries of a frame continue its chain")
+    guard deduplicates, key.region == mirror.source else { return }
+    for index in followers { mirror.push(run.step(at: index).position, of: key, run.metadata(of: run.sends[index])) }
   }
 
   /// A message that was judged is stored.
@@ -101,7 +110,6 @@ struct PublishJudge: Sendable {
     case .store:
       origin.dropUnlessChain()
       mark.origin = origin
-      mark.predecessor = previous
       return .store
     case .stored: return .answer(.watermark(sequenceID: pending.sequenceID, origins.stamp(key)))
     case .inFlight: return .answer(.silent)

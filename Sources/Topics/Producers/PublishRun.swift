@@ -15,7 +15,7 @@ package struct PublishRun: Sendable {
   struct Send: Sendable {
     let sequenceID: UInt64
     let highestSequenceID: UInt64
-    let isChunk: Bool
+    fileprivate(set) var isChunk: Bool
     let isMarker: Bool
     /// The producer's bytes: checksum, metadata, payload.
     fileprivate(set) var body: Range<Int>
@@ -33,7 +33,7 @@ package struct PublishRun: Sendable {
     /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
     fileprivate(set) var isPlain = true
     fileprivate var metadata = 0..<0
-    fileprivate var origin: Int32?
+    fileprivate var step: Int32?
     fileprivate var fault: Int32?
   }
 
@@ -47,6 +47,7 @@ package struct PublishRun: Sendable {
   private(set) var bytes: ByteBuffer
   private(set) var sends: [Send] = []
   private var origins: [OriginStamp] = []
+  private var steps: [OriginStep] = []
   private var faults: [Fault] = []
   /// Bytes of all bodies, as the topic counts them when it answers.
   package private(set) var byteCount = 0
@@ -68,11 +69,57 @@ package struct PublishRun: Sendable {
       sequenceID: command.sequenceID, highestSequenceID: command.highestSequenceID ?? 0, isChunk: command.isChunk,
       isMarker: command.marker, body: entry)
     if let origin = command.origin {
-      send.origin = Int32(origins.count)
+      send.step = Int32(steps.count)
+      steps.append(
+        OriginStep(
+          position: OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID),
+          previous: OriginPosition(ledgerID: origin.previousLedgerID, entryID: origin.previousEntryID),
+          storedAtMs: origin.storedAtMs, stamp: Int32(origins.count)))
       origins.append(origin)
     }
-    let hasTransaction = command.txnMostBits != 0 || command.txnLeastBits != 0
-    if let fault = hasTransaction ? .transaction : read(&send, maxMessageSize) {
+    if command.txnMostBits != 0 || command.txnLeastBits != 0 { return add(&send, .transaction) }
+    if command.firstEntrySize > 0 { return appendRun(command, first: send, maxMessageSize) }
+    var region: Range<Int> = 0..<0
+    let fault: Fault? = read(&send, maxMessageSize, region: &region)
+    add(&send, fault)
+  }
+
+  /// Adds the entries of a frame from another region, up to the first faulty one. That one ends its stream.
+  private mutating func appendRun(_ command: SendCommand, first: Send, _ maxMessageSize: Int) {
+    var send: Send = first
+    guard var reader = RunReader(command, payload: first.body), var step = steps.last else {
+      return add(&send, .malformed("a run needs an origin, and a first entry that fits its frame"))
+    }
+    var (firstRegion, region): (Range<Int>, Range<Int>) = (0..<0, 0..<0)
+    send.body = reader.entry
+    var fault: Fault? = read(&send, maxMessageSize, region: &firstRegion)
+    add(&send, fault)
+    step.isFollower = true
+    let buffer: ByteBuffer = bytes
+    buffer.withUnsafeReadableBytes { all in
+      while fault == nil {
+        do throws(PulsarWireError) { guard try reader.advance(in: all) else { return } } catch {
+          fault = .malformed("\(error)")
+        }
+        send = Send(
+          sequenceID: first.sequenceID, highestSequenceID: 0, isChunk: false, isMarker: false, body: reader.entry)
+        send.step = Int32(steps.count)
+        step.previous = step.position
+        (step.position.entryID, step.storedAtMs) = (reader.entryID, reader.storedAtMs)
+        steps.append(step)
+        if fault == nil { fault = read(&send, maxMessageSize, region: &region) }
+        if fault == nil, !all[region].elementsEqual(all[firstRegion]) {
+          fault = .malformed("the entries of a run name different regions")
+        }
+        send.isChunk = send.sequence.chunk != nil
+        add(&send, fault)
+      }
+    }
+  }
+
+  @inline(__always)
+  private mutating func add(_ send: inout Send, _ fault: Fault?) {
+    if let fault {
       send.fault = Int32(faults.count)
       faults.append(fault)
     }
@@ -81,11 +128,12 @@ package struct PublishRun: Sendable {
     sends.append(send)
   }
 
+  /// - Parameter region: gets the range of `replicated_from`.
   @inline(__always)
-  private func read(_ send: inout Send, _ maxMessageSize: Int) -> Fault? {
+  private func read(_ send: inout Send, _ maxMessageSize: Int, region: inout Range<Int>) -> Fault? {
     // A ledger's entry has the same limit as a frame, and takes the broker's own header as well. What another region
     // sends on was accepted there by this rule, and has grown by a few fields since.
-    let reserve = send.origin == nil ? 2048 : 512
+    let reserve = send.step == nil ? 2048 : 512
     guard send.body.count <= maxMessageSize + PulsarProtocol.frameOverhead - reserve else {
       return .tooLarge(send.body.count)
     }
@@ -99,6 +147,8 @@ package struct PublishRun: Sendable {
         send.metadata = start + layout.metadata.lowerBound..<start + layout.metadata.upperBound
         let facts = try layout.facts(of: entry)
         send.sequence = .init(facts, highest: send.highestSequenceID)
+        let name: Range<Int> = facts.isReplicated ? facts.replicatedFromRange ?? 0..<0 : 0..<0
+        region = send.metadata.lowerBound + name.lowerBound..<send.metadata.lowerBound + name.upperBound
         send.isEncrypted = facts.isEncrypted
         send.hasReplicateTo = facts.hasReplicateTo
         send.isPlain =
@@ -157,7 +207,28 @@ package struct PublishRun: Sendable {
     return hasher.finalize()
   }
 
-  func origin(of send: Send) -> OriginStamp? { send.origin.map { origins[Int($0)] } }
+  func origin(of send: Send) -> OriginStamp? {
+    guard let step = send.step.map({ steps[Int($0)] }) else { return nil }
+    var stamp: OriginStamp = origins[Int(step.stamp)]
+    guard step.isFollower else { return stamp }
+    (stamp.entryID, stamp.storedAtMs, stamp.missing) = (step.position.entryID, step.storedAtMs, nil)
+    (stamp.previousLedgerID, stamp.previousEntryID) = (step.previous.ledgerID, step.previous.entryID)
+    return stamp
+  }
+
+  /// An entry without an origin has the position `none`.
+  func step(at index: Int) -> OriginStep {
+    sends[index].step.map { steps[Int($0)] } ?? OriginStep(position: .none, previous: .none)
+  }
+
+  /// The rest of the frame from `start` on, up to an entry that `rules` refuse.
+  func followers(from start: Int, _ rules: EntryRules) -> Range<Int> {
+    var end: Int = start
+    while end < count, step(at: end).isFollower, rules.refusal(of: sends[end], in: self, isOfClient: false) == nil {
+      end += 1
+    }
+    return start..<end
+  }
 
   /// All metadata of a message without a fault.
   func metadata(of send: Send) -> MessageMetadataView {

@@ -171,7 +171,7 @@ package final class TopicProducer: @unchecked Sendable {
   }
 
   /// A message was handed to the log.
-  func appendStarted() { pushed += 1 }
+  func appendStarted(count: Int = 1) { pushed += UInt64(count) }
 
   /// How many of the messages in flight may be answered together: then comes the answer to one that did not go to the log.
   var appendsBeforeNextAnswer: Int { deferred.first.map { Int($0.after - completed) } ?? .max }

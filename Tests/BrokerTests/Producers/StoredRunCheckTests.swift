@@ -16,13 +16,15 @@ import TopicLog
     -> Invariant?
   {
     let origin = origin ?? us
-    let marks = chain.map { predecessor, entry in
-      PublishJudge.Mark(
-        origin: OriginStamp(region: origin.region, incarnation: origin.incarnation, ledgerID: 1, entryID: entry),
-        predecessor: OriginPosition(ledgerID: 1, entryID: predecessor))
+    let steps = chain.map {
+      OriginStep(position: OriginPosition(ledgerID: 1, entryID: $1), previous: OriginPosition(ledgerID: 1, entryID: $0))
+    }
+    let stamp = chain.last.map {
+      OriginStamp(region: origin.region, incarnation: origin.incarnation, ledgerID: 1, entryID: $1)
     }
     return StoredRunCheck.violation(
-      of: marks[...], from: us, watermark: OriginPosition(ledgerID: 1, entryID: 4), local: local ?? eu)?.invariant
+      of: steps, stamped: stamp, from: us, watermark: OriginPosition(ledgerID: 1, entryID: 4), local: local ?? eu)?
+      .invariant
   }
 
   @Test func aStreamMustContinueItsWatermark() {
