@@ -29,6 +29,11 @@ enum PolicyCheck {
       "Invalid message TTL of \(seconds) seconds: must be between 0 (no expiry) and \(largestNumber)")
   }
 
+  static func replicationWeight(_ weight: Int) throws(PolicyError) {
+    guard !(1...100).contains(weight) else { return }
+    throw PolicyError(.preconditionFailed, "Invalid replication weight \(weight): expected 1 to 100")
+  }
+
   static func quotas(_ quotas: [String: BacklogQuota]) throws(PolicyError) {
     for (type, quota) in quotas { try quota.check(type) }
   }

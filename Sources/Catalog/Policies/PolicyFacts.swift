@@ -64,7 +64,7 @@ public struct PolicyVerb: Sendable {
     case publishRate, dispatchRate, subscribeRate, persistence, retention, timeToLive, minutes, messageSize
     case inactiveTopics, delayedDelivery, topicCreation, schemaCompatibility, subscriptionTypes, replicationQuorum
     case offloadSize, offloadAge, offloadLag, offloadPolicies
-    case replicationBacklogLimit, replicationStartTime
+    case replicationBacklogLimit, replicationStartTime, replicationBandwidth, replicationWeight
   }
 
   /// Behind `get-`, `set-` and `remove-` of `meridian namespaces`.

@@ -49,6 +49,20 @@ public final class PolicyTable: Sendable {
   .checked(PolicyCheck.itself)
   .verb("replication-backlog-limit", .replicationBacklogLimit, example: "--size 100G --action hold")
 
+  package let replicationBandwidth: Policy<BandwidthLimit> = Policy<BandwidthLimit>(
+    "the replication bandwidth limit for each destination"
+  )
+  .namespace("replicationBandwidth").forSuperusers()
+  .checked(PolicyCheck.itself)
+  .verb("replication-bandwidth", .replicationBandwidth, example: "--bandwidth 100mbit")
+  .regional()
+
+  package let replicationWeight: Policy<Int> = Policy<Int>("the namespace's weight on a busy replication link")
+    .namespace("replicationWeight").forSuperusers()
+    .byDefault(1).shown(ifUnset: 1).checked(PolicyCheck.replicationWeight)
+    .verb("replication-weight", .replicationWeight, example: "--weight 4")
+    .regional()
+
   package let replicateSubscriptions: Policy<Bool> = Policy("whether all durable subscriptions are replicated")
     .namespace("replicateSubscriptions")
     .byDefault(false).shown(ifUnset: false)

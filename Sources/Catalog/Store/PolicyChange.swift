@@ -1,6 +1,6 @@
 /// Which record of the `PolicyStore` changed; read it again to know what it says now.
 public enum PolicyChange: Hashable, Sendable {
-  /// A cluster was created, changed or deleted.
+  /// A cluster was created, changed or deleted, or the settings of the link to it changed.
   case cluster(String)
   /// A tenant was created, changed or deleted, or its enforced residency rules changed.
   case tenant(String)

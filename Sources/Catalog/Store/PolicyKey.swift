@@ -1,6 +1,7 @@
 /// The metadata keys of policies, and back.
 package enum PolicyKey: Hashable {
   case cluster(String)
+  case linkBandwidth(String)
   case tenant(String)
   case enforcedResidency(tenant: String)
   case namespace(NamespaceName)
@@ -9,6 +10,7 @@ package enum PolicyKey: Hashable {
 
   package static let root = "/admin/"
   package static let clusters = "/admin/clusters/"
+  static let linkLimits: String = "/admin/link-bandwidth/"
   static let tenants = "/admin/tenants/"
   static let residencyRules: String = "/admin/enforced-residency/"
   package static let namespaces = "/admin/namespaces/"
@@ -21,6 +23,7 @@ package enum PolicyKey: Hashable {
   package var path: String {
     switch self {
     case .cluster(let name): Self.clusters + name
+    case .linkBandwidth(let name): Self.linkLimits + name
     case .tenant(let name): Self.tenants + name
     case .enforcedResidency(let tenant): Self.residencyRules + tenant
     case .namespace(let name): Self.namespaces + name.description
@@ -31,7 +34,7 @@ package enum PolicyKey: Hashable {
 
   package var change: PolicyChange {
     switch self {
-    case .cluster(let name): .cluster(name)
+    case .cluster(let name), .linkBandwidth(let name): .cluster(name)
     case .tenant(let name), .enforcedResidency(let name): .tenant(name)
     case .namespace(let name): .namespace(name)
     case .topicPolicies(let name): .topicPolicies(name)
@@ -46,6 +49,8 @@ package enum PolicyKey: Hashable {
     }
     if let name = rest(Self.clusters) {
       self = .cluster(name)
+    } else if let name = rest(Self.linkLimits) {
+      self = .linkBandwidth(name)
     } else if let name = rest(Self.tenants) {
       self = .tenant(name)
     } else if let name = rest(Self.residencyRules) {

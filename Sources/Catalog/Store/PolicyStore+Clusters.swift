@@ -71,6 +71,7 @@ extension PolicyStore {
       guard present != nil else { throw PolicyError(code: .clusterNotFound, "Cluster does not exist: \(name)") }
       return nil
     }
+    try await update(.linkBandwidth(name), BandwidthLimit.self) { _ in nil }
     // A region that is deleted must not remain trusted.
     _ = try await metadata.update(PeerStore.prefix + name) { _ in nil }
   }

@@ -19,6 +19,7 @@ public final class PolicyStore: Sendable {
 
   private struct State: Sendable {
     var clusters = VersionedMap<String, ClusterData>()
+    var linkLimits: VersionedMap<String, BandwidthLimit> = VersionedMap()
     var tenants = VersionedMap<String, TenantInfo>()
     var residencyRules: VersionedMap<String, EnforcedResidency> = VersionedMap()
     var namespaces = VersionedMap<NamespaceName, NamespacePolicies>()
@@ -151,6 +152,11 @@ public final class PolicyStore: Sendable {
   /// The record of a cluster as last seen; nil if there is none.
   public func cachedCluster(_ name: String) -> ClusterData? {
     state.withLockedValue { $0.clusters[name] }
+  }
+
+  /// The bandwidth limit of the link to a cluster as last seen; nil if there is none.
+  package func cachedBandwidthLimit(to remote: String) -> BandwidthLimit? {
+    state.withLockedValue { $0.linkLimits[remote] }
   }
 
   /// The record of a tenant as last seen; nil if there is none.
@@ -300,6 +306,7 @@ public final class PolicyStore: Sendable {
       guard state.restorations != restorations else { return }
       state.restorations = restorations
       state.clusters.forgetVersions()
+      state.linkLimits.forgetVersions()
       state.tenants.forgetVersions()
       state.residencyRules.forgetVersions()
       state.namespaces.forgetVersions()
@@ -336,6 +343,9 @@ public final class PolicyStore: Sendable {
       case .cluster(let name):
         let value = try decode(ClusterData.self)
         publish(key) { $0.clusters.apply(name, value, version: record.version) }
+      case .linkBandwidth(let name):
+        let value: BandwidthLimit = try decode(BandwidthLimit.self)
+        publish(key) { $0.linkLimits.apply(name, value, version: record.version) }
       case .tenant(let name):
         let value = try decode(TenantInfo.self)
         publish(key) { $0.tenants.apply(name, value, version: record.version) }
@@ -361,6 +371,7 @@ public final class PolicyStore: Sendable {
     publish(key) { state in
       switch key {
       case .cluster(let name): state.clusters.apply(name, nil, version: version)
+      case .linkBandwidth(let name): state.linkLimits.apply(name, nil, version: version)
       case .tenant(let name): state.tenants.apply(name, nil, version: version)
       case .enforcedResidency(let tenant): state.residencyRules.apply(tenant, nil, version: version)
       case .namespace(let name): state.namespaces.apply(name, nil, version: version)
@@ -388,6 +399,7 @@ public final class PolicyStore: Sendable {
         + state.topicPolicies.present.map { .topicPolicies($0.key) }
         + state.partitionedTopics.present.map { .partitionedTopic($0.key) }
     }
+    known += state.withLockedValue { $0.linkLimits.present }.map { PolicyKey.linkBandwidth($0.key) }
     known += state.withLockedValue { $0.residencyRules.present }.map { PolicyKey.enforcedResidency(tenant: $0.key) }
     for key in known where !keys.contains(key) { remove(key, version: newest) }
   }

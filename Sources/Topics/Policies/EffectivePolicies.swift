@@ -15,6 +15,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var plan: ReplicationPlan
   /// How many regions must store a message before its receipt; nil for asynchronous replication.
   public var replicationQuorum: ReplicationQuorum?
+  /// The namespace's share of a busy link relative to other namespaces, from 1 to 100.
+  package let replicationWeight: Int
   /// What the plan was limited by.
   let limits: RegionLimits
   /// Whether client producers are deduplicated. Replicated entries always are.
@@ -78,6 +80,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     plan = ReplicationPlan(namespace: namespace, topic: topic, limits: limits, local: local)
     self.limits = limits
     offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))
+    replicationWeight = applied.replicationWeight
     compactionThreshold = applied.compactionThreshold
     replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled

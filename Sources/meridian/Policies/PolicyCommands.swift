@@ -41,6 +41,8 @@ enum PolicyCommands<Target: PolicyTarget> {
       case .offloadPolicies: set(OffloadPolicyOptions())
       case .replicationQuorum: set(ReplicationQuorumOptions())
       case .replicationBacklogLimit: set(ReplicationBacklogLimitOptions())
+      case .replicationBandwidth: set(ReplicationBandwidthOptions())
+      case .replicationWeight: set(ReplicationWeightOptions())
       case .replicationStartTime: set(ReplicationStartTimeOptions())
       }
     return [
