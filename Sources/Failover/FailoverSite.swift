@@ -34,6 +34,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var destinations: [String]
   /// The destinations that run Apache Pulsar, and so cannot be fenced.
   package var pulsarClusters: [String] = []
+  /// For each destination, a pause that holds back messages of the namespace; nil if there are none.
+  package var pauses: [String: ReplicationPause]?
   /// Why the request is not carried out yet, in a few sentences; empty when it is.
   package var pending: [String] = []
 

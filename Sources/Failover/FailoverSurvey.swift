@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 
 /// What all regions of a namespace answered at one moment.
 package struct FailoverSurvey: Sendable {
@@ -24,6 +25,9 @@ package struct FailoverSurvey: Sendable {
     for region in unreachable.keys.sorted() { try require(region) }
     try requireNoHold()
     for region in states.keys.sorted() where region != target && home.isActive(region) {
+      if let pause = states[region]?.pauses?[target] {
+        throw FailoverError(.refused, "the backlog cannot drain: \(pause.notice(in: region))")
+      }
       guard states[region]?.destinations.contains(target) == false else { continue }
       // A region that only receives, such as the standby of one-way replication, has nothing to drain.
       if home.region == nil, states[region]?.destinations == [], state.destinations.contains(region) { continue }

@@ -163,6 +163,7 @@ extension ReplicatorStats {
     sum.msgExpiredCount &+= other.msgExpiredCount
     sum.replicationBacklog &+= other.replicationBacklog
     sum.connected = (connected || other.connected) && !isDisconnected && !other.isDisconnected
+    sum.pause = pause ?? other.pause
     sum.hasReplicator = hasReplicator == false ? other.hasReplicator : hasReplicator
     if let count = other.msgDeniedCount { sum.msgDeniedCount = (msgDeniedCount ?? 0) &+ count }
     sum.replicationDelayInSeconds = max(replicationDelayInSeconds, other.replicationDelayInSeconds)

@@ -1,3 +1,4 @@
+import Catalog
 import JSONCoding
 /// One direction pair between a topic and a remote cluster, under Pulsar's names (key in `replication`: the remote cluster).
 public struct ReplicatorStats: Codable, Hashable, Sendable {
@@ -50,6 +51,8 @@ public struct ReplicatorStats: Codable, Hashable, Sendable {
   public var msgDuplicateCount: Int64?
   /// False if this topic does not send to the remote cluster, so that `connected` has no meaning; otherwise absent.
   public var hasReplicator: Bool?
+  /// The oldest pause that applies to the replicator; absent if there is none.
+  public var pause: ReplicationPause?
 
   /// All zero.
   public init() {}

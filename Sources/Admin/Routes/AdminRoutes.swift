@@ -47,6 +47,7 @@ enum AdminRoutes {
     MetricsRoutes(services: services).register(&routes)
     MeridianRoutes(services: services).register(&routes)
     FunctionRoutes(services: services).register(&routes)
+    PauseRoutes(services: services, logger: logger).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     if let storage = services.sources.storage {

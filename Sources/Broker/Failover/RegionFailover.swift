@@ -149,6 +149,8 @@ package struct RegionFailover: FailoverSite {
       destinations: broker.destinations(of: namespace).sorted())
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.messenger) }
     state.pending = pending
+    let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)
+    state.pauses = pauses.isEmpty ? nil : pauses
     return state
   }
 

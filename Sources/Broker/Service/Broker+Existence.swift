@@ -47,7 +47,7 @@ extension Broker {
   }
 
   /// Whether the topic's record exists, or, without storage, whether it is loaded.
-  func exists(_ name: TopicName) async throws -> Bool {
+  package func exists(_ name: TopicName) async throws -> Bool {
     guard name.isPersistent else { return try await askOwner(of: name, .exists) ?? (directory.loaded(name) != nil) }
     return try await record(of: name) != nil
   }

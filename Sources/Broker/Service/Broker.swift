@@ -409,9 +409,11 @@ public final class Broker: Sendable {
       for loaded in directory.all(in: topic.namespace) where loaded.name.partitionedTopic == topic {
         await refresh(loaded)
       }
-    case .cluster:
+    case .cluster(let name):
       for case .persistent(let topic) in directory.all {
         topic.eventLoop.execute {
+          // Pauses are reported as a change of the local cluster.
+          if name == topic.localCluster { topic.relay?.policyChanged() }
           for replicator in topic.runningReplicators.values { replicator.policyChanged() }
         }
       }

@@ -7,6 +7,7 @@ package enum PolicyKey: Hashable {
   case namespace(NamespaceName)
   case topicPolicies(TopicName)
   case partitionedTopic(TopicName)
+  case pauses(source: String)
 
   package static let root = "/admin/"
   package static let clusters = "/admin/clusters/"
@@ -16,6 +17,7 @@ package enum PolicyKey: Hashable {
   package static let namespaces = "/admin/namespaces/"
   package static let topicPolicies = "/admin/topic-policies/"
   package static let partitionedTopics = "/admin/partitioned-topics/"
+  static let replicationPauses: String = "/admin/replication-pauses/"
   // These two are read on demand, and are not cached.
   package static let resourceGroups: String = "/admin/resource-groups/"
   package static let resourceQuotas: String = "/admin/resource-quotas/"
@@ -29,6 +31,7 @@ package enum PolicyKey: Hashable {
     case .namespace(let name): Self.namespaces + name.description
     case .topicPolicies(let name): Self.topicPolicies + name.storagePath
     case .partitionedTopic(let name): Self.partitionedTopics + name.storagePath
+    case .pauses(let source): Self.replicationPauses + source
     }
   }
 
@@ -39,6 +42,7 @@ package enum PolicyKey: Hashable {
     case .namespace(let name): .namespace(name)
     case .topicPolicies(let name): .topicPolicies(name)
     case .partitionedTopic(let name): .partitionedTopic(name)
+    case .pauses(let source): .cluster(source)
     }
   }
 
@@ -64,6 +68,8 @@ package enum PolicyKey: Hashable {
     } else if let name = rest(Self.partitionedTopics) {
       guard let topic = Self.topic(storagePath: name) else { return nil }
       self = .partitionedTopic(topic)
+    } else if let name = rest(Self.replicationPauses) {
+      self = .pauses(source: name)
     } else {
       return nil
     }

@@ -74,6 +74,7 @@ extension PolicyStore {
     try await update(.linkBandwidth(name), BandwidthLimit.self) { _ in nil }
     // A region that is deleted must not remain trusted.
     _ = try await metadata.update(PeerStore.prefix + name) { _ in nil }
+    try await removePauses(within: ReplicationPause.Scope(to: name))
   }
 
   /// The values once each, in order of first appearance.

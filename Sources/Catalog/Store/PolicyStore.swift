@@ -15,6 +15,8 @@ public final class PolicyStore: Sendable {
   package let syncClock: StoredSyncClock
   /// The number of bundles of a new namespace whose creator specifies none.
   package let defaultBundles: ManagedAtomic<Int> = ManagedAtomic(PolicyStore.defaultNumberOfNamespaceBundles)
+  /// Changes with ``cachedPauses``, so that senders can check for a change without the lock.
+  package let pauseRevision: ManagedAtomic<Int> = ManagedAtomic(0)
   private let logger: Logger
 
   private struct State: Sendable {
@@ -25,6 +27,7 @@ public final class PolicyStore: Sendable {
     var namespaces = VersionedMap<NamespaceName, NamespacePolicies>()
     var topicPolicies = VersionedMap<TopicName, TopicPolicyRecord>()
     var partitionedTopics = VersionedMap<TopicName, PartitionedTopicMetadata>()
+    var pauses: VersionedMap<String, ReplicationPauses> = VersionedMap()
     var observers: [Int: AsyncStream<PolicyChange>.Continuation] = [:]
     var nextObserver = 0
     var follower: Task<Void, Never>?
@@ -170,6 +173,11 @@ public final class PolicyStore: Sendable {
     return RegionLimits(allowed: Set(tenant?.allowedClusters ?? []), denied: rules?.applied(to: namespace) ?? [])
   }
 
+  /// The region's replication pauses as last seen. A change is reported as one of the local cluster.
+  package var cachedPauses: ReplicationPauses {
+    state.withLockedValue { $0.pauses[localCluster] } ?? ReplicationPauses(of: localCluster)
+  }
+
   /// Names of all clusters, in order.
   public func clusters() -> [String] {
     state.withLockedValue { $0.clusters.present.map(\.key) }.sorted()
@@ -312,6 +320,7 @@ public final class PolicyStore: Sendable {
       state.namespaces.forgetVersions()
       state.topicPolicies.forgetVersions()
       state.partitionedTopics.forgetVersions()
+      state.pauses.forgetVersions()
     }
   }
 
@@ -361,6 +370,9 @@ public final class PolicyStore: Sendable {
       case .partitionedTopic(let name):
         let value = try decode(PartitionedTopicMetadata.self)
         publish(key) { $0.partitionedTopics.apply(name, value, version: record.version) }
+      case .pauses(let source):
+        let value: ReplicationPauses = try decode(ReplicationPauses.self)
+        publish(key) { $0.pauses.apply(source, value, version: record.version) }
       }
     } catch {
       logger.error("ignoring unreadable record: \(error)")
@@ -377,6 +389,7 @@ public final class PolicyStore: Sendable {
       case .namespace(let name): state.namespaces.apply(name, nil, version: version)
       case .topicPolicies(let name): state.topicPolicies.apply(name, nil, version: version)
       case .partitionedTopic(let name): state.partitionedTopics.apply(name, nil, version: version)
+      case .pauses(let source): state.pauses.apply(source, nil, version: version)
       }
     }
   }
@@ -385,6 +398,7 @@ public final class PolicyStore: Sendable {
     let observers = state.withLockedValue { state -> [AsyncStream<PolicyChange>.Continuation] in
       guard change(&state) else { return [] }
       state.revision += 1
+      if case .pauses = key { _ = pauseRevision.loadThenWrappingIncrement(ordering: .relaxed) }
       return Array(state.observers.values)
     }
     for observer in observers { observer.yield(key.change) }
@@ -401,6 +415,7 @@ public final class PolicyStore: Sendable {
     }
     known += state.withLockedValue { $0.linkLimits.present }.map { PolicyKey.linkBandwidth($0.key) }
     known += state.withLockedValue { $0.residencyRules.present }.map { PolicyKey.enforcedResidency(tenant: $0.key) }
+    known += state.withLockedValue { $0.pauses.present }.map { PolicyKey.pauses(source: $0.key) }
     for key in known where !keys.contains(key) { remove(key, version: newest) }
   }
 }

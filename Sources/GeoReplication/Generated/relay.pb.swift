@@ -140,6 +140,8 @@ struct CodedGrant: Message {
     var isDirect: Bool = false
     /// As in the properties of a cursor, with an empty region name.
     var gaps: [String: Int64] = [:]
+    /// Relays keep the entries for the region, but do not send them.
+    var isPaused: Bool = false
     var unknownFields = UnknownFields()
     init() {}
     private var _stored: Boxed<CodedPosition>?
@@ -166,6 +168,7 @@ struct CodedGrant: Message {
             }
           }
           self.gaps[key] = value
+        case 64: self.isPaused = try reader.bool()
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -174,6 +177,7 @@ struct CodedGrant: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      if self.isPaused { writer.bool(64, self.isPaused) }
       for (key, value) in self.gaps.sorted(by: MessageWriter.isBehind) {
         let end = writer.count
         writer.int64(16, value)

@@ -26,6 +26,7 @@ enum LagAccount {
       limiter: limiter(waiting), patience: 1 + 3 * (roundTripMs ?? 0) / 1000)
     // Confirmations return through each relay at intervals.
     observation.patience += 1.5 * Double(via?.count ?? 0)
+    observation.pauseReason = samples.lazy.filter(\.isPaused).map(\.reason).min()
     if paths.isIndirect { observation.isUp = true }
     if let problem = paths.problem { (observation.blockedTopics, observation.blockedReason) = (1, problem) }
     let (state, reason) = journal.verdict.judge(observation, nowMs: nowMs)
@@ -44,6 +45,7 @@ enum LagAccount {
     lag.clockSkewMs = status.clockSkewMs
     lag.topics = samples.count + (loading ?? 0)
     lag.blockedTopics = blocked.count
+    lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
     lag.history = journal.history
     var records: [TopicGap] = []
     for sample in samples {
@@ -65,7 +67,7 @@ enum LagAccount {
     if let total {
       if total.messages == 0 {
         lag.etaSeconds = 0
-      } else if lag.drainBytesPerSecond > 0 {
+      } else if lag.drainBytesPerSecond > 0, lag.pausedTopics == nil {
         lag.etaSeconds = Double(total.bytes) / lag.drainBytesPerSecond
       }
     }
@@ -80,10 +82,12 @@ enum LagAccount {
         // What is not known is worse than anything that is.
         let worst = samples.max { a, b in (a.lag?.seconds ?? .infinity) < (b.lag?.seconds ?? .infinity) }
         let troubled = samples.first(where: \.isBlocked) ?? worst
-        return NamespaceLag(
+        var lag: NamespaceLag = NamespaceLag(
           namespace: namespace, to: remote, behindSeconds: total?.seconds, behindMessages: total?.messages,
           behindBytes: total?.bytes, worstTopic: worst?.topic.description, phase: troubled?.phase ?? .stopped,
           reason: troubled?.reason ?? "", topics: samples.count, blockedTopics: samples.count(where: \.isBlocked))
+        lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
+        return lag
       }
       .sorted { $0.namespace < $1.namespace }
   }

@@ -28,6 +28,8 @@ extension LinkLag {
   fileprivate init(uniting parts: [LinkLag], missing: String?) {
     self = parts.max { ($0.severity, $1.sinceMs) < ($1.severity, $0.sinceMs) } ?? parts[0]
     connected = parts.allSatisfy(\.connected)
+    pausedTopics = parts.sumUnlessZero(\.pausedTopics)
+    pauses = parts.compactMap(\.pauses).first
     if !connected { via = via ?? parts.compactMap(\.via).first }
     let known = missing == nil ? parts : nil
     behindSeconds = known?.all(\.behindSeconds)?.max()
@@ -65,6 +67,7 @@ extension NamespaceLag {
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)
     behindBytes = known?.all(\.behindBytes)?.reduce(0, &+)
     topics = parts.reduce(0) { $0 + $1.topics }
+    pausedTopics = parts.sumUnlessZero(\.pausedTopics)
     blockedTopics = parts.all(\.blockedTopics)?.reduce(0, +)
   }
 }

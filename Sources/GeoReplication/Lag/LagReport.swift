@@ -1,3 +1,4 @@
+import Catalog
 import Statistics
 import Transport
 
@@ -114,6 +115,10 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var topics: Int
   /// Of these, the ones that cannot go on now.
   public var blockedTopics: Int
+  /// The topic partitions whose backlog a pause holds back; absent if there are none.
+  public var pausedTopics: Int?
+  /// The pauses that apply to the link or to a part of it; absent if there are none.
+  public var pauses: [ReplicationPause]?
   /// Entries that were sent again after a stream had ended.
   public var resentEntries: Int
   /// Times that data were found, or skipped by an operator, which the remote will never get; of every topic, since its
@@ -176,6 +181,8 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
   public var topics: Int
   /// Of these, the ones that cannot go on now; absent in reports of earlier versions.
   public var blockedTopics: Int?
+  /// The topic partitions whose backlog a pause holds back; absent if there are none.
+  public var pausedTopics: Int?
   /// The relays that messages pass, in order; absent on the direct link.
   public var via: [String]?
   /// True if the namespace's relay topology has no direct link to the remote region.

@@ -19,6 +19,8 @@ struct LinkVerdict: Sendable {
     var limiter: String
     /// How old what waits may be while it is only on its way, in seconds.
     var patience: Double
+    /// Set if a pause holds back a backlog, which is then not on its way however young it is.
+    var pauseReason: String?
   }
 
   /// Time over which a backlog is compared with itself.
@@ -37,6 +39,7 @@ struct LinkVerdict: Sendable {
       return (.blocked, seen.blockedReason + others)
     }
     guard let lag = seen.lag else { return (.behind, seen.unknownReason) }
+    if let reason = seen.pauseReason { return (.behind, reason) }
     guard lag.messages > 0, lag.seconds > seen.patience else { return (.ok, "") }
     return drainBytesPerSecond > 0 ? (.catchingUp, seen.limiter) : (.behind, seen.limiter)
   }

@@ -23,13 +23,14 @@ struct GrantIssuer {
 
   mutating func supersede(_ earlier: RelayGrant) { grant.supersede(earlier) }
 
-  mutating func renew(for topic: Topic, plan: ReplicationPlan, now: NIODeadline) {
+  mutating func renew(for topic: Topic, plan: ReplicationPlan, pauses: ReplicationPauses, now: NIODeadline) {
     var current: RelayGrant = RelayGrant(
       origin: grant.origin, head: topic.log.lastConfirmed, denied: plan.deniedClusters)
     let replicators: [String: any TopicReplicator] = topic.runningReplicators
     for region in plan.remoteClusters where plan.relay?.contains(region) == true {
       let replicator: Replicator? = replicators[region] as? Replicator
       current.terms[region] = replicator?.relayTerms() ?? grant.terms[region]
+      current.terms[region]?.isPaused = pauses.pause(of: topic.name, to: region) != nil
       if replicator?.awaitsMarks == true { current.isWaiting = true }
     }
     let (before, nowMs): (Int64, Int64) = (grant.version, WallClock.nowMs())

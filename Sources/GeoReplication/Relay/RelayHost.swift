@@ -141,7 +141,7 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
   func renewGrant(rewound region: String? = nil) {
     guard !isStopped, rules.plan.relay != nil else { return }
     if let region { issuer.noteRewind(to: region) }
-    issuer.renew(for: topic, plan: rules.plan, now: .now())
+    issuer.renew(for: topic, plan: rules.plan, pauses: service.policies.cachedPauses, now: .now())
     schedule(in: .zero)
   }
 
@@ -192,7 +192,7 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
   private func refresh(now: NIODeadline) {
     var isUrgent: Bool = false
     if rules.plan.relay != nil {
-      issuer.renew(for: topic, plan: rules.plan, now: now)
+      issuer.renew(for: topic, plan: rules.plan, pauses: service.policies.cachedPauses, now: now)
       if issuer.isSaved, issuer.grant.isNewer(than: table.grants[rules.local]) {
         (table.grants[rules.local], isUrgent) = (issuer.grant, issuer.grant.isWaiting)
       }

@@ -339,6 +339,7 @@ final class RelayLane: @unchecked Sendable {
       return
         "\(to) has lost messages, and \(origin) has not answered since; if it is lost, run \(refill) with `--lost \(origin)`"
     case .diverged: return "\(here) and \(to) hold different messages of \(origin), which was restored from a backup"
+    case .paused: return "replication to \(to) is paused in \(state.permit.pausedBy ?? here)"
     case .denied: return "the residency rules or allowed clusters in \(here) exclude \(to)"
     case .barrier, .offering, nil: return nil
     }

@@ -34,12 +34,14 @@ final class RelayLanes {
     var unused: [RelayRoute: RelayLane] = Dictionary(uniqueKeysWithValues: all.map { ($0.route, $0) })
     var next: [RelayLane] = []
     for destination in rules.neighbors {
+      let isPaused: Bool = service.policies.cachedPauses.pause(of: topic.name, to: destination) != nil
       for origin in origins where origin != rules.local || topic.restoredThrough != nil {
         let latest: UInt64? = current[origin.region] ?? table.marks[origin.region]?.region.incarnation
         let isReplaced: Bool = latest ?? origin.incarnation != origin.incarnation
         guard
-          let permit = rules.permit(for: origin, to: destination, grant: table.grants[origin], isReplaced: isReplaced)
+          var permit = rules.permit(for: origin, to: destination, grant: table.grants[origin], isReplaced: isReplaced)
         else { continue }
+        if isPaused { permit.pausedBy = rules.local.region }
         let route: RelayRoute = RelayRoute(origin: origin, destination: destination)
         let lane: RelayLane = unused.removeValue(forKey: route) ?? makeLane(route, permit) { onOffer(destination) }
         lane.update(permit, marks: table.marks[destination], now: now)
@@ -83,7 +85,7 @@ final class RelayLanes {
       return switch lane.state.halt {
       case .denied: .nothing
       case .offering, .barrier, .awaitingOrigin: .create
-      case .awaitingGrant, .diverged, nil: lane.state.isCaughtUp && !needsCheck(lane, table) ? .nothing : .load
+      case .awaitingGrant, .diverged, .paused, nil: lane.state.isCaughtUp && !needsCheck(lane, table) ? .nothing : .load
       }
     }.max() ?? .nothing
   }

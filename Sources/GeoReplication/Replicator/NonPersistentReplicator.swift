@@ -42,6 +42,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
   private var lastUse = NIODeadline.now()
   private var lastFailure: String?
   private var isStopped = false
+  private var pauseWatch: PauseWatch = PauseWatch()
   private let throttle: ReplicatorThrottle = ReplicatorThrottle()
   private var policies: EffectivePolicies?
   /// Stored so that asking the throttle does not allocate a closure for each message.
@@ -98,6 +99,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
     stats.bytesOutCount = sent.totalBytes
     stats.msgDropRate = dropped.rates(now: now).messages
     stats.msgDropCount = dropped.totalMessages
+    stats.pause = link.policies.cachedPauses.pause(of: topic, to: link.remote)
     // Without messages there is no stream, and nothing is wrong.
     stats.connected = link.status.isUp && lastFailure == nil
     if case .open(let writer, let sinceMs) = stream {
@@ -125,6 +127,9 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
   }
 
   private func drain() {
+    pauseWatch.refresh(topic, on: link)
+    // Nothing is stored, so a pause drops messages as an outage does.
+    guard !pauseWatch.isPaused else { return queue.dropAll() }
     switch stream {
     case .opening: return
     case .closed(let until):

@@ -1,5 +1,6 @@
 import EventLoops
 import Failover
+import Statistics
 import Topics
 
 extension Replicator: DrainableReplicator {
@@ -9,5 +10,7 @@ extension Replicator: DrainableReplicator {
 
   var knowsDestination: Bool { !owesHistory && (state.stage.flow != nil || following.isIndirect) }
 
-  var stallReason: String? { state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil }
+  var stallReason: String? {
+    obstructingPause?.summary ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil)
+  }
 }

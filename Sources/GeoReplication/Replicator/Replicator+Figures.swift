@@ -17,6 +17,7 @@ extension Replicator {
     stats.msgOutCount = figures.sent.totalMessages
     stats.bytesOutCount = figures.sent.totalBytes
     stats.replicationBacklog = cursor.backlogEntries
+    stats.pause = obstructingPause
     let isOpen = state.stage.flow != nil
     stats.connected = isOpen || isResting || following.isIndirect && !sample(now: .now()).isBlocked
     let lag = self.lag(now: .now())
@@ -51,6 +52,7 @@ extension Replicator {
       sentBytesPerSecond: sent.bytes, enteredMessagesPerSecond: entered.messages,
       enteredBytesPerSecond: entered.bytes)
     describePath(in: &sample, now: now)
+    describePause(in: &sample)
     return sample
   }
 }

@@ -8,6 +8,6 @@ extension Replicator {
     guard state.stage != .stopped else { return nil }
     return ReplicatorProgress(
       region: link.remote, passed: state.acknowledged, watermark: state.lastStored, gaps: state.remote.gaps.records,
-      reason: state.reason)
+      reason: pauseWatch.isPaused ? "replication is paused" : state.reason)
   }
 }

@@ -19,6 +19,7 @@ extension Replicator {
   /// Reads on, if entries wait and the window, the link's budget and the connection have room.
   func pump() {
     eventLoop.assertInEventLoop()
+    refreshPause()
     guard let stream else { return }
     if !startRead(on: stream) { stream.share.withdraw() }
     if stream.mode != .watermark { topic.advanceMarkers(stored: state.acknowledged, in: link.remote) }
@@ -47,6 +48,7 @@ extension Replicator {
       perform(contradiction)
       return false
     }
+    guard stream.pausedAfter != state.lastRead else { return false }
     guard stream.writer.hasRoom() else {
       figures.limiter = .connection
       return false
@@ -109,10 +111,13 @@ extension Replicator {
         noteSkipped(entry, facts)
         if state.skip(facts) { skipped = facts.position }
       case .blocked(let reason): outcome = .blocked(reason)
+      case .send where pauseWatch.isPaused: (stream.pausedAfter, outcome) = (state.lastRead, .waiting)
       case .send(let facts, let header, let metadata): outcome = send(facts, header, metadata, on: stream, now: now)
       }
       guard case .done = outcome, state.skipOrder?.left != 0 else { break }
-      if state.skipOrder == nil { index = extendRun(with: entries, from: index, on: stream, &skipped, now: now) }
+      if state.skipOrder == nil, !pauseWatch.isPaused {
+        index = extendRun(with: entries, from: index, on: stream, &skipped, now: now)
+      }
     }
     stream.share.sent(state.inFlightBytes - inFlightBefore, now: now)
     refillThrottle.sent(state.inFlightBytes - inFlightBefore, of: topic, on: link)

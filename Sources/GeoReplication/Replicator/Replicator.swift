@@ -41,6 +41,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   private var retryTimer: Scheduled<Void>?
   private var peekedAt: Position?
   private var isPeeking = false
+  var pauseWatch: PauseWatch = PauseWatch()
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
     self.topic = topic
@@ -73,6 +74,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     guard state.stage == .notStarted else { return }
     // Before the incarnation is read: a link that comes up later calls linkIsUp().
     link.register(self)
+    refreshPause()
     cursor.readPosition = cursor.markDelete
     following.savedGaps = state.remote.gaps.records
     applyRelayPolicies()

@@ -38,6 +38,8 @@ struct ReplicatorSample: Sendable {
   var enteredBytesPerSecond: Double
   /// The relays that the messages pass, in order; empty on the direct link.
   var via: [String] = []
+  /// Whether a pause holds back a backlog.
+  var isPaused: Bool = false
 }
 
 extension ReplicatorSample {

@@ -1,6 +1,7 @@
 import EventLoops
 import PulsarClient
 import PulsarWire
+import TopicLog
 
 /// One stream of a replicator: a producer on a connection of the link. It ends once.
 ///
@@ -35,6 +36,8 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
     guard mode == .watermark else { return .unsupported }
     return connection.linkCapabilities.supports(.gaps) ? .message : .onOpen
   }
+  /// The entry after this position is held back by a pause, so reading it again is of no use.
+  var pausedAfter: Position?
 
   init(epoch: UInt64, connection: PulsarConnection, replicator: Replicator) {
     self.epoch = epoch

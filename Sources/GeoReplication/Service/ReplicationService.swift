@@ -255,6 +255,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       // The budget can shrink below the bytes that are in flight already.
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
       report.topics += rest.current
+      report.addPauses(from: policies)
       report.warnings = link.pulsarMirror.warnings
       reports.append(report)
       let loaded: [NamespaceLag] = LagAccount.namespaces(to: remote, samples)

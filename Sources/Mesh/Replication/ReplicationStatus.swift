@@ -28,6 +28,8 @@ package struct ReplicationStatus: Encodable, Sendable {
     package var relay: RelayTopology?
     /// The relays that its messages pass, by destination; nil if all use direct links.
     package var via: [String: [String]]?
+    /// Its pauses that apply to the namespace; nil if there are none.
+    package var pauses: [ReplicationPause]?
   }
 
   package let namespace: String
@@ -67,6 +69,12 @@ package struct ReplicationStatus: Encodable, Sendable {
       if let lag: LagReport = try await admin.find(AdminPath.meridian(["lag"])) {
         for other in region.sendsTo { region.backlog[other] = Self.backlog(of: namespace, to: other, in: lag) }
         for row in lag.namespaces where row.namespace == self.namespace { via[row.to] = row.via ?? via[row.to] }
+        let pauses: [ReplicationPause] = PauseFinding.all(on: lag.links, from: admin.name, namespace: self.namespace)
+          .map(\.pause).filter { pause in
+            !pause.scope.isWholeLink || (region.sendsTo + plan.relayNeighbors).contains { $0 == pause.scope.to }
+              || lag.namespaces.contains { $0.namespace == namespace.description && $0.to == pause.scope.to }
+          }
+        region.pauses = pauses.isEmpty ? nil : pauses
       }
       region.via = via.isEmpty ? nil : via
       guard let report = try await admin.policySync(of: namespace) else { continue }

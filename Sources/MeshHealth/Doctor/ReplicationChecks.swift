@@ -23,7 +23,9 @@ struct ReplicationChecks {
         of: status.region, check: "\(link.isIndirect == true ? "path" : "link") to \(link.to)",
         found: "\(link.state.rawValue)\(via) \(link.reason)",
         isWell: link.state == .ok || link.state == .catchingUp,
-        advice: "Check \(subject); `meridian lag` shows the backlog.")
+        advice: link.pausedTopics != nil && link.state == .behind
+          ? "A pause holds back messages. `meridian replication pauses` shows how to resume."
+          : "Check \(subject); `meridian lag` shows the backlog.")
     }
     let cursors = status.unservedCursors.map { cursor in
       Finding(
@@ -39,6 +41,7 @@ struct ReplicationChecks {
             """))
     }
     return certificates + links + cursors
+      + PauseFinding.all(on: status.report.links, from: status.region).map(\.finding)
   }
 
   /// The checks that compare regions.

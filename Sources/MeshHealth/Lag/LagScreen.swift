@@ -62,6 +62,7 @@ public struct LagScreen: Sendable {
     let notices: [String] = (subscriptions?.notices ?? []) + findings.notices
     let sections: [[String]] = [
       wrap(headline) + findings.summary.flatMap { wrap($0.printable) },
+      PauseFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
       findings.quorums.flatMap { wrap($0.printable) },
       findings.blockedRelays.flatMap { wrap($0.printable) },
       BacklogLimitFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
@@ -78,7 +79,8 @@ public struct LagScreen: Sendable {
   public var summary: String {
     var parts = lag.relevantLinks.map { link -> String in
       guard link.isCurrent else { return "\(style.name(of: link)) unknown" }
-      return "\(style.name(of: link)) \(link.isStopped ? link.lag.state.label + " " : "")"
+      let state: String? = link.isStopped ? link.lag.state.label : link.lag.pauseLabel
+      return "\(style.name(of: link)) \(state.map { $0 + " " } ?? "")"
         + "\(link.lag.behindSeconds.map(Humanize.seconds) ?? "unknown") "
         + "\(Humanize.rate(link.lag.outMessagesPerSecond)) msg/s \(Humanize.megabytes(link.lag.outBytesPerSecond)) MB/s"
     }

@@ -38,7 +38,7 @@ struct LagTables {
     table.rows = shown.map { link -> [String] in
       let lag = link.lag
       let start: [String] =
-        [style.name(of: link), link.isCurrent ? lag.state.label : "unknown"]
+        [style.name(of: link), link.isCurrent ? lag.pauseLabel ?? lag.state.label : "unknown"]
         + backlog(lag.behindSeconds, lag.behindMessages, lag.behindBytes, isCurrent: link.isCurrent)
       guard link.isCurrent else {
         return start + Array(repeating: "-", count: 6) + ["lower bounds, \(Humanize.seconds(link.ageSeconds)) old"]
@@ -92,7 +92,8 @@ struct LagTables {
     ])
     table.rows = lag.namespaces.prefix(max(0, style.namespaces)).map { namespace -> [String] in
       let lag = namespace.lag
-      let state = lag.reason.isEmpty ? lag.phase.rawValue : "\(lag.phase.rawValue): \(lag.reason)"
+      let phase: String = lag.pausedTopics != nil && lag.phase == .streaming ? "paused" : lag.phase.rawValue
+      let state: String = lag.reason.isEmpty ? phase : "\(phase): \(lag.reason)"
       let topic = lag.behindMessages == 0 ? nil : lag.worstTopic?.split(separator: "/").last.map(String.init)
       return [lag.namespace, style.name(from: namespace.from, to: lag.to, via: lag.via)]
         + backlog(lag.behindSeconds, lag.behindMessages, lag.behindBytes, isCurrent: namespace.isCurrent)

@@ -183,7 +183,7 @@ public struct MeshLag: Sendable, Equatable {
 
   private func verdict(of namespace: Namespace, _ thresholds: LagThresholds) -> Verdict {
     guard namespace.isCurrent, let seconds = namespace.lag.behindSeconds else { return .unknown }
-    let behind = thresholds.judge(behind: seconds)
+    let behind: Verdict = max(thresholds.judge(behind: seconds), namespace.lag.pausedTopics == nil ? .ok : .warning)
     let link = links.first { $0.from == namespace.from && $0.lag.to == namespace.lag.to }
     guard let link, let stopped = link.stoppedSeconds else { return behind }
     // A topic of another namespace can be what blocks the link.
@@ -224,7 +224,8 @@ extension MeshLag.Link {
   func verdict(_ thresholds: LagThresholds) -> MeshLag.Verdict {
     guard isCurrent else { return .unknown }
     let stopped = stoppedSeconds.map(thresholds.judge(stopped:)) ?? .ok
-    return max(stopped, lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown)
+    let paused: MeshLag.Verdict = lag.pausedTopics == nil ? .ok : .warning
+    return max(stopped, paused, lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown)
   }
 }
 

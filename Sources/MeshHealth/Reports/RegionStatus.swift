@@ -71,6 +71,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     for index in report.links.indices {
       report.links[index].history = Array(report.links[index].history.suffix(4))
       report.links[index].gapRecords = nil
+      report.links[index].pauses = report.links[index].pauses.map { Array($0.prefix(max(1, min(10, limit)))) }
     }
     func urgency(_ lag: NamespaceLag) -> (Int, Double) { (lag.blockedTopics ?? 0, lag.behindSeconds ?? .infinity) }
     report.namespaces = Array(report.namespaces.sorted { urgency($0) > urgency($1) }.prefix(limit))

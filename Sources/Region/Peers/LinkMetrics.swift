@@ -13,6 +13,7 @@ enum LinkMetrics {
         "clock_skew_seconds": link.clockSkewMs.map { $0 / 1000 }, "in_flight_bytes": Double(link.inFlightBytes),
         "topics": Double(link.topics), "blocked_topics": Double(link.blockedTopics), "gaps": Double(link.gaps),
         "relays": Double(link.via?.count ?? 0),
+        "pauses": Double(link.pauses?.count ?? 0), "paused_topics": Double(link.pausedTopics ?? 0),
       ]
       // A link that is absent by design is neither up nor down.
       return figures.filter { $0.key != "up" || link.isIndirect != true }.map {

@@ -12,6 +12,7 @@ struct ReplicationCommand: ParsableCommand {
     discussion: "Example: meridian replication enable acme/orders --regions us,eu --retention 1d",
     subcommands: [
       ReplicationEnableCommand.self, ReplicationDisableCommand.self, ReplicationStatusCommand.self,
+      ReplicationPauseCommand.self, ReplicationResumeCommand.self, ReplicationPausesCommand.self,
       ReplicationRefillCommand.self, Override.self,
     ])
 

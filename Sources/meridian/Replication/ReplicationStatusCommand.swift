@@ -2,6 +2,7 @@ import Catalog
 import Commands
 import Mesh
 import MeshHealth
+import Statistics
 
 /// `meridian replication status`.
 struct ReplicationStatusCommand: AsyncParsableCommand {
@@ -11,7 +12,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
     discussion: """
       Shows, for each region, its destinations, its policy sync, its retention, its
       unreplicated messages, and which subscriptions it replicates.
-      It then lists relay paths, local overrides and policies that differ.
+      It then lists pauses, relay paths, local overrides and policies that differ.
       The exit code does not depend on what is found; use `meridian lag` as a check.
 
       Example: meridian replication status acme/orders
@@ -50,6 +51,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
         region.name, list(region.sendsTo, or: "-"), list(region.syncsWith, or: "off"), text(of: region.retention),
         backlog.isEmpty ? "-" : backlog.joined(separator: ", "),
         region.replicateSubscriptions == true ? "all" : "on request")
+      notes += (region.pauses ?? []).map { "PAUSED: \($0.notice(in: region.name))" }
       notes += (region.via ?? [:]).map { "\(region.name)→\($0.key) via \($0.value.joined(separator: ","))" }.sorted()
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }

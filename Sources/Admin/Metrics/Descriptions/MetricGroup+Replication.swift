@@ -33,6 +33,10 @@ extension MetricGroup {
         "Estimated clock offset of the remote region (remote minus local), in seconds."),
       .gauge("meridian_link_in_flight_bytes", "Bytes sent to the remote region and not yet acknowledged."),
       .gauge("meridian_link_topics", "Number of topics and partitions that are replicated to the remote region."),
+      .gauge(
+        "meridian_link_pauses",
+        "Replication pauses that apply to the link or a part of it. Every broker reports the region's number."),
+      .gauge("meridian_link_paused_topics", "Topics and partitions whose replication backlog is held back by a pause."),
       .gauge("meridian_link_blocked_topics", "Topics and partitions whose replication is blocked."),
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
     ])

@@ -120,7 +120,8 @@ extension RelayGrant {
     for row in coded.terms {
       terms[row.region] = Terms(
         incarnation: row.incarnation == 0 ? nil : row.incarnation, generation: row.generation, stored: row.stored.value,
-        done: row.done.value, isDirect: row.isDirect, gaps: ReplicationGaps(properties: row.gaps, region: ""))
+        done: row.done.value, isDirect: row.isDirect, gaps: ReplicationGaps(properties: row.gaps, region: ""),
+        isPaused: row.isPaused)
     }
   }
 
@@ -132,6 +133,7 @@ extension RelayGrant {
       .with {
         ($0.region, $0.incarnation, $0.generation) = (region, terms.incarnation ?? 0, terms.generation)
         ($0.stored, $0.done, $0.isDirect) = (terms.stored.coded, terms.done.coded, terms.isDirect)
+        $0.isPaused = terms.isPaused
         terms.gaps.write(into: &$0.gaps, region: "")
       }
     }

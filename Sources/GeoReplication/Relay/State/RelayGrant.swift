@@ -17,6 +17,8 @@ struct RelayGrant: Sendable, Equatable {
     /// Whether the origin has a stream to the region.
     var isDirect: Bool = false
     var gaps: ReplicationGaps = ReplicationGaps()
+    /// Whether the origin has paused replication to the region.
+    var isPaused: Bool = false
   }
 
   var origin: OriginKey
@@ -45,6 +47,8 @@ struct RelayGrant: Sendable, Equatable {
     if epoch == 0 || Set(terms.keys) != Set(next.terms.keys) || denied != next.denied { next.epoch = newEpoch }
     for (region, new) in current.terms {
       let old: Terms? = terms[region]
+      // A relay must not forward later entries under the grant from before the pause.
+      if new.isPaused != (old?.isPaused ?? false) { next.epoch = newEpoch }
       // A topic that was deleted and created again must not make relays send its earlier history.
       let isAdded: Bool = old == nil && current.head > .earliest
       // Relays must resend what they had delivered to a deleted topic beyond the gap that the origin has recorded.

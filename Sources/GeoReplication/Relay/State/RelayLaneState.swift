@@ -21,6 +21,7 @@ struct RelayLaneState: Sendable {
     /// The destination holds other entries at the same positions: the origin was restored from a backup.
     case diverged
     case denied
+    case paused
   }
 
   enum Flow: Sendable, Equatable {
@@ -90,7 +91,7 @@ struct RelayLaneState: Sendable {
     case nil: offer.kind = isCaughtUp ? .nothing : .busy
     case .offering(let next): (offer.kind, offer.entries) = (.next, [next])
     case .barrier(let next, let kind): (offer.kind, offer.entries) = (kind, [next])
-    case .awaitingGrant, .awaitingOrigin: break
+    case .awaitingGrant, .awaitingOrigin, .paused: break
     case .diverged, .denied: offer.kind = .nothing
     }
     return offer
@@ -106,7 +107,7 @@ struct RelayLaneState: Sendable {
 
   mutating func apply(_ new: RelayPermit) {
     if halt == .awaitingGrant && (new.epoch, new.head) != (permit.epoch, permit.head) || new.orderID != permit.orderID
-      || new.isDenied != permit.isDenied
+      || new.isDenied != permit.isDenied || new.pausedBy != permit.pausedBy
       || new.passage != permit.passage || new.terms?.incarnation != permit.terms?.incarnation
     {
       halt = nil
@@ -246,6 +247,7 @@ struct RelayLaneState: Sendable {
       return passed()
     }
     guard !permit.isDenied else { return halted(.denied) }
+    guard permit.pausedBy == nil else { return halted(.paused) }
     guard permit.covers(entry.position, sentUnder: stamp.grantEpoch) else { return halted(.awaitingGrant) }
     guard areTermsCurrent else { return halted(.awaitingOrigin) }
     if let notes, let offer = barrier(before: stamp, notes, settled: max(previous, place.floor)) {

@@ -29,6 +29,8 @@ struct RelayPermit: Sendable, Equatable {
   var isOnlyPath: Bool = false
   /// Whether a policy of this region excludes the destination.
   var isDenied: Bool = false
+  /// The region that has paused replication to the destination: this one, or the origin.
+  var pausedBy: String?
 
   func covers(_ position: Position, sentUnder entryEpoch: Int64) -> Bool {
     entryEpoch == 0 ? position <= head : entryEpoch <= epoch

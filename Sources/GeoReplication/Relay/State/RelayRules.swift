@@ -46,6 +46,8 @@ struct RelayRules: Sendable, Equatable {
     guard origin != local, let grant, permit.terms != nil, plan.relayNeighbors.contains(destination),
       plan.relay?.contains(origin.region) == true
     else { return nil }
+    // Nobody could resume the pause of an origin that was rebuilt, or that an order declares lost.
+    if permit.terms?.isPaused == true, !isReplaced { permit.pausedBy = origin.region }
     (permit.epoch, permit.head, permit.version) = (grant.epoch, grant.head, grant.version)
     return permit
   }
