@@ -8,8 +8,10 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init)).union(streams)
   /// A SEND may carry a run of entries. The extensions of streams are numbered from the highest bit down.
   package static let runs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 63)
+  /// Frames may be compressed with zstd.
+  package static let compression: LinkCapabilities = LinkCapabilities(rawValue: 1 << 62)
   /// The extensions of streams. Every broker of this release accepts them.
-  package static let streams: LinkCapabilities = [.runs]
+  package static let streams: LinkCapabilities = [.runs, .compression]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

@@ -2,12 +2,13 @@ import Bytes
 
 /// The parsers that meet the outside. Each has a folder of inputs in `Corpus`.
 public enum FuzzTarget: String, CaseIterable, Sendable {
-  case frames, protobuf, http, json, jwt, properties, topology, bookie, journal, entrylog, index
+  case frames, protobuf, http, json, jwt, properties, topology, bookie, journal, entrylog, index, compressed
 
   /// Throws if the main parser of the target refuses the bytes. A trap is a finding.
   public func feed(_ bytes: [UInt8]) throws {
     switch self {
     case .frames: try WireFuzzing.frames(bytes)
+    case .compressed: try WireFuzzing.compressed(bytes)
     case .protobuf: try WireFuzzing.protobuf(bytes)
     case .http: try WireFuzzing.http(bytes)
     case .bookie: try WireFuzzing.bookie(bytes)

@@ -22,6 +22,24 @@ enum WireFuzzing {
     }
   }
 
+  /// A link connection with compressed frames among ordinary ones.
+  static func compressed(_ bytes: [UInt8]) throws {
+    var decoder = PulsarFrameDecoder(maxMessageSize: 4096)
+    let expander = FrameExpander(maxMessageSize: 4096)
+    for piece in bytes.pieces {
+      decoder.feed(piece)
+      while let frames = try decoder.nextFrames() {
+        guard let frame = try CompressedFrame(frames) else {
+          try expander.requireFrameBoundary()
+          _ = try frames.last()
+          continue
+        }
+        try expander.feed(frame)
+        while let expanded = try expander.nextFrames() { _ = try expanded.last() }
+      }
+    }
+  }
+
   private static func entry(_ bytes: ByteBuffer) throws {
     let header = try EntryHeader.parse(bytes)
     try? header.verifyChecksum()

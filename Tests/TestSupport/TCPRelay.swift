@@ -12,6 +12,10 @@ public final class TCPRelay: @unchecked Sendable {
   private var isSilent = false
   private var isRefusing = false
 
+  private let forwarded = NIOLockedValueBox(0)
+
+  /// The bytes that were sent towards the target.
+  public var forwardedBytes: Int { forwarded.withLockedValue { $0 } }
   /// The port to connect to.
   public private(set) var port = 0
 
@@ -68,6 +72,7 @@ public final class TCPRelay: @unchecked Sendable {
   private func accepted(_ inner: Connection) -> (any ConnectionOwner)? {
     guard !isRefusing else { return nil }
     let forward = RelayEnd(delay: delay)
+    forward.counter = forwarded
     keep(inner)
     Connection.connect(host: "127.0.0.1", port: target, on: eventLoop) { outer in
       let back = RelayEnd(delay: self.delay)
@@ -95,6 +100,7 @@ public final class TCPRelay: @unchecked Sendable {
 /// Hands what one connection receives to the other.
 private final class RelayEnd: ConnectionOwner, @unchecked Sendable {
   private let delay: TimeAmount?
+  var counter: NIOLockedValueBox<Int>?
   private var other: Connection?
   private var waiting: [ByteBuffer] = []
 
@@ -112,6 +118,7 @@ private final class RelayEnd: ConnectionOwner, @unchecked Sendable {
   func opened(_ connection: Connection) {}
 
   func received(_ bytes: ByteBuffer, on connection: Connection) {
+    counter?.withLockedValue { $0 += bytes.readableBytes }
     guard let other else { return waiting.append(bytes) }
     if let delay {
       // Tasks of one delay run in the order in which they were scheduled.

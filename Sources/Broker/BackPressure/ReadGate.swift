@@ -19,6 +19,8 @@ struct ReadGate: Hashable, Sendable {
     static let brokerRate = Reasons(rawValue: 1 << 5)
     /// Topics have not done yet what the connection asked of them.
     static let topics = Reasons(rawValue: 1 << 6)
+    /// Enough compressed frames were expanded in this turn of the loop.
+    static let expansion: Reasons = Reasons(rawValue: 1 << 7)
   }
 
   private(set) var reasons: Reasons = []

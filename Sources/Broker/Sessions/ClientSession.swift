@@ -3,6 +3,7 @@ import Subscriptions
 import Bytes
 import Catalog
 import EventLoops
+import LinkWire
 import PulsarWire
 import Queues
 import Telemetry
@@ -60,6 +61,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   let host: String
   var outboxes: [Int: TopicOutbox] = [:]
   private var decoder: PulsarFrameDecoder
+  /// Nil unless another region has sent compressed frames.
+  private var expander: FrameExpander?
   /// The SENDs that were decoded last.
   private var sends: PublishRun?
   private var sendingProducer: UInt64?
@@ -162,6 +165,13 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       do {
         decoder.feed(buffer)
         while !isClosed, let frames = try decoder.nextFrames() {
+          if client != nil, let compressed = try CompressedFrame(frames) {
+            // The gate is checked after each, because one read can hold thousands of frames that expand to 1 MiB.
+            if case let rest = decoder.takeUnread(), rest.readableBytes > 0 { held.prepend(rest) }
+            try expand(compressed)
+            break
+          }
+          try expander?.requireFrameBoundary()
           defer { passSends() }
           try frames.hand(to: self)
         }
@@ -177,6 +187,24 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       shutIfTooMuchIsPending()
       takeFromBrokerRate()
     }
+  }
+
+  private func expand(_ frame: CompressedFrame) throws {
+    if expander == nil || frame.kind == .begin {
+      guard let region = try? replicatorAdmission.provenRegion(),
+        LinkCapabilities(rawValue: region.capabilities).contains(.compression)
+      else { return abort("compressed frames require an authenticated region that has negotiated compression") }
+    }
+    let expander: FrameExpander = self.expander ?? FrameExpander(maxMessageSize: decoder.maxMessageSize)
+    self.expander = expander
+    try expander.feed(frame)
+    while !isClosed, let frames = try expander.nextFrames() {
+      defer { passSends() }
+      try frames.hand(to: self)
+    }
+    guard expander.shouldYield() else { return }
+    shutGate(.expansion)
+    eventLoop.executeInNextTurn { self.openGate(.expansion) }
   }
 
   func writabilityChanged(_ connection: Connection) {
@@ -225,6 +253,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     policyFeeds = [:]
     consumers = [:]
     usedTopicLists?.closeAll()
+    expander = nil
     held = []
     flushOutboxes()
     for outbox in outboxes.values { outbox.port.end() }

@@ -68,6 +68,11 @@ public final class PolicyTable: Sendable {
     .byDefault(false).shown(ifUnset: false)
     .verb("replicate-subscriptions", .toggle(), example: "--enable")
 
+  package let linkCompression: Policy<Bool> = Policy("whether replication links may compress messages")
+    .namespace("linkCompression")
+    .byDefault(true).shown(ifUnset: true)
+    .verb("link-compression", .toggle(), example: "--disable")
+
   package let migrated = StandingPolicy<Bool>("whether clients are redirected to another cluster", .startingAs(false))
     .namespace("migrated", path: "migration").forSuperusers()
     .checked(PolicyCheck.notMigrated)

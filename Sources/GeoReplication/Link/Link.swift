@@ -48,6 +48,7 @@ final class Link: @unchecked Sendable {
   /// Tells the remote region what is set for all.
   let policyTeller = PolicyTeller()
   let pulsarMirror: PulsarMirror
+  let compressors: LinkCompressors
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
@@ -64,10 +65,12 @@ final class Link: @unchecked Sendable {
 
   init(
     remote: String, region: String, incarnation: UInt64, policies: PolicyStore,
-    configuration: ReplicationConfiguration, feeds: PolicyFeeds = PolicyFeeds(), on eventLoop: any EventLoop,
+    configuration: ReplicationConfiguration, feeds: PolicyFeeds = PolicyFeeds(), compressors: LinkCompressors? = nil,
+    on eventLoop: any EventLoop,
     logger: Logger
   ) {
     pulsarMirror = PulsarMirror(feeds: feeds)
+    self.compressors = compressors ?? LinkCompressors(configuration.compression)
     self.remote = remote
     self.region = region
     self.incarnation = incarnation

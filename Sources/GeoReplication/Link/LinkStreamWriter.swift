@@ -21,6 +21,8 @@ final class LinkStreamWriter: @unchecked Sendable {
   private let namespace: NamespaceName
   private let region: String
   private var frames: RunFrameBuilder
+  /// Nil if the remote broker does not accept compressed frames.
+  private(set) var compression: StreamCompression?
   /// Holds the rewritten metadata of one entry at a time, so that a batch allocates it once.
   private var metadata: ByteBuffer = ByteBuffer()
   private var waitsForRoom: Bool = false
@@ -33,6 +35,7 @@ final class LinkStreamWriter: @unchecked Sendable {
     self.connection = connection
     self.producerID = connection.makeID()
     self.region = region
+    compression = link.compressors.compressor(of: connection).map(StreamCompression.init)
     frames = RunFrameBuilder(
       producerID: producerID, region: region,
       runLimit: connection.linkCapabilities.contains(.runs) ? connection.maxMessageSize : 0)
@@ -65,13 +68,18 @@ final class LinkStreamWriter: @unchecked Sendable {
   }
 
   /// Adds an entry. It is sent by the next flush.
-  func write(_ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, origin: OriginStamp?) {
+  func write(
+    _ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, isOpaque: Bool,
+    origin: OriginStamp?
+  ) {
     guard !isClosed else { return }
+    // A large entry is compressed or passed through regardless of its neighbors.
+    if parts.payload.readableBytes > RunFrameBuilder.copyLimit { writeFrames() }
+    compression?.add(bytes: parts.readableBytes, isOpaque: isOpaque)
     guard !frames.append(parts, sequenceID: sequenceID, messages: messages, isChunk: isChunk, origin: origin) else {
       return
     }
-    writeFrames()
-    emit(parts.payload)
+    writeFrames(followedBy: parts.payload)
   }
 
   /// Records what the remote region calls a schema version, for ``canExtendRun(with:stamped:)``.
@@ -83,6 +91,7 @@ final class LinkStreamWriter: @unchecked Sendable {
   }
 
   func extendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) {
+    compression?.add(bytes: entry.size, isOpaque: entry.isOpaque)
     frames.append(entry, entryID: origin.entryID, storedAtMs: origin.storedAtMs)
   }
 
@@ -128,14 +137,14 @@ final class LinkStreamWriter: @unchecked Sendable {
   }
 
   /// Every batch of frames reaches the connection here.
-  private func writeFrames() {
+  private func writeFrames(followedBy payload: ByteBuffer = ByteBuffer()) {
     let batch: ByteBuffer = frames.take()
-    if batch.readableBytes > 0 { emit(batch) }
-  }
-
-  private func emit(_ bytes: ByteBuffer) {
-    connection.write(bytes)
-    noteWritten(bytes: bytes.readableBytes, wireBytes: bytes.readableBytes)
+    let size: Int = batch.readableBytes + payload.readableBytes
+    guard size > 0 else { return }
+    let compressed: ByteBuffer? = compression?.compress(batch, payload, in: namespace, under: link.policies)
+    connection.write(compressed ?? batch)
+    if compressed == nil, payload.readableBytes > 0 { connection.write(payload) }
+    noteWritten(bytes: size, wireBytes: compressed?.readableBytes ?? size)
   }
 
   /// Accounts for frames by their size before and after compression.

@@ -179,7 +179,10 @@ final class RelayLane: @unchecked Sendable {
       bytes = min(room, paced, reserved, 4 << 20)
     }
     isReading = true
-    log.read(from: first, maxEntries: entries, maxBytes: bytes, readAhead: stream?.share.hasWaited == false) {
+    log.read(
+      for: stream?.writer, from: first, maxEntries: entries, maxBytes: bytes,
+      readAhead: stream?.share.hasWaited == false
+    ) {
       [self] result in
       isReading = false
       guard !isStopped else { return }
@@ -291,7 +294,8 @@ final class RelayLane: @unchecked Sendable {
     let messages: Int = metadata.facts.messageCount(inBytes: bytes)
     noteSent(stamp, at: local, bytes: bytes, messages: messages, on: stream, now: now)
     stream.writer.write(
-      parts, sequenceID: metadata.sequenceID, messages: messages, isChunk: metadata.isChunk, origin: stamp)
+      parts, sequenceID: metadata.sequenceID, messages: messages, isChunk: metadata.isChunk,
+      isOpaque: metadata.facts.isOpaque, origin: stamp)
     return true
   }
 

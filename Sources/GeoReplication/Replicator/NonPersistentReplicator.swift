@@ -160,7 +160,8 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
       let origin =
         writer.connection.peer == nil ? nil : OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
       writer.write(
-        parts, sequenceID: metadata.sequenceID, messages: message.messages, isChunk: metadata.isChunk, origin: origin)
+        parts, sequenceID: metadata.sequenceID, messages: message.messages, isChunk: metadata.isChunk,
+        isOpaque: metadata.facts.isOpaque, origin: origin)
       throttle.sent(messages: message.messages, bytes: parts.readableBytes)
       lastUse = .now()
       sent.record(messages: message.messages, bytes: parts.readableBytes, now: .now())

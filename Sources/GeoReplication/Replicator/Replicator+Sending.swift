@@ -72,8 +72,10 @@ extension Replicator {
     figures.limiter = .source
     // Entries that are read ahead would leave the cache before a waiting stream's next turn.
     let readAhead = entries > 1 && !stream.share.hasWaited
-    log.read(from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced), readAhead: readAhead)
-    {
+    log.read(
+      for: stream.writer, from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced),
+      readAhead: readAhead
+    ) {
       [weak self] result in
       guard let self, self.stream === stream, state.epoch == stream.epoch else { return }
       state.readEnded()
@@ -212,7 +214,8 @@ extension Replicator {
         between: previous, and: position, gaps: state.remote.gaps, isFirst: facts.localMessages == facts.messages)
     }
     stream.writer.write(
-      parts, sequenceID: metadata.sequenceID, messages: facts.messages, isChunk: metadata.isChunk, origin: origin)
+      parts, sequenceID: metadata.sequenceID, messages: facts.messages, isChunk: metadata.isChunk,
+      isOpaque: metadata.facts.isOpaque, origin: origin)
     return .done
   }
 

@@ -47,6 +47,8 @@ public struct ReplicationConfiguration: Sendable {
   public var isEncrypted = false
   /// Which language links speak.
   public var linkProtocol: LinkProtocol = .automatic
+  /// How links compress at startup (`linkCompression`).
+  package var compression: LinkCompression = .auto
   /// Whether missing topics are created in Pulsar clusters (`createTopicToRemoteClusterForReplication`).
   public var createsRemoteTopics: Bool = true
 

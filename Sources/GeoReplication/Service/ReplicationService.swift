@@ -19,6 +19,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let configuration: ReplicationConfiguration
   let group: any EventLoopGroup
   let logger: Logger
+  let compressors: LinkCompressors
   let router: RequestRouter = RequestRouter()
   let backlogLimiter: BacklogLimiter
   private let policyFeeds: PolicyFeeds = PolicyFeeds()
@@ -50,6 +51,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     self.incarnation = incarnation
     self.policies = policies
     self.configuration = configuration
+    compressors = LinkCompressors(configuration.compression)
     self.group = group
     self.logger = logger
     backlogLimiter = BacklogLimiter(policies: policies, logger: logger)
@@ -169,7 +171,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       if let link = state.links[remote] { return (link, false) }
       let link = Link(
         remote: remote, region: region, incarnation: incarnation, policies: policies, configuration: configuration,
-        feeds: policyFeeds, on: group.next(), logger: logger)
+        feeds: policyFeeds, compressors: compressors, on: group.next(), logger: logger)
       state.links[remote] = link
       return (link, !state.isStopped)
     }

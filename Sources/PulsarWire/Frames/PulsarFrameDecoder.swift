@@ -24,6 +24,11 @@ public struct PulsarFrameDecoder: Sendable {
     self.maxCommandSize = maxCommandSize
   }
 
+  var hasPartialFrame: Bool { partial.readableBytes > 0 }
+
+  /// Gives back the bytes after the frames that were returned last, to be fed again later.
+  package mutating func takeUnread() -> ByteBuffer { exchange(&unread, with: ByteBuffer()) }
+
   /// Takes what was read.
   public mutating func feed(_ bytes: ByteBuffer) {
     if unread.readableBytes == 0 { unread = bytes } else { unread.writeImmutableBuffer(bytes) }
@@ -69,8 +74,12 @@ public struct PulsarFrameDecoder: Sendable {
     var (length, frames) = (0, 0)
     var next = try frameSize(buffer)
     while let size = next, length + size <= buffer.readableBytes, frames < count {
+      // A compressed frame is returned alone, so that the caller decides when to expand it.
+      let isCompressed: Bool = buffer.getInteger(at: buffer.readerIndex + length + 4, as: UInt32.self) == 0
+      if isCompressed, frames > 0 { break }
       length += size
       frames += 1
+      if isCompressed { break }
       // A wrong size is reported by the next call, after the frames before it.
       next = try? frameSize(buffer, at: length)
     }

@@ -58,6 +58,7 @@ struct BrokerRole: Sendable {
     let (broker, replication) = (core.broker, core.replication)
     dynamic.follow(in: parts, on: group.next()) { [brokerTLS = peerTrust.brokerTLS] changed in
       broker.ownership?.reconfigure(changed.balance)
+      replication.setCompression(changed.replication.compression)
       await broker.reconfigure(brokerConfiguration(changed, doorkeeper, brokerTLS))
     }
     var adminConfiguration = AdminServerConfiguration()

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import GeoReplication
 import Inputs
 
 extension StandaloneConfiguration {
@@ -61,6 +62,17 @@ extension StandaloneConfiguration {
       "Seconds without a response after which a link to another region is considered down.",
       show: { "\($0.replication.heartbeatTimeout.nanoseconds / 1_000_000_000)" },
       read: { $0.replication.heartbeatTimeout = .seconds(Int64(try SettingNumber.read($1, 2...3600))) }),
+    RegionSetting(
+      "linkCompression",
+      "Compression of links to other Meridian regions: auto, off, or a zstd level from 1 to 19. auto uses level 1 "
+        + "unless the data does not compress or the CPU limits throughput.",
+      show: { $0.replication.compression.description },
+      read: {
+        guard let value = LinkCompression($1) else {
+          throw InputError("invalid compression \($1.shown): expected auto, off, or a level from 1 to 19")
+        }
+        $0.replication.compression = value
+      }),
     RegionSetting(
       "replicationStartAt",
       "Position at which replication to a new region starts in topics with existing messages: earliest or latest.",
