@@ -189,5 +189,7 @@ def test_functions_connectors_and_websockets_survive_a_restart_a_failover_and_a_
             java.sites.run("failover", "run", "acme/app", "--to", target.name, "--yes")
             pipelines.flow_through(target)
     assert json.loads(java.admin(f"functions status {NAMED} once"))["numRunning"] == 1
+    java.admin(f"sinks update {NAMED} out --archive file://{java.nar} --parallelism 2")
+    assert us.admin("GET", "/admin/v3/sinks/acme/app/out")["parallelism"] == 2
     java.admin(f"sinks delete {NAMED} out")
     assert us.admin("GET", "/admin/v3/sinks/acme/app") == []
