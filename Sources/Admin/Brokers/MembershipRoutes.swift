@@ -66,6 +66,9 @@ struct MembershipRoutes {
       try await ownership.undrain(request.parameter("broker"))
       return .noContent
     }
+    if let report = services.sources.bandwidthReport {
+      routes.get(PeerPaths.bandwidth, needs: .observe) { _ in try .json(report()) }
+    }
     guard let member = services.sources.member, member.ownership != nil, let lag = services.sources.lagPart else {
       return
     }

@@ -13,6 +13,7 @@ struct ClusterRoutes {
   func register(_ routes: inout RouteBuilder) {
     let policies = services.policies
     let base = AdminRoutes.base + "/clusters"
+    LinkBandwidthRoutes(services: services).register(&routes)
     routes.get(base, needs: .enter) { _ in try .json(policies.clusters()) }
     routes.get("\(base)/:cluster", needs: .operate) { request in
       var data = try await policies.cluster(try request.parameter("cluster"))

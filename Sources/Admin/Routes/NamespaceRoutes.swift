@@ -34,7 +34,7 @@ struct NamespaceRoutes {
       // The body may be a copy of another namespace, whose refill does not apply to this one.
       body.refilled = nil
       if body.refill?.stage != .creating { body.refill = nil }
-      if body.relay != nil || body.refill != nil {
+      if body.relay != nil || body.refill != nil || body.replicationWeight != nil || body.replicationBandwidth != nil {
         try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
       }
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {

@@ -11,6 +11,8 @@ public struct AdminSources: Sendable {
   public var lag: (@Sendable () async throws -> any Encodable & Sendable)?
   /// The links of this region (answered at `/meridian/v1/links`); nil: no replication service runs.
   public var links: (@Sendable () async throws -> any Encodable & Sendable)?
+  /// This broker's claims on the bandwidth limits, for the other brokers.
+  package var bandwidthReport: (@Sendable () -> any Encodable & Sendable)?
   /// This broker's part of the lag, for the others.
   package var lagPart: (@Sendable () async throws -> any Encodable & Sendable)?
   /// The broker as one of its region's.

@@ -85,7 +85,8 @@ enum LagAccount {
         var lag: NamespaceLag = NamespaceLag(
           namespace: namespace, to: remote, behindSeconds: total?.seconds, behindMessages: total?.messages,
           behindBytes: total?.bytes, worstTopic: worst?.topic.description, phase: troubled?.phase ?? .stopped,
-          reason: troubled?.reason ?? "", topics: samples.count, blockedTopics: samples.count(where: \.isBlocked))
+          reason: troubled?.bandwidthLimit ?? troubled?.reason ?? "", topics: samples.count,
+          blockedTopics: samples.count(where: \.isBlocked))
         lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
         return lag
       }
@@ -113,6 +114,7 @@ enum LagAccount {
     case .connecting, .backingOff: return worst.reason.isEmpty ? "a stream is being opened" : worst.reason
     case .stopped: return worst.reason
     case .streaming:
+      if let limit = worst.bandwidthLimit { return limit }
       switch worst.limiter {
       case .none: return ""
       case .window: return "window full"

@@ -51,6 +51,8 @@ final class Link: @unchecked Sendable {
   let compressors: LinkCompressors
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
+  /// Enforces the bandwidth limits.
+  let pacer: LinkPacer
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
   /// The verdict and its history.
   let journal = NIOLockedValueBox(LinkJournal())
@@ -66,9 +68,9 @@ final class Link: @unchecked Sendable {
   init(
     remote: String, region: String, incarnation: UInt64, policies: PolicyStore,
     configuration: ReplicationConfiguration, feeds: PolicyFeeds = PolicyFeeds(), compressors: LinkCompressors? = nil,
-    on eventLoop: any EventLoop,
-    logger: Logger
+    on eventLoop: any EventLoop, logger: Logger, pacer: LinkPacer = LinkPacer()
   ) {
+    self.pacer = pacer
     pulsarMirror = PulsarMirror(feeds: feeds)
     self.compressors = compressors ?? LinkCompressors(configuration.compression)
     self.remote = remote

@@ -14,8 +14,10 @@ final class LinkStreamWriter: @unchecked Sendable {
 
   let connection: PulsarConnection
   let producerID: UInt64
-  /// Called when the connection accepts more bytes after ``hasRoom()`` returned false.
+  /// Called when the stream may continue after ``hasRoom()`` or ``allowance(backlog:)`` made it wait.
   var onRoom: (() -> Void)?
+  /// Nil unless a bandwidth limit applies.
+  private(set) var pacer: StreamPacer?
   private(set) var isClosed: Bool = false
   private let link: Link
   private let namespace: NamespaceName
@@ -52,6 +54,22 @@ final class LinkStreamWriter: @unchecked Sendable {
       if !isClosed { onRoom?() }
     }
     return false
+  }
+
+  /// The bytes that the bandwidth limits let the stream read and send until its next flush. If nil, ``onRoom`` is called later.
+  ///
+  /// - Parameter backlog: the bytes that the stream has to send.
+  func allowance(backlog: @autoclosure () -> Int) -> Int? {
+    guard link.pacer.limits(namespace), !isClosed else {
+      pacer.take()?.withdraw()
+      return .max
+    }
+    if pacer == nil {
+      pacer = StreamPacer(of: link.pacer, in: namespace, on: connection.eventLoop) { [weak self] in self?.onRoom?() }
+    }
+    let unsent: Int = backlog()
+    // If the turn covers the backlog, the rest of the read consists of entries that are skipped.
+    return pacer?.turn(backlog: unsent).map { $0 >= unsent ? .max : $0 }
   }
 
   /// Rewrites an entry's metadata for the remote region. Throws if the entry is malformed or too large for that region.
@@ -107,6 +125,7 @@ final class LinkStreamWriter: @unchecked Sendable {
     guard !isClosed else { return }
     writeFrames()
     metadata = ByteBuffer()
+    pacer?.endTurn()
     connection.flush()
   }
 
@@ -126,6 +145,7 @@ final class LinkStreamWriter: @unchecked Sendable {
   func close(isComplete: Bool = false) {
     guard !isClosed else { return }
     isClosed = true
+    pacer?.withdraw()
     connection.unregister(producer: producerID)
     guard connection.isActive else { return }
     writeFrames()
@@ -149,6 +169,6 @@ final class LinkStreamWriter: @unchecked Sendable {
 
   /// Accounts for frames by their size before and after compression.
   private func noteWritten(bytes: Int, wireBytes: Int) {
-    assert(bytes >= 0 && wireBytes >= 0)
+    pacer?.wrote(wireBytes: wireBytes)
   }
 }

@@ -175,13 +175,14 @@ final class RelayLane: @unchecked Sendable {
       guard entries > 0, let paced = refillThrottle.reserve(for: topic, on: stream.link, resume: resume) else {
         return false
       }
+      guard let allowed = stream.writer.allowance(backlog: Int(log.sizeInBytes(from: first))) else { return false }
       guard let reserved = stream.share.reserve(backlog: Int(log.sizeInBytes(from: first))) else { return true }
-      bytes = min(room, paced, reserved, 4 << 20)
+      bytes = min(room, paced, allowed, reserved, 4 << 20)
     }
     isReading = true
     log.read(
       for: stream?.writer, from: first, maxEntries: entries, maxBytes: bytes,
-      readAhead: stream?.share.hasWaited == false
+      readAhead: stream?.share.hasWaited == false && stream?.writer.pacer?.hasWaited != true
     ) {
       [self] result in
       isReading = false
@@ -327,7 +328,9 @@ final class RelayLane: @unchecked Sendable {
     let persistent: String? = failure.flatMap { $0.count >= configuration.failuresUntilBlocked ? $0.reason : nil }
     let obstacle: String? = unreachable ?? persistent ?? haltReason
     stats.state = obstacle != nil ? .blocked : state.flow == .open ? .sending : .standby
-    (stats.reason, stats.backlogBytes) = (obstacle ?? failure?.reason ?? "", backlogBytes)
+    (stats.reason, stats.backlogBytes) = (
+      obstacle ?? failure?.reason ?? stream?.writer.pacer?.reason ?? "", backlogBytes
+    )
     return stats
   }
 

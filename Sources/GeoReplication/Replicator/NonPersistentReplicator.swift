@@ -76,6 +76,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
 
   func tick() {
     countDrops()
+    if case .open(let writer, _) = stream, writer.pacer?.isWaiting == true { return }
     guard case .open = stream, queue.first == nil || isWithinRate, NIODeadline.now() - lastUse > Self.idleLimit else {
       return
     }
@@ -122,6 +123,12 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
     return throttle.entries(atMost: 1, of: policies, on: eventLoop, resume: resume) > 0
   }
 
+  /// Whether the connection and the bandwidth limits allow another entry. If not, sending resumes when they do.
+  private func hasTurn(on writer: LinkStreamWriter) -> Bool {
+    if writer.pacer?.isSpent == true { writer.flush() }
+    return writer.hasRoom() && writer.allowance(backlog: queue.bytes) != nil
+  }
+
   private func drainIfOpen() {
     if case .open = stream { drain() }
   }
@@ -136,7 +143,9 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
       guard !isStopped, link.status.isUp, until <= .now() else { return queue.dropAll() }
       open()
     case .open(let writer, _):
-      while let message = queue.first, isWithinRate, writer.hasRoom(), send(message, with: writer) {
+      while queue.first != nil, isWithinRate, hasTurn(on: writer), let message = queue.first,
+        send(message, with: writer)
+      {
         queue.removeFirst()
       }
       writer.flushSoon()
@@ -162,6 +171,7 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
       writer.write(
         parts, sequenceID: metadata.sequenceID, messages: message.messages, isChunk: metadata.isChunk,
         isOpaque: metadata.facts.isOpaque, origin: origin)
+      writer.pacer?.spend(parts.readableBytes)
       throttle.sent(messages: message.messages, bytes: parts.readableBytes)
       lastUse = .now()
       sent.record(messages: message.messages, bytes: parts.readableBytes, now: .now())

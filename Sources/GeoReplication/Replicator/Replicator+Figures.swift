@@ -53,6 +53,7 @@ extension Replicator {
       enteredBytesPerSecond: entered.bytes)
     describePath(in: &sample, now: now)
     describePause(in: &sample)
+    if figures.limiter != .none, sample.reason.isEmpty { sample.bandwidthLimit = stream?.writer.pacer?.reason }
     return sample
   }
 }

@@ -65,15 +65,19 @@ extension Replicator {
     }
     figures.limiter = .window
     guard let next = state.nextRead(firstUnread: first, head: log.lastConfirmed) else { return false }
+    guard let allowed = stream.writer.allowance(backlog: unsentBytes(from: first)) else {
+      state.readEnded()
+      return false
+    }
     guard let reserved = stream.share.reserve(backlog: Int(log.sizeInBytes(from: first))) else {
       state.readEnded()
       return true
     }
     figures.limiter = .source
     // Entries that are read ahead would leave the cache before a waiting stream's next turn.
-    let readAhead = entries > 1 && !stream.share.hasWaited
+    let readAhead = entries > 1 && !stream.share.hasWaited && stream.writer.pacer?.hasWaited != true
     log.read(
-      for: stream.writer, from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced),
+      for: stream.writer, from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced, allowed),
       readAhead: readAhead
     ) {
       [weak self] result in
@@ -90,6 +94,12 @@ extension Replicator {
       }
     }
     return true
+  }
+
+  /// An estimate that leaves out the entries of other regions, which use no bandwidth.
+  private func unsentBytes(from first: Position) -> Int {
+    guard let lag = state.figures(head: head, now: .now()) else { return Int(topic.log.sizeInBytes(from: first)) }
+    return max(0, Int(clamping: lag.bytes) - state.inFlightBytes)
   }
 
   /// Sends or skips entries in order; one flush for all. Stops at one that has to wait or cannot be sent: what is behind

@@ -36,6 +36,8 @@ struct ReplicatorSample: Sendable {
   var sentBytesPerSecond: Double
   var enteredMessagesPerSecond: Double
   var enteredBytesPerSecond: Double
+  /// The bandwidth limit that holds it back, if any.
+  var bandwidthLimit: String?
   /// The relays that the messages pass, in order; empty on the direct link.
   var via: [String] = []
   /// Whether a pause holds back a backlog.

@@ -22,6 +22,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let compressors: LinkCompressors
   let router: RequestRouter = RequestRouter()
   let backlogLimiter: BacklogLimiter
+  package let bandwidth: BandwidthLimiter
   private let policyFeeds: PolicyFeeds = PolicyFeeds()
 
   private struct State {
@@ -54,6 +55,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     compressors = LinkCompressors(configuration.compression)
     self.group = group
     self.logger = logger
+    bandwidth = BandwidthLimiter(policies: policies, group: group)
     backlogLimiter = BacklogLimiter(policies: policies, logger: logger)
   }
 
@@ -63,10 +65,12 @@ public final class ReplicationService: TopicReplicatorFactory {
   /// - Parameter isLeader: whether this broker does the work that only one broker of the region needs to do.
   package func start(isLeader: @escaping @Sendable () -> Bool) {
     let changes = policies.changes()
+    bandwidth.reload()
     linkNamedRegions()
     let follower = Task(on: group.next()) { [weak self] in
       for await change in changes {
         guard let self else { return }
+        self.bandwidth.changed(change)
         switch change {
         case .cluster(let name): self.state.withLockedValue { $0.links[name] }?.recordChanged()
         case .namespace, .tenant: self.linkNamedRegions()
@@ -105,6 +109,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     }
     follower?.cancel()
     sampler?.cancel()
+    bandwidth.stop()
     state.withLockedValue { $0.limiter }?.cancel()
     for link in links { await link.stop() }
   }
@@ -171,7 +176,8 @@ public final class ReplicationService: TopicReplicatorFactory {
       if let link = state.links[remote] { return (link, false) }
       let link = Link(
         remote: remote, region: region, incarnation: incarnation, policies: policies, configuration: configuration,
-        feeds: policyFeeds, compressors: compressors, on: group.next(), logger: logger)
+        feeds: policyFeeds, compressors: compressors, on: group.next(), logger: logger,
+        pacer: bandwidth.pacer(to: remote))
       state.links[remote] = link
       return (link, !state.isStopped)
     }

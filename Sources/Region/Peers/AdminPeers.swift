@@ -39,6 +39,10 @@ struct AdminPeers: BrokerPeers {
     return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }
   }
 
+  func bandwidth(of broker: BrokerSession) async throws -> BandwidthReport {
+    try await call(broker, .seconds(2)) { try await $0.get(PeerPaths.bandwidth) }
+  }
+
   /// Well within the time that `meridian lag` waits for a region.
   func lag(of broker: BrokerSession) async throws -> RegionLag.Part {
     try await call(broker, .seconds(2)) { try await $0.get(PeerPaths.lag) }

@@ -105,6 +105,10 @@ struct BrokerRole: Sendable {
     sources.mesh = mesh
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker
+    if let ownership = broker.ownership {
+      replication.bandwidth.share(with: RegionBandwidthPeers(ownership: ownership, peers: peers))
+      sources.bandwidthReport = { replication.bandwidth.report }
+    }
     sources.settings = dynamic
     sources.requestShutdown = configuration.requestShutdown
     sources.load = LoadMeter().measure

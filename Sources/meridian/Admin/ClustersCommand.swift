@@ -14,7 +14,10 @@ struct ClustersCommand: AsyncParsableCommand {
           --url http://eu.example.com:8080 --tls-enable --tls-trust-certs-filepath certs/ca.crt \\
           --tls-certs-filepath certs/us.crt --tls-key-filepath certs/us.key
       """,
-    subcommands: [List.self, Get.self, Create.self, Update.self, Delete.self])
+    subcommands: [
+      List.self, Get.self, Create.self, Update.self, Delete.self, LinkBandwidthVerbs.Get.self,
+      LinkBandwidthVerbs.Set.self, LinkBandwidthVerbs.Remove.self,
+    ])
 
   struct List: AdminList {
     static let configuration = CommandConfiguration.verb("list", "List the regions.", example: "clusters list")

@@ -1,0 +1,38 @@
+import EventLoops
+
+/// A token bucket that may be overdrawn: the size of an entry on the wire is known only after it was written.
+struct ByteBucket: Sendable {
+  /// An idle bucket saves up the allowance of this many seconds.
+  static let burstSeconds: Double = 0.2
+  /// A rate that no network reaches.
+  static let unlimited: Double = 1e15
+
+  /// Bytes per second.
+  private(set) var rate: Double = ByteBucket.unlimited
+  private var tokens: Double = ByteBucket.unlimited
+  private var filledAt: NIODeadline = .distantPast
+  /// Bytes that streams were granted and have not written yet.
+  var reserved: Int = 0
+
+  var available: Double { tokens - Double(reserved) }
+  var isOpen: Bool { available > 0 }
+  /// Whether written bytes, rather than reservations, have used up most of the burst.
+  var isDrained: Bool { tokens <= rate * Self.burstSeconds / 2 }
+
+  /// Infinite if time alone does not open it.
+  var secondsUntilOpen: Double {
+    isOpen ? 0 : Double(reserved) < rate * Self.burstSeconds ? -available / rate : .infinity
+  }
+
+  /// Adds the allowance up to `now`, and continues at `newRate`.
+  mutating func refill(at newRate: Double, now: NIODeadline) {
+    if now > filledAt {
+      tokens += rate * Double((now - filledAt).nanoseconds) / 1e9
+      filledAt = now
+    }
+    rate = newRate
+    tokens = rate == Self.unlimited ? rate : min(tokens, rate * Self.burstSeconds)
+  }
+
+  mutating func charge(_ bytes: Int) { tokens -= Double(bytes) }
+}

@@ -1,0 +1,17 @@
+import GeoReplication
+import Ownership
+
+/// Fetches the other brokers' claims on the region's bandwidth limits.
+struct RegionBandwidthPeers: BandwidthPeers {
+  let ownership: BundleOwnership
+  let peers: AdminPeers
+
+  var membership: (session: String, brokers: Int)? { ownership.session.map { ($0, ownership.others.count + 1) } }
+
+  func reports() async -> [BandwidthReport?] {
+    await withTaskGroup(of: BandwidthReport?.self) { group in
+      for other in ownership.others { group.addTask { try? await peers.bandwidth(of: other) } }
+      return await group.reduce(into: []) { $0.append($1) }
+    }
+  }
+}
