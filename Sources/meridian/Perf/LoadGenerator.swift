@@ -10,6 +10,8 @@ struct LoadGenerator {
   let rate: Double?
   /// Put the time of publishing into the payload's first 8 bytes.
   let stampsTime: Bool
+  /// Fill each payload with new random bytes. A link would compress a repeated payload to almost nothing.
+  var randomizes: Bool = false
   /// Receipts; with a rate the latency counts from the moment the message was due.
   let recorder: LatencyRecorder
 
@@ -19,6 +21,7 @@ struct LoadGenerator {
     let clock = ContinuousClock()
     var pacer = rate.map { Pacer(rate: $0) }
     var sinceYield = 0
+    var noise: UInt64 = .random(in: 1 ... .max)
     while !Task.isCancelled {
       var start = NIODeadline.now()
       if let due = pacer?.next() {
@@ -29,6 +32,7 @@ struct LoadGenerator {
         }
 
       }
+      if randomizes { message.payload.withUnsafeMutableReadableBytes { Self.fill($0, from: &noise) } }
       if stampsTime { message.payload.setInteger(Clock.nowMicroseconds(), at: message.payload.readerIndex) }
 
       let bytes = message.payload.readableBytes
@@ -48,6 +52,17 @@ struct LoadGenerator {
       }
       sinceYield += 1
       if sinceYield & 1023 == 0 { await Task.yield() }
+    }
+  }
+
+  /// Xorshift, because the system's generator would limit the load.
+  @_optimize(speed)
+  private static func fill(_ bytes: UnsafeMutableRawBufferPointer, from state: inout UInt64) {
+    for offset in stride(from: 0, through: bytes.count - 8, by: 8) {
+      state ^= state << 13
+      state ^= state >> 7
+      state ^= state << 17
+      bytes.storeBytes(of: state, toByteOffset: offset, as: UInt64.self)
     }
   }
 }

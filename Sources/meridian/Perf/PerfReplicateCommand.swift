@@ -11,7 +11,8 @@ struct PerfReplicateCommand: AsyncParsableCommand {
     commandName: "replicate", abstract: "Benchmark replication from one region to another.",
     discussion: """
       Publishes timestamped messages in one region and consumes them in the other. The topic's namespace must be \
-      replicated between the two. Select the regions by name from the local mesh in --data, or by their service URLs.
+      replicated between the two. Select the regions by name from the local mesh in --data, or by their service URLs. \
+      Without --compression, payloads are random bytes, so link compression does not inflate the result.
 
       Examples:
 
@@ -97,6 +98,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
             LoadGenerator(
               producer: try await producing.producer(topic: name, configuration: load.configuration),
               size: load.size.bytes, rate: load.rate.map { $0 / Double(count) }, stampsTime: true,
+              randomizes: load.batching.compression == .none,
               recorder: LatencyRecorder()))
         }
         receivers.append(

@@ -56,8 +56,10 @@ final class Application: @unchecked Sendable {
   func publish(_ kind: MeshShape.Kind, exactly only: [String]?, padding: Int) -> History.Record? {
     guard let producer = producers[kind], !machine.isDead else { return nil }
     let record = region.history.add(kind, from: region, by: machine, only: only)
-    var message = Message(
-      History.payload(record.number) + String(repeating: " ", count: padding), key: "key-\(record.number % 3)")
+    var message = Message(History.payload(record.number), key: "key-\(record.number % 3)")
+    // Random bytes keep their size on a compressed link.
+    let dice = Dice(UInt64(record.number))
+    message.payload.writeBytes((0..<padding).map { _ in UInt8(dice.next() >> 56) })
     message.replicateTo = only
     let isTaken = producer.enqueue(message) { [self] result in
       switch result {
