@@ -142,6 +142,8 @@ struct CodedGrant: Message {
     var gaps: [String: Int64] = [:]
     /// Relays keep the entries for the region, but do not send them.
     var isPaused: Bool = false
+    /// A bandwidth limit applies to the direct stream, so relays do not take over when it waits.
+    var isLimited: Bool = false
     var unknownFields = UnknownFields()
     init() {}
     private var _stored: Boxed<CodedPosition>?
@@ -169,6 +171,7 @@ struct CodedGrant: Message {
           }
           self.gaps[key] = value
         case 64: self.isPaused = try reader.bool()
+        case 72: self.isLimited = try reader.bool()
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -177,6 +180,7 @@ struct CodedGrant: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      if self.isLimited { writer.bool(72, self.isLimited) }
       if self.isPaused { writer.bool(64, self.isPaused) }
       for (key, value) in self.gaps.sorted(by: MessageWriter.isBehind) {
         let end = writer.count
@@ -202,6 +206,8 @@ struct CodedMarks: Message {
   var version: Int64 = 0
   var marks: [CodedMarks.Mark] = []
   var problems: [CodedMarks.Problem] = []
+  /// The relayed streams that wait for a bandwidth limit.
+  var limits: [CodedMarks.Problem] = []
   var unknownFields = UnknownFields()
   init() {}
   private var _region: Boxed<CodedOrigin>?
@@ -213,6 +219,7 @@ struct CodedMarks: Message {
       case 16: self.version = try reader.int64()
       case 26: try reader.message(&self.marks)
       case 34: try reader.message(&self.problems)
+      case 42: try reader.message(&self.limits)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -221,6 +228,7 @@ struct CodedMarks: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    for value in self.limits.reversed() { writer.message(42, value) }
     for value in self.problems.reversed() { writer.message(34, value) }
     for value in self.marks.reversed() { writer.message(26, value) }
     if self.version != 0 { writer.int64(16, self.version) }

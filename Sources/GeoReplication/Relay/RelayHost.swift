@@ -212,6 +212,7 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     own.problems = stats.filter { $0.state == .blocked }.prefix(16).map {
       RegionMarks.Problem(origin: $0.origin, destination: $0.to, reason: String($0.reason.prefix(400)))
     }
+    own.limits = Array(lanes.all.compactMap(\.bandwidthLimit).prefix(16))
     if table.renew(own, nowMs: WallClock.nowMs()), table.marks[rules.local.region]?.hasDispute == true {
       isUrgent = true
     }
@@ -272,7 +273,8 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
       || rules.inboundOrder?.lostRegions.contains(origin.region) == true
     return RelayArbiter.Streams(
       watermark: Watermark(topic.end(of: origin).stamp).position, expectsDirect: rules.expectsDirectStream(of: origin),
-      hasDirect: hasDirect && !isAbandoned, relay: relay)
+      hasDirect: hasDirect && !isAbandoned, relay: relay,
+      isLimited: table.grants[origin]?.terms[rules.local.region]?.isLimited == true)
   }
 
   // MARK: Saving

@@ -312,6 +312,12 @@ final class RelayLane: @unchecked Sendable {
 
   // MARK: Reports
 
+  /// The bandwidth limit that the lane waits for, if any.
+  var bandwidthLimit: RegionMarks.Problem? {
+    guard let reason = stream?.writer.pacer?.reason, !state.isCaughtUp else { return nil }
+    return RegionMarks.Problem(origin: route.origin.region, destination: route.destination, reason: reason)
+  }
+
   var backlogBytes: Int64 {
     let log: TopicLog = topic.log
     return log.firstPosition(atOrAfter: log.position(after: state.place.scan.read)).map(log.sizeInBytes) ?? 0

@@ -53,7 +53,9 @@ extension Replicator {
       enteredBytesPerSecond: entered.bytes)
     describePath(in: &sample, now: now)
     describePause(in: &sample)
-    if figures.limiter != .none, sample.reason.isEmpty { sample.bandwidthLimit = stream?.writer.pacer?.reason }
+    if let pacer = stream?.writer.pacer, figures.limiter != .none { sample.bandwidthLimit = pacer.reason }
+    // A fault or a pause takes precedence.
+    if !sample.reason.isEmpty { sample.bandwidthLimit = nil }
     return sample
   }
 }

@@ -45,7 +45,7 @@ extension Replicator {
     return RelayGrant.Terms(
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
       done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
-      gaps: state.remote.gaps)
+      gaps: state.remote.gaps, isLimited: stream != nil && link.pacer.limits(topic.name.namespace))
   }
 
   private func save(_ skips: [ReplicationGap]) {
@@ -227,6 +227,13 @@ extension Replicator {
     }
   }
 
+  /// The bandwidth limit that delays the topic on some hop, unless a relay reports a fault.
+  private func bandwidthLimit(on path: [String], _ table: RelayTable) -> String? {
+    guard let first = path.first, table.problem(of: link.region, on: path) == nil else { return nil }
+    let own: String? = (topic.runningReplicators[first] as? Replicator)?.stream?.writer.pacer?.reason
+    return own.map { "\($0) to \(first)" } ?? table.problem(of: link.region, on: path, among: \.limits)
+  }
+
   /// Adds the path, and for a region without a direct link replaces what the sample says about the stream.
   func describePath(in sample: inout ReplicatorSample, now: NIODeadline) {
     guard let relay else { return }
@@ -245,6 +252,9 @@ extension Replicator {
     (sample.phase, sample.reason, sample.isBlocked) = (.streaming, "", false)
     if let watermark = following.contradicted {
       sample.reason = ReplicatorState.Reason.restored(watermark.position, "the local log has no such entry")
+    } else if sample.lag?.messages != 0, let limit = bandwidthLimit(on: sample.via + [link.remote], relay.table) {
+      // The wait does not count toward the timeout.
+      (sample.bandwidthLimit, following.lastProgress) = (limit, now)
     } else if now - following.lastProgress >= Self.confirmationTimeout,
       sample.lag?.seconds ?? 0 >= Double(Self.confirmationTimeout.nanoseconds) / 1e9
     {

@@ -61,32 +61,39 @@ import Testing
       })
   }
 
-  @Test func aRelayObeysTheLimitOfItsLink() async throws {
+  @Test(arguments: [
+    ("us", "ap", "bandwidth limit of the link to ap"), ("ap", "eu", "relay ap: bandwidth limit of the link"),
+  ])
+  func theOriginReportsTheLimitOfAnyHop(from: String, to: String, reason: String) async throws {
     try await GeoMesh.with(
       GeoMesh.hub, namespace: uncompressed,
       body: { mesh in
-        try await mesh["ap"].policies.setBandwidthLimit(.init(bytesPerSecond: 50_000), to: "eu")
+        try await mesh[from].policies.setBandwidthLimit(.init(bytesPerSecond: 2000), to: to)
         let (topic, start) = (try GeoMesh.topic("relayed"), NIODeadline.now())
-        try await publish(50, of: 10_000, to: topic, in: mesh["us"])
-        await eventually(within: .seconds(30)) { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
-        #expect((9.0...15).contains(seconds(since: start)))
-        #expect(try await mesh["eu"].stored(topic).count == 50)
+        try await publish(3, of: 30_000, to: topic, in: mesh["us"])
+        await eventually { await mesh.link(from: "us", to: "eu")?.reason == reason }
+        await eventually(within: .seconds(60)) { try await mesh["eu"].stored(topic).count == 3 }
+        #expect((29.0...35).contains(seconds(since: start)))
+        await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
+        #expect(await mesh.link(from: "us", to: "eu")?.history.filter { $0.state == .blocked } == [])
       })
   }
 
-  @Test func aLimitedLinkInAMeshWithRelaysIsNeverBlocked() async throws {
+  @Test func relaysTakeOverOnlyWhenTheLimitedLinkFails() async throws {
     try await GeoMesh.with(
       GeoMesh.hub + ["us-eu"], namespace: uncompressed,
       body: { mesh in
-        try await mesh["us"].policies.setBandwidthLimit(.init(bytesPerSecond: 5000), to: "eu")
         let topic = try GeoMesh.topic("detour")
         let producer = TestProducer("app", to: topic, in: mesh["us"])
-        for _ in 0..<4 {
-          try await producer.send(3, padding: 30_000)
-          await eventually(within: .seconds(60)) { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
-        }
-        #expect(try await mesh["eu"].stored(topic).map(\.sequence) == Array(0..<12))
-        #expect(await mesh.link(from: "us", to: "eu")?.history.contains { $0.state == .blocked } == false)
+        try await producer.send(1)
+        await eventually { try await mesh["eu"].stored(topic).count == 1 }
+        try await mesh["us"].policies.setBandwidthLimit(.init(bytesPerSecond: 5000), to: "eu")
+        let start = NIODeadline.now()
+        try await producer.send(11, padding: 30_000)
+        await eventually(within: .seconds(30)) { try await mesh["eu"].stored(topic).count >= 4 }
+        #expect(seconds(since: start) > 11)
+        try await mesh.cut("us", "eu", silently: true)
+        await eventually(within: .seconds(15)) { try await mesh["eu"].stored(topic).count == 12 }
       })
   }
 }

@@ -50,6 +50,8 @@ struct RegionMarks: Sendable, Equatable {
   var version: Int64 = 0
   var marks: [OriginKey: Mark] = [:]
   var problems: [Problem] = []
+  /// The lanes that wait for a bandwidth limit.
+  var limits: [Problem] = []
 
   var hasDispute: Bool { marks.values.contains { $0.disputed != nil } }
 

@@ -12,6 +12,8 @@ struct RelayArbiter: Sendable {
     var hasDirect: Bool = false
     /// The relay whose stream is open.
     var relay: String?
+    /// Whether the direct stream may be waiting for a bandwidth limit, which a relay would bypass.
+    var isLimited: Bool = false
   }
 
   /// How long an offered entry may fail to arrive before another path is tried.
@@ -30,6 +32,7 @@ struct RelayArbiter: Sendable {
 
   /// Whether `relay`, which has the entry after the watermark, is to open a stream.
   mutating func choose(_ relay: String, _ streams: Streams, now: NIODeadline) -> Bool {
+    if streams.hasDirect, streams.isLimited { return false }
     if stall?.watermark != streams.watermark { stall = (streams.watermark, now) }
     if now > takeovers.last + Self.memory { takeovers.count = 0 }
     let rival: String? = chosen.flatMap { now - $0.at < .seconds(5) ? $0.region : nil } ?? streams.relay

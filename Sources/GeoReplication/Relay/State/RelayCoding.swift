@@ -121,7 +121,7 @@ extension RelayGrant {
       terms[row.region] = Terms(
         incarnation: row.incarnation == 0 ? nil : row.incarnation, generation: row.generation, stored: row.stored.value,
         done: row.done.value, isDirect: row.isDirect, gaps: ReplicationGaps(properties: row.gaps, region: ""),
-        isPaused: row.isPaused)
+        isPaused: row.isPaused, isLimited: row.isLimited)
     }
   }
 
@@ -133,7 +133,7 @@ extension RelayGrant {
       .with {
         ($0.region, $0.incarnation, $0.generation) = (region, terms.incarnation ?? 0, terms.generation)
         ($0.stored, $0.done, $0.isDirect) = (terms.stored.coded, terms.done.coded, terms.isDirect)
-        $0.isPaused = terms.isPaused
+        ($0.isPaused, $0.isLimited) = (terms.isPaused, terms.isLimited)
         terms.gaps.write(into: &$0.gaps, region: "")
       }
     }
@@ -150,6 +150,7 @@ extension RegionMarks {
         epoch: row.epoch, disputed: row.hasDisputed ? row.disputed.value : nil,
         gaps: ReplicationGaps(properties: row.gaps, region: ""))
     }
+    limits = coded.limits.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
     problems = coded.problems.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
   }
 
@@ -163,6 +164,9 @@ extension RegionMarks {
         mark.gaps.write(into: &$0.gaps, region: "")
         if let disputed = mark.disputed { $0.disputed = disputed.coded }
       }
+    }
+    coded.limits = limits.map { limit in
+      .with { ($0.origin, $0.destination, $0.reason) = (limit.origin, limit.destination, limit.reason) }
     }
     coded.problems = problems.map { problem in
       .with { ($0.origin, $0.destination, $0.reason) = (problem.origin, problem.destination, problem.reason) }

@@ -19,6 +19,8 @@ struct RelayGrant: Sendable, Equatable {
     var gaps: ReplicationGaps = ReplicationGaps()
     /// Whether the origin has paused replication to the region.
     var isPaused: Bool = false
+    /// Whether a bandwidth limit applies to the origin's stream.
+    var isLimited: Bool = false
   }
 
   var origin: OriginKey

@@ -66,9 +66,11 @@ struct RelayTable: Sendable, Equatable {
   }
 
   /// The first reason why a relay cannot forward an origin's entries along `path`, which ends with the destination.
-  func problem(of origin: String, on path: [String]) -> String? {
+  func problem(
+    of origin: String, on path: [String], among list: (RegionMarks) -> [RegionMarks.Problem] = { $0.problems }
+  ) -> String? {
     for (relay, next) in zip(path, path.dropFirst()) {
-      if let problem = marks[relay]?.problems.first(where: { $0.origin == origin && $0.destination == next }) {
+      if let problem = marks[relay].map(list)?.first(where: { $0.origin == origin && $0.destination == next }) {
         return "relay \(relay): \(problem.reason)"
       }
     }
