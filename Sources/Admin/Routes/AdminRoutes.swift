@@ -48,6 +48,7 @@ enum AdminRoutes {
     MeridianRoutes(services: services).register(&routes)
     FunctionRoutes(services: services).register(&routes)
     PauseRoutes(services: services, logger: logger).register(&routes)
+    LinkRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     if let storage = services.sources.storage {

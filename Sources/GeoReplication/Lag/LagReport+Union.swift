@@ -25,7 +25,7 @@ extension LinkLag {
   }
 
   /// State, reason and history are those of the broker that is worst off.
-  fileprivate init(uniting parts: [LinkLag], missing: String?) {
+  package init(uniting parts: [LinkLag], missing: String?) {
     self = parts.max { ($0.severity, $1.sinceMs) < ($1.severity, $0.sinceMs) } ?? parts[0]
     connected = parts.allSatisfy(\.connected)
     pausedTopics = parts.sumUnlessZero(\.pausedTopics)

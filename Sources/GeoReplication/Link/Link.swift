@@ -32,6 +32,8 @@ final class Link: @unchecked Sendable {
     /// Which life of the remote region the last control connection led to; nil: it is no Meridian region.
     var remoteIncarnation: UInt64?
     var channel: LinkChannel?
+    var handshake: LinkHandshake?
+    var lastError: LinkDetails.Failure?
     /// When a connection of the streams last made progress.
     var lastProgress: NIODeadline = .distantPast
   }
@@ -49,6 +51,7 @@ final class Link: @unchecked Sendable {
   let policyTeller = PolicyTeller()
   let pulsarMirror: PulsarMirror
   let compressors: LinkCompressors
+  let traffic: TrafficMeter
   /// The bytes that the streams may have in flight together.
   let budget: LinkBudget
   /// Enforces the bandwidth limits.
@@ -68,9 +71,10 @@ final class Link: @unchecked Sendable {
   init(
     remote: String, region: String, incarnation: UInt64, policies: PolicyStore,
     configuration: ReplicationConfiguration, feeds: PolicyFeeds = PolicyFeeds(), compressors: LinkCompressors? = nil,
-    on eventLoop: any EventLoop, logger: Logger, pacer: LinkPacer = LinkPacer()
+    on eventLoop: any EventLoop, logger: Logger, pacer: LinkPacer = LinkPacer(), traffic: TrafficMeter = TrafficMeter()
   ) {
     self.pacer = pacer
+    self.traffic = traffic
     pulsarMirror = PulsarMirror(feeds: feeds)
     self.compressors = compressors ?? LinkCompressors(configuration.compression)
     self.remote = remote
@@ -121,6 +125,16 @@ final class Link: @unchecked Sendable {
 
   /// What the control side last knew.
   var status: LinkStatus { shared.withLockedValue { $0.status } }
+
+  /// Adds what the control side knows to the link's lag.
+  func details(with lag: LinkLag) -> LinkDetails {
+    let (handshake, failure, tls) = shared.withLockedValue { ($0.handshake, $0.lastError, $0.endpoint?.options.tls) }
+    var details: LinkDetails = LinkDetails(lag)
+    details.handshake = handshake
+    details.localCertificate = tls.flatMap { CertificateSummary(of: $0) }
+    if let failure, lag.isIndirect != true, failure.atMs >= details.lastError?.atMs ?? 0 { details.lastError = failure }
+    return details
+  }
 
   /// The channel for link messages; nil while link is down.
   var channel: LinkChannel? { shared.withLockedValue { $0.isUp ? $0.channel : nil } }
@@ -286,6 +300,10 @@ final class Link: @unchecked Sendable {
 
   private func publish() {
     shared.withLockedValue { shared in
+      // The history is sampled once per second, so it misses a connection that is replaced at once.
+      if !state.reason.isEmpty, state.reason != shared.status.reason {
+        shared.lastError = LinkDetails.Failure(atMs: WallClock.nowMs(), reason: state.reason)
+      }
       shared.isUp = state.phase == .up
       shared.status = LinkStatus(
         isUp: state.phase == .up, wasUp: state.wasUp, reason: state.reason, roundTrip: state.roundTrip,
@@ -395,11 +413,16 @@ final class Link: @unchecked Sendable {
       return connection.close(.connection("connection is no longer needed"))
     }
     if case .disconnect(let reason) = first {
+      shared.withLockedValue { $0.lastError = LinkDetails.Failure(atMs: WallClock.nowMs(), reason: reason) }
       disconnect(reason)
       actions.removeFirst()
     }
     control = connection
-    shared.withLockedValue { $0.endpoint?.answeringHost = connection.address }
+    let handshake: LinkHandshake = LinkHandshake(of: connection)
+    shared.withLockedValue { shared in
+      shared.endpoint?.answeringHost = connection.address
+      shared.handshake = handshake
+    }
     let incarnation = connection.peer?.incarnation
     onEachLoop { _ = $0.closeOpen("the remote region was rebuilt") { $0.peer?.incarnation != incarnation } }
     let channel = LinkChannel(to: remote, over: connection, timeout: configuration.requestTimeout)

@@ -27,46 +27,87 @@ package struct LinkProbe: Sendable {
   /// Connects to every address of the cluster record, and checks that this region is admitted to the namespaces.
   /// - Returns: what failed; empty if replication can work.
   package func check(_ namespaces: [NamespaceName]) async -> [LinkFault] {
+    let faults: [LinkFault] = await test(namespaces).compactMap { step in step.fault.map { LinkFault($0, step.detail) }
+    }
+    return Set(faults).sorted { $0.reason < $1.reason }
+  }
+
+  /// Like ``check(_:)``, but reports every step.
+  func test(_ namespaces: [NamespaceName]) async -> [LinkTestStep] {
     let endpoint: Link.Endpoint
     do { endpoint = try await link.currentEndpoint() } catch {
-      return [LinkFault(error is TLSError ? .certificate : .configuration, ErrorText.describe(error))]
+      let kind: LinkFault.Kind = error is TLSError ? .certificate : .configuration
+      return [LinkTestStep("settings", LinkFault(kind, ErrorText.describe(error)))]
     }
     let first = endpoint.target.address
     let addresses = ([(first.host, first.port)] + first.others.map { ($0.host, $0.port) })
       .map { ServiceAddress(host: $0, port: $1, isTLS: first.isTLS) }
-    let faults = await withTaskGroup(of: LinkFault?.self) { group in
-      for address in addresses { group.addTask { await check(address, namespaces, endpoint) } }
-      var faults: Set<LinkFault> = []
-      for await fault in group { if let fault { faults.insert(fault) } }
-      return faults
+    let settings: LinkTestStep = LinkTestStep(
+      "settings", .ok, "cluster record is valid" + (endpoint.target.proxy.map { ", with proxy \($0)" } ?? ""),
+      certificate: endpoint.options.tls.flatMap { CertificateSummary(of: $0) })
+    let results: [[LinkTestStep]] = await withTaskGroup(of: [LinkTestStep].self) { group in
+      for address in addresses {
+        group.addTask {
+          var steps: [LinkTestStep] = await test(address, namespaces, endpoint)
+          for index in steps.indices { steps[index].address = "\(address)" }
+          return steps
+        }
+      }
+      return await group.reduce(into: []) { $0.append($1) }
     }
-    return faults.sorted { $0.reason < $1.reason }
+    return [settings] + results.sorted { $0.first?.address ?? "" < $1.first?.address ?? "" }.joined()
   }
 
-  private func check(_ address: ServiceAddress, _ namespaces: [NamespaceName], _ endpoint: Link.Endpoint) async
-    -> LinkFault?
+  private func test(_ address: ServiceAddress, _ namespaces: [NamespaceName], _ endpoint: Link.Endpoint) async
+    -> [LinkTestStep]
   {
-    var owners: Set<ServiceAddress> = []
+    var owners: [ServiceAddress] = []
+    var steps: [LinkTestStep] = []
+    var current: String?
     do {
       try await connected(to: address, endpoint) { connection in
-        // An empty announcement changes nothing, and is refused unless the connection has proven this region.
-        try await send(LinkTrust(), over: connection)
+        steps = LinkTestStep.connecting(await link.eventLoop.perform { LinkHandshake(of: connection) })
+        current = "admission"
+        steps.append(try await admission(over: connection))
+        current = "lookup"
         for namespace in namespaces {
-          if let owner = try await lookUp(namespace, over: connection, endpoint) { owners.insert(owner) }
+          let response: ProtoCommandLookupTopicResponse = try await lookUp(namespace, over: connection, endpoint)
+          guard response.response != .failed else {
+            steps.append(LinkTestStep("lookup", .failed, "\(namespace): \(response.message)"))
+            continue
+          }
+          if !response.proxyThroughServiceURL {
+            let owner = try ServiceAddress(address.isTLS ? response.brokerServiceURLTls : response.brokerServiceURL)
+            if owner != address, !owners.contains(owner) { owners.append(owner) }
+          }
+          steps.append(LinkTestStep("lookup", .ok, "\(namespace)"))
         }
       }
     } catch {
-      return await fault(error, at: address, endpoint)
+      let fault: LinkFault = await fault(error, at: address, endpoint)
+      return current.map { steps + [LinkTestStep($0, fault)] } ?? LinkTestStep.connecting(fault)
     }
     // Streams connect to the address that a lookup returns, which may be reachable only inside the other region.
-    for owner in owners where owner != address {
+    for owner in owners {
       do { try await connected(to: owner, endpoint) { _ in } } catch {
         var fault = await fault(error, at: owner, endpoint)
         fault.reason += " (a broker of \(link.remote) advertises this address)"
-        return fault
+        return steps + [LinkTestStep("owner", fault)]
       }
+      steps.append(LinkTestStep("owner", .ok, "connected to \(owner)"))
     }
-    return nil
+    return steps
+  }
+
+  private func admission(over connection: PulsarConnection) async throws -> LinkTestStep {
+    guard await link.eventLoop.perform({ connection.linkCapabilities.supports(.trust) }) else {
+      return LinkTestStep("admission", .skipped, "not supported by the remote broker")
+    }
+    let start: NIODeadline = .now()
+    // An empty announcement changes nothing, and is refused unless the connection has proven this region.
+    try await send(LinkTrust(), over: connection)
+    let elapsedMs: Int64 = (NIODeadline.now() - start).nanoseconds / 1_000_000
+    return LinkTestStep("admission", .ok, "accepted as region \(link.region), round trip \(elapsedMs) ms")
   }
 
   private func connected(
@@ -87,9 +128,9 @@ package struct LinkProbe: Sendable {
     if channel.capabilities.supports(Request.kind) { _ = try await channel.request(message) }
   }
 
-  /// The owner of a topic in the namespace. A lookup creates no topic, and only a refusal of access counts as a failure.
+  /// Looks up a topic in the namespace, which does not create it. Throws if access is refused.
   private func lookUp(_ namespace: NamespaceName, over connection: PulsarConnection, _ endpoint: Link.Endpoint)
-    async throws -> ServiceAddress?
+    async throws -> ProtoCommandLookupTopicResponse
   {
     let response = try await link.eventLoop.perform { [link] in
       var lookup = ProtoCommandLookupTopic()
@@ -101,8 +142,7 @@ package struct LinkProbe: Sendable {
     if response.response == .failed, response.error == .authorizationError {
       throw PulsarClientError.broker(response.error, response.message)
     }
-    guard response.response != .failed, !response.proxyThroughServiceURL else { return nil }
-    return try ServiceAddress(endpoint.target.address.isTLS ? response.brokerServiceURLTls : response.brokerServiceURL)
+    return response
   }
 
   private func fault(_ error: any Error, at address: ServiceAddress, _ endpoint: Link.Endpoint) async -> LinkFault {

@@ -22,6 +22,7 @@ final class LinkStreamWriter: @unchecked Sendable {
   private let link: Link
   private let namespace: NamespaceName
   private let region: String
+  private let traffic: TrafficMeter.Counter
   private var frames: RunFrameBuilder
   /// Nil if the remote broker does not accept compressed frames.
   private(set) var compression: StreamCompression?
@@ -38,6 +39,7 @@ final class LinkStreamWriter: @unchecked Sendable {
     self.producerID = connection.makeID()
     self.region = region
     compression = link.compressors.compressor(of: connection).map(StreamCompression.init)
+    traffic = link.traffic.counter(for: namespace) { link.policies.cachedPolicies(for: $0) != nil }
     frames = RunFrameBuilder(
       producerID: producerID, region: region,
       runLimit: connection.linkCapabilities.contains(.runs) ? connection.maxMessageSize : 0)
@@ -170,5 +172,6 @@ final class LinkStreamWriter: @unchecked Sendable {
   /// Accounts for frames by their size before and after compression.
   private func noteWritten(bytes: Int, wireBytes: Int) {
     pacer?.wrote(wireBytes: wireBytes)
+    traffic.withLockedValue { $0 = $0 + LinkTraffic.Count(bytes: UInt64(bytes), wireBytes: UInt64(wireBytes)) }
   }
 }

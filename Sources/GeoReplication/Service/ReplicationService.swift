@@ -27,6 +27,7 @@ public final class ReplicationService: TopicReplicatorFactory {
 
   private struct State {
     var links: [String: Link] = [:]
+    var traffic: [String: TrafficMeter] = [:]
     var follower: Task<Void, Never>?
     var sampler: Task<Void, Never>?
     var limiter: Task<Void, Never>?
@@ -171,13 +172,22 @@ public final class ReplicationService: TopicReplicatorFactory {
   /// The channel to a region; nil if there is no link to it, or the link is down.
   package func channel(to remote: String) -> LinkChannel? { state.withLockedValue { $0.links[remote] }?.channel }
 
+  /// The bytes that this broker has sent since it started, ordered by region.
+  package var traffic: [LinkTraffic] {
+    state.withLockedValue { $0.traffic }.map { $1.report(to: $0) }.sorted { $0.to < $1.to }
+  }
+
+  func existingLink(to remote: String) -> Link? { state.withLockedValue { $0.links[remote] } }
+
   func link(to remote: String) -> Link {
     let (link, isNew) = state.withLockedValue { state in
       if let link = state.links[remote] { return (link, false) }
+      let traffic: TrafficMeter = state.traffic[remote] ?? TrafficMeter()
+      state.traffic[remote] = traffic
       let link = Link(
         remote: remote, region: region, incarnation: incarnation, policies: policies, configuration: configuration,
         feeds: policyFeeds, compressors: compressors, on: group.next(), logger: logger,
-        pacer: bandwidth.pacer(to: remote))
+        pacer: bandwidth.pacer(to: remote), traffic: traffic)
       state.links[remote] = link
       return (link, !state.isStopped)
     }

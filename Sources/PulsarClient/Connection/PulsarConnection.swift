@@ -69,6 +69,12 @@ public final class PulsarConnection: @unchecked Sendable {
     server.hasFeatureFlags && server.featureFlags.hasMeridian ? server.featureFlags.meridian : nil
   }
 
+  /// The result of the TLS handshake; nil without TLS.
+  package var tlsPeer: TLSPeer? { connection.peer }
+
+  /// The certificate that the broker presented.
+  package var peerCertificate: CertificateSummary? { CertificateSummary(peerOf: connection) }
+
   /// Whether it can still be used.
   public var isActive: Bool { connection.isActive && closeReason == nil }
 

@@ -48,6 +48,12 @@ struct AdminPeers: BrokerPeers {
     try await call(broker, .seconds(2)) { try await $0.get(PeerPaths.lag) }
   }
 
+  func forward(to broker: BrokerSession, method: String, path: String, query: [String: String], timeout: Duration)
+    async throws -> [UInt8]
+  {
+    try await call(broker, timeout) { try await $0.send(method, path, query: query).body }
+  }
+
   /// Tests a broker at the addresses that the region's own processes use.
   /// - Parameter session: nil for the only broker of a region, whose ports are all that needs testing.
   func check(_ listeners: BrokerListeners, of session: BrokerSession?) async -> BrokerCheck {

@@ -126,6 +126,8 @@ struct BrokerRole: Sendable {
     sources.metrics.append { BacklogLimitMetrics.samples(replication.backlogLimits, cluster: replication.region) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
     sources.links = { await lag.report().links }
+    sources.linkInspection = LinkSources(replication, forward: peers.forward)
+    sources.metrics.append { TrafficMetrics.samples(replication.traffic, cluster: replication.region) }
     sources.storageCheck = { try await broker.checkStorage() }
     sources.bookieCount = { try await ledgers.knownBookies().count }
     sources.bookieGroups = {

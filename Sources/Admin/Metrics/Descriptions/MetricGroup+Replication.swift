@@ -41,6 +41,18 @@ extension MetricGroup {
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
     ])
 
+  static let linkTraffic: MetricGroup = MetricGroup(
+    title: "Link traffic",
+    note: """
+      Each broker counts the entries that it has sent since it started, including relayed and resent entries and their \
+      framing. TLS and TCP overhead, receipts and control messages are not counted.
+      """,
+    labels: ["cluster", "namespace", "remote_cluster"],
+    metrics: [
+      .counter("meridian_link_sent_bytes_total", "Bytes sent to the remote region, before link compression."),
+      .counter("meridian_link_wire_bytes_total", "Bytes sent to the remote region, after link compression."),
+    ])
+
   static let relays: MetricGroup = MetricGroup(
     title: "Relays",
     note: "A region that forwards messages reports one series per loaded topic, origin and destination.",

@@ -37,7 +37,8 @@ package struct MetricGroup: Encodable, Sendable {
 
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
-    links, replicators, relays, subscriptionCopies, quorums, backlogLimits, topics, topicStorage, subscriptions,
+    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, topics, topicStorage,
+    subscriptions,
     consumers,
     brokerTotals,
     brokerRequests, offload, ownership,

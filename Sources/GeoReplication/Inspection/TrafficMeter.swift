@@ -1,0 +1,68 @@
+import Catalog
+import EventLoops
+
+/// The bytes that one broker's streams have sent to one region.
+package struct LinkTraffic: Codable, Sendable, Equatable {
+  package struct Count: Codable, Sendable, Equatable {
+    /// Before link compression.
+    package var bytes: UInt64 = 0
+    /// After link compression, without TLS and TCP overhead.
+    package var wireBytes: UInt64 = 0
+
+    package static let zero: Count = Count()
+
+    package static func + (a: Count, b: Count) -> Count {
+      Count(bytes: a.bytes &+ b.bytes, wireBytes: a.wireBytes &+ b.wireBytes)
+    }
+  }
+
+  /// The key of the sum of deleted namespaces that are no longer listed one by one.
+  package static let deleted: String = "(deleted)"
+
+  package var to: String
+  /// How long the broker has been counting.
+  package var seconds: Double
+  package var namespaces: [String: Count]
+}
+
+/// Counts the bytes sent to one region. It outlives streams, connections and the ``Link`` itself. Thread-safe.
+final class TrafficMeter: Sendable {
+  typealias Counter = NIOLockedValueBox<LinkTraffic.Count>
+
+  /// Deleted namespaces are merged once this many namespaces are listed.
+  static let mergeThreshold: Int = 1024
+
+  private struct State {
+    var counters: [NamespaceName: Counter] = [:]
+    var deleted: LinkTraffic.Count?
+    var nextMerge: Int = TrafficMeter.mergeThreshold
+  }
+
+  private let start: NIODeadline = .now()
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  /// The counter that all streams of a namespace share.
+  func counter(for namespace: NamespaceName, exists: (NamespaceName) -> Bool) -> Counter {
+    state.withLockedValue { state in
+      if let counter = state.counters[namespace] { return counter }
+      if state.counters.count >= state.nextMerge {
+        for (name, counter) in state.counters where !exists(name) {
+          state.deleted = (state.deleted ?? .zero) + counter.withLockedValue { $0 }
+          state.counters[name] = nil
+        }
+        state.nextMerge = max(Self.mergeThreshold, 2 * state.counters.count)
+      }
+      let counter: Counter = Counter(.zero)
+      state.counters[namespace] = counter
+      return counter
+    }
+  }
+
+  func report(to remote: String) -> LinkTraffic {
+    let current: State = state.withLockedValue { $0 }
+    var counts: [String: LinkTraffic.Count] = [:]
+    for (name, counter) in current.counters { counts[name.description] = counter.withLockedValue { $0 } }
+    counts[LinkTraffic.deleted] = current.deleted
+    return LinkTraffic(to: remote, seconds: Double((NIODeadline.now() - start).nanoseconds) / 1e9, namespaces: counts)
+  }
+}
