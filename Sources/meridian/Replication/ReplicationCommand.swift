@@ -13,7 +13,7 @@ struct ReplicationCommand: ParsableCommand {
     subcommands: [
       ReplicationEnableCommand.self, ReplicationDisableCommand.self, ReplicationStatusCommand.self,
       ReplicationPauseCommand.self, ReplicationResumeCommand.self, ReplicationPausesCommand.self,
-      ReplicationRefillCommand.self, Override.self,
+      ReplicationRefillCommand.self, ReplicationCostCommand.self, Override.self,
     ])
 
   struct Override: AdminChange {

@@ -1,0 +1,16 @@
+/// A link as the command line writes it: `from:to`.
+package struct LinkName: Hashable, Sendable, CustomStringConvertible {
+  package let from: String
+  package let to: String
+
+  package var description: String { "\(from):\(to)" }
+}
+
+extension LinkName {
+  /// Nil unless the text has two different names. The arrow that `meridian lag` prints is accepted too.
+  package init?(_ text: String) {
+    let ends: [Substring] = text.split(separator: text.contains("→") ? "→" : ":", omittingEmptySubsequences: false)
+    guard ends.count == 2, !ends.contains(""), ends[0] != ends[1] else { return nil }
+    self.init(from: String(ends[0]), to: String(ends[1]))
+  }
+}
