@@ -199,6 +199,7 @@ def test_a_table_view_of_a_partitioned_topic_with_a_threshold(region, client, to
     for index in range(2):
         wait(region.admin, f"{topic}-partition-{index}")
     assert region.admin("GET", f"{path(topic)}/compaction")["status"] == "SUCCESS"
+    region.admin("POST", path(topic).replace("persistent/", "schemas/", 1) + "/schema", {"type": "STRING"})
     view = client.create_table_view(topic, schema=pulsar.schema.StringSchema())
     assert len(view) == 9 and view.get("k3") == "93"
 
