@@ -1,10 +1,9 @@
 import EventLoops
-import Queues
 
 /// Shares the bytes that one link may have in flight among its streams (R9).
 ///
 /// A stream reserves bytes before it reads, and holds them until the remote acknowledges them. Streams that have to wait are served
-/// by fair queueing: the one that has sent the fewest bytes goes first. After every event, call ``grantNext()`` until it returns nil.
+/// in the order of a ``TurnQueue``. After every event, call ``grantNext()`` until it returns nil.
 struct BudgetState: Sendable {
   typealias StreamID = Int
 
@@ -14,6 +13,10 @@ struct BudgetState: Sendable {
     var backlog: Int
     /// The expected size of its next entry, if that may be larger than a turn.
     var entry: Int = 0
+    /// The weight of its namespace.
+    var weight: Int = 1
+    /// Whether its reads are quick enough for other namespaces to wait for them.
+    var readsQuickly: Bool = true
   }
 
   enum Answer: Sendable, Equatable {
@@ -24,6 +27,13 @@ struct BudgetState: Sendable {
     case refused
   }
 
+  private enum Progress: Sendable {
+    case unknown
+    /// A turn has reached the end of its log, and its backlog has stayed short since.
+    case caughtUp
+    case behind
+  }
+
   private struct Account: Sendable {
     var reserved: Int = 0
     var inFlight: Int = 0
@@ -31,28 +41,21 @@ struct BudgetState: Sendable {
     var express: Int = 0
     /// Whether its bytes count against the memory limit only, because they are not moving on the path.
     var isOverdue: Bool = false
-    /// The virtual time, in bytes, up to which it has been served.
-    var served: Int = .min
-    /// Identifies its element of the queue; 0 if it is not waiting.
-    var ticket: UInt64 = 0
+    var progress: Progress = .unknown
+    /// Whether its last request was a live stream's, for a short read.
+    var isQuiet: Bool = false
 
     var held: Int { reserved + inFlight }
   }
 
-  private struct Request: Sendable, Comparable {
-    let stream: StreamID
-    let ticket: UInt64
-    let start: Int
-    let rank: Int
-    let demand: Demand
-
-    static func < (a: Request, b: Request) -> Bool { (a.rank, a.ticket) < (b.rank, b.ticket) }
-    static func == (a: Request, b: Request) -> Bool { a.ticket == b.ticket }
-  }
-
-  /// A stream with a backlog up to this size is quiet, and may get ahead of its fair share by `quietCredit`.
+  static let defaultQueueDelay: TimeAmount = .milliseconds(50)
+  /// A live stream reads a backlog up to this size in one turn, without waiting for the short queue.
   private static let quietBacklog: Int = 256 << 10
-  private static let quietCredit: Int = 1 << 20
+  /// A stream that was caught up stays live through a burst of this size.
+  private static let liveBacklog: Int = 4 << 20
+  /// These bound the time for which one read occupies its event loop.
+  private static let longestTurn: Int = 512 << 10
+  private static let longestContendedTurn: Int = 256 << 10
   /// Reads up to this size may exceed the link's size, by `expressLimit` in total, so that they need not wait for a receipt.
   private static let expressRead: Int = 32 << 10
   private static let expressLimit: Int = 128 << 10
@@ -61,33 +64,46 @@ struct BudgetState: Sendable {
   private var capacity: PathCapacity
   private var accounts: [Account] = []
   private var unusedIDs: [StreamID] = []
-  private var queue: Heap<Request> = Heap()
-  private var lastTicket: UInt64 = 0
-  private var virtualTime: Int = 0
+  private var queue: TurnQueue = TurnQueue()
+  private var claims: GroupClaims = GroupClaims()
+  private var shortQueue: ShortQueueWindow
+  private var contention: LinkContention = LinkContention()
+  /// Whether backlogs are limited to the ``ShortQueueWindow``. Bytes that were sent cannot be overtaken, so the order of turns
+  /// has an effect only if the path's queue is short.
+  private(set) var keepsQueueShort: Bool = false
   /// Reserved and in-flight bytes of all streams.
   private(set) var held: Int = 0
   /// Totals of the streams that are not overdue.
   private var active: (held: Int, inFlight: Int, express: Int) = (0, 0, 0)
 
   /// - Parameter maximum: the bytes that all streams may hold, however fast the path is.
-  init(maximum: Int) {
+  /// - Parameter queueDelay: the queueing that backlogs may cause while they compete with other traffic.
+  init(maximum: Int, queueDelay: TimeAmount = defaultQueueDelay) {
+    shortQueue = ShortQueueWindow(target: queueDelay)
     self.maximum = max(1, maximum)
     capacity = PathCapacity(maximum: self.maximum)
   }
 
   /// The bytes that may be in flight on the path.
-  var size: Int { capacity.size }
+  var size: Int { keepsQueueShort ? min(capacity.size, shortQueue.size) : capacity.size }
   /// The time that an entry spends in flight on a saturated link.
   var horizon: TimeAmount { capacity.horizon }
 
-  mutating func addStream() -> StreamID {
-    if let id = unusedIDs.popLast() { return id }
-    accounts.append(Account())
-    return accounts.count - 1
+  /// - Parameter group: a small number that identifies the stream's namespace.
+  mutating func addStream(group: Int = 0) -> StreamID {
+    let id: StreamID = unusedIDs.popLast() ?? accounts.count
+    if id == accounts.count { accounts.append(Account()) }
+    queue.add(id, to: group)
+    claims.add(group)
+    return id
   }
+
+  func group(of id: StreamID) -> Int { queue.group(of: id) }
 
   /// Releases everything that the stream holds. Its ID may be reused.
   mutating func removeStream(_ id: StreamID) {
+    withdraw(id)
+    contention.forget(id)
     update(id) { $0 = Account() }
     unusedIDs.append(id)
   }
@@ -97,65 +113,67 @@ struct BudgetState: Sendable {
     capacity.advance(to: now)
     let account = accounts[id]
     if account.reserved > 0 { return .granted(account.reserved) }
-    if account.ticket != 0 { return .queued }
+    if queue.isWaiting(id) { return .queued }
+    claims.release(group(of: id), by: id)
     // No stream takes more than it leaves free, so stuck streams cannot use up the memory limit.
     if account.isOverdue || account.inFlight > 0 && account.inFlight >= maximum - held { return .refused }
-    let start = max(account.served, virtualTime - (demand.backlog <= Self.quietBacklog ? Self.quietCredit : 0))
-    lastTicket += 1
-    // Among streams that were served equally, a shorter backlog goes first.
-    let request = Request(
-      stream: id, ticket: lastTicket, start: start, rank: start + min(demand.backlog, 1 << 20) / 8, demand: demand)
-    if firstWaiting().map({ request < $0 }) ?? true {
-      let bytes = turn(for: demand)
-      let isExpress = !fits(bytes)
-      if !isExpress || fitsExpress(bytes, of: demand) {
-        grant(bytes, to: request, isExpress: isExpress)
-        return .granted(bytes)
-      }
-    }
-    accounts[id].ticket = request.ticket
-    queue.insert(request)
-    return .queued
+    let isShort: Bool = demand.backlog <= Self.quietBacklog
+    let isLive: Bool =
+      account.progress == .caughtUp ? demand.backlog <= Self.liveBacklog : account.progress == .unknown && isShort
+    accounts[id].isQuiet = isLive && isShort
+    if !isLive { accounts[id].progress = .behind }
+    if !isShort { contention.noteBacklog(id, in: queue.group(of: id), now: now) }
+    keepsQueueShort = contention.exists(at: now)
+    queue.insert(id, demand: demand, isLive: isLive, credit: account.inFlight > 0 ? size : 0)
+    guard let first = queue.first, first.request.stream == id else { return .queued }
+    return grant(first, allowsExpress: true) ? .granted(accounts[id].reserved) : .queued
   }
+
+  /// A stream that does not use the budget has sent live messages.
+  mutating func noteLiveTraffic(now: NIODeadline) { contention.noteLive(LinkContention.unbudgeted, now: now) }
 
   /// Enlarges a reservation for an entry that turned out to be larger. If that fails, the reservation is released.
   mutating func extend(to bytes: Int, for id: StreamID) -> Bool {
     withdraw(id)
-    guard fits(bytes) else { return false }
+    guard fits(bytes, in: accounts[id].isQuiet ? capacity.size : size) else { return false }
+    queue.charge(bytes, to: id)
     update(id) { $0.reserved = bytes }
     return true
   }
 
   /// Reserves bytes for the stream whose turn it is, if they are available.
   mutating func grantNext() -> StreamID? {
-    guard let request = firstWaiting() else { return nil }
-    let bytes = turn(for: request.demand)
-    guard fits(bytes) else { return nil }
-    queue.removeMin()
-    grant(bytes, to: request, isExpress: false)
-    return request.stream
+    guard let first = queue.first, grant(first, allowsExpress: false) else { return nil }
+    return first.request.stream
   }
 
   /// Gives up the stream's reservation or its place in the queue.
   mutating func withdraw(_ id: StreamID) {
-    update(id) { ($0.reserved, $0.ticket) = (0, 0) }
+    queue.charge(-accounts[id].reserved, to: id)
+    queue.remove(id)
+    claims.release(group(of: id), by: id)
+    update(id) { $0.reserved = 0 }
   }
 
-  /// The stream has sent `bytes`, and releases the rest of its reservation.
+  /// The stream has sent `bytes`, and releases the rest of its reservation. Next, it reserves again or withdraws.
   mutating func sent(_ bytes: Int, by id: StreamID, now: NIODeadline) {
     if bytes > 0 { capacity.sending(inFlight: active.inFlight, now: now) }
+    if bytes > 0, accounts[id].isQuiet { contention.noteLive(id, now: now) }
+    queue.charge(bytes - accounts[id].reserved, to: id)
     update(id) {
       // Only its read was overdue.
       if $0.inFlight == 0 { $0.isOverdue = false }
       $0.reserved = 0
       $0.inFlight += bytes
-      $0.served += bytes
     }
   }
 
   /// - Parameter sentAt: when the oldest of the acknowledged entries was sent.
   mutating func acknowledged(_ bytes: Int, of id: StreamID, sentAt: NIODeadline, now: NIODeadline) {
     capacity.acknowledged(bytes, sentAt: sentAt, now: now)
+    if !accounts[id].isOverdue {
+      shortQueue.acknowledged(bytes, sentAt: sentAt, held: active.held, path: capacity, now: now)
+    }
     update(id) {
       $0.inFlight -= min(bytes, $0.inFlight)
       $0.express -= min(bytes, $0.express)
@@ -164,24 +182,31 @@ struct BudgetState: Sendable {
 
   /// The stream's bytes are not moving. Others may use its part of the path, and it gets no more until it holds nothing.
   mutating func markOverdue(_ id: StreamID) {
-    update(id) { ($0.isOverdue, $0.ticket) = (true, 0) }
+    queue.remove(id)
+    claims.release(group(of: id), by: id)
+    update(id) { $0.isOverdue = true }
   }
 
   /// Takes the round trip of the link's heartbeats.
   mutating func observe(roundTrip: TimeAmount, now: NIODeadline) {
     capacity.observe(roundTrip: roundTrip, inFlight: held)
+    keepsQueueShort = contention.exists(at: now)
     capacity.advance(to: now)
   }
 
-  private func turn(for demand: Demand) -> Int {
-    let share = min(max(size / 16, 32 << 10), 4 << 20, maximum)
+  mutating func setWallClock(nowMs: Int64, now: NIODeadline) { shortQueue.setWallClock(nowMs: nowMs, now: now) }
+
+  private func turn(for demand: Demand, isQuiet: Bool) -> Int {
+    let usual: Int =
+      keepsQueueShort
+      ? min(max(size / 16, 16 << 10), Self.longestContendedTurn) : min(max(size / 16, 32 << 10), Self.longestTurn)
+    let share: Int = min(isQuiet ? max(usual, capacity.size / 4) : usual, maximum)
     return max(1, min(demand.backlog, share), demand.entry)
   }
 
   /// An entry of any size fits once half of the budget is free.
-  private func fits(_ bytes: Int) -> Bool {
-    let size = size
-    return active.held + min(bytes, size / 2) <= size && held + min(bytes, maximum / 2) <= maximum
+  private func fits(_ bytes: Int, in size: Int) -> Bool {
+    active.held + min(bytes, size / 2) <= size && held + min(bytes, maximum / 2) <= maximum
   }
 
   private func fitsExpress(_ bytes: Int, of demand: Demand) -> Bool {
@@ -189,21 +214,28 @@ struct BudgetState: Sendable {
       && held + bytes <= maximum
   }
 
-  private mutating func grant(_ bytes: Int, to request: Request, isExpress: Bool) {
-    virtualTime = max(virtualTime, request.start)
-    update(request.stream) {
-      ($0.reserved, $0.served, $0.ticket) = (bytes, request.start, 0)
+  /// Reserves a turn for the first request of the queue, if it fits.
+  private mutating func grant(_ first: TurnQueue.Candidate, allowsExpress: Bool) -> Bool {
+    let (id, demand): (StreamID, Demand) = (first.request.stream, first.request.demand)
+    let isQuiet: Bool = first.isUrgent && accounts[id].isQuiet
+    let bytes: Int = turn(for: demand, isQuiet: isQuiet)
+    let group: Int = queue.group(of: id)
+    let limit: Int = isQuiet ? capacity.size : size - min(claims.withheld(from: group), size - size / 8)
+    let isExpress: Bool = !fits(bytes, in: limit)
+    guard !isExpress || allowsExpress && fitsExpress(bytes, of: demand) else {
+      if keepsQueueShort { shortQueue.noteFull() }
+      return false
+    }
+    queue.serveFirst(bytes: bytes)
+    if bytes < demand.backlog, demand.readsQuickly {
+      claims.claim(Int(Double(size) * queue.shareOfAbsent(group)), for: group, by: id)
+    }
+    update(id) {
+      $0.reserved = bytes
       if isExpress { $0.express += bytes }
+      if bytes >= demand.backlog { $0.progress = .caughtUp }
     }
-  }
-
-  /// Drops withdrawn requests from the head of the queue.
-  private mutating func firstWaiting() -> Request? {
-    while let first = queue.min {
-      if accounts[first.stream].ticket == first.ticket { return first }
-      queue.removeMin()
-    }
-    return nil
+    return true
   }
 
   /// Changes an account and keeps the totals in step.
@@ -214,6 +246,7 @@ struct BudgetState: Sendable {
     account.express = min(account.express, account.held)
     if account.held == 0 { account.isOverdue = false }
     count(account, times: 1)
+    claims.count(held: account.held - accounts[id].held, in: group(of: id))
     accounts[id] = account
   }
 

@@ -13,7 +13,7 @@ struct PathCapacity: Sendable {
   private static let idleBytes: Int = 64 << 10
 
   private let maximum: Int
-  private var roundTrip: TimeAmount = .zero
+  private(set) var roundTrip: TimeAmount = .zero
   /// How long an entry takes without a queue, storage included.
   private var latency: TimeAmount = .zero
   private var periodStart: NIODeadline = .distantPast
@@ -37,6 +37,11 @@ struct PathCapacity: Sendable {
     // An additional round trip costs more on a long path, so that starts with more.
     let initial = min(max(Int(roundTrip.nanoseconds / 64), 1 << 20), 2 << 20)
     return min(max(estimates.0, estimates.1, estimates.2, slowPeriods > 0 ? Self.minimum : initial), maximum)
+  }
+
+  /// The bytes that the path has recently proven to carry in one round trip.
+  var bandwidthDelayProduct: Int {
+    Int(Double(max(estimates.0, estimates.1)) * Double(roundTrip.nanoseconds) / Double(horizon.nanoseconds))
   }
 
   /// Takes the round trip of the heartbeats. While they queue behind entries, a longer one says nothing about the path.

@@ -82,7 +82,8 @@ final class Link: @unchecked Sendable {
     self.incarnation = incarnation
     self.policies = policies
     self.configuration = configuration
-    self.budget = LinkBudget(maximum: configuration.maxInFlightBytes)
+    self.budget = LinkBudget(
+      maximum: configuration.maxInFlightBytes, queueDelay: .milliseconds(configuration.queueDelayMillis))
     self.eventLoop = eventLoop
     var logger = logger
     logger[metadataKey: "link"] = "\(region)->\(remote)"

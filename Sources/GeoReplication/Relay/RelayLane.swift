@@ -170,13 +170,18 @@ final class RelayLane: @unchecked Sendable {
     if let stream {
       let room: Int = stream.window.size - state.inFlightBytes
       let resume: @Sendable () -> Void = { [weak self] in self?.pump() }
-      guard room > 0, !stream.awaitsSchema, stream.writer.hasRoom() else { return false }
+      guard room > 0, !stream.awaitsSchema, stream.writer.hasRoom() || stream.link.budget.keepsQueueShort else {
+        return false
+      }
       entries = throttle.entries(atMost: entries, of: topic.policies, on: topic.eventLoop, resume: resume)
       guard entries > 0, let paced = refillThrottle.reserve(for: topic, on: stream.link, resume: resume) else {
         return false
       }
       guard let allowed = stream.writer.allowance(backlog: Int(log.sizeInBytes(from: first))) else { return false }
-      guard let reserved = stream.share.reserve(backlog: Int(log.sizeInBytes(from: first))) else { return true }
+      guard
+        let reserved = stream.share.reserve(
+          backlog: Int(log.sizeInBytes(from: first)), weight: topic.policies.replicationWeight)
+      else { return true }
       bytes = min(room, paced, allowed, reserved, 4 << 20)
     }
     isReading = true

@@ -19,7 +19,7 @@ final class RelayStream: ConnectionProducer, @unchecked Sendable {
   init(of lane: RelayLane, over link: Link, on connection: PulsarConnection) {
     (self.lane, self.link) = (lane, link)
     writer = LinkStreamWriter(on: connection, of: link, in: lane.topic.name.namespace, from: lane.route.origin.region)
-    share = link.budget.addStream(on: connection) { [weak lane] in lane?.pump() }
+    share = link.budget.addStream(on: connection, in: lane.topic.name.namespace) { [weak lane] in lane?.pump() }
     window = LinkWindow(bounds: link.configuration.replicator.window)
     window.begin(roundTrip: link.status.pathRoundTrip)
     writer.onRoom = { [weak lane] in lane?.pump() }

@@ -40,6 +40,8 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
   private var dropped = RateMeter()
   private var countedDrops = 0
   private var lastUse = NIODeadline.now()
+  /// Spares most messages the lock of the link's budget.
+  private var nextLiveNotice: NIODeadline = .distantPast
   private var lastFailure: String?
   private var isStopped = false
   private var pauseWatch: PauseWatch = PauseWatch()
@@ -65,6 +67,10 @@ final class NonPersistentReplicator: MessageForwarder, ConnectionProducer, @unch
     eventLoop.assertInEventLoop()
     guard !isStopped else { return }
     lastUse = .now()
+    if lastUse >= nextLiveNotice {
+      link.budget.noteLiveTraffic(now: lastUse)
+      nextLiveNotice = lastUse + .seconds(1)
+    }
     queue.append(message)
     drain()
   }

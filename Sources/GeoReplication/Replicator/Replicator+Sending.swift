@@ -49,7 +49,7 @@ extension Replicator {
       return false
     }
     guard stream.pausedAfter != state.lastRead else { return false }
-    guard stream.writer.hasRoom() else {
+    guard stream.writer.hasRoom() || link.budget.keepsQueueShort else {
       figures.limiter = .connection
       return false
     }
@@ -69,7 +69,10 @@ extension Replicator {
       state.readEnded()
       return false
     }
-    guard let reserved = stream.share.reserve(backlog: Int(log.sizeInBytes(from: first))) else {
+    guard
+      let reserved = stream.share.reserve(
+        backlog: Int(log.sizeInBytes(from: first)), weight: topic.policies.replicationWeight)
+    else {
       state.readEnded()
       return true
     }

@@ -43,7 +43,9 @@ final class ReplicatorStream: ConnectionProducer, @unchecked Sendable {
     self.epoch = epoch
     self.writer = LinkStreamWriter(
       on: connection, of: replicator.link, in: replicator.topic.name.namespace, from: replicator.link.region)
-    self.share = replicator.link.budget.addStream(on: connection) { [weak replicator] in replicator?.pump() }
+    self.share = replicator.link.budget.addStream(on: connection, in: replicator.topic.name.namespace) {
+      [weak replicator] in replicator?.pump()
+    }
     self.replicator = replicator
     self.openedAtMs = WallClock.nowMs()
     if connection.peer != nil {

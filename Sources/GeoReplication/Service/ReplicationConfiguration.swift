@@ -16,6 +16,8 @@ public struct ReplicationConfiguration: Sendable {
   public var replicator = ReplicatorState.Configuration()
   /// The upper limit of the bytes that all streams of one link have in flight (`replicationMaxInFlightBytes`).
   public var maxInFlightBytes: Int = 256 << 20
+  /// The queueing that backlogs may cause while they compete with other traffic (`replicationTargetQueueDelayMillis`).
+  public var queueDelayMillis: Int64 = BudgetState.defaultQueueDelay.nanoseconds / 1_000_000
   /// Entries read at once (`dispatcherMaxReadBatchSize`).
   public var maxReadEntries: Int = 1000
   /// Time between two heartbeats of a link.

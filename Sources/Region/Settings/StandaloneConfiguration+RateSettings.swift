@@ -26,6 +26,18 @@ extension StandaloneConfiguration {
       "replicationMaxInFlightBytes", \.replication.maxInFlightBytes, 65_536...17_179_869_184,
       "Maximum number of bytes that a broker may have in flight (sent but not acknowledged) to one remote "
         + "region, across all topics. On a slow link, the broker keeps fewer bytes in flight."),
+    .integer(
+      "replicationStreamWindowMinBytes", \.replication.replicator.window.minimum, 65_536...17_179_869_184,
+      "Lower bound of a stream's window, which is the number of bytes that one topic partition may have in flight to "
+        + "one remote region. Between its bounds, the window follows the bandwidth-delay product."),
+    .integer(
+      "replicationStreamWindowMaxBytes", \.replication.replicator.window.maximum, 65_536...17_179_869_184,
+      "Upper bound of a stream's window. One topic partition replicates at most this many bytes per round trip, and "
+        + "at most about half of replicationMaxInFlightBytes."),
+    .integer(
+      "replicationTargetQueueDelayMillis", \.replication.queueDelayMillis, 10...750,
+      "Queueing delay that replication backlogs may cause on a link that also carries caught-up topics or other "
+        + "namespaces. A lower value reduces the lag of caught-up topics, and can slow the backlogs."),
     .flag(
       "createTopicToRemoteClusterForReplication", \.replication.createsRemoteTopics,
       "Create replicated topics in Apache Pulsar clusters that lack them. If false, the replication of a topic waits "

@@ -166,6 +166,11 @@ public struct StandaloneConfiguration: Sendable {
     guard NamespaceName.isValidPart(clusterName) else {
       throw RegionError("invalid region name \(clusterName.shown); use letters, digits and -=:._")
     }
+    guard replication.replicator.window.minimum <= replication.replicator.window.maximum else {
+      throw RegionError(
+        "replicationStreamWindowMinBytes (\(replication.replicator.window.minimum)) must not be above "
+          + "replicationStreamWindowMaxBytes (\(replication.replicator.window.maximum))")
+    }
     try bookkeeperClient.validate()
     try tieredStorage.validate(broker.offload)
     _ = try Authenticator(access)
