@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-link bench-relay bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -102,6 +102,10 @@ bench-quorum: build ## Measure receipt latency and throughput with a replication
 
 bench-link: build ## Measure link compression, drain times and the replicated message rate (LINK=--help lists the options)
 	@MERIDIAN_BIN=$(MERIDIAN) Benchmarks/link.py $(LINK)
+
+bench-drain: build ## Measure a live topic's lag and publish latency while a backlog drains (DRAIN=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/drain.py $(DRAIN)
 
 bench-relay: build ## Measure the latency and instructions of a relay hop, and the time to reroute (RELAY=--help lists the options)
 	@scripts/setup.sh valgrind
