@@ -16,7 +16,7 @@ package struct RunFrameBuilder {
 
   /// Larger payloads are not copied, and have a frame of their own.
   package static let copyLimit: Int = 8 * 1024
-  private static let maximumRunBytes: Int = 256 << 10
+  static let maximumRunBytes: Int = 256 << 10
 
   private let producerID: UInt64
   private let runLimit: Int

@@ -15,7 +15,8 @@ package struct RunReader {
   /// Starts at the first entry. Nil if the command does not describe a run within `payload`.
   package init?(_ command: SendCommand, payload: Range<Int>) {
     guard let origin = command.origin, origin.hasChain, command.firstEntrySize > 0,
-      command.firstEntrySize <= payload.count
+      command.firstEntrySize <= payload.count,
+      command.firstEntrySize == payload.count || payload.count <= RunFrameBuilder.maximumRunBytes
     else { return nil }
     entry = payload.prefix(Int(command.firstEntrySize))
     entryID = origin.entryID

@@ -88,7 +88,8 @@ package struct PublishRun: Sendable {
   private mutating func appendRun(_ command: SendCommand, first: Send, _ maxMessageSize: Int) {
     var send: Send = first
     guard var reader = RunReader(command, payload: first.body), var step = steps.last else {
-      return add(&send, .malformed("a run needs an origin, and a first entry that fits its frame"))
+      return add(
+        &send, .malformed("a run needs an origin and a first entry that fits its frame, and has at most 256 KiB"))
     }
     var (firstRegion, region): (Range<Int>, Range<Int>) = (0..<0, 0..<0)
     send.body = reader.entry

@@ -114,6 +114,13 @@ import Testing
     }
   }
 
+  @Test func onlyASingleEntryMayExceedTheSizeOfARun() {
+    var command = SendCommand(producerID: 1, sequenceID: 1, origin: stamp(1))
+    command.firstEntrySize = 300_000
+    #expect(RunReader(command, payload: 0..<300_000) != nil)
+    #expect(RunReader(command, payload: 0..<300_100) == nil)
+  }
+
   @Test func anyChangedByteLeavesAChainOrAFault() throws {
     let intact = try wire((1...4).map { (stored(size: 5), stamp($0)) })
     for index in 0..<intact.readableBytes {
