@@ -83,7 +83,7 @@ struct AdminResponder: Sendable {
         answer.status != 307
       {
         doorkeeper.audit?.record(
-          principal, "\(method) \(request.head.target)", .allowed,
+          principal, "\(method) \(request.head.target)", [401, 403].contains(answer.status) ? .refused : .allowed,
           ["HTTP \(answer.status)", answer.audited].compactMap { $0 }.joined(separator: ": "))
       }
       return answer

@@ -40,7 +40,7 @@ extension Broker {
     if !force, policies.cachedPolicies(for: namespace) != nil {
       let partitioned = TopicDomain.allCases.flatMap { policies.partitionedTopics(in: namespace, domain: $0) }
       let topics = try await listTopics(in: namespace)
-      if let example = (topics + partitioned).first(where: { !$0.isSystemTopic && !$0.localName.hasPrefix("__") }) {
+      if let example = (topics + partitioned).first(where: { !$0.localName.hasPrefix("__") }) {
         throw PolicyError(
           code: .notEmpty, "Cannot delete non-empty namespace \(namespace): it still contains \(example)")
       }

@@ -6,6 +6,8 @@ import Transport
 struct FunctionsWorkerSettings: Sendable {
   private var url: String?
   private var tlsURL: String?
+  /// An invalid TLS URL only causes a warning, and must not send tokens to the plaintext URL instead.
+  private var wantsTLS: Bool = false
   /// A worker has no setting for this. It asks a broker when it starts.
   private(set) var packageStoreURI: String?
 
@@ -24,6 +26,7 @@ struct FunctionsWorkerSettings: Sendable {
       "HTTPS URLs of Pulsar's functions workers; overrides functionWorkerWebServiceURL.",
       show: { $0.tlsURL ?? "" },
       read: {
+        $0.wantsTLS = !$1.isEmpty
         _ = try ServiceURLText.read($1, schemes: [.init("https", port: 443)])
         $0.tlsURL = $1
       }),
@@ -35,7 +38,7 @@ struct FunctionsWorkerSettings: Sendable {
 
   /// Nil if none are configured.
   func workers(trustRootsFile: String?, rules: TLSRules) throws -> FunctionsWorkers? {
-    try (tlsURL ?? url).map {
+    try (wantsTLS ? tlsURL : url).map {
       try FunctionsWorkers(FunctionsWorkers.address($0), trustRootsFile: trustRootsFile, rules: rules)
     }
   }
