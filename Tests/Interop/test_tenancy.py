@@ -89,6 +89,18 @@ def test_a_tenant_admin_cannot_lift_an_enforced_rule(sites, noun, name):
     eventually(lambda: stats(eu, topic).get("msgInCounter") == 2)
 
 
+def test_a_tenant_admin_cannot_change_its_share_of_a_link(sites):
+    us, limit = sites.us, {"bytesPerSecond": 1_000_000}
+    share(sites, "weighted")
+    sites.run("namespaces", "set-replication-weight", "weighted/ns", "--weight", "4", "--context", "us")
+    assert call(us, "owner", "GET", "namespaces/weighted/ns/replicationWeight").json() == 4
+    for key, value in ("replicationWeight", 100), ("replicationBandwidth", limit):
+        for method in "POST", "DELETE":
+            assert call(us, "owner", method, f"namespaces/weighted/ns/{key}", value).status_code == 403
+        assert call(us, "owner", "PUT", "namespaces/weighted/new", {key: value}).status_code == 403
+    assert call(us, "owner", "POST", "clusters/eu/replicationBandwidth", limit).status_code == 403
+
+
 def test_one_way_replication_and_the_verbs_of_its_cursor(sites):
     us, eu, topic = sites.us, sites.eu, "d/ns/t"
     share(sites, "d")
