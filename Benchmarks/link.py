@@ -118,7 +118,7 @@ def running(binary: str, parent: str) -> Iterator[Mesh]:
 
 
 def event() -> bytes:
-    """A synthetic order event of about 650 bytes, with a unique UUID and trace ID."""
+    """A synthetic order event of about 600 bytes, with a unique UUID and trace ID."""
     number, pick = random.randrange, random.choice
     customer = number(1_000_000)
     city, country = pick([("Berlin", "DE"), ("Austin", "US"), ("Lyon", "FR"), ("Osaka", "JP"), ("Leeds", "GB")])
