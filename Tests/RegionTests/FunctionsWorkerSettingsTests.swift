@@ -1,5 +1,6 @@
 import TestSupport
 import Testing
+import Transport
 
 @testable import Region
 
@@ -13,6 +14,13 @@ import Testing
   @Test func workerURLsAreChecked() {
     #expect(accepts("WebServiceURL", "http://a:6750,b:6750") && accepts("WebServiceURLTLS", "https://a:6751"))
     #expect(!accepts("WebServiceURL", "a:6750") && !accepts("WebServiceURLTLS", "http://a:6750"))
+  }
+
+  @Test func anInvalidTLSURLDoesNotFallBackToPlaintext() throws {
+    var values = FunctionsWorkerSettings()
+    try FunctionsWorkerSettings.settings[0].read(&values, "http://a:6750")
+    #expect(throws: (any Error).self) { try FunctionsWorkerSettings.settings[1].read(&values, "htps://a:6751") }
+    #expect(try values.workers(trustRootsFile: nil, rules: TLSRules()) == nil)
   }
 
   @Test func thePackageStoreIsValidOnlyIfEachOfItsPartsIs() {
