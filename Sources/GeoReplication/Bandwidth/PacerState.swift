@@ -51,12 +51,12 @@ struct PacerState: Sendable {
 
   /// A turn on a saturated limit is the allowance of this many seconds.
   private static let turnSeconds: Double = 0.02
-  private static let turnBytes: ClosedRange<Double> = 1024...4_194_304
+  static let turnBytes: ClosedRange<Double> = 1024...4_194_304
   /// A stream is caught up if its backlog is at most the allowance of this many seconds, or `smallBacklog`.
   private static let liveSeconds: Double = 0.25
   private static let smallBacklog: Double = 16_384
   /// After this time, an unused turn stops delaying other streams (R9).
-  private static let turnTimeout: TimeAmount = .seconds(1)
+  static let turnTimeout: TimeAmount = .seconds(1)
 
   private(set) var rates: BandwidthRates = BandwidthRates()
   private var link: Buckets = Buckets()
@@ -87,7 +87,9 @@ struct PacerState: Sendable {
   mutating func request(backlog: Int, in name: NamespaceName, keepsPlace: Bool = false) -> Ticket {
     lastTicket += 1
     let rate: Double = rate(of: name)
-    let isLive: Bool = Double(backlog) <= max(rate * Self.liveSeconds, Self.smallBacklog)
+    // Many moderate backlogs must not fill the queue of the caught-up streams.
+    let queued: Double = Double(accounts[name]?.live.count ?? 0)
+    let isLive: Bool = Double(backlog) <= max(rate * Self.liveSeconds / (queued + 1), Self.smallBacklog)
     turns[lastTicket] = Turn(namespace: name, backlog: backlog, isLive: isLive)
     var account: Account = accounts.removeValue(forKey: name) ?? Account()
     if !account.isWaiting { contenders.append(name) }

@@ -18,6 +18,7 @@ final class StreamPacer: @unchecked Sendable {
   private var phase: Phase = .idle
   private var isTurnEmpty: Bool = false
   private var waitedUntil: NIODeadline?
+  private var grantedAt: NIODeadline = .distantPast
 
   init(of link: LinkPacer, in namespace: NamespaceName, on eventLoop: any EventLoop, onTurn: @escaping () -> Void) {
     (self.link, self.namespace, self.eventLoop, self.onTurn) = (link, namespace, eventLoop, onTurn)
@@ -28,6 +29,8 @@ final class StreamPacer: @unchecked Sendable {
   var isSpent: Bool { if case .sending(_, let bytes) = phase { bytes <= 0 } else { false } }
   /// Whether the stream has had to wait within the last second.
   var hasWaited: Bool { isWaiting || waitedUntil.map { NIODeadline.now() - $0 < .seconds(1) } == true }
+  /// Whether the stream has had to wait within the last minute.
+  var isThrottled: Bool { isWaiting || waitedUntil.map { NIODeadline.now() - $0 < .seconds(60) } == true }
   /// The limit that holds the stream back, if any.
   var reason: String? {
     guard hasWaited, let cause = link.cause(in: namespace) else { return nil }
@@ -39,13 +42,16 @@ final class StreamPacer: @unchecked Sendable {
     switch phase {
     case .waiting: return nil
     case .offered(let ticket, let bytes), .sending(let ticket, let bytes):
-      phase = .sending(ticket, bytes: bytes)
-      return bytes
+      // Turns that timed out during a stall would add up to a burst. Queueing again would lose the place in the budget.
+      let isStale: Bool = NIODeadline.now() - grantedAt >= PacerState.turnTimeout
+      let left: Int = isStale ? min(bytes, Int(PacerState.turnBytes.lowerBound)) : bytes
+      phase = .sending(ticket, bytes: left)
+      return left
     case .idle:
       let (ticket, bytes): (PacerState.Ticket, Int?) = link.request(
         backlog: backlog, keepsPlace: isTurnEmpty, for: self)
       phase = bytes.map { .sending(ticket, bytes: $0) } ?? .waiting(ticket)
-      isTurnEmpty = true
+      (isTurnEmpty, grantedAt) = (true, .now())
       return bytes
     }
   }
@@ -79,7 +85,8 @@ final class StreamPacer: @unchecked Sendable {
   func wake(_ ticket: PacerState.Ticket, bytes: Int) {
     eventLoop.execute { [self] in
       guard case .waiting(ticket) = phase else { return }
-      (phase, waitedUntil) = (.offered(ticket, bytes: bytes), .now())
+      grantedAt = .now()
+      (phase, waitedUntil) = (.offered(ticket, bytes: bytes), grantedAt)
       onTurn()
       if case .offered = phase { withdraw() }
     }

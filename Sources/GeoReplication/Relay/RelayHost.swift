@@ -271,10 +271,14 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
     let isAbandoned: Bool =
       table.grants[origin]?.terms[rules.local.region]?.isDirect == false
       || rules.inboundOrder?.lostRegions.contains(origin.region) == true
+    let isRelayLimited: Bool? = relay.map {
+      table.problem(of: origin.region, on: [$0, rules.local.region], among: \.limits) != nil
+        && service.channel(to: $0) != nil
+    }
     return RelayArbiter.Streams(
       watermark: Watermark(topic.end(of: origin).stamp).position, expectsDirect: rules.expectsDirectStream(of: origin),
       hasDirect: hasDirect && !isAbandoned, relay: relay,
-      isLimited: table.grants[origin]?.terms[rules.local.region]?.isLimited == true)
+      isLimited: isRelayLimited ?? (table.grants[origin]?.terms[rules.local.region]?.isLimited == true))
   }
 
   // MARK: Saving

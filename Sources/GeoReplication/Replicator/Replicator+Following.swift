@@ -45,7 +45,7 @@ extension Replicator {
     return RelayGrant.Terms(
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
       done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
-      gaps: state.remote.gaps, isLimited: stream != nil && link.pacer.limits(topic.name.namespace))
+      gaps: state.remote.gaps, isLimited: stream?.writer.pacer?.isThrottled == true)
   }
 
   private func save(_ skips: [ReplicationGap]) {
@@ -229,8 +229,10 @@ extension Replicator {
 
   /// The bandwidth limit that delays the topic on some hop, unless a relay reports a fault.
   private func bandwidthLimit(on path: [String], _ table: RelayTable) -> String? {
-    guard let first = path.first, table.problem(of: link.region, on: path) == nil else { return nil }
-    let own: String? = (topic.runningReplicators[first] as? Replicator)?.stream?.writer.pacer?.reason
+    guard let first = path.first, let hop = topic.runningReplicators[first] as? Replicator, hop.link.status.isUp,
+      table.problem(of: link.region, on: path) == nil
+    else { return nil }
+    let own: String? = hop.stream?.writer.pacer?.reason
     return own.map { "\($0) to \(first)" } ?? table.problem(of: link.region, on: path, among: \.limits)
   }
 

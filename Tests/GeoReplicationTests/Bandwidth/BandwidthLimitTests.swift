@@ -14,6 +14,14 @@ import Testing
     try await TestProducer("app", to: topic, in: region).send(count, padding: size)
   }
 
+  /// Checks rarely, because these waits are long.
+  private func poll(seconds: Int, _ condition: @escaping @Sendable () async throws -> Bool) async {
+    await eventually(within: .seconds(seconds)) {
+      await pauseUnlessCancelled(for: .milliseconds(250))
+      return try await condition()
+    }
+  }
+
   private func seconds(since start: NIODeadline) -> Double { Double((NIODeadline.now() - start).nanoseconds) / 1e9 }
 
   @Test func aLinkLimitSurvivesARestartAndLetsLiveTopicsPass() async throws {
@@ -36,7 +44,7 @@ import Testing
           await eventually { try await pair.eu.stored(live).count == count }
           #expect(seconds(since: sent) < 0.1)
         }
-        await eventually(within: .seconds(30)) { await pair.link(from: pair.us)?.behindMessages == 0 }
+        await poll(seconds: 30) { await pair.link(from: pair.us)?.behindMessages == 0 }
         #expect((9.5...11).contains(seconds(since: start)))
         #expect(try await pair.eu.stored(bulk).count == 21)
       })
@@ -51,7 +59,7 @@ import Testing
       body: { pair in
         let (topic, start) = (try GeoPair.topic("large"), NIODeadline.now())
         try await publish(5, of: 40_000, to: topic, in: pair.us)
-        await eventually(within: .seconds(60)) { await pair.link(from: pair.us)?.behindMessages == 3 }
+        await poll(seconds: 60) { await pair.link(from: pair.us)?.behindMessages == 3 }
         #expect(seconds(since: start) > 39)
         let report = await pair.us.replication.lag()
         #expect(report.namespaces.map(\.reason) == ["bandwidth limit of \(topic.namespace)"])
@@ -72,7 +80,7 @@ import Testing
         let (topic, start) = (try GeoMesh.topic("relayed"), NIODeadline.now())
         try await publish(3, of: 30_000, to: topic, in: mesh["us"])
         await eventually { await mesh.link(from: "us", to: "eu")?.reason == reason }
-        await eventually(within: .seconds(60)) { try await mesh["eu"].stored(topic).count == 3 }
+        await poll(seconds: 60) { try await mesh["eu"].stored(topic).count == 3 }
         #expect((29.0...35).contains(seconds(since: start)))
         await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
         #expect(await mesh.link(from: "us", to: "eu")?.history.filter { $0.state == .blocked } == [])
@@ -90,10 +98,10 @@ import Testing
         try await mesh["us"].policies.setBandwidthLimit(.init(bytesPerSecond: 5000), to: "eu")
         let start = NIODeadline.now()
         try await producer.send(11, padding: 30_000)
-        await eventually(within: .seconds(30)) { try await mesh["eu"].stored(topic).count >= 4 }
+        await poll(seconds: 30) { try await mesh["eu"].stored(topic).count >= 4 }
         #expect(seconds(since: start) > 11)
         try await mesh.cut("us", "eu", silently: true)
-        await eventually(within: .seconds(15)) { try await mesh["eu"].stored(topic).count == 12 }
+        await poll(seconds: 15) { try await mesh["eu"].stored(topic).count == 12 }
       })
   }
 }

@@ -93,6 +93,12 @@ import Testing
     #expect(isAbout(5, result[..<1]) && isAbout(10, result), "\(result.map(\.wire))")
   }
 
+  @Test func manyModerateBacklogsDoNotCountAsCaughtUp() {
+    let backlogs = Array(repeating: Stream(namespace: a, publishesEveryMs: 10_000, backlog: 150_000), count: 20)
+    let result = run(.init(link: 1e6), backlogs + [Stream(namespace: a, publishesEveryMs: 10)])
+    #expect(result[20].longestWaitMs < 500)
+  }
+
   @Test func stuckReadsDelayOthersOnlyBriefly() {
     let stuck = Array(repeating: Stream(namespace: a, readMs: 60_000), count: 6)
     #expect(isAbout(9, run(.init(link: 1e6), stuck + [Stream(namespace: a)])))

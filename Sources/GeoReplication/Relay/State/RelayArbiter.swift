@@ -12,7 +12,7 @@ struct RelayArbiter: Sendable {
     var hasDirect: Bool = false
     /// The relay whose stream is open.
     var relay: String?
-    /// Whether the direct stream may be waiting for a bandwidth limit, which a relay would bypass.
+    /// Whether the open stream may be waiting for a bandwidth limit, which another path would bypass.
     var isLimited: Bool = false
   }
 
@@ -32,7 +32,7 @@ struct RelayArbiter: Sendable {
 
   /// Whether `relay`, which has the entry after the watermark, is to open a stream.
   mutating func choose(_ relay: String, _ streams: Streams, now: NIODeadline) -> Bool {
-    if streams.hasDirect, streams.isLimited { return false }
+    if streams.isLimited, streams.relay.map({ $0 != relay }) ?? streams.hasDirect { return false }
     if stall?.watermark != streams.watermark { stall = (streams.watermark, now) }
     if now > takeovers.last + Self.memory { takeovers.count = 0 }
     let rival: String? = chosen.flatMap { now - $0.at < .seconds(5) ? $0.region : nil } ?? streams.relay

@@ -19,7 +19,7 @@ struct RelayGrant: Sendable, Equatable {
     var gaps: ReplicationGaps = ReplicationGaps()
     /// Whether the origin has paused replication to the region.
     var isPaused: Bool = false
-    /// Whether a bandwidth limit applies to the origin's stream.
+    /// Whether a bandwidth limit has recently delayed the origin's stream.
     var isLimited: Bool = false
   }
 
