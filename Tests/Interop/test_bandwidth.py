@@ -7,7 +7,7 @@ import time
 import pulsar
 
 from meridian import Region, eventually, quiet
-from processes import Cluster
+from processes import Cluster, run
 
 LIMIT = 100_000
 
@@ -15,17 +15,18 @@ LIMIT = 100_000
 def test_brokers_share_a_limit_in_wire_bytes(tmp_path, request):
     eu = Region(tmp_path / "eu", "eu").start()
     request.addfinalizer(eu.stop)
-    with Cluster(tmp_path, metadataStoreSessionTimeoutMillis=10_000) as us:
-        for region, name, other in (us, "eu", eu), (eu, "us", us):
-            region.admin("PUT", f"clusters/{name}", {"brokerServiceUrl": other.url})
-            region.admin("PUT", "tenants/far", {"allowedClusters": ["us", "eu"]})
-            region.admin("PUT", "namespaces/far/n", {"replication_clusters": ["us", "eu"]})
+    run("certs", "create-ca", "--dir", tmp_path / "ca")
+    run("certs", "issue", "us", "--dir", tmp_path / "ca")
+    files = {"tlsCertificateFilePath": "us.crt", "tlsKeyFilePath": "us.key", "tlsTrustCertsFilePath": "ca.crt"}
+    settings = {key: str(tmp_path / "ca" / file) for key, file in files.items()}
+    with Cluster(tmp_path, metadataStoreSessionTimeoutMillis=10_000, **settings) as us:
+        run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}", "--namespace", "far/n")
         limit = ("clusters", "set-replication-bandwidth")
         assert "ambiguous" in us.cli(*limit, "eu", "--bandwidth", "100mb", code=64)
         assert "8kbit" in us.cli(*limit, "eu", "--bandwidth", "100", code=1)
         assert "local region" in us.cli(*limit, "us", "--bandwidth", "1MB", code=1)
         us.cli(*limit, "eu", "--bandwidth", "800kbit")
-        us.admin("POST", "clusters/eu", {"brokerServiceUrl": eu.url})
+        us.admin("POST", "clusters/eu", us.admin("GET", "clusters/eu"))
         assert json.loads(us.cli("clusters", "get-replication-bandwidth", "eu", "--json")) == {"bytesPerSecond": LIMIT}
 
         topics = {us.owner(topic): topic for topic in (f"persistent://far/n/t{n}" for n in range(16))}
