@@ -15,6 +15,9 @@ final class CompressionPacer: @unchecked Sendable {
   /// The bytes that zstd compresses in a few milliseconds.
   static func bytesPerTurn(level: Int) -> Int { level <= 3 ? 512 << 10 : level <= 9 ? 128 << 10 : 16 << 10 }
 
+  /// Whether work that cannot wait, such as small reads and non-persistent messages, has far exceeded this turn's limit.
+  func isOverrun(level: Int) -> Bool { isSpent && bytes >= 8 * Self.bytesPerTurn(level: level) }
+
   func compressed(_ count: Int, level: Int, in time: TimeAmount) {
     zstdTime = zstdTime + time
     bytes += count

@@ -36,7 +36,9 @@ final class ConnectionCompressor: @unchecked Sendable {
     let (size, start): (Int, NIODeadline) = (head.readableBytes + tail.readableBytes, .now())
     defer { cpu.sent(size, isPathFull: !connection.isWritable) }
     // zstd fails only for lack of memory, and replication works without it.
-    guard let level = level(for: ratio, now: start), let output = try? frames.compress(head, tail, level: level) else {
+    guard let level = level(for: ratio, now: start), !pacer.isOverrun(level: level),
+      let output = try? frames.compress(head, tail, level: level)
+    else {
       return nil
     }
     let end: NIODeadline = .now()

@@ -16,10 +16,11 @@ struct StreamCompression {
 
   var pacer: CompressionPacer { compressor.pacer }
 
-  /// The most bytes to read from the log at once; nil if they are unlikely to be compressed.
+  /// The most bytes to read from the log at once; nil if the stream does not compress now.
   var readLimit: Int? {
-    guard isAllowed || policyRevision == .max, !wasOpaque else { return nil }
-    return compressor.level(for: ratio, now: .now()).map(CompressionPacer.bytesPerTurn)
+    guard isAllowed || policyRevision == .max, let level = compressor.level(for: ratio, now: .now()) else { return nil }
+    // More opaque entries are likely, and need not suffer the small reads of a high level.
+    return CompressionPacer.bytesPerTurn(level: wasOpaque ? 1 : level)
   }
 
   /// Records an entry of the current batch.

@@ -68,6 +68,7 @@ import Testing
           done.withLockedValue { $0.append(index) }
         }
       }
+      #expect(!pacer.isOverrun(level: 1) && pacer.isOverrun(level: 19))
       return done.withLockedValue { $0 }
     }
     #expect(inFirstTurn == [0])
