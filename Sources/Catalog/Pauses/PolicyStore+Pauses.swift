@@ -43,7 +43,7 @@ extension PolicyStore {
     return pauses.pauses.isEmpty ? [:] : PauseImpact(of: .init(namespace: namespace), in: self).obstacles(in: pauses)
   }
 
-  /// Removes the pauses of a namespace or cluster that is being deleted.
+  /// Removes the pauses of a deleted cluster. A namespace keeps its pauses, because its tenant could delete it to end them.
   func removePauses(within scope: ReplicationPause.Scope) async throws {
     guard cachedPauses.pauses.contains(where: { scope.covers($0.scope) }) else { return }
     _ = try await changePauses(scope) { $0.remove(where: scope.covers) }

@@ -97,7 +97,6 @@ extension PolicyStore {
   public func deleteNamespace(_ namespace: NamespaceName) async throws {
     guard try await read(.namespace(namespace), NamespacePolicies.self) != nil else { throw Self.missing(namespace) }
     // The namespace goes last: a crash in between leaves something that can be deleted again.
-    try await removePauses(within: ReplicationPause.Scope(namespace: namespace))
     for prefix in [PolicyKey.topicPolicies, PolicyKey.partitionedTopics, PolicyKey.resourceQuotas] {
       for path in try await metadata.keys(prefix: "\(prefix)\(namespace)/") {
         switch PolicyKey(path: path) {

@@ -168,6 +168,7 @@ extension GeoRegion {
       await #expect(throws: PolicyError.self) { try await us.hold(Scope(to: "ap")) }
       #expect(try await us.hold(Scope(to: "ap"), force: true).warnings.count == 1)
       try await us.policies.deleteNamespace(mesh.namespace)
+      #expect(try await us.policies.resumeReplication(Scope(topic: topic, to: "eu")).changed)
       #expect(us.policies.cachedPauses.pauses.map(\.scope) == [Scope(to: "ap")])
     }
   }
