@@ -67,6 +67,7 @@ def test_a_pause_survives_sigkill_and_loses_nothing(tmp_path):
             assert "maintenance" in output and "meridian replication resume --to eu" in output and "\x1b" not in output
         assert "resume --to eu" in cli("failover run acme/orders --to eu --yes", 1)
         assert stats(us)["replication"]["eu"]["pause"]["scope"] == {"to": "eu"}
+        assert "replicationPausedTo" in cli("topics stats acme/orders/t-partition-0 --context us")
         assert 'meridian_link_pauses{cluster="us",remote_cluster="eu"} 2' in us.call("GET", "/metrics").text
         assert json.loads(cli("replication pauses --json --context eu"))["pauses"] == []
 

@@ -22,6 +22,8 @@ enum TopicStatsOutput {
       totals.add("heldReceipts", quorum["heldReceipts"].text)
       if quorum["reason"] != .null { totals.add("quorumReason", quorum["reason"].text) }
     }
+    let paused: [String] = stats["replication"].object.filter { $0.value["pause"] != .null }.map { $0.key }.sorted()
+    if !paused.isEmpty { totals.add("replicationPausedTo", paused.joined(separator: ",")) }
     totals.print()
 
     if !stats["subscriptions"].object.isEmpty {

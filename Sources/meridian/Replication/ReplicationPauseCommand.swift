@@ -71,7 +71,7 @@ struct ReplicationPauseCommand: AdminVerb {
       Output.line("Messages of non-persistent topics are not kept, and will not be replicated later.")
     }
     Output.line(pause.remedy(in: outcome.region))
-    for warning in outcome.warnings { Output.note("Warning: \(warning)") }
+    for warning in outcome.warnings { Output.note("Warning: \(warning)\n") }
   }
 }
 
