@@ -90,8 +90,11 @@ def test_the_failing_step_is_reported(sites):
 
 def test_brokers_and_regions_that_do_not_answer(tmp_path):
     eu = Region(tmp_path / "eu", "eu")
+    run("certs", "init", "us", "--dir", tmp_path / "ca")
+    run("certs", "issue", "us", "--dir", tmp_path / "ca")
+    files = {"tlsCertificateFilePath": "us.crt", "tlsKeyFilePath": "us.key", "tlsTrustCertsFilePath": "ca.crt"}
     with contextlib.ExitStack() as stack:
-        us = stack.enter_context(Cluster(tmp_path))
+        us = stack.enter_context(Cluster(tmp_path, **{key: str(tmp_path / "ca" / file) for key, file in files.items()}))
         stack.callback(eu.stop)
         eu.start()
         run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}", "--namespace", "acme/orders")
@@ -99,7 +102,7 @@ def test_brokers_and_regions_that_do_not_answer(tmp_path):
         eventually(lambda: "2/2" in run("links", "list", *both))
         assert "3 of 3 tests passed" in fits(run("links", "test", *both))
 
-        pid = us.running["broker-1"].pid
+        pid = us.running[1].pid
         freeze(pid)
         try:
             output = fits(run("links", "list", *both))
@@ -121,7 +124,9 @@ def test_a_region_of_an_earlier_release(tmp_path):
         us.start()
         eu.start(binary=os.environ["MERIDIAN_EARLIER"])
         for region, other in (us, eu), (eu, us):
-            region.admin("PUT", f"clusters/{other.name}", {"serviceUrl": other.admin_url, "brokerServiceUrl": other.url})
+            region.admin(
+                "PUT", f"clusters/{other.name}", {"serviceUrl": other.admin_url, "brokerServiceUrl": other.url}
+            )
             region.admin("PUT", "tenants/acme", {"allowedClusters": ["us", "eu"]})
             region.admin("PUT", "namespaces/acme/orders", {"replication_clusters": ["us", "eu"]})
         both = ["--admin-url", us.admin_url, "--admin-url", eu.admin_url]

@@ -397,3 +397,12 @@ def test_sigkill_loses_nothing(mixed, killed):
     ns.expect_ttl("t", 7200)
     soon(lambda: ns.set_ttl(victim, "t", 9000) is None)
     ns.expect_ttl("t", 9000)
+
+
+def test_inspecting_a_link_to_pulsar(mixed):
+    namespace = Namespace("inspected", mixed.us, mixed.legacy).replicate()
+    namespace.publish(mixed.us, "t")
+    soon(lambda: re.search(r"inspected/ns .* 1\.0x", mixed.sites.run("replication", "cost")))
+    assert re.search(r"Extensions +none", mixed.sites.run("links", "show", "us:legacy"))
+    tested = mixed.sites.run("links", "test", "us:legacy", "--namespace", namespace.name)
+    assert "skip  admission" in tested and "ok    lookup" in tested
