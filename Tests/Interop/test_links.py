@@ -93,8 +93,9 @@ def test_brokers_and_regions_that_do_not_answer(tmp_path):
     run("certs", "init", "us", "--dir", tmp_path / "ca")
     run("certs", "issue", "us", "--dir", tmp_path / "ca")
     files = {"tlsCertificateFilePath": "us.crt", "tlsKeyFilePath": "us.key", "tlsTrustCertsFilePath": "ca.crt"}
+    settings = {key: str(tmp_path / "ca" / file) for key, file in files.items()}
     with contextlib.ExitStack() as stack:
-        us = stack.enter_context(Cluster(tmp_path, **{key: str(tmp_path / "ca" / file) for key, file in files.items()}))
+        us = stack.enter_context(Cluster(tmp_path, metadataStoreSessionTimeoutMillis=30_000, **settings))
         stack.callback(eu.stop)
         eu.start()
         run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}", "--namespace", "acme/orders")
