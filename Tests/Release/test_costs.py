@@ -15,6 +15,8 @@ CEILINGS = {
     "dispatched from disk, 100 B": {"allocations": 0.9, "system calls": 0.5},
     "replicated, 100 B, both ends": {"allocations": 1.4, "system calls": 0.8},
 }
+# These include the regions' periodic work, of which a slow machine does more. Sending entries one by one exceeds all three.
+CEILINGS["replicated, 100 B, both ends"] |= {"instructions": 21_000, "bytes copied": 4_500, "retains": 36}
 
 
 @pytest.fixture(scope="module")

@@ -107,7 +107,11 @@ final class LinkStreamWriter: @unchecked Sendable {
 
   /// Whether the entry can join the last frame without being prepared.
   func canExtendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) -> Bool {
-    !isClosed && frames.continuesRun(origin) && frames.accepts(entry)
+    // With `inout`, the builder is read in place. Otherwise each call copies and retains it.
+    @inline(never) func accepts(_ frames: inout RunFrameBuilder) -> Bool {
+      frames.continuesRun(origin) && frames.accepts(entry)
+    }
+    return !isClosed && accepts(&frames)
   }
 
   func extendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) {

@@ -155,6 +155,8 @@ extension Replicator {
     defer { throttle.sent(messages: sent.messages, bytes: sent.bytes) }
     var stamp: OriginStamp = OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
     (stamp.hasChain, stamp.grantEpoch) = (true, stream.grantEpoch)
+    var foreign: ReplicatorState.EntryFacts?
+    defer { skipForeign(through: foreign, &skipped) }
     for index in start..<entries.count {
       let position: Position = entries.label(at: index).position
       let isDone: Bool = entries.withBytes(at: index) { bytes in
@@ -162,13 +164,12 @@ extension Replicator {
         var facts: ReplicatorState.EntryFacts = ReplicatorState.EntryFacts(
           position: position, bytes: 0, messages: 0, storedAtMs: summary.storedAtMs,
           localMessages: summary.localMessages, localBytes: summary.localBytes)
-        let previous: Position = state.lastSent
         if summary.hasOrigin {
-          audit.filtered(position)
-          chain.skip(facts, lastSent: previous) { [] }
-          if state.skip(facts) { skipped = position }
+          foreign = facts
           return true
         }
+        if foreign != nil { skipForeign(through: foreign.take(), &skipped) }
+        let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
         guard let entry = OrdinaryEntry(bytes, summary), writer.canExtendRun(with: entry, stamped: stamp),
@@ -186,6 +187,14 @@ extension Replicator {
       if !isDone { return state.stage.flow == .sending ? index : entries.count }
     }
     return entries.count
+  }
+
+  /// Skips consecutive entries of other regions in one step.
+  private func skipForeign(through last: ReplicatorState.EntryFacts?, _ skipped: inout Position?) {
+    guard let last else { return }
+    audit.filtered(last.position)
+    chain.skip(last, lastSent: state.lastSent) { [] }
+    if state.skip(last) { skipped = last.position }
   }
 
   private func send(
