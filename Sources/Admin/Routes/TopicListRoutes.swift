@@ -46,7 +46,8 @@ struct TopicListRoutes {
     }
     var topics: [TopicName] = []
     for domain in domains {
-      if domain == .nonPersistent, let broker = services.sources.member {
+      // `mode=ALL` is the inventory of a namespace, so it includes partitions that are not loaded.
+      if domains == [.nonPersistent], let broker = services.sources.member {
         topics += try await broker.loadedNonPersistentTopics(in: request.namespace)
       } else {
         topics += try await services.broker.listTopics(
