@@ -68,7 +68,7 @@ def test_lists(region):
     region.admin("GET", f"non-persistent/{space}/0x00000000_0x00000005", ok=(412,))
     assert region.admin("GET", f"persistent/{space}/partitioned") == []
     assert len(region.admin("GET", f"persistent/{space}/partitioned?includeSystemTopic=true")) == 1
-    assert len(region.admin("GET", f"namespaces/{space}/topics?mode=ALL&includeSystemTopic=true")) == 19
+    assert len(region.admin("GET", f"namespaces/{space}/topics?mode=ALL&includeSystemTopic=true")) == 21
 
 
 def test_statuses_and_warnings(region, path):

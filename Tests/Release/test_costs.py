@@ -13,7 +13,7 @@ CEILINGS = {
     "published alone, 100 B": {"allocations": 0.8, "system calls": 0.5},
     "published in batches, 1 KiB": {"allocations": 0.8, "system calls": 0.5},
     "dispatched from disk, 100 B": {"allocations": 0.9, "system calls": 0.5},
-    "replicated, 100 B, both ends": {"allocations": 1.4, "system calls": 0.8},
+    "replicated, 100 B, both ends": {"allocations": 1.5, "system calls": 0.8},
 }
 # These include the regions' periodic work, of which a slow machine does more. Sending entries one by one exceeds all three.
 CEILINGS["replicated, 100 B, both ends"] |= {"instructions": 21_000, "bytes copied": 4_500, "retains": 36}

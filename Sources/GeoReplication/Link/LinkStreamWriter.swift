@@ -107,7 +107,7 @@ final class LinkStreamWriter: @unchecked Sendable {
 
   /// Whether the entry can join the last frame without being prepared.
   func canExtendRun(with entry: OrdinaryEntry, stamped origin: OriginStamp) -> Bool {
-    // With `inout`, the builder is read in place. Otherwise each call copies and retains it.
+    // Without `inout`, each call would retain the builder's buffers.
     @inline(never) func accepts(_ frames: inout RunFrameBuilder) -> Bool {
       frames.continuesRun(origin) && frames.accepts(entry)
     }
