@@ -483,28 +483,3 @@ final class Link: @unchecked Sendable {
     }
   }
 }
-
-/// What a link's control side last knew.
-struct LinkStatus: Sendable {
-  var isUp = false
-  var wasUp = false
-  var reason = ""
-  var roundTrip: TimeAmount?
-  /// The shortest one, also of an earlier connection.
-  var pathRoundTrip = TimeAmount.zero
-  var clockSkewMs: Double?
-}
-
-/// Hears the reason for which the control connection ends.
-private final class ControlWatcher: ConnectionProducer {
-  private let onClose: (PulsarClientError) -> Void
-
-  init(onClose: @escaping (PulsarClientError) -> Void) {
-    self.onClose = onClose
-  }
-
-  func received(receipt: SendReceiptCommand) {}
-  func received(error: ProtoCommandSendError) {}
-  func closedByBroker(_ command: ProtoCommandCloseProducer) {}
-  func connectionClosed(_ error: PulsarClientError) { onClose(error) }
-}
