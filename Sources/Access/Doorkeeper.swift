@@ -114,19 +114,24 @@ package final class Doorkeeper: Sendable {
       return try refuse(
         principal, what ?? "\(permission)", BrokerError(.unauthorized, "\(principal) may not \(permission)\(remedy)"))
     }
-    guard guards(permission.action) else { return }
-    let settings = settings
-    if let role = principal.role {
-      let authorizer = Authorizer(
-        settings: settings, tenant: permission.tenant.flatMap { policies?.cachedTenant($0) },
-        namespace: permission.namespace.flatMap { policies?.cachedPolicies(for: $0) })
-      if !settings.authorizes
-        || Set([role, principal.proxy ?? role]).allSatisfy({ authorizer.allows($0.text, permission) })
-      {
-        return
-      }
-    }
+    guard !isGranted(permission, to: principal, by: policies) else { return }
     try refuse(principal, what ?? "\(permission)", BrokerError(.unauthorized, "\(principal) may not \(permission)"))
+  }
+
+  /// Whether `require` would admit a client. It records no refusal, so it can filter the contents of a response.
+  package func allows(_ permission: Permission, of principal: Principal, by policies: PolicyStore?) -> Bool {
+    principal.peerRegion == nil && (settings.onlyLogs || isGranted(permission, to: principal, by: policies))
+  }
+
+  private func isGranted(_ permission: Permission, to principal: Principal, by policies: PolicyStore?) -> Bool {
+    guard guards(permission.action) else { return true }
+    guard let role = principal.role else { return false }
+    let settings: AccessConfiguration = settings
+    let authorizer = Authorizer(
+      settings: settings, tenant: permission.tenant.flatMap { policies?.cachedTenant($0) },
+      namespace: permission.namespace.flatMap { policies?.cachedPolicies(for: $0) })
+    return !settings.authorizes
+      || Set([role, principal.proxy ?? role]).allSatisfy { authorizer.allows($0.text, permission) }
   }
 
   /// The regions in whose names it may bring messages.

@@ -51,6 +51,7 @@ enum AdminRoutes {
     LinkRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
+    ConsoleRoutes(services: services, logger: logger).register(&routes)
     if let storage = services.sources.storage {
       BookieAdminRoutes(services: BookieAdminServices(sources: storage, logger: logger)).register(&routes)
     }

@@ -1,0 +1,12 @@
+import Telemetry
+
+/// The API of the web console. Any broker answers each route for its whole region, and never redirects.
+struct ConsoleRoutes {
+  static let base: String = "/meridian/v1/console"
+
+  var services: AdminServices
+  var logger: Logger
+
+  func register(_ routes: inout RouteBuilder) {
+  }
+}
