@@ -41,6 +41,7 @@ struct Meridian: AsyncParsableCommand {
       }
       var command = try parseAsRoot(Array(arguments))
       do {
+        defer { ProgressLine.end() }
         if var command = command as? any AsyncParsableCommand {
           try await command.run()
         } else {

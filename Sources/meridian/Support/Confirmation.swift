@@ -30,6 +30,8 @@ struct Confirmation: ParsableArguments {
     }
     Output.note("\(consequence).\n")
     Output.note("Type \(word) to continue: ")
+    // The user's Enter key ends the line of the prompt.
+    defer { ProgressLine.hidden {} }
     guard readLine() == word else { throw CommandFailure("nothing was done") }
   }
 }

@@ -10,7 +10,7 @@ func print(_ lines: [String]) { Output.lines(lines) }
 /// Standard output and standard error. Text is escaped here, because almost any line can quote a user or a peer.
 enum Output {
   /// Prints one line on standard output. A line break in the text is escaped too.
-  static func line(_ text: String = "") { Swift.print(text.printable) }
+  static func line(_ text: String = "") { ProgressLine.hidden { Swift.print(text.printable) } }
 
   /// Prints several lines on standard output.
   static func lines(_ lines: [String]) {
@@ -19,19 +19,19 @@ enum Output {
 
   /// Prints a JSON document on standard output.
   static func json(_ document: String, terminator: String = "\n") {
-    Swift.print(document.printableJSON, terminator: terminator)
+    ProgressLine.hidden(endsLine: terminator == "\n") { Swift.print(document.printableJSON, terminator: terminator) }
   }
 
   /// Prints lines that contain color codes. The caller has escaped their text.
   static func styled(_ lines: [String]) {
-    for text in lines { Swift.print(text) }
+    ProgressLine.hidden { for text in lines { Swift.print(text) } }
   }
 
   /// Writes one line, or the start of one, to standard error. Only a final line break is kept.
   static func note(_ text: String) {
     let endsLine = text.utf8.last == UInt8(ascii: "\n")
     let line = String(printable: text.utf8.dropLast(endsLine ? 1 : 0))
-    _ = write((endsLine ? line + "\n" : line).utf8, to: STDERR_FILENO)
+    ProgressLine.hidden(endsLine: endsLine) { _ = write((endsLine ? line + "\n" : line).utf8, to: STDERR_FILENO) }
   }
 
   /// Replaces the current line of the terminal on standard error.

@@ -26,14 +26,16 @@ struct Terminal {
     write(text + "\u{1B}[J")
   }
 
-  static var size: (rows: Int, columns: Int) {
+  static var size: (rows: Int, columns: Int) { size(of: STDOUT_FILENO) }
+
+  static func size(of descriptor: CInt) -> (rows: Int, columns: Int) {
     var window = winsize()
-    guard ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &window) == 0 else { return (40, 160) }
+    guard ioctl(descriptor, UInt(TIOCGWINSZ), &window) == 0 else { return (40, 160) }
     return (window.ws_row > 0 ? Int(window.ws_row) : 40, window.ws_col > 0 ? Int(window.ws_col) : 160)
   }
 
   /// Cuts a line to a width; colour codes take no room.
-  private static func cut(_ line: String, to width: Int) -> String {
+  static func cut(_ line: String, to width: Int) -> String {
     var result = ""
     var shown = 0
     var inCode = false
