@@ -109,7 +109,11 @@ public enum AdminErrorCode: String, CaseIterable, Codable, Sendable {
     case .storageError: (500, "Reading from or writing to the bookies failed.")
     case .metadataError: (500, "Reading from or writing to the metadata store failed.")
     case .notImplemented: (501, "This Pulsar or BookKeeper route is not implemented.")
-    case .badGateway: (502, "The proxy received no response from a broker, or a broker none from a functions worker.")
+    case .badGateway:
+      (
+        502,
+        "The proxy received no response from a broker, or a broker none from a functions worker or a metrics target."
+      )
     case .unavailable: (503, "The server or a service that it needs is temporarily unavailable; retry later.")
     }
   }

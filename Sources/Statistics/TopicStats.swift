@@ -35,6 +35,8 @@ public struct TopicStats: Codable, Hashable, Sendable {
   @Defaulted public var backlogQuotaLimitSize: Int64 = -1
   /// Limit of the backlog in seconds; -1: none.
   @Defaulted public var backlogQuotaLimitTime: Int64 = -1
+  /// Whether a backlog quota holds or rejects producers; for metrics only, and absent without a quota.
+  public var backlogQuotaHoldsProducers: Bool?
   /// Age of the oldest message not acknowledged; -1 when not computed.
   @Defaulted public var oldestBacklogMessageAgeSeconds: Int64 = -1
   /// The subscription that holds it.

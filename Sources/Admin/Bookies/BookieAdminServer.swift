@@ -40,7 +40,7 @@ public final class BookieAdminServer: Sendable {
     } else {
       BookieAdminRoutes(services: BookieAdminServices(sources: sources, logger: logger)).register(&routes)
     }
-    let storage = StorageMetrics(sources)
+    let storage = StorageMetrics(sources, on: group.next())
     let scrape: RouteBuilder.Handler = { _ in
       var samples = await storage.samples() + Limit.samples()
       samples.append(MetricSample("meridian_illegal_events_total", Double(IllegalEvent.count), kind: .counter))

@@ -8,7 +8,7 @@ struct MetricsRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     let services = services
-    let storage = services.sources.storage.map { StorageMetrics($0) }
+    let storage = services.sources.storage.map { StorageMetrics($0, on: services.loop) }
     let broker = services.sources.member.map { BrokerMetrics($0, services.configuration.balance) }
     let scrape: RouteBuilder.Handler = { request in
       if try request.isForRegion {
@@ -42,6 +42,7 @@ struct MetricsRoutes {
     }
     routes.get("/metrics", needs: .scrape, scrape)
     routes.get("/metrics/", needs: .scrape, scrape)
+    services.configuration.metricsGateway.register(&routes, on: services.loop)
   }
 
   /// The topics of all brokers, for whoever reaches one address only. Those of a silent broker are absent, not 0.

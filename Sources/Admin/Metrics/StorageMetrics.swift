@@ -8,16 +8,20 @@ import Transport
 /// where they mean the same; what is our own has `meridian` in its name.
 final class StorageMetrics: Sendable {
   private let sources: BookieAdminSources
+  private let repairs: RepairMetrics?
   private let windows = NIOLockedValueBox<[String: QuantileWindow]>([:])
 
-  init(_ sources: BookieAdminSources) {
+  init(_ sources: BookieAdminSources, on loop: any EventLoop) {
     self.sources = sources
+    repairs = sources.ledgers.map { RepairMetrics($0, on: loop) }
   }
 
   /// All figures as of now.
   func samples() async -> [MetricSample] {
     let fill = sources.ledgers.flatMap { LedgerOperator(client: $0).metadata.fill }
     let client = await sources.ledgers?.statistics()
+    let isAuditor: Bool = sources.autoRecovery?.statistics.isAuditor == true
+    let repairSamples: [MetricSample] = isAuditor ? await repairs?.samples() ?? [] : []
     let now = NIODeadline.now()
     return windows.withLockedValue { windows in
       var metrics = MetricsBuilder(windows: windows, now: now)
@@ -30,7 +34,7 @@ final class StorageMetrics: Sendable {
       if let autoRecovery = sources.autoRecovery { metrics.add(autoRecovery.statistics) }
       metrics.add(ProcessMemory.now())
       windows = metrics.windows
-      return metrics.samples
+      return metrics.samples + repairSamples
         + CertificateMetrics.samples(sources.bookies.compactMap(\.certificateEnd), role: "bookie")
     }
   }

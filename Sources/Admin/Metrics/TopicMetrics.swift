@@ -65,6 +65,9 @@ struct TopicMetrics {
     add("msg_backlog", stats.subscriptions.values.reduce(0) { $0 &+ $1.msgBacklog }, labels)
     add("publish_rate_limit_times", stats.publishRateLimitedTimes, labels, .counter)
     add("delayed_message_index_size_bytes", stats.delayedMessageIndexSizeInBytes, labels)
+    if let isHolding = stats.backlogQuotaHoldsProducers {
+      samples.append(MetricSample("meridian_backlog_quota_holding_producers", isHolding ? 1 : 0, labels: labels))
+    }
     if let quorum = stats.replicationQuorum { add(quorum, labels) }
     if let entries = stats.compaction.compactedEntries, let size = stats.compaction.compactedSize {
       add("compaction_compacted_entries_count", entries, labels)
@@ -239,6 +242,6 @@ struct TopicMetrics {
       let isMaximum = sample.name.hasSuffix("_seconds") && !sample.value.isNaN && !sums[place].value.isNaN
       sums[place].value = isMaximum ? max(sums[place].value, sample.value) : sums[place].value + sample.value
     }
-    return sums.filter { sum in !["_timestamp", "_average_", "_quota_"].contains { sum.name.contains($0) } }
+    return sums.filter { sum in !["_timestamp", "_average_", "_quota_limit"].contains { sum.name.contains($0) } }
   }
 }

@@ -37,6 +37,8 @@ public struct AdminServerConfiguration: Sendable {
   public var showsTopicMetrics = true
   /// Whether they are of consumers too (`exposeConsumerLevelMetricsInPrometheus`).
   public var showsConsumerMetrics = false
+  /// The processes whose metrics this broker passes on (`metricsGatewayTargets`).
+  package var metricsGateway: MetricsGateway = MetricsGateway()
   /// Which life of the region this is.
   public var incarnation: UInt64 = 1
   /// Meridian's version, as reported by `/brokers/version`, the metrics and `meridian --version`.

@@ -105,6 +105,11 @@ public struct LedgerOperator: Sendable {
 
   /// How far auto-recovery is.
   public func autoRecoveryStatus() async throws -> AutoRecoveryStatus {
+    try await autoRecoveryStatus(countingUpTo: .max)
+  }
+
+  /// The status, for which no more ledgers are read once `limit` have been counted.
+  package func autoRecoveryStatus(countingUpTo limit: Int) async throws -> AutoRecoveryStatus {
     let marks = client.marks
     let times = try await marks.auditTimes()
     let disabled = try await marks.disabledSinceMs()
@@ -120,7 +125,7 @@ public struct LedgerOperator: Sendable {
       let page = try await marks.list(after: after, limit: 1_000)
       status.underReplicatedLedgers += page.count
       status.unrecoverableLedgers += page.count { $0.ledger.unrecoverableEntries > 0 }
-      guard page.count == 1_000, let last = page.last else { return status }
+      guard page.count == 1_000, status.underReplicatedLedgers < limit, let last = page.last else { return status }
       after = last.ledger.ledgerID
     }
   }

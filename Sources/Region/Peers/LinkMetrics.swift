@@ -5,6 +5,7 @@ import GeoReplication
 enum LinkMetrics {
   static func samples(_ links: [LinkLag], cluster: String) -> [MetricSample] {
     links.flatMap { link in
+      let lastGapMs: Int64 = link.gapRecords?.first?.gap.recordedAtMs ?? 0
       let figures: KeyValuePairs<String, Double?> = [
         "up": link.connected ? 1 : 0, "behind_seconds": link.behindSeconds,
         "behind_messages": link.behindMessages.map { Double($0) },
@@ -12,7 +13,7 @@ enum LinkMetrics {
         "out_bytes_per_second": link.outBytesPerSecond, "round_trip_seconds": link.rttMs.map { $0 / 1000 },
         "clock_skew_seconds": link.clockSkewMs.map { $0 / 1000 }, "in_flight_bytes": Double(link.inFlightBytes),
         "topics": Double(link.topics), "blocked_topics": Double(link.blockedTopics), "gaps": Double(link.gaps),
-        "relays": Double(link.via?.count ?? 0),
+        "relays": Double(link.via?.count ?? 0), "last_gap_timestamp_seconds": Double(lastGapMs / 1000),
         "pauses": Double(link.pauses?.count ?? 0), "paused_topics": Double(link.pausedTopics ?? 0),
       ]
       // A link that is absent by design is neither up nor down.

@@ -63,6 +63,11 @@ final class MeshReporter: MeshReporting {
     return answer
   }
 
+  /// Uses the reports that have already arrived, and asks no other broker.
+  func policyDifferences() -> [PolicyDifference] {
+    PolicyDifference.find(in: namespaces.all(others: [], surveys: []), others: contents().statuses)
+  }
+
   private func part() async -> Part {
     let contents = contents()
     let linked = replication.channels.compactMap { channel in channel.remoteIncarnation.map { (channel.remote, $0) } }

@@ -80,6 +80,7 @@ struct BrokerRole: Sendable {
       trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
       rules: configuration.clientTLSRules)
     adminConfiguration.functionsWorkers = workers
+    adminConfiguration.metricsGateway = configuration.metricsGateway
     adminConfiguration.functionPackageStoreURI = configuration.functionsWorker.packageStoreURI
     adminConfiguration.runtimeConfiguration = {
       var present = dynamic.current
@@ -124,6 +125,7 @@ struct BrokerRole: Sendable {
     sources.health = { try broker.ownership?.requireSession() }
     sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }
     sources.metrics.append { BacklogLimitMetrics.samples(replication.backlogLimits, cluster: replication.region) }
+    sources.metrics.append { PolicyDriftMetrics.samples(mesh.policyDifferences(), cluster: replication.region) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
     sources.links = { await lag.report().links }
     sources.linkInspection = LinkSources(replication, forward: peers.forward)

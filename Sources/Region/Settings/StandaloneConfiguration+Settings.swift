@@ -1,3 +1,4 @@
+import Admin
 import Inputs
 import Transport
 
@@ -62,6 +63,10 @@ extension StandaloneConfiguration {
     .flag(
       "exposeConsumerLevelMetricsInPrometheus", \.exposeConsumerLevelMetricsInPrometheus,
       "Expose per-consumer series in /metrics."),
+    RegionSetting(
+      "metricsGatewayTargets",
+      "HTTP URLs of the bookies, proxies and etcd members whose metrics observers may read through this broker.",
+      show: { $0.metricsGateway.text }, read: { $0.metricsGateway = try MetricsGateway($1) }),
     .integer("numIOThreads", \.numIOThreads, 0...1024, "Number of event loop threads; 0 means one per CPU core."),
     RegionSetting(
       "logLevel", "Minimum log level: trace, debug, info, notice, warning or error.",

@@ -1,5 +1,6 @@
 import HTTP
 import Access
+import Admin
 import Ownership
 import Topics
 import Catalog
@@ -55,6 +56,7 @@ public struct StandaloneConfiguration: Sendable {
   public var broker = BrokerConfiguration(clusterName: "")
   var tieredStorage: TieredStorageConfiguration = TieredStorageConfiguration()
   var functionsWorker: FunctionsWorkerSettings = FunctionsWorkerSettings()
+  var metricsGateway: MetricsGateway = MetricsGateway()
   /// How links to other regions are made.
   public var replication = ReplicationConfiguration()
   /// Namespaces that are made at the start unless they exist.

@@ -36,6 +36,9 @@ extension Topic {
     if let quota = policies.backlogQuotas[BacklogQuota.messageAge] {
       stats.backlogQuotaLimitTime = Int64(quota.limitTime)
     }
+    if options.includesActivity, !policies.backlogQuotas.isEmpty {
+      stats.backlogQuotaHoldsProducers = backlog.blockingPolicy != nil
+    }
     if let oldestBacklog {
       stats.oldestBacklogMessageAgeSeconds = oldestBacklog.ageSeconds
       stats.oldestBacklogMessageSubscriptionName = oldestBacklog.cursor

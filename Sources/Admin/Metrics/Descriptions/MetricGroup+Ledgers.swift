@@ -29,6 +29,16 @@ extension MetricGroup {
     labels: [],
     metrics: [
       .gauge("auditor_meridian_is_auditor", "1 if this process is the region's auditor, otherwise 0."),
+      .gauge(
+        "auditor_meridian_under_replicated_ledgers",
+        "Ledgers that wait for repair, counted up to 10,000; NaN if unknown. Only the auditor reports it."),
+      .gauge(
+        "auditor_meridian_unrecoverable_ledgers",
+        "Under-replicated ledgers with entries that no bookie can provide; NaN if unknown. Only the auditor reports it."
+      ),
+      .gauge(
+        "auditor_meridian_recovery_enabled",
+        "1 if auto-recovery is enabled in the region, 0 if not, NaN if unknown. Only the auditor reports it."),
       .counter("auditor_NUM_UNDER_REPLICATED_LEDGERS", "Ledgers that the auditor found to be under-replicated."),
       .counter("auditor_NUM_LEDGERS_CHECKED", "Ledgers that the auditor checked."),
       .counter(

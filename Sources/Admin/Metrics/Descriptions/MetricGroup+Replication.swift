@@ -39,6 +39,9 @@ extension MetricGroup {
       .gauge("meridian_link_paused_topics", "Topics and partitions whose replication backlog is held back by a pause."),
       .gauge("meridian_link_blocked_topics", "Topics and partitions whose replication is blocked."),
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
+      .gauge(
+        "meridian_link_last_gap_timestamp_seconds",
+        "When the newest replication gap was recorded, in seconds since 1970; 0 if there is none."),
     ])
 
   static let linkTraffic: MetricGroup = MetricGroup(
@@ -79,6 +82,19 @@ extension MetricGroup {
       .gauge(
         "meridian_replication_backlog_limit_reached",
         "1 while the limit holds producers or drops messages, otherwise 0."),
+    ])
+
+  static let policyDrift: MetricGroup = MetricGroup(
+    title: "Policy drift",
+    note: """
+      One series per replicated namespace and destination. Every broker reports the region's values, so do not sum \
+      across brokers. All grants of one kind count as one policy, and so do all properties and both backlog quotas.
+      """,
+    labels: ["cluster", "namespace", "remote_cluster"],
+    metrics: [
+      .gauge(
+        "meridian_policy_drift",
+        "Namespace policies that differ in the remote region and that neither region overrides; NaN if unknown.")
     ])
 
   static let subscriptionCopies: MetricGroup = MetricGroup(

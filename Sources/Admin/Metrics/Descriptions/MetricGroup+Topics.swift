@@ -51,6 +51,9 @@ extension MetricGroup {
       .gauge("pulsar_storage_backlog_quota_limit", "Backlog quota in bytes, or -1 if there is none."),
       .gauge("pulsar_storage_backlog_quota_limit_time", "Backlog quota in seconds, or -1 if there is none."),
       .gauge(
+        "meridian_backlog_quota_holding_producers",
+        "1 while a backlog quota holds or rejects producers, otherwise 0. Only for loaded topics with a quota."),
+      .gauge(
         "pulsar_storage_backlog_age_seconds",
         "Age of the oldest unacknowledged message in seconds: 0 without a backlog, and -1 if it could not be read yet."),
       .gauge("pulsar_storage_write_rate", "Entries per second written to bookies, averaged over the last minute."),

@@ -37,7 +37,8 @@ package struct MetricGroup: Encodable, Sendable {
 
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
-    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, topics, topicStorage,
+    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, policyDrift, topics,
+    topicStorage,
     subscriptions,
     consumers,
     brokerTotals,
