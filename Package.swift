@@ -32,12 +32,12 @@ func named(_ names: [String]) -> [Target.Dependency] { names.map { .init(stringL
 /// read an archive hundreds of times.
 func floor(
   _ name: String, _ dependencies: [String], exclude: [String] = [], links: [String] = [],
-  _ settings: [SwiftSetting] = []
+  plugins: [Target.PluginUsage] = [], _ settings: [SwiftSetting] = []
 ) -> Target {
   .target(
     name: name, dependencies: named(dependencies), exclude: exclude,
     swiftSettings: strict + (dataPath.contains(name) ? unchecked : []) + settings,
-    linkerSettings: links.map { .linkedLibrary($0) })
+    linkerSettings: links.map { .linkedLibrary($0) }, plugins: plugins)
 }
 
 func tests(_ name: String, _ dependencies: [String]) -> Target {
@@ -47,6 +47,8 @@ func tests(_ name: String, _ dependencies: [String]) -> Target {
 }
 
 let targets: [Target] = [
+  .plugin(name: "EmbedAssets", capability: .buildTool(), path: "Sources/EmbedAssets"),
+
   // Floor 0: system libraries.
   .target(name: "COpenSSL", linkerSettings: [.linkedLibrary("ssl"), .linkedLibrary("crypto")]),
   .target(name: "CChecksums"),
@@ -98,6 +100,7 @@ let targets: [Target] = [
     "Ledgers", ["BookieWire", "Checksums", "MetadataStore", "Transport", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 6
+  floor("Console", ["Bytes", "Catalog", "Compression", "HTTP"], exclude: ["Assets"], plugins: ["EmbedAssets"], cold),
   floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
   floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "Protobuf", "PulsarWire"] + ground, cold),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
@@ -106,7 +109,7 @@ let targets: [Target] = [
 
   // Floor 7
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
-  floor("Proxy", ["Catalog", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
+  floor("Proxy", ["Catalog", "Console", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
   floor(
     "Compaction", ["Checksums", "Compression", "Ledgers", "Protobuf", "PulsarWire", "TopicLog"] + ground, early),
   floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
@@ -159,7 +162,8 @@ let targets: [Target] = [
   floor(
     "Admin",
     [
-      "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Credentials", "Failover", "GeoReplication",
+      "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials", "Failover",
+      "GeoReplication",
       "HTTP", "PulsarClient",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
       "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
@@ -170,7 +174,7 @@ let targets: [Target] = [
     "Region",
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Compaction",
-      "Credentials",
+      "Console", "Credentials",
       "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth", "MetadataStore", "Ownership", "Proxy",
       "ObjectStore", "Offload", "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, links: ["yaml"], cold),
@@ -189,7 +193,8 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
-        "Compression", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers", "Mesh",
+        "Compression", "Console", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers",
+        "Mesh",
         "MeshHealth", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Topics", "Transport",
         "Verification",
       ] + ground), swiftSettings: strict + cold),
@@ -218,6 +223,7 @@ let targets: [Target] = [
   tests("Catalog", ["JSONCoding", "MetadataStore", "Topics"] + ground),
   tests("Access", ["Catalog", "Credentials", "JSONCoding", "Transport"] + ground),
   tests("Ownership", ["Catalog", "MetadataStore"] + ground),
+  tests("Console", ["Bytes", "HTTP"]),
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),

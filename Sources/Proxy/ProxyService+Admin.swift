@@ -1,3 +1,4 @@
+import Console
 import Telemetry
 import Bytes
 import Catalog
@@ -5,7 +6,7 @@ import EventLoops
 import HTTP
 import Transport
 
-/// The proxy's HTTP port: its own health and metrics, and the admin API of the region with redirects followed.
+/// The proxy's HTTP port: its own health and metrics, the console, and the admin API of the region with redirects followed.
 extension ProxyService {
   private static let largestRequest = 16 << 20
   private static let mostLargeCalls = 32
@@ -22,6 +23,12 @@ extension ProxyService {
 
   package func respond(to request: HTTPRequest, on loop: any EventLoop) async -> HTTPResponse {
     called()
+    let console: ConsoleSite = ConsoleSite(
+      disabledBy: options.consoleEnabled ? nil : "the proxy option --console-enabled false")
+    return await console.respond(to: request.head) { await answer(request, on: loop) }
+  }
+
+  private func answer(_ request: HTTPRequest, on loop: any EventLoop) async -> HTTPResponse {
     do {
       switch request.head.target {
       case "/metrics", "/metrics/": return Self.response(200, "text/plain; version=0.0.4", Array(metrics.utf8))

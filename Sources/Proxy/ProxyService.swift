@@ -12,6 +12,8 @@ package final class ProxyService: Sendable {
     package var maximumConnections = 10_000
     /// 0 is no limit.
     package var maximumConnectionsPerAddress = 0
+    /// Whether the web console is served, and requests for its API are forwarded.
+    package var consoleEnabled: Bool = true
 
     package var arrivals = ArrivalLimits()
 

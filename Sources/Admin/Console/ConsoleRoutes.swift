@@ -8,5 +8,7 @@ struct ConsoleRoutes {
   var logger: Logger
 
   func register(_ routes: inout RouteBuilder) {
+    ConsoleBrokerRoutes(services: services).register(&routes)
+    ConsoleBookieRoutes(services: services).register(&routes)
   }
 }

@@ -3,6 +3,7 @@ import AdminAPI
 import Catalog
 import Bookie
 import Bytes
+import Console
 import EventLoops
 import HTTP
 import Ledgers
@@ -21,10 +22,17 @@ struct AdminResponder: Sendable {
   var maximumBodySize: Int
   var logger: Logger
   var isTLS = false
+  /// Nil in a process without a broker.
+  var console: ConsoleSite?
   private let warnings: NIOLockedValueBox<WarningThrottle> = NIOLockedValueBox(WarningThrottle())
 
   /// Answers one request.
   func respond(to request: HTTPRequest) async -> HTTPResponse {
+    guard let console else { return await route(request) }
+    return await console.respond(to: request.head) { await route(request) }
+  }
+
+  private func route(_ request: HTTPRequest) async -> HTTPResponse {
     let answer: AdminResponse
     do {
       answer = await self.answer(request, by: try await routes.get()).compressed(for: request.head.headers)

@@ -1,4 +1,5 @@
 import Catalog
+import Console
 import EventLoops
 import MetadataStore
 import Telemetry
@@ -46,7 +47,8 @@ public final class AdminServer: Sendable {
     }
     let responder = AdminResponder(
       routes: routes, doorkeeper: configuration.doorkeeper, policies: policies,
-      maximumBodySize: configuration.maximumBodySize, logger: logger)
+      maximumBodySize: configuration.maximumBodySize, logger: logger,
+      console: ConsoleSite(disabledBy: configuration.consoleEnabled ? nil : "the broker setting consoleEnabled=false"))
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?
     do {

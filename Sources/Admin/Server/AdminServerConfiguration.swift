@@ -37,6 +37,8 @@ public struct AdminServerConfiguration: Sendable {
   public var showsTopicMetrics = true
   /// Whether they are of consumers too (`exposeConsumerLevelMetricsInPrometheus`).
   public var showsConsumerMetrics = false
+  /// Whether the web console and its API are served (`consoleEnabled`).
+  package var consoleEnabled: Bool = true
   /// The processes whose metrics this broker passes on (`metricsGatewayTargets`).
   package var metricsGateway: MetricsGateway = MetricsGateway()
   /// Which life of the region this is.

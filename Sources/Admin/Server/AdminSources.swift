@@ -1,3 +1,4 @@
+import GeoReplication
 import Ownership
 import Broker
 import Catalog
@@ -15,6 +16,8 @@ public struct AdminSources: Sendable {
   package var bandwidthReport: (@Sendable () -> any Encodable & Sendable)?
   /// This broker's part of the lag, for the others.
   package var lagPart: (@Sendable () async throws -> any Encodable & Sendable)?
+  /// The lag of this broker's own topics on each link.
+  package var brokerLinks: (@Sendable () async -> [LinkLag])?
   /// The broker as one of its region's.
   package var member: Broker?
   /// Measures the CPU and memory use of the process since the last call.

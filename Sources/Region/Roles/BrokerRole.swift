@@ -76,6 +76,7 @@ struct BrokerRole: Sendable {
     adminConfiguration.doorkeeper = doorkeeper
     adminConfiguration.writeQuorum = configuration.broker.defaults.persistence.bookkeeperWriteQuorum
     adminConfiguration.brokerID = name
+    adminConfiguration.consoleEnabled = configuration.consoleEnabled
     let workers: FunctionsWorkers? = try configuration.functionsWorker.workers(
       trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
       rules: configuration.clientTLSRules)
@@ -128,6 +129,7 @@ struct BrokerRole: Sendable {
     sources.metrics.append { PolicyDriftMetrics.samples(mesh.policyDifferences(), cluster: replication.region) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
     sources.links = { await lag.report().links }
+    sources.brokerLinks = { await lag.ownLinks() }
     sources.linkInspection = LinkSources(replication, forward: peers.forward)
     sources.metrics.append { TrafficMetrics.samples(replication.traffic, cluster: replication.region) }
     sources.storageCheck = { try await broker.checkStorage() }

@@ -1,3 +1,4 @@
+import Console
 import Inputs
 
 /// What a process tells when it serves: where, by which address others reach it, and what to try next.
@@ -7,12 +8,15 @@ public enum StartNotice {
   ///   - pulsar, tls, admin: what clients are told; empty for a port that there is not.
   ///   - advertised: the host in these.
   ///   - bound: the address that is listened on.
+  ///   - hasConsole: whether the admin port serves the web console.
   public static func region(
-    _ name: String, pulsar: String, tls: String, admin: String, advertised: String, bound: String
+    _ name: String, pulsar: String, tls: String, admin: String, advertised: String, bound: String,
+    hasConsole: Bool = false
   ) -> [String] {
     var lines = ["Region \(name) is ready"]
     let places = [("Pulsar", pulsar), ("Pulsar over TLS", tls), ("admin API", admin)]
     for (what, url) in places where !url.isEmpty { lines.append("  \(url)  \(what)") }
+    if hasConsole, !admin.isEmpty { lines.append("  \(ConsoleSite.url(at: admin))  web console") }
     lines.append("Listening on \(bound); \(reach(advertised, bound)).")
     if !pulsar.isEmpty { lines.append("Next: meridian produce greetings hello --service-url \(pulsar)") }
     return lines

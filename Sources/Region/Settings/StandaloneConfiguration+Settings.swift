@@ -63,6 +63,9 @@ extension StandaloneConfiguration {
     .flag(
       "exposeConsumerLevelMetricsInPrometheus", \.exposeConsumerLevelMetricsInPrometheus,
       "Expose per-consumer series in /metrics."),
+    .flag(
+      "consoleEnabled", \.consoleEnabled,
+      "Serve the web console at /console and its API at /meridian/v1/console on the admin ports."),
     RegionSetting(
       "metricsGatewayTargets",
       "HTTP URLs of the bookies, proxies and etcd members whose metrics observers may read through this broker.",

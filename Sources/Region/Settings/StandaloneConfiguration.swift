@@ -99,6 +99,8 @@ public struct StandaloneConfiguration: Sendable {
   /// Whether metrics are of topics, and not of namespaces.
   var exposeTopicLevelMetricsInPrometheus = true
   var exposeConsumerLevelMetricsInPrometheus = false
+  /// Whether the admin ports serve the web console and its API.
+  package var consoleEnabled: Bool = true
   /// How long the region keeps a broker's session after the broker died.
   public var metadataStoreSessionTimeout = Duration.seconds(10)
 

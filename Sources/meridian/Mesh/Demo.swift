@@ -49,6 +49,13 @@ struct Demo {
     return status.regions.map { RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, identity: identity) }
   }
 
+  private var consoleLines: [String] {
+    guard let address: String = MeshStatusOutput.consoleLine(status) else { return [""] }
+    let tokens: MeshTokens = MeshTokens(in: directory)
+    guard tokens.identity.credential != nil else { return [address, ""] }
+    return [address, "Sign in with the token in \(tokens.adminTokenURL)", ""]
+  }
+
   private func verify(_ topic: TopicName) async throws {
     Output.lines(["", "meridian verify \(topic)   (Ctrl-C to skip)"])
     fflush(nil)
@@ -77,6 +84,8 @@ struct Demo {
     let mesh = MeshClient(endpoints, timeout: .seconds(2))
     let collector = mesh.collector()
     let terminal = Terminal(isInteractive: Terminal.isOutputTerminal)
+    let console: [String] = consoleLines
+    if !terminal.isInteractive { Output.lines(console) }
     terminal.enter()
     defer { terminal.leave() }
     while !interrupt.isSet {
@@ -86,7 +95,7 @@ struct Demo {
       let screen = LagScreen(lag: lag, verdict: lag.verdict(), style: style)
       if terminal.isInteractive {
         terminal.draw(
-          ["meridian demo   \(topic)   as of \(Clock.timeOfDay())   Ctrl-C to verify and exit", ""]
+          ["meridian demo   \(topic)   as of \(Clock.timeOfDay())   Ctrl-C to verify and exit"] + console
             + table(regions) + [""] + screen.lines)
         await interrupt.wait(atMost: .seconds(1))
       } else {

@@ -1,9 +1,20 @@
+import Console
 import Mesh
 import MeshHealth
 
 /// The status of a mesh as two tables.
 enum MeshStatusOutput {
   static func print(_ status: MeshStatus) {
+    printTables(status)
+    if let line: String = consoleLine(status) { Output.lines(["", line]) }
+  }
+
+  /// The address of the console in the first region that serves. Every region's console shows the whole mesh.
+  static func consoleLine(_ status: MeshStatus) -> String? {
+    status.regions.first { $0.state == "serving" }.map { "Console: \(ConsoleSite.url(at: $0.adminUrl))" }
+  }
+
+  private static func printTables(_ status: MeshStatus) {
     var regions = Table("REGION", "STATE", "PID", "PULSAR", "PULSAR TLS", "ADMIN")
     for region in status.regions {
       regions.add(

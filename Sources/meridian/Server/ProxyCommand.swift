@@ -20,6 +20,8 @@ struct ProxyCommand: AsyncParsableCommand {
   @Option(help: "TLS port for Pulsar clients; requires --tls-cert.") var pulsarTlsPort = ProxyProcess().tlsPort
   @Option(help: "Port of the admin API, or off.") var adminPort = PortArgument(ProxyProcess().adminPort)
   @Option(help: "Port of the admin API over TLS.") var adminTlsPort: Int?
+  @Option(help: "Serve the web console and its API on the admin ports: true or false.")
+  var consoleEnabled: String = "true"
   @Option(help: "Certificate chain of the proxy (PEM).") var tlsCert: PathArgument?
   @Option(help: "Private key of the proxy's certificate (PEM).") var tlsKey: PathArgument?
   @Option(help: "CA certificates used to verify clients and brokers (PEM).") var tlsTrust: PathArgument?
@@ -106,6 +108,7 @@ struct ProxyCommand: AsyncParsableCommand {
     proxy.options.arrivals.handshakesPerSecond = max(0, maxHandshakesPerIp)
     proxy.options.arrivals.greetingTime = .seconds(greetingTimeout)
     proxy.options.expectsHeader = proxyProtocol
+    proxy.options.consoleEnabled = try Arguments.read("--console-enabled", consoleEnabled, BooleanText.read)
     if let adminProxyProtocol {
       proxy.adminProxyProtocol = try Arguments.read("--admin-proxy-protocol", adminProxyProtocol, ProxyProcess.readMode)
     }

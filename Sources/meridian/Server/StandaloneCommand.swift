@@ -38,7 +38,7 @@ struct StandaloneCommand: AsyncParsableCommand {
       StartNotice.region(
         settings.clusterName, pulsar: address.serviceURL, tls: address.serviceURLTLS,
         admin: address.webServiceURL.isEmpty ? address.webServiceURLTLS : address.webServiceURL,
-        advertised: settings.advertisedAddress, bound: settings.bindAddress))
+        advertised: settings.advertisedAddress, bound: settings.bindAddress, hasConsole: settings.consoleEnabled))
     fflush(nil)
     ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
