@@ -194,6 +194,9 @@ up() {
     host=$(setting "$region" ADVERTISED_ADDRESS localhost)
     echo "$region  pulsar://$host:$(port "$region" PULSAR_PORT 6650)  http://$host:$(port "$region" ADMIN_PORT 8080)"
   done
+  region=${regions[0]}
+  echo "Console: http://$(setting "$region" ADVERTISED_ADDRESS localhost):$(port "$region" ADMIN_PORT 8080)/console/"
+  echo "To get a token for signing in, run: $0 $topology token admin"
   echo "The mesh is up. It is safe to run this command again. Next: $0 $topology lag"
 }
 

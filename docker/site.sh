@@ -109,6 +109,8 @@ Then run on your workstation:
   scp -r $address:$(printf %q "$site_dir")/credentials/. $region
   meridian context add $region --admin-url https://$address:$(port ADMIN_TLS_PORT 8443) \\
     --service-url pulsar+ssl://$address:$(port PULSAR_TLS_PORT 6651) --token-file $region/admin.token --tls-trust $region/ca.crt
+Console: https://$address:$(port ADMIN_TLS_PORT 8443)/console/
+  Import $region/ca.crt into your browser, and sign in with the token in $region/admin.token.
 STEPS
 }
 

@@ -101,6 +101,7 @@ def test_the_demo_ends_with_verify(tmp_path):
         eventually(lambda: len(verify("demo/orders", "--data", mesh.data)["origins"]) == 2, within=60)
         demo.send_signal(signal.SIGINT)
         assert demo.wait(60) == 0
+        assert "/console/" in log.read_text()
         assert log.read_text().endswith("Verdict: EQUAL\n")
     finally:
         demo.kill()

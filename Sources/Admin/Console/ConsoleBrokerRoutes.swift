@@ -41,6 +41,7 @@ struct ConsoleBrokerRoutes: Sendable {
   func register(_ routes: inout RouteBuilder) {
     let list: PolledSource<Answer> = PolledSource(on: services.loop, timeout: .seconds(10)) { await gather() }
     routes.get("\(ConsoleRoutes.base)/brokers", needs: .observe) { _ in try .json(await list.value().get()) }
+    guard services.ownership != nil else { return }
     routes.get(PeerPaths.status, needs: .observe) { _ in try .json(await ownReport()) }
   }
 
