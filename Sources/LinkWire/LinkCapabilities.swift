@@ -10,8 +10,10 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let runs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 63)
   /// Frames may be compressed with zstd.
   package static let compression: LinkCapabilities = LinkCapabilities(rawValue: 1 << 62)
+  /// A stream may lead to the internal topic of a link canary.
+  package static let canary: LinkCapabilities = LinkCapabilities(rawValue: 1 << 61)
   /// The extensions of streams. Every broker of this release accepts them.
-  package static let streams: LinkCapabilities = [.runs, .compression]
+  package static let streams: LinkCapabilities = [.runs, .compression, .canary]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

@@ -49,6 +49,7 @@ enum AdminRoutes {
     FunctionRoutes(services: services).register(&routes)
     PauseRoutes(services: services, logger: logger).register(&routes)
     LinkRoutes(services: services).register(&routes)
+    CanaryRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
     ConsoleRoutes(services: services, logger: logger).register(&routes)

@@ -15,6 +15,8 @@ extension Broker: TopicHost {
     -> BrokerAddress
   {
     try await counting(\.lookups) {
+      // Any broker can receive a canary.
+      if CanaryName(name) != nil { return try listeners.address(for: listener) }
       _ = try await namespacePolicies(name.namespace)
       let owner = try await ownership?.remoteOwner(of: name, isAuthoritative: isAuthoritative)
       return try (owner?.listeners ?? listeners).address(for: listener)

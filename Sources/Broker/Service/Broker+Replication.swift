@@ -13,6 +13,8 @@ extension Broker {
   /// Prepares for the link messages about topics. Deletions must be known before the first stream is accepted.
   func prepareReplication() async throws {
     try await loader.deletions.load()
+    canaryTopics.start(self)
+    (replicatorFactory as? any CanarySource)?.sendCanaries(from: canaryTopics)
     linkInbox.register(LinkStreamBarrier.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkRouted.self) { try await self.receive($0, from: $1) }
     linkInbox.register(LinkRelay.self) { try await self.receive($0, from: $1) }

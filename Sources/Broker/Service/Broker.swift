@@ -41,6 +41,7 @@ public final class Broker: Sendable {
   let loader: TopicLoader
   let loadQueue: TopicLoadQueue
   let healthTopic: HealthTopic
+  let canaryTopics: CanaryTopics = CanaryTopics()
   /// Nil where no second broker can reach the metadata: then all topics are this one's.
   package let ownership: BundleOwnership?
   let peers: (any BrokerPeers)?
@@ -177,7 +178,10 @@ public final class Broker: Sendable {
     loadQueue.close()
     await closingInTime { [self] in
       await withTaskGroup(of: Void.self) { group in
-        group.addTask { await self.healthTopic.close() }
+        group.addTask {
+          await self.healthTopic.close()
+          await self.canaryTopics.close()
+        }
         await closeAtOnce(directory.present)
       }
     }

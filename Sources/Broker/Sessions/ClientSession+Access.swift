@@ -147,7 +147,7 @@ extension ClientSession {
     for case (let id, .open(_, let topic, let producer, let outbox)) in producers {
       let spec = producer.spec
       guard
-        lacks(Permission(spec.isFromReplicator ? .replicate : .produce, topic.name))
+        lacks(permission(toOpen: spec, on: topic.name))
           || admission.refusal(of: spec.stream, pulsarCluster: spec.pulsarCluster) != nil
       else { continue }
       producers[id] = nil

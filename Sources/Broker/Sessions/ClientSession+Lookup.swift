@@ -36,7 +36,7 @@ extension ClientSession {
   func handle(_ command: ProtoCommandLookupTopic) {
     if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
     let requestID = command.requestID
-    runLookup(needing: Permission(.lookUp, try TopicName(command.topic))) {
+    runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)
       let wasFree = ownership.map { !$0.owns(topic) && $0.successor(of: topic) == nil } ?? false
       let address = try await self.broker.lookup(

@@ -52,8 +52,9 @@ extension ClientSession {
       return openPolicyFeed(command, from: cluster, topic: topicName)
     }
     producers[id] = .opening(life: spec.life, requestID: requestID, isCancelled: false)
-    run(needing: Permission(spec.isFromReplicator ? .replicate : .produce, topicName)) {
-      [principal = identity.principal] in
+    run(needing: permission(toOpen: spec, on: topicName)) {
+      [principal = identity.principal, canary = canary(spec, on: topicName)] in
+      if let canary { return try await self.add(spec, to: .persistent(self.broker.canaryTopics.open(canary))) }
       if let region = spec.sendingRegion {
         try await self.broker.requireAccepted(region, of: topicName, broughtBy: principal)
         try await self.broker.requireNoPendingDeletion(of: topicName, in: region)
@@ -70,11 +71,16 @@ extension ClientSession {
         topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion { try await self.broker.requireNoPendingDeletion(of: topicName, in: region) }
-      let port = try await self.eventLoop.submit { self.outbox(for: topic.eventLoop).port }.get()
-      return (topic, try await topic.addProducer(spec, port: port))
+      return try await self.add(spec, to: topic)
     } then: { session, result in
       session.producerOpened(spec, in: topicName.namespace, result)
     }
+  }
+
+  private func add(_ spec: ProducerSpec, to topic: LoadedTopic) async throws -> (LoadedTopic, ProducerGrant) {
+    let port: SessionPort = try await eventLoop.submit { self.outbox(for: topic.eventLoop).port }.get()
+    let grant: ProducerGrant = try await topic.addProducer(spec, port: port)
+    return (topic, grant)
   }
 
   /// Another region tells what it has set for all: there is nothing to open.

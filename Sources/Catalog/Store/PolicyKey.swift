@@ -8,6 +8,7 @@ package enum PolicyKey: Hashable {
   case topicPolicies(TopicName)
   case partitionedTopic(TopicName)
   case pauses(source: String)
+  case canaries(source: String)
 
   package static let root = "/admin/"
   package static let clusters = "/admin/clusters/"
@@ -18,6 +19,7 @@ package enum PolicyKey: Hashable {
   package static let topicPolicies = "/admin/topic-policies/"
   package static let partitionedTopics = "/admin/partitioned-topics/"
   static let replicationPauses: String = "/admin/replication-pauses/"
+  static let linkCanaries: String = "/admin/link-canaries/"
   // These two are read on demand, and are not cached.
   package static let resourceGroups: String = "/admin/resource-groups/"
   package static let resourceQuotas: String = "/admin/resource-quotas/"
@@ -32,6 +34,7 @@ package enum PolicyKey: Hashable {
     case .topicPolicies(let name): Self.topicPolicies + name.storagePath
     case .partitionedTopic(let name): Self.partitionedTopics + name.storagePath
     case .pauses(let source): Self.replicationPauses + source
+    case .canaries(let source): Self.linkCanaries + source
     }
   }
 
@@ -42,7 +45,7 @@ package enum PolicyKey: Hashable {
     case .namespace(let name): .namespace(name)
     case .topicPolicies(let name): .topicPolicies(name)
     case .partitionedTopic(let name): .partitionedTopic(name)
-    case .pauses(let source): .cluster(source)
+    case .pauses(let source), .canaries(let source): .cluster(source)
     }
   }
 
@@ -70,6 +73,8 @@ package enum PolicyKey: Hashable {
       self = .partitionedTopic(topic)
     } else if let name = rest(Self.replicationPauses) {
       self = .pauses(source: name)
+    } else if let name = rest(Self.linkCanaries) {
+      self = .canaries(source: name)
     } else {
       return nil
     }

@@ -72,6 +72,7 @@ extension PolicyStore {
       return nil
     }
     try await update(.linkBandwidth(name), BandwidthLimit.self) { _ in nil }
+    try await updateCanaries { $0.forget(name) }
     // A region that is deleted must not remain trusted.
     _ = try await metadata.update(PeerStore.prefix + name) { _ in nil }
     try await removePauses(within: ReplicationPause.Scope(to: name))

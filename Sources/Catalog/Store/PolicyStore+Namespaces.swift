@@ -15,6 +15,9 @@ extension PolicyStore {
   /// Creates a namespace. Replication clusters default to the local cluster, bundles to `defaultBundles`.
   /// Throws `notFound` for the tenant, `conflict` if the namespace exists, and as `validate` does.
   public func createNamespace(_ namespace: NamespaceName, _ policies: NamespacePolicies = .init()) async throws {
+    guard namespace != CanaryName.namespace else {
+      throw PolicyError(.preconditionFailed, "The namespace name \(namespace) is reserved for link canaries")
+    }
     _ = try await tenant(namespace.tenant)
     var policies = policies
     policies.deleted = false

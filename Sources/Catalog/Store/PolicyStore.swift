@@ -28,6 +28,7 @@ public final class PolicyStore: Sendable {
     var topicPolicies = VersionedMap<TopicName, TopicPolicyRecord>()
     var partitionedTopics = VersionedMap<TopicName, PartitionedTopicMetadata>()
     var pauses: VersionedMap<String, ReplicationPauses> = VersionedMap()
+    var canaries: VersionedMap<String, CanarySelection> = VersionedMap()
     var observers: [Int: AsyncStream<PolicyChange>.Continuation] = [:]
     var nextObserver = 0
     var follower: Task<Void, Never>?
@@ -178,6 +179,11 @@ public final class PolicyStore: Sendable {
     state.withLockedValue { $0.pauses[localCluster] } ?? ReplicationPauses(of: localCluster)
   }
 
+  /// The links whose canary is enabled, as last seen.
+  package var cachedCanaries: CanarySelection {
+    state.withLockedValue { $0.canaries[localCluster] } ?? CanarySelection()
+  }
+
   /// Names of all clusters, in order.
   public func clusters() -> [String] {
     state.withLockedValue { $0.clusters.present.map(\.key) }.sorted()
@@ -321,6 +327,7 @@ public final class PolicyStore: Sendable {
       state.topicPolicies.forgetVersions()
       state.partitionedTopics.forgetVersions()
       state.pauses.forgetVersions()
+      state.canaries.forgetVersions()
     }
   }
 
@@ -370,6 +377,9 @@ public final class PolicyStore: Sendable {
       case .partitionedTopic(let name):
         let value = try decode(PartitionedTopicMetadata.self)
         publish(key) { $0.partitionedTopics.apply(name, value, version: record.version) }
+      case .canaries(let source):
+        let value: CanarySelection = try decode(CanarySelection.self)
+        publish(key) { $0.canaries.apply(source, value, version: record.version) }
       case .pauses(let source):
         let value: ReplicationPauses = try decode(ReplicationPauses.self)
         publish(key) { $0.pauses.apply(source, value, version: record.version) }
@@ -389,6 +399,7 @@ public final class PolicyStore: Sendable {
       case .namespace(let name): state.namespaces.apply(name, nil, version: version)
       case .topicPolicies(let name): state.topicPolicies.apply(name, nil, version: version)
       case .partitionedTopic(let name): state.partitionedTopics.apply(name, nil, version: version)
+      case .canaries(let source): state.canaries.apply(source, nil, version: version)
       case .pauses(let source): state.pauses.apply(source, nil, version: version)
       }
     }
@@ -416,6 +427,7 @@ public final class PolicyStore: Sendable {
     known += state.withLockedValue { $0.linkLimits.present }.map { PolicyKey.linkBandwidth($0.key) }
     known += state.withLockedValue { $0.residencyRules.present }.map { PolicyKey.enforcedResidency(tenant: $0.key) }
     known += state.withLockedValue { $0.pauses.present }.map { PolicyKey.pauses(source: $0.key) }
+    known += state.withLockedValue { $0.canaries.present }.map { PolicyKey.canaries(source: $0.key) }
     for key in known where !keys.contains(key) { remove(key, version: newest) }
   }
 }

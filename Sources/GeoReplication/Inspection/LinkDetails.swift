@@ -53,7 +53,7 @@ package struct LinkHandshake: Codable, Sendable, Equatable {
   }
 
   static func names(of capabilities: LinkCapabilities) -> [String] {
-    let streams: [(LinkCapabilities, String)] = [(.runs, "runs"), (.compression, "compression")]
+    let streams: [(LinkCapabilities, String)] = [(.runs, "runs"), (.compression, "compression"), (.canary, "canary")]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }
   }

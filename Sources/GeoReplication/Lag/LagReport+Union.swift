@@ -30,6 +30,7 @@ extension LinkLag {
     connected = parts.allSatisfy(\.connected)
     pausedTopics = parts.sumUnlessZero(\.pausedTopics)
     pauses = parts.compactMap(\.pauses).first
+    canary = CanaryStatus.uniting(parts.compactMap(\.canary))
     if !connected { via = via ?? parts.compactMap(\.via).first }
     let known = missing == nil ? parts : nil
     behindSeconds = known?.all(\.behindSeconds)?.max()

@@ -134,6 +134,8 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var isIndirect: Bool?
   /// The partitioned topics and global topic policies that could not be synced with a Pulsar cluster; absent if there are none.
   public var warnings: [String]?
+  /// The result of the link's canary; absent if it is disabled.
+  public var canary: CanaryStatus?
 
   /// A link of which nothing is known yet.
   public init(to: String, state: State, reason: String, sinceMs: Int64, connected: Bool) {

@@ -57,6 +57,8 @@ final class Link: @unchecked Sendable {
   /// Enforces the bandwidth limits.
   let pacer: LinkPacer
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
+  /// Wakes the canary's sender.
+  let canaryReceipts: NIOLockedValueBox<AsyncStream<Void>.Continuation?> = NIOLockedValueBox(nil)
   /// The verdict and its history.
   let journal = NIOLockedValueBox(LinkJournal())
 
@@ -140,6 +142,9 @@ final class Link: @unchecked Sendable {
   /// The channel for link messages; nil while link is down.
   var channel: LinkChannel? { shared.withLockedValue { $0.isUp ? $0.channel : nil } }
 
+  /// The channel of the last control connection, even if it is closed.
+  var lastChannel: LinkChannel? { shared.withLockedValue { $0.channel } }
+
   /// Whether the link is up, and the other end is an Apache Pulsar cluster.
   var leadsToPulsar: Bool {
     configuration.linkProtocol == .automatic && shared.withLockedValue { $0.isUp && $0.remoteIncarnation == nil }
@@ -173,6 +178,8 @@ final class Link: @unchecked Sendable {
   var replicators: [Replicator] { shared.withLockedValue { Array($0.replicators.values) } }
 
   func register(_ replicator: Replicator) {
+    // A canary is not part of the link's topics or lag.
+    guard !replicator.isCanary else { return }
     shared.withLockedValue {
       $0.replicators[replicator.topic.name] = replicator
       $0.absent[replicator.topic.name] = nil

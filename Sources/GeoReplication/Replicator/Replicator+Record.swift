@@ -110,6 +110,7 @@ extension Replicator {
     guard upholds(audit.movingCursor(to: position)) else { return }
     saveProperties()
     cursor.acknowledgeCumulative(position)
+    if isCanary { link.canaryReceipts.withLockedValue { $0 }?.yield() }
     cursor.readPosition = max(cursor.readPosition, position)
     if position >= topic.log.lastConfirmed {
       state.noteCaughtUp(head: topic.log.lastConfirmed, now: .now())

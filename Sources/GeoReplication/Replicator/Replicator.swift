@@ -1,6 +1,7 @@
 import Topics
 import Statistics
 import Bytes
+import Catalog
 import EventLoops
 import PulsarClient
 import PulsarWire
@@ -41,6 +42,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   private var retryTimer: Scheduled<Void>?
   private var peekedAt: Position?
   private var isPeeking = false
+  let isCanary: Bool
   var pauseWatch: PauseWatch = PauseWatch()
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
@@ -50,7 +52,10 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     self.configuration = configuration
     self.eventLoop = topic.eventLoop
     self.filter = EntryFilter(remote: link.remote)
+    isCanary = topic.name.namespace == CanaryName.namespace
     var logger = logger
+    // The sender logs a canary's failures, once per outage.
+    if isCanary { logger.logLevel = .critical }
     logger[metadataKey: "topic"] = "\(topic.name)"
     logger[metadataKey: "to"] = "\(link.remote)"
     self.logger = logger

@@ -22,6 +22,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let compressors: LinkCompressors
   let router: RequestRouter = RequestRouter()
   let backlogLimiter: BacklogLimiter
+  let canaries: LinkCanaries
   package let bandwidth: BandwidthLimiter
   private let policyFeeds: PolicyFeeds = PolicyFeeds()
 
@@ -57,6 +58,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     self.group = group
     self.logger = logger
     bandwidth = BandwidthLimiter(policies: policies, group: group)
+    canaries = LinkCanaries(policies: policies)
     backlogLimiter = BacklogLimiter(policies: policies, logger: logger)
   }
 
@@ -87,6 +89,7 @@ public final class ReplicationService: TopicReplicatorFactory {
         // A link to a region that has left is closed once its last replicator has stopped.
         let remotes = self.state.withLockedValue { Array($0.links.keys) }
         if remotes.contains(where: { self.policies.cachedCluster($0) == nil }) { self.linkNamedRegions() }
+        self.canaries.startSenders(of: self, isLeader: isLeader)
         _ = await self.collect(isTick: true)
         for link in self.state.withLockedValue({ Array($0.links.values) }) {
           link.policyTeller.tick(link, self.policies)
@@ -111,6 +114,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     follower?.cancel()
     sampler?.cancel()
     bandwidth.stop()
+    canaries.stop()
     state.withLockedValue { $0.limiter }?.cancel()
     for link in links { await link.stop() }
   }
@@ -197,7 +201,7 @@ public final class ReplicationService: TopicReplicatorFactory {
 
   /// A link for every region that shares a namespace with this one; links that nobody needs any more are closed.
   private func linkNamedRegions() {
-    var named: Set<String> = []
+    var named: Set<String> = canaries.destinations
     for namespace in policies.namespaces() {
       // Policy changes must travel even if messages flow in the other direction only.
       named.formUnion(PolicySyncStore(policies).peers(of: namespace))
@@ -275,6 +279,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       report.topics += rest.current
       report.addPauses(from: policies)
       report.warnings = link.pulsarMirror.warnings
+      report.canary = canaries.status(of: link, isIndirect: paths.isIndirect)
       reports.append(report)
       let loaded: [NamespaceLag] = LagAccount.namespaces(to: remote, samples)
       for name in unknown

@@ -40,7 +40,8 @@ struct ReplicationChecks {
             cursor, add that cluster and then remove it.
             """))
     }
-    return certificates + links + cursors
+    let canaries: [Finding] = status.report.links.compactMap { CanaryFinding($0, from: status.region)?.finding }
+    return certificates + links + canaries + cursors
       + PauseFinding.all(on: status.report.links, from: status.region).map(\.finding)
   }
 

@@ -57,12 +57,15 @@ public struct LagScreen: Sendable {
     let (findings, tables) = (LagFindings(lag: lag, thresholds: thresholds, style: style), LagTables(lag, style))
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
-    let news: [String] = [quorumHeadline, limitHeadline, findings.headline, subscriptions?.headline].compactMap { $0 }
+    let news: [String] = [
+      quorumHeadline, limitHeadline, CanaryFinding.headline(in: lag), findings.headline, subscriptions?.headline,
+    ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + findings.notices
     let sections: [[String]] = [
       wrap(headline) + findings.summary.flatMap { wrap($0.printable) },
       PauseFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
+      CanaryFinding.problems(in: lag).flatMap { wrap("CANARY: \($0.link) is \($0.summary).".printable) },
       findings.quorums.flatMap { wrap($0.printable) },
       findings.blockedRelays.flatMap { wrap($0.printable) },
       BacklogLimitFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
@@ -87,6 +90,7 @@ public struct LagScreen: Sendable {
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += Set(lag.losses.map(\.missingIn)).sorted().map { "\($0) is missing messages" }
     if let quorumHeadline { parts.append(quorumHeadline) }
+    if let canaries = CanaryFinding.headline(in: lag) { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }
     if let subscriptions { parts.append(subscriptions.headline) }
     return ([verdict.name] + parts).joined(separator: "  ").printable

@@ -176,9 +176,10 @@ public struct MeshLag: Sendable, Equatable {
     let findings =
       losses.isEmpty && blockedRelays.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
     let held = (quorums.map { $0.verdict(thresholds) } + BacklogLimitFinding.all(in: self).map(\.verdict)).max() ?? .ok
+    let canaries: Verdict = CanaryFinding.problems(in: self).map { $0.verdict(thresholds) }.max() ?? .ok
     let copies = subscriptions?.verdict(thresholds) ?? .ok
     return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(
-      max(all, findings, held, copies), max)
+      max(all, findings, held, copies, canaries), max)
   }
 
   private func verdict(of namespace: Namespace, _ thresholds: LagThresholds) -> Verdict {
@@ -225,7 +226,8 @@ extension MeshLag.Link {
     guard isCurrent else { return .unknown }
     let stopped = stoppedSeconds.map(thresholds.judge(stopped:)) ?? .ok
     let paused: MeshLag.Verdict = lag.pausedTopics == nil ? .ok : .warning
-    return max(stopped, paused, lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown)
+    let canary: MeshLag.Verdict = CanaryFinding(lag, from: from)?.verdict(thresholds) ?? .ok
+    return max(stopped, paused, canary, lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown)
   }
 }
 

@@ -9,7 +9,7 @@ enum LinkAdvice {
   private static let renewalMs: Int64 = 21 * 86_400_000
 
   static func steps(for link: LinkSurvey.Link, nowMs: Int64) -> [String] {
-    var steps: [String?] = [step(forStateOf: link)]
+    var steps: [String?] = [step(forStateOf: link), link.lag.connected ? link.canary?.remedy : nil]
     if !link.isComplete {
       steps.append("Check the brokers of \(link.from) that did not answer: run `meridian doctor`.")
     }

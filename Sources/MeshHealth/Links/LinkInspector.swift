@@ -11,7 +11,7 @@ package struct LinkInspector: Sendable {
   /// Longer than a broker waits for the tests of the other brokers.
   private static let testTimeout: Duration = .seconds(45)
 
-  private let mesh: MeshClient
+  let mesh: MeshClient
 
   package init(_ mesh: MeshClient) { self.mesh = mesh }
 
@@ -66,7 +66,7 @@ package struct LinkInspector: Sendable {
     }
   }
 
-  private func details() async -> [(index: Int, report: BrokerReports<LinkDetails>)] {
+  func details() async -> [(index: Int, report: BrokerReports<LinkDetails>)] {
     await askAll("details") { client in
       let lag: LagReport = try await client.get("/meridian/v1/lag")
       return BrokerReports(
@@ -113,7 +113,7 @@ package struct LinkInspector: Sendable {
     }
   }
 
-  private static func describe(_ error: any Error) -> String {
+  static func describe(_ error: any Error) -> String {
     let isRefused: Bool = [401, 403].contains((error as? AdminClientError)?.status)
     return "\(error)" + (isRefused ? " (`meridian context add` stores a credential for each region)" : "")
   }

@@ -5,28 +5,32 @@ import Statistics
 /// The output of `meridian links list` and `meridian links show`.
 package enum LinkScreen {
   package static func list(_ survey: LinkSurvey, nowMs: Int64) -> [String] {
+    let hasCanaries: Bool = survey.links.contains { $0.canary != nil }
     var table: FittingTable = FittingTable(
       columns: [.init(title: "LINK"), .init(title: "STATE")]
         + ["FOR", "BROKERS", "RTT", "IN FLIGHT", "WINDOW"].map { .init(title: $0, isRight: true) }
-        + [.init(title: "LIMIT")])
+        + (hasCanaries ? ["LIMIT", "CANARY"] : ["LIMIT"]).map { .init(title: $0) })
     var notes: [String] = []
     for link in survey.links {
       let lag: LinkLag = link.lag
       let sinceMs: Int64? = link.state == lag.state.rawValue ? lag.sinceMs : nil
       let hasBrokers: Bool = lag.isIndirect != true && link.brokers.first?.broker != LinkInspector.wholeRegion
-      let cells: [String] = [
+      var cells: [String] = [
         label(of: link), sinceMs.map { Humanize.seconds(max(0, Double(nowMs) - Double($0)) / 1000) } ?? "-",
         hasBrokers ? "\(link.details.count(where: \.lag.connected))/\(link.brokers.count)" : "-",
         link.details.compactMap(\.lag.rttMs).max().map(milliseconds) ?? "-",
         link.isComplete ? size(lag.inFlightBytes) : "?", link.isComplete ? size(lag.windowBytes) : "?",
         link.details.first?.limitBytesPerSecond.map(rate) ?? "-",
       ]
+      if hasCanaries { cells.append(link.canary?.label ?? "off") }
       table.rows += LinkText.rows("\(link.name)", cells, limit: 28)
-      let facts: [String] = [path(of: lag) ?? "", lag.reason].filter { !$0.isEmpty }
+      let canary: String? = link.canary.flatMap { $0.status.problem == nil ? nil : "canary \($0.summary)" }
+      let facts: [String] = [path(of: lag) ?? "", lag.reason, canary ?? ""].filter { !$0.isEmpty }
       notes += (facts + link.nextSteps.prefix(3)).flatMap { LinkText.paragraph("\(link.name): \($0)") }
     }
     for source in survey.unknown where source.broker == nil {
-      table.rows += LinkText.rows("\(source.region):*", ["unknown"] + Array(repeating: "?", count: 6), limit: 28)
+      table.rows += LinkText.rows(
+        "\(source.region):*", ["unknown"] + Array(repeating: "?", count: hasCanaries ? 7 : 6), limit: 28)
     }
     return LinkText.sections([
       table.rows.isEmpty ? ["There are no links, because no namespace is replicated."] : table.lines(within: nil),
@@ -42,6 +46,7 @@ package enum LinkScreen {
     let fields: [(String, [String?])] = [
       ("State", [explained(label(of: link), link.lag.reason)]),
       ("Path", [path(of: link.lag)]),
+      ("Canary", [link.canary?.summary ?? "off"]),
       ("Pauses", (link.lag.pauses ?? []).map { $0.summary }),
       ("Bandwidth limit", limits.isEmpty ? ["none"] : limits),
       ("Warnings", link.lag.warnings ?? []),

@@ -3,6 +3,20 @@ import GeoReplication
 
 /// One broker's part of each link. A lag that is not known is NaN, so that a sum over brokers is not known either.
 enum LinkMetrics {
+  static func samples(canaries: [String: CanaryStatus], cluster: String) -> [MetricSample] {
+    canaries.sorted { $0.key < $1.key }.flatMap { remote, canary -> [MetricSample] in
+      let figures: KeyValuePairs<String, Double?> = [
+        "failing": canary.isFailing ? 1 : 0, "latency_seconds": canary.latencyMs.map { $0 / 1000 },
+        "age_seconds": canary.ageSeconds,
+      ]
+      return figures.compactMap { name, value in
+        guard let value else { return nil }
+        return MetricSample(
+          "meridian_link_canary_\(name)", value, labels: [.init("cluster", cluster), .init("remote_cluster", remote)])
+      }
+    }
+  }
+
   static func samples(_ links: [LinkLag], cluster: String) -> [MetricSample] {
     links.flatMap { link in
       let lastGapMs: Int64 = link.gapRecords?.first?.gap.recordedAtMs ?? 0

@@ -125,6 +125,7 @@ struct BrokerRole: Sendable {
     sources.peers = peerTrust.start(core, in: parts, group: group)
     sources.health = { try broker.ownership?.requireSession() }
     sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }
+    sources.metrics.append { LinkMetrics.samples(canaries: replication.canaryResults, cluster: replication.region) }
     sources.metrics.append { BacklogLimitMetrics.samples(replication.backlogLimits, cluster: replication.region) }
     sources.metrics.append { PolicyDriftMetrics.samples(mesh.policyDifferences(), cluster: replication.region) }
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }

@@ -7,7 +7,8 @@ import MeshHealth
 struct LinksCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "links", abstract: "Inspect and test the replication links between regions.",
-    discussion: "Example: meridian links show us:eu", subcommands: [List.self, Show.self, Test.self])
+    discussion: "Example: meridian links show us:eu",
+    subcommands: [List.self, Show.self, Test.self, CanaryCommand.self])
 
   struct List: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -72,7 +73,7 @@ struct LinksCommand: ParsableCommand {
     }
   }
 
-  private static func name(_ text: String) throws -> LinkName {
+  static func name(_ text: String) throws -> LinkName {
     guard let name = LinkName(text) else {
       throw ValidationError("invalid link \(text.shown): expected two regions as from:to, such as us:eu")
     }

@@ -29,7 +29,7 @@ final class GeoRegion: Sendable {
   private let tls: TLSConfiguration
   private let linkTLS: TLSConfiguration
   private let store: RocksDBStore
-  private let bookies: [Bookie]
+  private let bookies: NIOLockedValueBox<[Bookie]>
   private let group: MultiThreadedEventLoopGroup
   private let configure: @Sendable (inout ReplicationConfiguration) -> Void
   private let configureBroker: @Sendable (inout BrokerConfiguration) -> Void
@@ -68,7 +68,7 @@ final class GeoRegion: Sendable {
           configuration: BookieConfiguration(bookieID: "b\(index)", directory: path + "/b\(index)"),
           metadata: store, group: group, logger: logger))
     }
-    self.bookies = bookies
+    self.bookies = NIOLockedValueBox(bookies)
     incarnation = try await RegionIncarnation.loadOrCreate(in: store)
   }
 
@@ -131,10 +131,14 @@ final class GeoRegion: Sendable {
     try await now.ledgers.shutdown()
   }
 
+  func stopBookies() async throws {
+    for bookie in bookies.withLockedValue({ exchange(&$0, with: []) }) { try await bookie.shutdown() }
+  }
+
   /// Ends everything.
   func end() async throws {
     try await stop()
-    for bookie in bookies { try await bookie.shutdown() }
+    try await stopBookies()
     try await store.close()
     try await group.shutdownGracefully()
   }

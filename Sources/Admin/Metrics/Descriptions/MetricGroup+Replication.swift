@@ -37,6 +37,13 @@ extension MetricGroup {
         "meridian_link_pauses",
         "Replication pauses that apply to the link or a part of it. Every broker reports the region's number."),
       .gauge("meridian_link_paused_topics", "Topics and partitions whose replication backlog is held back by a pause."),
+      .gauge(
+        "meridian_link_canary_failing",
+        "1 if the link's canary is failing, otherwise 0. Only the broker that sends the canary reports it."),
+      .gauge(
+        "meridian_link_canary_latency_seconds",
+        "Time from publishing the last delivered canary message to receiving the remote region's receipt."),
+      .gauge("meridian_link_canary_age_seconds", "Time since a canary message was last delivered."),
       .gauge("meridian_link_blocked_topics", "Topics and partitions whose replication is blocked."),
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
       .gauge(
