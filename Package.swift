@@ -258,7 +258,9 @@ let targets: [Target] = [
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
   tests(
-    "Mesh", ["AdminClient", "Catalog", "Failover", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
+    "Mesh",
+    ["AdminClient", "Catalog", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Statistics", "Transport"] + ground
+  ),
   .testTarget(
     name: "FaultTests",
     dependencies: [

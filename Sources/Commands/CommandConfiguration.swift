@@ -11,7 +11,12 @@ public struct CommandConfiguration: Sendable {
   /// Whether lists show it.
   public var shouldDisplay: Bool
   /// The commands below it.
-  public var subcommands: [Verb] { types.map { Verb($0) } + listed() }
+  public var subcommands: [Verb] { groups.flatMap(\.verbs) }
+  /// The same commands under their headings. Those without a group come last.
+  var groups: [CommandGroup] {
+    grouped() + [CommandGroup(heading: "SUBCOMMANDS", verbs: types.map { Verb($0) } + listed())]
+  }
+  private let grouped: @Sendable () -> [CommandGroup]
   private let types: [any ParsableCommand.Type]
   private let listed: @Sendable () -> [Verb]
   /// Other words that call it.
@@ -21,7 +26,8 @@ public struct CommandConfiguration: Sendable {
   public init(
     commandName: String? = nil, abstract: String = "", discussion: String = "", version: String = "",
     shouldDisplay: Bool = true, subcommands: [any ParsableCommand.Type] = [],
-    listed: @autoclosure @escaping @Sendable () -> [Verb] = [], aliases: [String] = []
+    listed: @autoclosure @escaping @Sendable () -> [Verb] = [],
+    groups: @autoclosure @escaping @Sendable () -> [CommandGroup] = [], aliases: [String] = []
   ) {
     self.commandName = commandName
     self.abstract = abstract
@@ -30,6 +36,7 @@ public struct CommandConfiguration: Sendable {
     self.shouldDisplay = shouldDisplay
     types = subcommands
     self.listed = listed
+    grouped = groups
     self.aliases = aliases
   }
 }

@@ -28,12 +28,13 @@ struct HelpScreen {
     if !overview.isEmpty { blocks.append("OVERVIEW: \(overview)".wrapped(to: columns)) }
     blocks.append("USAGE: \(usage)")
     blocks += sections
-    let subcommands = configuration.subcommands.filter { $0.configuration.shouldDisplay }
-    guard !subcommands.isEmpty else { return blocks.joined(separator: "\n\n") + "\n" }
-    blocks.append(
-      "SUBCOMMANDS:\n"
-        + subcommands.map { row([$0.name] + $0.configuration.aliases, $0.configuration.abstract) }.joined(
-          separator: "\n"))
+    let lists: [String] = configuration.groups.compactMap { group in
+      let rows: [String] = group.verbs.filter { $0.configuration.shouldDisplay }
+        .map { row([$0.name] + $0.configuration.aliases, $0.configuration.abstract) }
+      return rows.isEmpty ? nil : "\(group.heading):\n" + rows.joined(separator: "\n")
+    }
+    guard !lists.isEmpty else { return blocks.joined(separator: "\n\n") + "\n" }
+    blocks += lists
     let words = [path[0].name, HelpCommand.name] + path.dropFirst().map { $0.name }
     return blocks.joined(separator: "\n\n")
       + "\n\n  See '\(words.joined(separator: " ")) <subcommand>' for detailed help."

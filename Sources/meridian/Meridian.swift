@@ -18,22 +18,41 @@ struct Meridian: AsyncParsableCommand {
       Shell completion: meridian --generate-completion-script bash
       """,
     version: Version.line,
-    subcommands: [
-      ContextCommand.self,
-      MeshCommand.self, JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, FailoverCommand.self,
-      StandaloneCommand.self, BrokerCommand.self,
-      ProxyCommand.self,
-      BrokersCommand.self, BundlesCommand.self, LagCommand.self, LinksCommand.self, VerifyCommand.self,
-      AcceptLossCommand.self,
-      ClustersCommand.self, TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self,
-      SubscriptionsCommand.self, SchemasCommand.self, BookieCommand.self, LedgersCommand.self, AutoRecoveryCommand.self,
-      ProduceCommand.self, ConsumeCommand.self, PerfCommand.self, CertsCommand.self, TokensCommand.self,
-      ConfigCommand.self, HealthCommand.self, DoctorCommand.self, MetadataCommand.self, DumpReferenceCommand.self,
+    groups: [
+      CommandGroup(
+        "Setup", [ContextCommand.self, MeshCommand.self, ConfigCommand.self, CertsCommand.self, TokensCommand.self]),
+      CommandGroup(
+        "Monitoring",
+        [LagCommand.self, LinksCommand.self, HealthCommand.self, DoctorCommand.self, DebugBundleCommand.self]),
+      CommandGroup(
+        "Replication",
+        [
+          JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, FailoverCommand.self, VerifyCommand.self,
+          AcceptLossCommand.self, ClustersCommand.self,
+        ]),
+      CommandGroup(
+        "Messaging",
+        [
+          TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self, SubscriptionsCommand.self,
+          SchemasCommand.self, ProduceCommand.self, ConsumeCommand.self, PerfCommand.self,
+        ]),
+      CommandGroup(
+        "Server",
+        [
+          StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, BrokersCommand.self, BundlesCommand.self,
+          DumpReferenceCommand.self,
+        ]),
+      CommandGroup(
+        "Storage", [BookieCommand.self, LedgersCommand.self, AutoRecoveryCommand.self, MetadataCommand.self]),
     ])
 
   static func main() async {
     DescriptorLimit.raise()
     let arguments = LagCommand.withInterval(Array(CommandLine.arguments.dropFirst()))
+    if arguments.isEmpty, Terminal.isOutputTerminal {
+      await StartScreen.print()
+      exit(withError: nil)
+    }
     do {
       // What is not UTF-8 has become U+FFFD before anybody could take it as it is.
       if let damaged = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {

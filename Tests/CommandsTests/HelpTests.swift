@@ -65,6 +65,17 @@ import Testing
         """)
   }
 
+  @Test func groupsSubcommandsAndOmitsEmptyGroups() throws {
+    struct Grouped: ParsableCommand {
+      static let configuration = CommandConfiguration(
+        commandName: "tool", groups: [CommandGroup("Empty", []), CommandGroup("File", [Tool.Copy.self])])
+    }
+    let lines = HelpScreen(path: [Verb(Grouped.self)], columns: 80).text.split(separator: "\n")
+    #expect(lines.filter { $0.hasSuffix("COMMANDS:") } == ["FILE COMMANDS:"])
+    #expect(CommandDescription(Grouped.self).subcommands.map(\.name) == ["copy"])
+    #expect(try Grouped.parseAsRoot(["copy", "a"]) is Tool.Copy)
+  }
+
   @Test func usageFollowsAnError() throws {
     let error = #expect(throws: CommandLineError.self) { _ = try Tool.parseAsRoot(["remotes", "add"]) }
     #expect(

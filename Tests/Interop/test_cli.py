@@ -186,7 +186,7 @@ def pages(*path):
     page = run(*path, "--help").stdout.decode()
     overview, _, rest = page.partition("USAGE:")
     yield " ".join(path), " ".join(overview.split())
-    for name in re.findall(r"^  ([a-z][\w-]*)", rest.partition("SUBCOMMANDS:")[2], re.MULTILINE):
+    for name in re.findall(r"^  ([a-z][\w-]*)", rest.partition("COMMANDS:")[2], re.MULTILINE):
         yield from pages(*path, name)
 
 

@@ -10,7 +10,7 @@ describe() {
   # Nothing of it may be taken for a request to the typesetter.
   sed -e 's/\\/\\e/g' -e 's/-/\\-/g' -e "s/'/\\\\(aq/g" -e 's/^/\\\&/' <<<"$help"
   echo .fi
-  for command in $(sed -n '/SUBCOMMANDS:$/,$s/^  \([a-z][a-z0-9-]*\).*/\1/p' <<<"$help"); do describe "$@" "$command"; done
+  for command in $(sed -n '/^[A-Z ]*COMMANDS:$/,$s/^  \([a-z][a-z0-9-]*\).*/\1/p' <<<"$help"); do describe "$@" "$command"; done
 }
 
 cat <<HEAD

@@ -43,6 +43,13 @@ extension AdminServices {
     return try redirect(request, to: other)
   }
 
+  /// Marks a response as this broker's, so that a client can distinguish it from that of a release that ignores `brokerId`.
+  func identified(_ response: AdminResponse) -> AdminResponse {
+    var response: AdminResponse = response
+    response.headers.append(("X-Meridian-Broker", PercentCoding.encode(brokerID())))
+    return response
+  }
+
   /// 307 to the same path at another broker; nil if `owner` is none, or this one.
   func redirect(_ request: AdminRequest, to owner: BrokerSession?) throws -> AdminResponse? {
     guard let owner, owner.broker != brokerID() else { return nil }

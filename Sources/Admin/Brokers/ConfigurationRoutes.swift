@@ -9,7 +9,8 @@ struct ConfigurationRoutes {
       try .json(await services.sources.settings?.storedValues() ?? [:])
     }
     routes.get("\(base)/runtime", needs: .operate) { request in
-      try services.redirectToNamedBroker(request) ?? .json(services.configuration.runtimeConfiguration())
+      try services.redirectToNamedBroker(request)
+        ?? services.identified(.json(services.configuration.runtimeConfiguration()))
     }
     // Unlike its other changes, Pulsar answers these two with 200.
     routes.post("\(base)/:name/:value", needs: .operate) { request in

@@ -14,6 +14,9 @@ struct MetricsRoutes {
       if try request.isForRegion {
         return .text(PrometheusText.render(await ofRegion()), contentType: PrometheusText.contentType)
       }
+      if let redirect = try services.redirectToNamedBroker(request) { return redirect }
+      let maxTopics: Int = try request.queryNumber("maxTopics") ?? .max
+      guard maxTopics >= 0 else { throw AdminFailure(400, "Invalid maxTopics \(maxTopics): expected 0 or more") }
       await services.sources.member?.measureBacklogAges()
       let idle = await services.broker.idleTopicStats()
       let topics = await services.broker.loadedTopicStats(.metrics).sorted { $0.key < $1.key }
@@ -30,7 +33,8 @@ struct MetricsRoutes {
       samples.append(MetricSample("meridian_illegal_events_total", Double(IllegalEvent.count), kind: .counter))
       samples.append(
         MetricSample("meridian_invariant_violations_total", Double(Invariant.violationCount), kind: .counter))
-      samples += services.configuration.showsTopicMetrics ? metrics.samples : metrics.byNamespace
+      let omitsTopics: Bool = services.configuration.showsTopicMetrics && topics.count > maxTopics
+      samples += services.configuration.showsTopicMetrics && !omitsTopics ? metrics.samples : metrics.byNamespace
       samples +=
         broker?.samples(
           bytes: (
@@ -38,7 +42,9 @@ struct MetricsRoutes {
           )) ?? []
       if let storage { samples += await storage.samples() }
       for source in services.sources.metrics { samples += await source() }
-      return .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
+      var response: AdminResponse = .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)
+      if omitsTopics { response.headers.append(("X-Meridian-Omitted-Topics", "\(topics.count)")) }
+      return request.query["brokerId"] == nil ? response : services.identified(response)
     }
     routes.get("/metrics", needs: .scrape, scrape)
     routes.get("/metrics/", needs: .scrape, scrape)

@@ -129,7 +129,7 @@ struct LagFindings {
     return "\(region.name) \(failure): \(reason)\(reason.hasSuffix(".") ? "" : ".")\(report)"
   }
 
-  private var certificates: [String] {
+  var certificates: [String] {
     lag.regions.filter(\.isCurrent).flatMap { region in
       (region.certificates ?? []).filter { thresholds.judge($0, nowMs: lag.asOfMs) > .ok }.map { end in
         let left = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000

@@ -105,7 +105,7 @@ public struct LagScreen: Sendable {
 
   private func wrap(_ line: String) -> [String] { TextLines.wrap(line, to: style.columns ?? .max, indent: 2) }
 
-  private var paintedVerdict: String {
+  var paintedVerdict: String {
     guard style.color else { return verdict.name }
     let code =
       switch verdict {

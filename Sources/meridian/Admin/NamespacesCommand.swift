@@ -7,18 +7,21 @@ struct NamespacesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "namespaces", abstract: "Manage namespaces and their policies.",
     discussion: "Example: meridian namespaces set-clusters demo/orders --clusters us,eu",
-    subcommands: Array(verbs.joined()), listed: PolicyCommands<NamespaceTarget>.all)
-
-  private static let verbs: [[any ParsableCommand.Type]] = [
-    [
-      List.self, Policies.self, Create.self, Delete.self, Topics.self, Unload.self, GetClusters.self,
-      SetClustersCommand.self, GetAllowedClusters.self, SetAllowedClusters.self, GetResidencyDeny.self,
-      SetResidencyDeny.self, GetEnforcedResidencyDeny.self, SetEnforcedResidencyDeny.self,
-    ],
-    PermissionVerbs<NamespaceTarget>.all, SubscriptionPermissionVerbs.all, NamespaceSubscriptionVerbs.all,
-    BacklogQuotaVerbs<NamespaceTarget>.all,
-    BookieAffinityVerbs.all,
-  ]
+    groups: [
+      CommandGroup("Namespace", [List.self, Policies.self, Create.self, Delete.self, Topics.self, Unload.self]),
+      CommandGroup("Subscription", NamespaceSubscriptionVerbs.all),
+      CommandGroup(
+        "Replication",
+        [
+          GetClusters.self, SetClustersCommand.self, GetAllowedClusters.self, SetAllowedClusters.self,
+          GetResidencyDeny.self, SetResidencyDeny.self, GetEnforcedResidencyDeny.self, SetEnforcedResidencyDeny.self,
+        ], listed: PolicyCommands<NamespaceTarget>.verbs(in: .replication)),
+      CommandGroup(
+        "Storage", BacklogQuotaVerbs<NamespaceTarget>.all + BookieAffinityVerbs.all,
+        listed: PolicyCommands<NamespaceTarget>.verbs(in: .storage)),
+      CommandGroup("Permission", PermissionVerbs<NamespaceTarget>.all + SubscriptionPermissionVerbs.all),
+      CommandGroup("Client policy", [], listed: PolicyCommands<NamespaceTarget>.verbs(in: .clients)),
+    ])
 
   struct List: AdminList {
     static let configuration = CommandConfiguration.verb(

@@ -8,19 +8,28 @@ struct TopicsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "topics", abstract: "Manage topics and their subscriptions.",
     discussion: "Example: meridian topics stats demo/orders/created",
-    subcommands: Array(verbs.joined()), listed: PolicyCommands<TopicTarget>.all)
+    groups: [
+      CommandGroup(
+        "Topic",
+        [
+          List.self, ListPartitioned.self, Create.self, CreatePartitioned.self, UpdatePartitioned.self,
+          CreateMissed.self, Partitions.self, Delete.self, DeletePartitioned.self, Unload.self, Terminate.self,
+          TerminatePartitioned.self,
+        ] + PropertyVerbs.all),
+      CommandGroup("Inspection", TopicReports.all),
+      CommandGroup(
+        "Subscription", [Subscriptions.self, CreateSubscription.self, Unsubscribe.self] + SubscriptionVerbs.all),
+      CommandGroup(
+        "Replication", [GetClusters.self, SetClusters.self, RemoveClusters.self],
+        listed: PolicyCommands<TopicTarget>.verbs(in: .replication)),
+      CommandGroup(
+        "Storage", [Truncate.self, Trim.self] + storageVerbs, listed: PolicyCommands<TopicTarget>.verbs(in: .storage)),
+      CommandGroup("Permission", PermissionVerbs<TopicTarget>.all),
+      CommandGroup("Client policy", [], listed: PolicyCommands<TopicTarget>.verbs(in: .clients)),
+    ])
 
-  private static let verbs: [[any ParsableCommand.Type]] = [
-    [
-      List.self, ListPartitioned.self, Create.self, CreatePartitioned.self, UpdatePartitioned.self,
-      CreateMissed.self, Partitions.self, Delete.self, DeletePartitioned.self, Truncate.self, Unload.self,
-      Terminate.self, TerminatePartitioned.self, Trim.self, GetClusters.self, SetClusters.self, RemoveClusters.self,
-      Subscriptions.self, CreateSubscription.self, Unsubscribe.self,
-    ],
-    OffloadVerbs.all,
-    SubscriptionVerbs.all, CompactionVerbs.all, TopicReports.all, PropertyVerbs.all, PermissionVerbs<TopicTarget>.all,
-    BacklogQuotaVerbs<TopicTarget>.all,
-  ]
+  private static let storageVerbs: [any ParsableCommand.Type] =
+    OffloadVerbs.all + CompactionVerbs.all + BacklogQuotaVerbs<TopicTarget>.all
 
   /// Which topics a list shows.
   struct ListFilter: ParsableArguments {

@@ -12,6 +12,9 @@ struct BookieCommand: AsyncParsableCommand {
       Example: meridian bookie list
       Example: meridian bookie readonly on --bookie bookie-2
       """,
-    subcommands: [BookieRunCommand.self] + BookieReportVerbs.all + BookieMaintenanceVerbs.all
-      + [BookieRebuildIndexCommand.self])
+    groups: [
+      CommandGroup("Server", [BookieRunCommand.self]),
+      CommandGroup("Inspection", BookieReportVerbs.all),
+      CommandGroup("Maintenance", BookieMaintenanceVerbs.all + [BookieRebuildIndexCommand.self]),
+    ])
 }

@@ -136,14 +136,6 @@ struct LagCommand: AsyncParsableCommand {
       columns: Terminal.isOutputTerminal ? Terminal.size.columns : nil)
   }
 
-  private var useColor: Bool {
-    !noColor && Terminal.isOutputTerminal && ProcessInfo.processInfo.environment["NO_COLOR"] == nil
-  }
-
-  private var useUnicode: Bool {
-    guard !ascii else { return false }
-    let environment = ProcessInfo.processInfo.environment
-    let locale = environment["LC_ALL"] ?? environment["LC_CTYPE"] ?? environment["LANG"] ?? ""
-    return locale.uppercased().contains("UTF-8") || locale.uppercased().contains("UTF8") || locale.isEmpty
-  }
+  private var useColor: Bool { !noColor && Terminal.supportsColor }
+  private var useUnicode: Bool { !ascii && Terminal.supportsUnicode }
 }

@@ -3,7 +3,22 @@ import Commands
 
 /// `get-`, `set-` and `remove-` of every policy that ``PolicyTable`` gives verbs for this target.
 enum PolicyCommands<Target: PolicyTarget> {
-  static var all: [Verb] { PolicyTable.all.flatMap { verbs(of: $0.facts) } }
+  /// The heading under which help lists a policy. The words in its command name decide.
+  enum Section {
+    case replication, storage, clients
+
+    fileprivate init(name: String) {
+      func has(_ words: String...) -> Bool { words.contains { name.contains($0) } }
+      let isStorage: Bool = has("offload", "retention", "persistence", "ttl", "compaction", "inactive")
+      self = has("replicat", "link") ? .replication : isStorage ? .storage : .clients
+    }
+  }
+
+  static func verbs(in section: Section) -> [Verb] {
+    PolicyTable.all.filter { Target.names(of: $0.facts).0.map { Section(name: $0) } == section }.flatMap {
+      verbs(of: $0.facts)
+    }
+  }
 
   private static func verbs(of policy: PolicyFacts) -> [Verb] {
     guard let verb = policy.verb, case (let name?, let path?) = Target.names(of: policy) else { return [] }

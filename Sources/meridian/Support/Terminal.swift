@@ -6,6 +6,13 @@ struct Terminal {
 
   static var isOutputTerminal: Bool { isatty(STDOUT_FILENO) == 1 }
 
+  static var supportsColor: Bool { isOutputTerminal && getenv("NO_COLOR") == nil }
+
+  static var supportsUnicode: Bool {
+    let locale: String = (getenv("LC_ALL") ?? getenv("LC_CTYPE") ?? getenv("LANG")).map { String(cString: $0) } ?? ""
+    return locale.uppercased().contains("UTF-8") || locale.uppercased().contains("UTF8") || locale.isEmpty
+  }
+
   func enter() {
     guard isInteractive else { return }
     write("\u{1B}[?1049h\u{1B}[?25l")

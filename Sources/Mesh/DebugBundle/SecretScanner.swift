@@ -1,0 +1,100 @@
+import Glibc
+
+/// Finds secrets in free text, such as an error message, by their form. The results may overlap.
+struct SecretScanner {
+  private static let assignedNames: [String] = [
+    "password", "Password", "passwd", "secret", "Secret", "SecretKey", "token", "Token", "AccountKey", "privateKey",
+  ]
+
+  let text: [UInt8]
+
+  var secrets: [Range<Int>] { inURLs + tokens + inlineData + privateKeys + assignments }
+
+  /// Where a known secret occurs. A short one counts only as a whole word, because it can be part of a metric's name.
+  func occurrences(ofSecret secret: String) -> [Range<Int>] {
+    find(secret).filter { $0.count >= 16 || !byte($0.lowerBound - 1).isWordByte && !byte($0.upperBound).isWordByte }
+  }
+
+  /// User information and queries. Topic names look like URLs, and may contain `@` and `?`.
+  private var inURLs: [Range<Int>] {
+    let topics: Set<Int> = Set(find("persistent://").map(\.upperBound))
+    return find("://").filter { !topics.contains($0.upperBound) }.flatMap { scheme -> [Range<Int>] in
+      let rest: Range<Int> = word(from: scheme.upperBound)
+      var found: [Range<Int>] = []
+      if let at = text[rest].lastIndex(of: UInt8(ascii: "@")) { found.append(rest.lowerBound..<at) }
+      if let query = text[rest].firstIndex(of: UInt8(ascii: "?")) { found.append(query + 1..<rest.upperBound) }
+      // An error message may have shortened the URL before its `@`.
+      let shown: String = String(decoding: text[rest], as: UTF8.self)
+      if found.isEmpty, shown.contains("…") || shown.contains("...") { found.append(rest) }
+      return found
+    }
+  }
+
+  /// JSON Web Tokens, even shortened ones, and the values of `Authorization` fields.
+  private var tokens: [Range<Int>] {
+    let webTokens: [Range<Int>] = find("eyJ").filter { !byte($0.lowerBound - 1).isWordByte }.map {
+      run(from: $0.lowerBound) { $0.isWordByte || ".-".utf8.contains($0) }
+    }
+    let fields: [Range<Int>] = (find("Bearer ") + find("Basic ")).map { word(from: $0.upperBound) }
+    return (webTokens + fields).filter { $0.count >= 8 }
+  }
+
+  private var inlineData: [Range<Int>] {
+    find("data:").filter { !byte($0.lowerBound - 1).isWordByte }.map { word(from: $0.upperBound) }
+      .filter { text[$0].contains(UInt8(ascii: ",")) }
+  }
+
+  private var privateKeys: [Range<Int>] {
+    let marks: [Range<Int>] = find("PRIVATE KEY-----")
+    return stride(from: 0, to: marks.count, by: 2).map { index in
+      let start: Int = marks[index].upperBound
+      return index + 1 < marks.count ? start..<marks[index + 1].upperBound : quoted(from: start)
+    }
+  }
+
+  /// `password=x`, `token:x` and `"client_secret": "x"`, but not prose such as `invalid token: expired`.
+  private var assignments: [Range<Int>] {
+    Self.assignedNames.flatMap(find).compactMap { name in
+      let sign: Int = run(from: name.upperBound) { "\\\"".utf8.contains($0) }.upperBound
+      guard "=:".utf8.contains(byte(sign)) else { return nil }
+      let value: Int = run(from: sign + 1) { " \\".utf8.contains($0) }.upperBound
+      return byte(value) == UInt8(ascii: "\"") ? quoted(from: value + 1) : word(from: sign + 1)
+    }
+  }
+
+  private func byte(_ index: Int) -> UInt8 { text.indices.contains(index) ? text[index] : 0 }
+
+  private func word(from start: Int) -> Range<Int> { run(from: start) { $0 > 0x20 && !"\"`".utf8.contains($0) } }
+
+  private func quoted(from start: Int) -> Range<Int> {
+    var end: Int = start
+    while end < text.count, text[end] != UInt8(ascii: "\"") { end += text[end] == UInt8(ascii: "\\") ? 2 : 1 }
+    return start..<min(end, text.count)
+  }
+
+  private func run(from start: Int, while isPart: (UInt8) -> Bool) -> Range<Int> {
+    start..<(text[start...].firstIndex { !isPart($0) } ?? text.count)
+  }
+
+  private func find(_ pattern: String) -> [Range<Int>] {
+    let needle: [UInt8] = Array(pattern.utf8)
+    return text.withUnsafeBytes { bytes in
+      guard let base = bytes.baseAddress, let first = needle.first else { return [] }
+      var found: [Range<Int>] = []
+      var start: Int = 0
+      while bytes.count - start >= needle.count,
+        let candidate = memchr(base + start, CInt(first), bytes.count - start - needle.count + 1)
+      {
+        let index: Int = UnsafeRawPointer(candidate) - base
+        if memcmp(candidate, needle, needle.count) == 0 { found.append(index..<index + needle.count) }
+        start = index + 1
+      }
+      return found
+    }
+  }
+}
+
+extension UInt8 {
+  /// Whether it is an ASCII letter, a digit or an underscore.
+  var isWordByte: Bool { (0x61...0x7A).contains(self | 0x20) || (0x30...0x39).contains(self) || self == 0x5F }
+}

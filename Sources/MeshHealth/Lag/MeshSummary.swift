@@ -1,0 +1,104 @@
+import Bytes
+import GeoReplication
+
+/// A mesh of any size in at most ten lines: the verdict, its causes, and a row for each region, the worst first.
+package struct MeshSummary {
+  private struct Row {
+    var verdict: MeshLag.Verdict
+    var cells: [String]
+  }
+
+  private static let maximumLines: Int = 10
+  private static let longestName: Int = 24
+
+  private let lag: MeshLag
+  private let style: LagScreen.Style
+  private let hint: String?
+  private let thresholds: LagThresholds = LagThresholds()
+
+  /// - Parameter hint: the last line, which says what to do about a problem.
+  package init(_ lag: MeshLag, style: LagScreen.Style, hint: String? = nil) {
+    (self.lag, self.style, self.hint) = (lag, style, hint)
+  }
+
+  /// Escaped, and cut to the width so that the terminal does not wrap them.
+  package var lines: [String] {
+    let verdict: MeshLag.Verdict = lag.verdict(thresholds)
+    let isKnown: Bool = lag.regions.contains(where: \.isCurrent)
+    let size: String =
+      Humanize.counted(lag.regions.count(where: \.isIdentified), "region") + ", "
+      + Humanize.counted(lag.links.count, lag.regions.allSatisfy(\.isCurrent) ? "link" : "known link")
+    let top: [String] =
+      isKnown ? ["MESH  \(verdict.name)  \(size)"] + causes.prefix(3) : ["MESH  \(verdict.name)  no region reported"]
+    let bottom: [String] = hint.map { [$0] } ?? []
+    let all: [String] = top + table(lines: Self.maximumLines - top.count - bottom.count) + bottom
+    var lines: [String] = all.map { cut($0.printable, to: style.columns ?? .max) }
+    lines[0].replace(verdict.name, with: LagScreen(lag: lag, verdict: verdict, style: style).paintedVerdict)
+    return lines
+  }
+
+  private var causes: [String] {
+    let findings: LagFindings = LagFindings(lag: lag, thresholds: thresholds, style: style)
+    let kinds: [String?] = [
+      lag.links.contains { $0.verdict(thresholds) != .ok } ? findings.headline : nil, findings.losses.first,
+      lag.quorums.compactMap(\.headline).first, BacklogLimitFinding.all(in: lag).compactMap(\.headline).first,
+      findings.blockedRelays.first, findings.gaps.first, findings.certificates.first,
+    ]
+    return kinds.compactMap { $0 }
+  }
+
+  private func table(lines: Int) -> [String] {
+    let rows: [Row] = lag.regions.map(row).sorted { $0.verdict > $1.verdict }
+    let shown: Int = rows.count < lines ? rows.count : lines - 2
+    let cells: [[String]] = [["REGION", "BEHIND", "MSGS", "OUT msg/s", "STATE"]] + rows.prefix(shown).map(\.cells)
+    let widths: [Int] = (0..<4).map { column in cells.map { $0[column].count }.max() ?? 0 }
+    let table: [String] = cells.map { row in
+      let padded: [String] = widths.enumerated().map { column, width in
+        let space: String = String(repeating: " ", count: width - row[column].count)
+        return column == 0 ? row[column] + space : space + row[column]
+      }
+      return (padded + [row[4]]).joined(separator: "  ")
+    }
+    guard shown < rows.count else { return table }
+    let rest: [String] = Dictionary(grouping: rows[shown...], by: \.verdict).sorted { $0.key > $1.key }
+      .map { "\($0.value.count) \($0.key.name)" }
+    return table + ["and \(rows.count - shown) more regions: \(rest.joined(separator: ", "))"]
+  }
+
+  /// The largest lag and backlog among the region's outbound links, and their total rate.
+  private func row(_ region: MeshLag.Region) -> Row {
+    let name: String = cut(region.name.printable, to: Self.longestName)
+    let problem: String? = region.httpStatus.map(Self.refusal) ?? region.problem
+    guard region.isCurrent else {
+      let age: String = region.ageSeconds.map { " for \(Humanize.seconds($0))" } ?? ""
+      return Row(verdict: .unknown, cells: [name, "?", "?", "?", "unknown\(age): \(problem ?? "no report")"])
+    }
+    let links: [MeshLag.Link] = lag.links.filter { $0.from == region.name }
+    let note: String = region.answered ? "" : " (relayed); \(problem ?? "no answer")"
+    guard let worst = links.max(by: { $0.verdict(thresholds) < $1.verdict(thresholds) }) else {
+      return Row(verdict: .ok, cells: [name, "-", "-", "-", "no outbound links" + note])
+    }
+    let seconds: [Double] = links.compactMap(\.lag.behindSeconds)
+    let messages: [UInt64] = links.compactMap(\.lag.behindMessages)
+    let verdict: MeshLag.Verdict = worst.verdict(thresholds)
+    let label: String? = worst.isStopped ? nil : worst.lag.pauseLabel
+    let state: String = "\(verdict.name): \(style.name(of: worst)) \(label ?? worst.lag.state.label)"
+    return Row(
+      verdict: verdict,
+      cells: [
+        name, seconds.count == links.count ? Humanize.seconds(seconds.max() ?? 0) : "?",
+        messages.count == links.count ? Humanize.count(messages.max() ?? 0) : "?",
+        Humanize.rate(links.reduce(0) { $0 + $1.lag.outMessagesPerSecond }),
+        (verdict == .ok ? "\(Humanize.counted(links.count, "link")) ok" : state) + note,
+      ])
+  }
+
+  private static func refusal(_ status: Int) -> String {
+    status == 401 ? "credentials rejected" : status == 403 ? "permission denied" : "HTTP \(status)"
+  }
+
+  private func cut(_ text: String, to width: Int) -> String {
+    let mark: String = style.unicode ? "…" : "..."
+    return text.count <= width ? text : text.prefix(max(0, width - mark.count)) + mark
+  }
+}
