@@ -10,6 +10,12 @@ public struct OptionGroup<Value: ParsableArguments>: DeclaresArguments {
     cell = ArgumentCell(Value())
   }
 
+  /// A group that the command configures, for example with the values that an option accepts.
+  public init(wrappedValue: Value, title: String = "") {
+    self.title = title
+    cell = ArgumentCell(wrappedValue)
+  }
+
   /// The arguments.
   public var wrappedValue: Value {
     get { cell.read() }

@@ -36,7 +36,7 @@ import Testing
     let report = CostReport([region(traffic(gb: 9, days: 10), traffic(gb: 1, days: 1))], pricePerGB: 0.5)
     #expect(report.total.ratio == 4 && report.total.cost == 5)
     #expect(abs(try #require(report.total.costPerMonth) - 15) < 1e-9)
-    #expect(report.lines.contains { $0.hasPrefix("us:eu: broker b1 has counted for only 1d00h") })
+    #expect(report.lines().contains { $0.hasPrefix("us:eu: broker b1 has counted for only 1d00h") })
     #expect(CostReport([region(traffic(gb: 1, days: 0))], pricePerGB: 1).total.costPerMonth == nil)
   }
 
@@ -46,7 +46,7 @@ import Testing
     var test = LinkTestReport()
     test.add(region(LinkTestStep("tls", .failed, text)), to: text)
     let cost = CostReport([region(traffic(gb: 900_000, days: 1, namespace: text))], pricePerGB: 0.09)
-    for line in LinkScreen.list(survey, nowMs: 5000) + LinkScreen.show(survey.links[0]) + test.lines + cost.lines {
+    for line in LinkScreen.list(survey, nowMs: 5000) + LinkScreen.show(survey.links[0]) + test.lines + cost.lines() {
       #expect(line.count <= 100 && line.utf8.allSatisfy { $0 >= 32 }, "\(line)")
     }
   }

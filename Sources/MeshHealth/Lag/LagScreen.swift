@@ -17,6 +17,9 @@ public struct LagScreen: Sendable {
     public var history: Bool
     /// The width of a line; nil for no limit.
     public var columns: Int?
+    package var sort: TableSort?
+    /// Adds a sparkline to each link.
+    package var trend: LagTrend?
 
     /// A style.
     public init(color: Bool, unicode: Bool, namespaces: Int = 10, history: Bool = false, columns: Int? = nil) {
@@ -26,6 +29,8 @@ public struct LagScreen: Sendable {
       self.history = history
       self.columns = columns
     }
+
+    var layout: TableLayout { TableLayout(width: columns, sort: sort) }
 
     var arrow: String { unicode ? "→" : "->" }
 
@@ -50,6 +55,13 @@ public struct LagScreen: Sendable {
     self.verdict = verdict
     self.thresholds = thresholds
     self.style = style
+  }
+
+  /// The screen's tables, without rows.
+  package static func tables(history: Bool, subscriptions: Bool) -> [FittingTable] {
+    [LagTables.linkTable(Style(color: false, unicode: false)), LagTables.namespaceTable]
+      + (history ? [LagTables.historyTable] : [])
+      + (subscriptions ? [SubscriptionTables.namespaceTable, SubscriptionTables.copyTable] : [])
   }
 
   /// The screen's lines.

@@ -4,19 +4,43 @@ import Statistics
 
 /// The tables of the lag screen. Each is empty if it would have no rows.
 struct LagTables {
+  private static let trendColumn: Int = 3
+  static let historyTable: FittingTable = FittingTable(columns: [
+    .init(title: "SINCE"), .init(title: "FOR", isRight: true, rank: 1), .init(title: "LINK"), .init(title: "STATE"),
+    .init(title: "WHY"),
+  ])
+  static let namespaceTable: FittingTable = FittingTable(columns: [
+    .init(title: "NAMESPACES"), .init(title: "LINK"), .init(title: "BEHIND", isRight: true),
+    .init(title: "MSGS", isRight: true, rank: 2), .init(title: "BYTES", isRight: true, rank: 1),
+    .init(title: "WORST TOPIC", rank: 3), .init(title: "STATE"),
+  ])
+
   private let lag: MeshLag
   private let style: LagScreen.Style
   private let shown: [MeshLag.Link]
 
   init(_ lag: MeshLag, _ style: LagScreen.Style) { (self.lag, self.style, shown) = (lag, style, lag.relevantLinks) }
 
+  static func linkTable(_ style: LagScreen.Style) -> FittingTable {
+    var columns: [FittingTable.Column] = [
+      .init(title: "LINK"), .init(title: "STATE"), .init(title: "BEHIND", isRight: true),
+      .init(title: "MSGS", isRight: true, rank: 8), .init(title: "BYTES", isRight: true, rank: 7),
+      .init(title: "IN\(style.arrow)OUT msg/s", rank: 5), .init(title: "IN\(style.arrow)OUT MB/s", rank: 4),
+      .init(title: "DRAIN", isRight: true, rank: 2), .init(title: "ETA", isRight: true, rank: 6),
+      .init(title: "RTT", isRight: true, rank: 3), .init(title: "INFLIGHT/WINDOW", rank: 1), .init(title: "WHY"),
+    ]
+    if let trend = style.trend { columns.insert(.init(title: trend.title), at: trendColumn) }
+    return FittingTable(columns: columns)
+  }
+
+  /// Empty if it is too wide: the table of links has the same figures.
   var matrix: [String] {
     guard !shown.isEmpty else { return [] }
     var names: [String] = []
     for name in lag.regions.filter(\.isIdentified).map(\.name) + shown.map(\.lag.to) where !names.contains(name) {
       names.append(name)
     }
-    let longest = names.map(\.printable.count).max() ?? 0
+    let longest = names.map { TextWidth.of($0.printable) }.max() ?? 0
     let (width, label) = (max(10, longest + 2), max(9, longest + 6))
     let rows = names.map { from in
       names.reduce(pad("FROM \(from)", label)) { line, to in
@@ -24,22 +48,20 @@ struct LagTables {
         return line + pad(from == to ? (style.unicode ? "—" : "-") : link.map(cell) ?? ".", width)
       }
     }
-    return ([names.reduce(pad("TO", label)) { $0 + pad($1, width) }] + rows).map(TextLines.withoutEnd)
+    let lines: [String] = ([names.reduce(pad("TO", label)) { $0 + pad($1, width) }] + rows).map(TextLines.withoutEnd)
+    return lines.allSatisfy { TextWidth.of($0) <= style.columns ?? .max } ? lines : []
   }
 
   var links: [String] {
-    var table = FittingTable(columns: [
-      .init(title: "LINK"), .init(title: "STATE"), .init(title: "BEHIND", isRight: true),
-      .init(title: "MSGS", isRight: true, rank: 8), .init(title: "BYTES", isRight: true, rank: 7),
-      .init(title: "IN\(style.arrow)OUT msg/s", rank: 5), .init(title: "IN\(style.arrow)OUT MB/s", rank: 4),
-      .init(title: "DRAIN", isRight: true, rank: 2), .init(title: "ETA", isRight: true, rank: 6),
-      .init(title: "RTT", isRight: true, rank: 3), .init(title: "INFLIGHT/WINDOW", rank: 1), .init(title: "WHY"),
-    ])
+    var table = Self.linkTable(style)
     table.rows = shown.map { link -> [String] in
       let lag = link.lag
-      let start: [String] =
+      var start: [String] =
         [style.name(of: link), link.isCurrent ? lag.pauseLabel ?? lag.state.label : "unknown"]
         + backlog(lag.behindSeconds, lag.behindMessages, lag.behindBytes, isCurrent: link.isCurrent)
+      if let trend = style.trend {
+        start.insert(trend.sparkline(from: link.from, to: lag.to, unicode: style.unicode), at: Self.trendColumn)
+      }
       guard link.isCurrent else {
         return start + Array(repeating: "-", count: 6) + ["lower bounds, \(Humanize.seconds(link.ageSeconds)) old"]
       }
@@ -59,10 +81,7 @@ struct LagTables {
 
   /// Every change of state that the sources remember, the latest first.
   var history: [String] {
-    var table = FittingTable(columns: [
-      .init(title: "SINCE"), .init(title: "FOR", isRight: true, rank: 1), .init(title: "LINK"), .init(title: "STATE"),
-      .init(title: "WHY"),
-    ])
+    var table = Self.historyTable
     var rows: [(atMs: Int64, cells: [String])] = []
     for link in shown {
       var endMs = lag.asOfMs
@@ -85,12 +104,9 @@ struct LagTables {
   }
 
   var namespaces: [String] {
-    var table = FittingTable(columns: [
-      .init(title: "NAMESPACES"), .init(title: "LINK"), .init(title: "BEHIND", isRight: true),
-      .init(title: "MSGS", isRight: true, rank: 2), .init(title: "BYTES", isRight: true, rank: 1),
-      .init(title: "WORST TOPIC", rank: 3), .init(title: "STATE"),
-    ])
-    table.rows = lag.namespaces.prefix(max(0, style.namespaces)).map { namespace -> [String] in
+    var table = Self.namespaceTable
+    table.limit = max(0, style.namespaces)
+    table.rows = lag.namespaces.map { namespace -> [String] in
       let lag = namespace.lag
       let phase: String = lag.pausedTopics != nil && lag.phase == .streaming ? "paused" : lag.phase.rawValue
       let state: String = lag.reason.isEmpty ? phase : "\(phase): \(lag.reason)"
@@ -103,7 +119,7 @@ struct LagTables {
   }
 
   private func lines(of table: FittingTable) -> [String] {
-    table.rows.isEmpty ? [] : table.lines(within: style.columns)
+    table.rows.isEmpty || table.limit == 0 ? [] : table.lines(style.layout)
   }
 
   /// The cells BEHIND, MSGS and BYTES. Last known figures are marked as lower bounds.
@@ -142,6 +158,6 @@ struct LagTables {
 
   private func pad(_ text: String, _ width: Int) -> String {
     let text = text.printable
-    return text + String(repeating: " ", count: max(1, width - text.count))
+    return text + String(repeating: " ", count: max(1, width - TextWidth.of(text)))
   }
 }

@@ -2,6 +2,15 @@
 struct SubscriptionTables {
   private typealias Listed = (group: MeshSubscriptions.Namespace, copy: SubscriptionLag.Copy)
 
+  static let namespaceTable: FittingTable = FittingTable(columns: [
+    .init(title: "SUBSCRIPTIONS OF"), .init(title: "LINK"), .init(title: "COPIES", isRight: true, rank: 1),
+    .init(title: "STALE", isRight: true), .init(title: "STATE"),
+  ])
+  static let copyTable: FittingTable = FittingTable(columns: [
+    .init(title: "SUBSCRIPTION"), .init(title: "TOPIC"), .init(title: "LINK"), .init(title: "STALE", isRight: true),
+    .init(title: "BACKLOG", isRight: true, rank: 1), .init(title: "STATE"),
+  ])
+
   let subscriptions: MeshSubscriptions
   let thresholds: LagThresholds
   let style: LagScreen.Style
@@ -17,11 +26,8 @@ struct SubscriptionTables {
   }
 
   var namespaces: [String] {
-    var table = FittingTable(columns: [
-      .init(title: "SUBSCRIPTIONS OF"), .init(title: "LINK"), .init(title: "COPIES", isRight: true, rank: 1),
-      .init(title: "STALE", isRight: true), .init(title: "STATE"),
-    ])
-    table.rows = subscriptions.namespaces.prefix(limit).map { group -> [String] in
+    var table = Self.namespaceTable
+    table.rows = subscriptions.namespaces.map { group -> [String] in
       let age = group.lag.copies == 0 ? "-" : stale(group.lag.staleSeconds, in: group)
       return [group.lag.namespace, link(group), String(group.lag.copies), age, state(of: group)]
     }
@@ -29,12 +35,9 @@ struct SubscriptionTables {
   }
 
   var copies: [String] {
-    var table = FittingTable(columns: [
-      .init(title: "SUBSCRIPTION"), .init(title: "TOPIC"), .init(title: "LINK"), .init(title: "STALE", isRight: true),
-      .init(title: "BACKLOG", isRight: true, rank: 1), .init(title: "STATE"),
-    ])
+    var table = Self.copyTable
     let all: [Listed] = subscriptions.namespaces.flatMap { group in group.lag.worst.map { (group, $0) } }
-    table.rows = all.sorted { $0.copy.isWorse(than: $1.copy) }.prefix(limit).map { group, copy -> [String] in
+    table.rows = all.sorted { $0.copy.isWorse(than: $1.copy) }.map { group, copy -> [String] in
       [
         copy.subscription, String(copy.topic.trimmingPrefix("persistent://")), link(group),
         stale(copy.staleSeconds, in: group), copy.backlogEntries.map { String($0) } ?? "-",
@@ -85,8 +88,9 @@ struct SubscriptionTables {
   }
 
   private func lines(of table: FittingTable, total: Int) -> [String] {
-    guard !table.rows.isEmpty else { return [] }
-    return table.lines(within: style.columns)
-      + (total > table.rows.count ? ["and \(total - table.rows.count) more"] : [])
+    var table: FittingTable = table
+    table.limit = min(limit, table.rows.count)
+    guard table.limit > 0 else { return [] }
+    return table.lines(style.layout) + (total > table.limit ? ["and \(total - table.limit) more"] : [])
   }
 }

@@ -1,27 +1,31 @@
 /// Text on lines of a limited width.
 enum TextLines {
   /// Cuts a text between its words, and words only where they are longer than a line. Colour codes take no room.
+  /// Within a long word, a line preferably ends with one of `separators`.
   /// - Parameter indent: spaces before every line but the first.
-  static func wrap(_ text: String, to width: Int, indent: Int = 0) -> [String] {
-    guard self.width(of: text) > width else { return [text] }
+  static func wrap(_ text: String, to width: Int, indent: Int = 0, breakingAfter separators: String = "") -> [String] {
+    guard TextWidth.of(text) > width else { return [text] }
     let margin = String(repeating: " ", count: indent)
     var lines: [String] = []
     var line = ""
     for (index, word) in text.split(separator: " ", omittingEmptySubsequences: false).enumerated() {
-      var word = String(word)
+      var word: Substring = word
       if index > 0 {
-        if self.width(of: line) + 1 + self.width(of: word) <= width {
+        if TextWidth.of(line) + 1 + TextWidth.of(word) <= width {
           line += " " + word
           continue
         }
         lines.append(line)
         line = margin
       }
-      while self.width(of: line + word) > width, word.count > width - indent {
-        let part = word.prefix(max(1, width - self.width(of: line)))
+      var rest: Int = TextWidth.of(word)
+      while TextWidth.of(line) + rest > width, !word.isEmpty {
+        var part: Substring = TextWidth.prefix(of: word, within: width - TextWidth.of(line))
+        if let end = part.dropFirst(part.count / 2).lastIndex(where: { separators.contains($0) }) {
+          part = part[...end]
+        }
         lines.append(line + part)
-        word.removeFirst(part.count)
-        line = margin
+        (word, rest, line) = (word[part.endIndex...], rest - TextWidth.of(part), margin)
       }
       line += word
     }
@@ -32,16 +36,5 @@ enum TextLines {
     var line = line
     while line.hasSuffix(" ") { line.removeLast() }
     return line
-  }
-
-  private static func width(of text: String) -> Int {
-    var width = 0
-    var isCode = false
-    for character in text {
-      if character == "\u{1B}" { isCode = true }
-      if !isCode { width += 1 }
-      if isCode, character.isLetter { isCode = false }
-    }
-    return width
   }
 }

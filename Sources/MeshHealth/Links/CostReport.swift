@@ -71,27 +71,39 @@ package struct CostReport: Encodable, Sendable {
       total: usage(counts.values.reduce(.zero, +)), namespaces: counts.mapValues(usage))
   }
 
-  package var lines: [String] {
+  package static func table(hasPrice: Bool) -> FittingTable {
+    let titles: [String] = ["BEFORE", "AFTER", "RATIO", "PER MONTH"] + (hasPrice ? ["COST", "COST/MONTH"] : [])
+    let figures: [FittingTable.Column] = titles.map { .init(title: $0, isRight: true) }
+    return FittingTable(columns: [.init(title: "LINK / NAMESPACE")] + figures + [.init(title: "PERIOD")])
+  }
+
+  /// Sorting keeps the namespaces under their link, and the total last.
+  package func lines(_ layout: TableLayout = TableLayout()) -> [String] {
     let omissions: [String] = LinkText.omissions(unknown, notAsked: notAsked)
     guard !links.isEmpty else {
       return unknown.isEmpty ? ["There are no links, because no namespace is replicated."] : omissions
     }
-    let titles: [String] =
-      ["BEFORE", "AFTER", "RATIO", "PER MONTH"] + (pricePerGB == nil ? [] : ["COST", "COST/MONTH"])
-    var table: FittingTable = FittingTable(
-      columns: [.init(title: "LINK / NAMESPACE")] + titles.map { .init(title: $0, isRight: true) }
-        + [.init(title: "PERIOD")])
-    for link in links {
-      table.rows += rows("\(link.from):\(link.to)", link.total, period: Humanize.seconds(link.periodSeconds))
-      for (name, usage) in link.namespaces.sorted(by: { ($1.value.wireBytes, $0.key) < ($0.value.wireBytes, $1.key) }) {
-        table.rows += rows(name, usage).map { ["  " + $0[0]] + $0.dropFirst() }
+    var table: FittingTable = Self.table(hasPrice: pricePerGB != nil)
+    func row(of link: Link) -> [String] {
+      cells("\(link.from):\(link.to)", link.total, period: Humanize.seconds(link.periodSeconds))
+    }
+    for link in layout.sort?.apply(to: links, columns: table.columns, cells: row) ?? links {
+      table.rows += LinkText.rows(row(of: link), layout)
+      let namespaces: [[String]] = link.namespaces.sorted {
+        ($1.value.wireBytes, $0.key) < ($0.value.wireBytes, $1.key)
+      }
+      .map { cells($0.key, $0.value) }
+      for namespace in layout.sort?.apply(to: namespaces, columns: table.columns, cells: { $0 }) ?? namespaces {
+        table.rows += LinkText.rows(namespace, layout).map { ["  " + $0[0]] + $0.dropFirst() }
       }
     }
-    table.rows += rows(unknown.isEmpty ? "total" : "total (incomplete)", total)
-    return LinkText.sections([table.lines(within: nil), omissions, notes.flatMap(LinkText.paragraph)])
+    table.rows.append(cells(unknown.isEmpty ? "total" : "total (incomplete)", total))
+    return LinkText.sections([
+      table.lines(TableLayout(width: layout.width)), omissions, notes.flatMap(LinkText.paragraph),
+    ])
   }
 
-  private func rows(_ name: String, _ usage: Usage, period: String = "") -> [[String]] {
+  private func cells(_ name: String, _ usage: Usage, period: String = "") -> [String] {
     func size(_ bytes: Double?) -> String { bytes.map { LinkText.decimal($0, "B") } ?? "-" }
     func money(_ amount: Double?) -> String {
       amount.map { $0 > 0 && $0 < 0.005 ? "<0.01" : Humanize.fixed($0, digits: $0 < 100_000 ? 2 : 0) } ?? "-"
@@ -101,7 +113,7 @@ package struct CostReport: Encodable, Sendable {
       usage.ratio.map { Humanize.fixed($0, digits: 1) + "x" } ?? "-", size(usage.wireBytesPerMonth),
     ]
     if pricePerGB != nil { cells += [money(usage.cost), money(usage.costPerMonth)] }
-    return LinkText.rows(name, cells + [period], limit: 28)
+    return [name] + cells + [period]
   }
 
   private var notes: [String] {

@@ -4,12 +4,16 @@ import Statistics
 
 /// The output of `meridian links list` and `meridian links show`.
 package enum LinkScreen {
-  package static func list(_ survey: LinkSurvey, nowMs: Int64) -> [String] {
-    let hasCanaries: Bool = survey.links.contains { $0.canary != nil }
-    var table: FittingTable = FittingTable(
+  package static func table(hasCanaries: Bool) -> FittingTable {
+    FittingTable(
       columns: [.init(title: "LINK"), .init(title: "STATE")]
         + ["FOR", "BROKERS", "RTT", "IN FLIGHT", "WINDOW"].map { .init(title: $0, isRight: true) }
         + (hasCanaries ? ["LIMIT", "CANARY"] : ["LIMIT"]).map { .init(title: $0) })
+  }
+
+  package static func list(_ survey: LinkSurvey, nowMs: Int64, layout: TableLayout = TableLayout()) -> [String] {
+    let hasCanaries: Bool = survey.links.contains { $0.canary != nil }
+    var table: FittingTable = Self.table(hasCanaries: hasCanaries)
     var notes: [String] = []
     for link in survey.links {
       let lag: LinkLag = link.lag
@@ -23,17 +27,19 @@ package enum LinkScreen {
         link.details.first?.limitBytesPerSecond.map(rate) ?? "-",
       ]
       if hasCanaries { cells.append(link.canary?.label ?? "off") }
-      table.rows += LinkText.rows("\(link.name)", cells, limit: 28)
+      table.rows.append(["\(link.name)"] + cells)
       let canary: String? = link.canary.flatMap { $0.status.problem == nil ? nil : "canary \($0.summary)" }
       let facts: [String] = [path(of: lag) ?? "", lag.reason, canary ?? ""].filter { !$0.isEmpty }
       notes += (facts + link.nextSteps.prefix(3)).flatMap { LinkText.paragraph("\(link.name): \($0)") }
     }
     for source in survey.unknown where source.broker == nil {
-      table.rows += LinkText.rows(
-        "\(source.region):*", ["unknown"] + Array(repeating: "?", count: hasCanaries ? 7 : 6), limit: 28)
+      table.rows.append(["\(source.region):*", "unknown"] + Array(repeating: "?", count: hasCanaries ? 7 : 6))
     }
+    let sorted: [[String]] = layout.sort?.apply(to: table.rows, columns: table.columns) { $0 } ?? table.rows
+    table.rows = sorted.flatMap { LinkText.rows($0, layout) }
     return LinkText.sections([
-      table.rows.isEmpty ? ["There are no links, because no namespace is replicated."] : table.lines(within: nil),
+      table.rows.isEmpty
+        ? ["There are no links, because no namespace is replicated."] : table.lines(TableLayout(width: layout.width)),
       notes, LinkText.omissions(survey.unknown, notAsked: survey.notAsked),
     ])
   }

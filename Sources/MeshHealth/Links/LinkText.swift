@@ -5,6 +5,7 @@ import Transport
 /// Formats the reports about links. Text is escaped before it is measured.
 enum LinkText {
   static let width: Int = 100
+  private static let nameWidth: Int = 28
   private static let labelWidth: Int = 22
 
   static func paragraph(_ text: String) -> [String] { TextLines.wrap(text.printable, to: width, indent: 2) }
@@ -27,8 +28,13 @@ enum LinkText {
   }
 
   /// A table row whose first cell continues on further rows if it is longer than `limit`.
-  static func rows(_ name: String, _ cells: [String], limit: Int) -> [[String]] {
-    TextLines.wrap(name.printable, to: limit).enumerated().map { [$1] + ($0 == 0 ? cells : cells.map { _ in "" }) }
+  static func rows(_ row: [String], _ layout: TableLayout) -> [[String]] {
+    // On a terminal, the table wraps names as far as it must.
+    guard !layout.isWide, layout.width == nil, let name = row.first else { return [row] }
+    let cells: [String] = Array(row.dropFirst())
+    return TextLines.wrap(name.printable, to: nameWidth).enumerated().map {
+      [$1] + ($0 == 0 ? cells : cells.map { _ in "" })
+    }
   }
 
   static func time(_ ms: Int64) -> String { ISO8601.string(ms: ms).map { $0.dropLast(5) + "Z" } ?? "an unknown time" }

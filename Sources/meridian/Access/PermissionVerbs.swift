@@ -12,6 +12,7 @@ enum PermissionVerbs<Target: PolicyTarget> {
     static var configuration: CommandConfiguration { help("permissions", "Show the permissions of each role.") }
     @OptionGroup var target: Target
     var call: AdminCall { .get("\(target.path)/permissions") }
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
   }
 
   struct Grant: AdminChange {

@@ -12,6 +12,7 @@ enum SubscriptionPermissionVerbs {
     static let configuration = help("subscription-permission", "Show which roles may use each restricted subscription.")
     @OptionGroup var target: NamespaceTarget
     var call: AdminCall { .get("\(target.path)/permissions/subscription") }
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
   }
 
   struct Grant: AdminChange {
@@ -45,6 +46,7 @@ enum SubscriptionPermissionVerbs {
       "get-subscription-auth-mode", "Show whether subscription names must begin with the consumer's role.")
     @OptionGroup var target: NamespaceTarget
     var call: AdminCall { .get("\(target.path)/subscriptionAuthMode") }
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
   }
 
   struct SetMode: AdminChange {

@@ -22,8 +22,9 @@ struct ClustersCommand: AsyncParsableCommand {
   struct List: AdminList {
     static let configuration = CommandConfiguration.verb("list", "List the regions.", example: "clusters list")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "CLUSTER" }
+    static let title: String = "CLUSTER"
     var call: AdminCall { .get("clusters") }
   }
 
@@ -31,6 +32,7 @@ struct ClustersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "get", "Show a cluster's service URLs and connection settings.", example: "clusters get eu")
     @OptionGroup var target: ClusterTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get(target.path) }
   }

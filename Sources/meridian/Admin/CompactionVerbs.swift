@@ -26,6 +26,7 @@ enum CompactionVerbs {
     func run(_ session: AdminSession) async throws {
       var answer: JSONValue = try await session.send(.get("\(target.path)/compaction"))
       while waits, answer["status"].text == "RUNNING" {
+        ProgressLine.step("Compacting \(target.topic.name)")
         try await pause(for: Duration.milliseconds(250))
         answer = try await session.send(.get("\(target.path)/compaction"))
       }

@@ -7,8 +7,9 @@ extension TenantsCommand {
       "Show the regions that a tenant's messages must never be replicated to, as set by superusers.",
       example: "tenants get-enforced-residency-deny demo")
     @OptionGroup var target: TenantTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/enforcedResidencyDeny") }
   }
 
@@ -32,8 +33,9 @@ extension NamespacesCommand {
       example: "namespaces get-enforced-residency-deny demo/orders --applied")
     @OptionGroup var target: NamespaceTarget
     @Flag(help: "Include the regions of the tenant's rule.") var applied = false
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/enforcedResidencyDeny", query: applied ? [("applied", "true")] : []) }
   }
 

@@ -7,6 +7,7 @@ enum LinkBandwidthVerbs {
       "get-replication-bandwidth", "Show the bandwidth limit of the link to a region.",
       example: "clusters get-replication-bandwidth eu")
     @OptionGroup var target: ClusterTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/replicationBandwidth") }
   }

@@ -27,8 +27,9 @@ struct NamespacesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "list", "List the namespaces of a tenant.", example: "namespaces list demo")
     @OptionGroup var target: TenantTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "NAMESPACE" }
+    static let title: String = "NAMESPACE"
     var call: AdminCall { .get("namespaces/\(AdminSession.escape(target.tenant))") }
   }
 
@@ -36,6 +37,7 @@ struct NamespacesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "policies", "Show the policies of a namespace.", example: "namespaces policies demo/orders", aliases: ["get"])
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get(target.path) }
   }
@@ -87,8 +89,9 @@ struct NamespacesCommand: AsyncParsableCommand {
       "topics", "List the topics of a namespace.", example: "namespaces topics demo/orders")
     @OptionGroup var target: NamespaceTarget
     @Option(help: "PERSISTENT, NON_PERSISTENT or ALL.") var mode = "PERSISTENT"
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "TOPIC" }
+    static let title: String = "TOPIC"
     var call: AdminCall { .get("\(target.path)/topics", query: [("mode", mode)]) }
   }
 
@@ -105,8 +108,9 @@ struct NamespacesCommand: AsyncParsableCommand {
       "get-clusters", "Show the regions that a namespace is replicated to.",
       example: "namespaces get-clusters demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/replication") }
   }
 
@@ -115,8 +119,9 @@ struct NamespacesCommand: AsyncParsableCommand {
       "get-allowed-clusters", "Show the allowed clusters of a namespace. An empty list allows every region.",
       example: "namespaces get-allowed-clusters demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/allowedClusters") }
   }
 
@@ -135,8 +140,9 @@ struct NamespacesCommand: AsyncParsableCommand {
       "get-residency-deny", "Show the regions that a namespace's messages must never be replicated to.",
       example: "namespaces get-residency-deny demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/residencyDeny") }
   }
 

@@ -42,6 +42,7 @@ enum OffloadVerbs {
     func run(_ session: AdminSession) async throws {
       var answer: JSONValue = try await session.send(.get("\(target.path)/offload"))
       while waitComplete, answer["status"].text == "RUNNING" {
+        ProgressLine.step("Offloading \(target.topic.name)")
         try await pause(for: TimeAmount.milliseconds(250))
         answer = try await session.send(.get("\(target.path)/offload"))
       }

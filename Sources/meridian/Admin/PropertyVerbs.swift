@@ -8,6 +8,7 @@ enum PropertyVerbs {
     static let configuration = CommandConfiguration.verb(
       "get-properties", "Show the properties of a topic.", example: "topics get-properties demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/properties") }
   }
@@ -41,6 +42,7 @@ enum PropertyVerbs {
       "get-subscription-properties", "Show the properties of a subscription.",
       example: "topics get-subscription-properties demo/orders/created -s billing")
     @OptionGroup var target: SubscriptionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/properties") }
   }

@@ -18,6 +18,7 @@ struct SchemasCommand: AsyncParsableCommand {
     @Option(name: [.customShort("v"), .customLong("schema-version")], help: "Schema version. Default: the latest.")
     var version: Int64?
     @Flag(name: [.customShort("a"), .customLong("all-version")], help: "Show all versions.") var all = false
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func validate() throws {
       guard version == nil || !all else { throw ValidationError("specify either -v or --all-version") }
@@ -76,10 +77,12 @@ struct SchemasCommand: AsyncParsableCommand {
       example: "schemas compatibility demo/orders/created --filename order.avsc --type avro")
     @OptionGroup var target: TopicTarget
     @OptionGroup var file: File
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
       try await session.printObject(
-        .post("\(target.topic.schemaPath)/compatibility", try file.body()), json: target.options.json)
+        .post("\(target.topic.schemaPath)/compatibility", try file.body()), json: target.options.json,
+        layout: tables.layout)
     }
   }
 

@@ -95,9 +95,11 @@ enum SubscriptionVerbs {
       "get-replicated-subscription-status", "Show whether a subscription is replicated to other regions.",
       example: "topics get-replicated-subscription-status demo/orders/created -s billing")
     @OptionGroup var target: SubscriptionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
-      try await session.printObject(.get("\(target.path)/replicatedSubscriptionStatus"), json: target.options.json)
+      try await session.printObject(
+        .get("\(target.path)/replicatedSubscriptionStatus"), json: target.options.json, layout: tables.layout)
     }
   }
 

@@ -11,8 +11,9 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "list", "List the subscriptions of a topic.", example: "subscriptions list demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "SUBSCRIPTION" }
+    static let title: String = "SUBSCRIPTION"
     var call: AdminCall { .get("\(target.path)/subscriptions") }
   }
 
@@ -54,13 +55,18 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "get", "Show a subscription.", example: "subscriptions get demo/orders/created -s billing")
     @OptionGroup var target: SubscriptionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
       let stats = try await session.send(.get("\(target.topic.path)/stats"))
       guard let found = stats["subscriptions"].object[target.subscription] else {
         throw CommandFailure("\(target.topic.name) has no subscription `\(target.subscription)`")
       }
-      if target.options.json { try JSONOutput.print(found) } else { AdminSession.printRows(found) }
+      if target.options.json {
+        try JSONOutput.print(found)
+      } else {
+        AdminSession.printRows(found, layout: tables.layout)
+      }
     }
   }
 }

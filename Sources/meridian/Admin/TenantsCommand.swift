@@ -13,14 +13,16 @@ struct TenantsCommand: AsyncParsableCommand {
   struct List: AdminList {
     static let configuration = CommandConfiguration.verb("list", "List the tenants.", example: "tenants list")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "TENANT" }
+    static let title: String = "TENANT"
     var call: AdminCall { .get("tenants") }
   }
 
   struct Get: AdminShow {
     static let configuration = CommandConfiguration.verb("get", "Show a tenant.", example: "tenants get demo")
     @OptionGroup var target: TenantTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get(target.path) }
   }

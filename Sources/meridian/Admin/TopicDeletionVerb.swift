@@ -3,6 +3,7 @@ import Catalog
 import Commands
 import Inputs
 import JSONCoding
+import MeshHealth
 
 /// Where a topic is deleted.
 struct TopicDeletionScope: ParsableArguments {
@@ -11,6 +12,11 @@ struct TopicDeletionScope: ParsableArguments {
       "Delete the topic in every region, including the subscriptions and unreplicated messages there. "
         + "Unreachable regions delete it when they reconnect."))
   var allRegions: Bool = false
+  @OptionGroup var tables: TableOptions = TableOptions(TopicDeletionOutput.table)
+
+  func validate() throws {
+    guard allRegions || tables.layout.sort == nil else { throw ValidationError("--sort requires --all-regions") }
+  }
 }
 
 /// A verb that deletes a topic in this region or in all regions.
@@ -22,14 +28,18 @@ extension TopicDeletionVerb {
   var query: [(String, String)] { Arguments.force(force) + (scope.allRegions ? [("allRegions", "true")] : []) }
 
   func report(_ answer: JSONValue) throws {
-    if scope.allRegions { try TopicDeletionOutput.print(answer, json: target.options.json) }
+    if scope.allRegions {
+      try TopicDeletionOutput.print(answer, json: target.options.json, layout: scope.tables.layout)
+    }
   }
 }
 
 /// What `topics delete --all-regions` prints.
 enum TopicDeletionOutput {
+  static let table: Table = Table("REGION", "STATE", "DETAIL")
+
   /// Prints the state of each region. Throws if a region will keep the topic although it was not created again.
-  static func print(_ answer: JSONValue, json: Bool) throws {
+  static func print(_ answer: JSONValue, json: Bool, layout: TableLayout) throws {
     guard answer != .null else {
       throw CommandFailure(
         "the topic was deleted in this region only: its broker does not support --all-regions; "
@@ -39,9 +49,9 @@ enum TopicDeletionOutput {
     if json {
       try JSONOutput.print(report)
     } else {
-      var table = Table("REGION", "STATE", "DETAIL")
+      var table = Self.table
       for region in report.regions { table.add(region.region, region.state.rawValue, detail(region)) }
-      Output.lines(table.lines)
+      table.print(layout)
     }
     let keeping = report.regions.filter { $0.state == .unsupported || $0.state == .notReplicated }.map(\.region)
     guard keeping.isEmpty else {

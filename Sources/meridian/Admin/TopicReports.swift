@@ -11,6 +11,7 @@ enum TopicReports {
     static let configuration = CommandConfiguration.verb(
       "lookup", "Show the URLs of the broker that owns a topic.", example: "topics lookup demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("/lookup/v2/topic/\(target.path)") }
   }
@@ -52,10 +53,11 @@ enum TopicReports {
       example: "topics stats demo/orders/created")
     @OptionGroup var target: TopicTarget
     @OptionGroup var stats: StatsOptions
+    @OptionGroup var tables: TableOptions = TableOptions(TopicStatsOutput.tables)
 
     func run(_ session: AdminSession) async throws {
       let answer = try await session.send(.get("\(target.path)/stats", query: stats.query))
-      try TopicStatsOutput.print(answer, json: target.options.json)
+      try TopicStatsOutput.print(answer, json: target.options.json, layout: tables.layout)
     }
   }
 
@@ -67,15 +69,16 @@ enum TopicReports {
     @OptionGroup var stats: StatsOptions
     @Flag(name: .customLong("per-partition"), help: "Include the statistics of each partition.") var perPartition =
       false
+    @OptionGroup var tables: TableOptions = TableOptions(TopicStatsOutput.tables)
 
     func run(_ session: AdminSession) async throws {
       let answer = try await session.send(
         .get("\(target.path)/partitioned-stats", query: stats.query + [("perPartition", String(perPartition))]))
-      try TopicStatsOutput.print(answer, json: target.options.json)
+      try TopicStatsOutput.print(answer, json: target.options.json, layout: tables.layout)
       guard perPartition, !target.options.json else { return }
       for (name, partition) in answer["partitions"].object.sorted(by: { $0.key < $1.key }) {
         Output.lines(["", name])
-        try TopicStatsOutput.print(partition, json: false)
+        try TopicStatsOutput.print(partition, json: false, layout: tables.layout)
       }
     }
   }
@@ -121,6 +124,7 @@ enum TopicReports {
       "last-message-id", "Show the id of the last message.", example: "topics last-message-id demo/orders/created",
       aliases: ["get-last-message-id"])
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/lastMessageId") }
   }
@@ -132,9 +136,11 @@ enum TopicReports {
     @OptionGroup var target: TopicTarget
     @Option(name: .shortAndLong, help: "Timestamp, such as 2026-01-31T12:00:00Z or 2026-01-31T14:00:00.123+02:00.")
     var datetime: TimeArgument
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
-      try await session.printObject(.get("\(target.path)/messageid/\(datetime.ms)"), json: target.options.json)
+      try await session.printObject(
+        .get("\(target.path)/messageid/\(datetime.ms)"), json: target.options.json, layout: tables.layout)
     }
   }
 

@@ -1,12 +1,27 @@
 import JSONCoding
+import MeshHealth
 /// The stats of a topic for a person: totals, then a row for each subscription, replicator and relay.
 enum TopicStatsOutput {
-  static func print(_ stats: JSONValue, json: Bool) throws {
+  private static let subscriptions: Table = Table([
+    ("SUBSCRIPTION", .left), ("TYPE", .left), ("BACKLOG", .right), ("UNACKED", .right), ("RATE OUT", .right),
+    ("CONSUMERS", .right),
+  ])
+  private static let regions: Table = Table([
+    ("REGION", .left), ("CONNECTED", .left), ("BACKLOG", .right), ("DELAY s", .right), ("RATE OUT", .right),
+    ("RATE IN", .right),
+  ])
+  private static let relays: Table = Table([
+    ("RELAY FROM", .left), ("TO", .left), ("STATE", .left), ("BACKLOG BYTES", .right), ("MSGS OUT", .right),
+    ("WHY", .left),
+  ])
+  static let tables: [Table] = [.fields, subscriptions, regions, relays]
+
+  static func print(_ stats: JSONValue, json: Bool, layout: TableLayout) throws {
     if json {
       try JSONOutput.print(stats)
       return
     }
-    var totals = Table("FIELD", "VALUE")
+    var totals = Table.fields
     for key in [
       "msgRateIn", "msgThroughputIn", "msgRateOut", "msgThroughputOut", "msgInCounter", "bytesInCounter",
       "msgOutCounter",
@@ -24,47 +39,38 @@ enum TopicStatsOutput {
     }
     let paused: [String] = stats["replication"].object.filter { $0.value["pause"] != .null }.map { $0.key }.sorted()
     if !paused.isEmpty { totals.add("replicationPausedTo", paused.joined(separator: ",")) }
-    totals.print()
+    totals.print(layout)
 
     if !stats["subscriptions"].object.isEmpty {
       Output.line()
-      var table = Table([
-        ("SUBSCRIPTION", .left), ("TYPE", .left), ("BACKLOG", .right), ("UNACKED", .right), ("RATE OUT", .right),
-        ("CONSUMERS", .right),
-      ])
+      var table = Self.subscriptions
       for (name, value) in stats["subscriptions"].object.sorted(by: { $0.key < $1.key }) {
         table.add(
           name, value["type"].text, value["msgBacklog"].text, value["unackedMessages"].text, value["msgRateOut"].text,
           String(value["consumers"].array.count))
       }
-      table.print()
+      table.print(layout)
     }
     if !stats["replication"].object.isEmpty {
       Output.line()
-      var table = Table([
-        ("REGION", .left), ("CONNECTED", .left), ("BACKLOG", .right), ("DELAY s", .right), ("RATE OUT", .right),
-        ("RATE IN", .right),
-      ])
+      var table = Self.regions
       for (name, value) in stats["replication"].object.sorted(by: { $0.key < $1.key }) {
         table.add(
           name, value["hasReplicator"] == .bool(false) ? "-" : value["connected"].text,
           value["replicationBacklog"].text, value["replicationDelayInSeconds"].text,
           value["msgRateOut"].text, value["msgRateIn"].text)
       }
-      table.print()
+      table.print(layout)
     }
     if !stats["relays"].array.isEmpty {
       Output.line()
-      var table: Table = Table([
-        ("RELAY FROM", .left), ("TO", .left), ("STATE", .left), ("BACKLOG BYTES", .right), ("MSGS OUT", .right),
-        ("WHY", .left),
-      ])
+      var table: Table = Self.relays
       for row in stats["relays"].array {
         table.add(
           row["origin"].text, row["to"].text, row["state"].text, row["backlogBytes"].text, row["msgOutCount"].text,
           row["reason"].text)
       }
-      table.print()
+      table.print(layout)
     }
   }
 }

@@ -50,8 +50,9 @@ struct TopicsCommand: AsyncParsableCommand {
       "list", "List the topics of a namespace.", example: "topics list demo/orders")
     @OptionGroup var target: NamespaceTarget
     @OptionGroup var filter: ListFilter
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "TOPIC" }
+    static let title: String = "TOPIC"
     var call: AdminCall { .get("\(filter.domain.path)/\(target.namespace.path)", query: filter.query) }
   }
 
@@ -61,8 +62,9 @@ struct TopicsCommand: AsyncParsableCommand {
       example: "topics list-partitioned-topics demo/orders")
     @OptionGroup var target: NamespaceTarget
     @OptionGroup var filter: ListFilter
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "TOPIC" }
+    static let title: String = "TOPIC"
     var call: AdminCall { .get("\(filter.domain.path)/\(target.namespace.path)/partitioned", query: filter.query) }
   }
 
@@ -139,6 +141,7 @@ struct TopicsCommand: AsyncParsableCommand {
       "get-partitioned-topic-metadata", "Show how many partitions a topic has.",
       example: "topics get-partitioned-topic-metadata demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/partitions") }
   }
@@ -188,9 +191,10 @@ struct TopicsCommand: AsyncParsableCommand {
       "terminate", "Terminate a topic, so that it accepts no more messages.",
       example: "topics terminate demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
-      AdminSession.printRows(try await session.send(.post("\(target.path)/terminate")))
+      AdminSession.printRows(try await session.send(.post("\(target.path)/terminate")), layout: tables.layout)
     }
   }
 
@@ -199,9 +203,11 @@ struct TopicsCommand: AsyncParsableCommand {
       "partitioned-terminate", "Terminate every partition of a topic, so that it accepts no more messages.",
       example: "topics partitioned-terminate demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
-      AdminSession.printRows(try await session.send(.post("\(target.path)/terminate/partitions")))
+      AdminSession.printRows(
+        try await session.send(.post("\(target.path)/terminate/partitions")), layout: tables.layout)
     }
   }
 
@@ -219,8 +225,9 @@ struct TopicsCommand: AsyncParsableCommand {
       "get-replication-clusters", "Show the regions that a topic is replicated to.",
       example: "topics get-replication-clusters demo/orders/created")
     @OptionGroup var target: TopicTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table(Self.title))
 
-    var title: String { "REGION" }
+    static let title: String = "REGION"
     var call: AdminCall { .get("\(target.path)/replication") }
   }
 

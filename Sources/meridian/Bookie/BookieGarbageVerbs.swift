@@ -73,6 +73,7 @@ extension BookieMaintenanceVerbs {
         var answers: [(bookie: String, answer: JSONValue)] = []
         for bookie in try await target.bookies(session) {
           let details = AdminCall.get(BookieTarget.path(bookie, "bookie/details"))
+          ProgressLine.step("Removing over-replicated ledgers from \(bookie)")
           let before = try await session.send(details)
           let path = BookieTarget.path(bookie, "bookie/gc")
           let query = [("over_replicated", "true")] + (confirm.map { [("confirm", "\($0)")] } ?? [])

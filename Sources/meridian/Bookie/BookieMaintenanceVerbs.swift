@@ -59,6 +59,7 @@ enum BookieMaintenanceVerbs {
             answers.append((bookie, .object(["isDone": .bool(false)])))
             continue
           }
+          ProgressLine.step("Compacting the entry logs of \(bookie)")
           let state = AdminCall.get(BookieTarget.path(bookie, "bookie/gc_details"))
           while try await session.send(state).array.contains(where: { $0["forceCompacting"].isTrue }) {
             try await pause(for: .milliseconds(100))
@@ -122,6 +123,12 @@ enum BookieMaintenanceVerbs {
     @OptionGroup var target: BookieChangeTarget
     @Flag(help: "Wait until the operation completes.") var wait = false
     @Flag(help: "Show the progress of the verification (scrub) without starting a new one.") var status = false
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("RUNNING", .left), ("COMPLETED", .right), ("ENTRIES", .right), ("BYTES", .right),
+      ("DAMAGED NOW", .right),
+    ])
 
     func run() async throws {
       let options = target.target.options
@@ -132,6 +139,8 @@ enum BookieMaintenanceVerbs {
           let path = BookieTarget.path(bookie, "bookie/scrub")
           var answer = try await session.send(status ? .get(path) : .put(path))
           while wait, answer["running"].isTrue {
+            ProgressLine.step(
+              "Scrubbing \(bookie)", "\(answer["verifiedEntries"].text) entries, \(answer["verifiedBytes"].bytesText)")
             try await pause(for: .milliseconds(200))
             answer = try await session.send(.get(path))
           }
@@ -140,16 +149,13 @@ enum BookieMaintenanceVerbs {
         if options.json {
           try BookieTarget.printJSON(answers)
         } else {
-          var table = Table([
-            ("BOOKIE", .left), ("RUNNING", .left), ("COMPLETED", .right), ("ENTRIES", .right), ("BYTES", .right),
-            ("DAMAGED NOW", .right),
-          ])
+          var table = Self.table
           for (bookie, answer) in answers {
             table.add(
               bookie, answer["running"].isTrue ? "yes" : "no", answer["completed"].text,
               answer["verifiedEntries"].text, answer["verifiedBytes"].bytesText, answer["damagedEntries"].text)
           }
-          table.print()
+          table.print(tables.layout)
         }
         if wait, answers.contains(where: { $0.answer["damagedEntries"].integerValue ?? 0 > 0 }) { throw ExitCode(1) }
       }

@@ -34,6 +34,7 @@ struct BookieRebuildIndexCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Rebuilding the index", json: json)
     let (journals, ledgers) =
       directory.map { (["\($0)/journal"], ["\($0)/ledgers"]) } ?? (journalDirectory, ledgerDirectory)
     let isQuiet = json

@@ -15,15 +15,18 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "list", "List all bookies in the region, across all processes.", example: "bookie list")
     @OptionGroup var options: AdminOptions
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("STATE", .left), ("ADDRESS", .left), ("RACK", .left), ("GROUP", .left), ("FREE", .right),
+      ("SIZE", .right), ("HERE", .left),
+    ])
 
     func run() async throws {
       try await options.withSession { session in
         let answer = try await session.send(.get("/api/v1/bookie/list_all"))
         if options.json { return try JSONOutput.print(answer) }
-        var table = Table([
-          ("BOOKIE", .left), ("STATE", .left), ("ADDRESS", .left), ("RACK", .left), ("GROUP", .left), ("FREE", .right),
-          ("SIZE", .right), ("HERE", .left),
-        ])
+        var table = Self.table
         for bookie in answer.array {
           let address = bookie["host"] == .null ? "-" : "\(bookie["host"].text):\(bookie["port"].text)"
           table.add(
@@ -31,7 +34,7 @@ enum BookieReportVerbs {
             bookie["freeDiskBytes"].bytesText, bookie["totalDiskBytes"].bytesText, bookie["isLocal"].isTrue ? "yes" : ""
           )
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }
@@ -40,22 +43,25 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "state", "Show each bookie's state, usage and problems.", example: "bookie state")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("MODE", .left), ("LEDGERS", .right), ("LOGS", .right), ("LIVE", .right),
+      ("CACHED", .right), ("DAMAGED", .right), ("NOTES", .left),
+    ])
 
     func run() async throws {
       try await target.options.withSession { session in
         let answers = try await target.ask(session, "bookie/details")
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table([
-          ("BOOKIE", .left), ("MODE", .left), ("LEDGERS", .right), ("LOGS", .right), ("LIVE", .right),
-          ("CACHED", .right), ("DAMAGED", .right), ("NOTES", .left),
-        ])
+        var table = Self.table
         for (bookie, details) in answers {
           table.add(
             bookie, details["mode"].text, details["ledgers"].text, details["entryLogs"].text,
             details["liveEntryLogBytes"].bytesText, details["writeCacheBytes"].bytesText,
             details["damagedEntries"].text, Self.notes(details))
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
 
@@ -84,6 +90,7 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "info", "Show all statistics of a bookie.", example: "bookie info --bookie bookie-1")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run() async throws {
       try await target.options.withSession { session in
@@ -96,12 +103,12 @@ enum BookieReportVerbs {
         if target.options.json { return try BookieTarget.printJSON(answers) }
         for (index, answer) in answers.enumerated() {
           if index > 0 { print() }
-          var table = Table("FIELD", "VALUE")
+          var table = Table.fields
           for (key, value) in answer.answer.object.sorted(by: { $0.key < $1.key }) {
             let isSize = key.hasSuffix("Bytes") || key.hasSuffix("Space")
             table.add(key, isSize ? "\(value.text) (\(value.bytesText))" : value.text)
           }
-          table.print()
+          table.print(tables.layout)
         }
       }
     }
@@ -111,6 +118,7 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "config", "Show a bookie's settings, using BookKeeper's key names.", example: "bookie config --bookie bookie-1")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run() async throws {
       try await target.options.withSession { session in
@@ -118,7 +126,7 @@ enum BookieReportVerbs {
         if target.options.json { return try BookieTarget.printJSON(answers) }
         for (index, answer) in answers.enumerated() {
           if index > 0 { print() }
-          AdminSession.printRows(answer.answer)
+          AdminSession.printRows(answer.answer, layout: tables.layout)
         }
       }
     }
@@ -128,15 +136,18 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "disk", "Show the disk usage of each bookie directory.", example: "bookie disk")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("USE", .left), ("SIZE", .right), ("FREE", .right), ("USED", .right), ("LEVEL", .left),
+      ("DIRECTORY", .left),
+    ])
 
     func run() async throws {
       try await target.options.withSession { session in
         let answers = try await target.ask(session, "bookie/disk_usage")
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table([
-          ("BOOKIE", .left), ("USE", .left), ("SIZE", .right), ("FREE", .right), ("USED", .right), ("LEVEL", .left),
-          ("DIRECTORY", .left),
-        ])
+        var table = Self.table
         for (bookie, disks) in answers {
           for disk in disks.array {
             table.add(
@@ -145,7 +156,7 @@ enum BookieReportVerbs {
               disk["directory"].text)
           }
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }
@@ -154,10 +165,15 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "ledgers", "List the ledgers stored on a bookie.", example: "bookie ledgers --bookie bookie-1")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("LEDGER", .right), ("LAST ENTRY", .right), ("STATE", .left),
+    ])
 
     func run() async throws {
       try await target.options.withSession { session in
-        var table = Table([("BOOKIE", .left), ("LEDGER", .right), ("LAST ENTRY", .right), ("STATE", .left)])
+        var table = Self.table
         var answers: [(bookie: String, answer: JSONValue)] = []
         for bookie in try await target.bookies(session) {
           var ledgers: [JSONValue] = []
@@ -177,7 +193,7 @@ enum BookieReportVerbs {
           }
           answers.append((bookie, .array(ledgers)))
         }
-        if target.options.json { try BookieTarget.printJSON(answers) } else { table.print() }
+        if target.options.json { try BookieTarget.printJSON(answers) } else { table.print(tables.layout) }
       }
     }
   }
@@ -187,6 +203,9 @@ enum BookieReportVerbs {
       "entries", "Show which entries of a ledger each bookie stores.", example: "bookie entries 7")
     @OptionGroup var target: BookieTarget
     @Argument(help: "Ledger id.") var ledger: Int64
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BOOKIE", "ENTRIES", "STATE")
 
     func run() async throws {
       try await target.options.withSession { session in
@@ -204,7 +223,7 @@ enum BookieReportVerbs {
           throw CommandFailure("no bookie in this process has entries of ledger \(ledger)")
         }
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table("BOOKIE", "ENTRIES", "STATE")
+        var table = Self.table
         for (bookie, answer) in answers {
           let ranges = answer["entries"].array.map { range in
             range["first"] == range["last"] ? range["first"].text : "\(range["first"].text)-\(range["last"].text)"
@@ -215,7 +234,7 @@ enum BookieReportVerbs {
             ranges.isEmpty ? "none" : ranges.count > 20 ? "\(shown) and \(ranges.count - 20) more ranges" : shown,
             answer["ledger"]["fenced"].isTrue ? "fenced" : "")
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }
@@ -224,6 +243,11 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "damaged", "List damaged entries that are waiting to be restored.", example: "bookie damaged")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("LEDGER", .right), ("COUNT", .right), ("ENTRIES", .left),
+    ])
 
     func run() async throws {
       try await target.options.withSession { session in
@@ -233,7 +257,7 @@ enum BookieReportVerbs {
           return try BookieTarget.printJSON(
             zip(answers, limbo).map { ($0.bookie, .object(["damaged": $0.answer, "limbo": $1.answer])) })
         }
-        var table = Table([("BOOKIE", .left), ("LEDGER", .right), ("COUNT", .right), ("ENTRIES", .left)])
+        var table = Self.table
         for (bookie, answer) in answers {
           for damage in answer.array {
             let entries = damage["entries"].array.map(\.text)
@@ -242,7 +266,11 @@ enum BookieReportVerbs {
               entries.prefix(20).joined(separator: ",") + (entries.count > 20 ? ",…" : ""))
           }
         }
-        if answers.allSatisfy({ $0.answer.array.isEmpty }) { print("no damaged entries") } else { table.print() }
+        if answers.allSatisfy({ $0.answer.array.isEmpty }) {
+          print("no damaged entries")
+        } else {
+          table.print(tables.layout)
+        }
         for (bookie, answer) in limbo where answer["inLimbo"].isTrue {
           print(
             "\(bookie) lost part of its journal and may be missing entries of \(answer["ledgers"].array.count) ledgers")
@@ -262,19 +290,24 @@ enum BookieReportVerbs {
         Example: meridian bookie limbo
         """)
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("BOOKIE", .left), ("IN LIMBO", .left), ("LEDGERS", .right), ("WHICH", .left),
+    ])
 
     func run() async throws {
       try await target.options.withSession { session in
         let answers = try await target.ask(session, "bookie/limbo")
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table([("BOOKIE", .left), ("IN LIMBO", .left), ("LEDGERS", .right), ("WHICH", .left)])
+        var table = Self.table
         for (bookie, answer) in answers {
           let ledgers = answer["ledgers"].array.map(\.text)
           table.add(
             bookie, answer["inLimbo"].isTrue ? "yes" : "no", "\(ledgers.count)",
             ledgers.prefix(20).joined(separator: ",") + (ledgers.count > 20 ? ",…" : ""))
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }
@@ -283,16 +316,19 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "last-mark", "Show the position from which each journal would be replayed.", example: "bookie last-mark")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([("BOOKIE", .left), ("MARK", .right), ("JOURNAL", .left)])
 
     func run() async throws {
       try await target.options.withSession { session in
         let answers = try await target.ask(session, "bookie/last_log_mark")
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table([("BOOKIE", .left), ("MARK", .right), ("JOURNAL", .left)])
+        var table = Self.table
         for (bookie, answer) in answers {
           for (journal, mark) in answer.object.sorted(by: { $0.key < $1.key }) { table.add(bookie, mark.text, journal) }
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }
@@ -301,12 +337,15 @@ enum BookieReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "files", "List each bookie's files.", example: "bookie files --bookie bookie-1")
     @OptionGroup var target: BookieTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BOOKIE", "KIND", "FILES")
 
     func run() async throws {
       try await target.options.withSession { session in
         let answers = try await target.ask(session, "bookie/list_disk_file")
         if target.options.json { return try BookieTarget.printJSON(answers) }
-        var table = Table("BOOKIE", "KIND", "FILES")
+        var table = Self.table
         for (bookie, answer) in answers {
           for (kind, files) in answer.object.sorted(by: { $0.key > $1.key }) {
             let names = files.text.split(whereSeparator: \.isWhitespace)
@@ -315,7 +354,7 @@ enum BookieReportVerbs {
               names.isEmpty ? "-" : names.joined(separator: " "))
           }
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }

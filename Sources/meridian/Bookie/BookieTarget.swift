@@ -89,6 +89,7 @@ struct BookieChangeTarget: ParsableArguments {
     try await target.options.withSession(timeout: timeout) { session in
       var answers: [(bookie: String, answer: JSONValue)] = []
       for bookie in try await bookies(session) {
+        ProgressLine.step("Waiting for \(bookie)")
         let answer = try await session.send(call(bookie))
         let line = try text(answer)
         if !target.options.json { print("\(bookie): \(line)") }

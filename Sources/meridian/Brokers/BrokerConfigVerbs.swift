@@ -17,9 +17,10 @@ enum BrokerConfigVerbs {
       "list-dynamic-config", "List the settings that can be changed without a restart.",
       example: "brokers list-dynamic-config")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Table("KEY"))
 
     func run(_ session: AdminSession) async throws {
-      try await session.printNames(.get(base), json: target.options.json, title: "KEY")
+      try await session.printNames(.get(base), json: target.options.json, title: "KEY", layout: tables.layout)
     }
   }
 
@@ -28,9 +29,10 @@ enum BrokerConfigVerbs {
       "get-all-dynamic-config", "Show the dynamic settings that override the configuration files.",
       example: "brokers get-all-dynamic-config")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
-      try await session.printObject(.get("\(base)/values"), json: target.options.json)
+      try await session.printObject(.get("\(base)/values"), json: target.options.json, layout: tables.layout)
     }
   }
 
@@ -57,10 +59,12 @@ enum BrokerConfigVerbs {
       "get-runtime-config", "Show all effective settings of a running broker.", example: "brokers get-runtime-config")
     @OptionGroup var target: RegionTarget
     @Argument(help: "Broker name, as shown by `brokers list`; defaults to the broker that answers.") var broker: String?
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run(_ session: AdminSession) async throws {
       let query: [(String, String)] = broker.map { [("brokerId", $0)] } ?? []
-      try await session.printObject(.get("\(base)/runtime", query: query), json: target.options.json)
+      try await session.printObject(
+        .get("\(base)/runtime", query: query), json: target.options.json, layout: tables.layout)
     }
   }
 }

@@ -1,5 +1,8 @@
+import AdminClient
 import Commands
+import EventLoops
 import JSONCoding
+import MeshHealth
 
 /// `meridian brokers`: the brokers of a region.
 struct BrokersCommand: AsyncParsableCommand {
@@ -21,10 +24,13 @@ struct BrokersCommand: AsyncParsableCommand {
   struct List: AdminVerb {
     static let configuration = CommandConfiguration.verb("list", "List the brokers.", example: "brokers list")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BROKER", "STATE", "LEADER", "BUNDLES", "DOMAIN", "URL")
 
     func run(_ session: AdminSession) async throws {
       try await session.printBrokers(
-        Table("BROKER", "STATE", "LEADER", "BUNDLES", "DOMAIN", "URL"), json: target.options.json
+        Self.table, tables.layout, json: target.options.json
       ) {
         [
           $0["name"].text, $0["state"].text, $0["isLeader"].isTrue ? "yes" : "-", $0["bundles"].text,
@@ -39,10 +45,13 @@ struct BrokersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "load", "Show the last load report of each broker.", example: "brokers load")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table(
+      "BROKER", "CPU", "MEMORY", "BUNDLES", "TOPICS", "CONNECTIONS", "MSG/S", "BYTES/S")
 
     func run(_ session: AdminSession) async throws {
-      let table = Table("BROKER", "CPU", "MEMORY", "BUNDLES", "TOPICS", "CONNECTIONS", "MSG/S", "BYTES/S")
-      try await session.printBrokers(table, json: target.options.json) { broker in
+      try await session.printBrokers(Self.table, tables.layout, json: target.options.json) { broker in
         let (load, total) = (broker["load"], broker["load"]["total"])
         let cpu = load["cpu"].doubleValue.map { "\(Int(100 * min(1, max(0, $0))))%" } ?? "-"
         return [
@@ -57,10 +66,15 @@ struct BrokersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "health", "Write and read back a test message on each broker. Exits 0 if all succeed.", example: "brokers health")
     @OptionGroup var target: RegionTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BROKER", "HEALTH")
 
     func run(_ session: AdminSession) async throws {
-      var (table, states, failed) = (Table("BROKER", "HEALTH"), [String: String](), 0)
-      for name in try await session.send(.get("brokers")).array.map(\.text) {
+      var (table, states, failed) = (Self.table, [String: String](), 0)
+      let names: [String] = try await session.send(.get("brokers")).array.map(\.text)
+      for name in names {
+        ProgressLine.step("Checking \(name)", "\(states.count) of \(names.count) brokers done")
         do {
           states[name] = try await session.send(
             .get("brokers/health", query: [("brokerId", name), ("details", "true")])
@@ -71,7 +85,7 @@ struct BrokersCommand: AsyncParsableCommand {
         }
         table.add(name, states[name] ?? "")
       }
-      if target.options.json { try JSONOutput.print(states) } else { table.print() }
+      if target.options.json { try JSONOutput.print(states) } else { table.print(tables.layout) }
       if failed > 0 || states.isEmpty {
         throw CommandFailure("\(states.count - failed) of \(states.count) brokers are healthy")
       }
@@ -84,6 +98,19 @@ struct BrokersCommand: AsyncParsableCommand {
       example: "brokers drain broker-2:8080")
     @OptionGroup var target: Named
     func call() -> AdminCall { .put("\(target.path)/drain") }
+
+    func watchProgress() async throws {
+      // Not the command's session, which tracks the one call that Ctrl-C would interrupt.
+      let region: RegionEndpoint = try target.options.region()
+      let client: AdminClient = try AdminClient(url: region.adminURL, as: region.identity, timeout: .seconds(5))
+      defer { client.close() }
+      while true {
+        try await pause(for: Duration.seconds(1))
+        let brokers: JSONValue = try await client.get(BrokersCommand.all.path)
+        guard let broker = brokers.array.first(where: { $0["name"].text == target.broker }) else { return }
+        ProgressLine.update("\(broker["bundles"].text) left on \(target.broker)")
+      }
+    }
   }
 
   struct Shutdown: AdminChange {
@@ -102,9 +129,11 @@ struct BrokersCommand: AsyncParsableCommand {
 }
 
 extension AdminSession {
-  fileprivate func printBrokers(_ table: Table, json: Bool, row: (JSONValue) -> [String]) async throws {
+  fileprivate func printBrokers(_ table: Table, _ layout: TableLayout, json: Bool, row: (JSONValue) -> [String])
+    async throws
+  {
     let brokers = try await send(BrokersCommand.all)
     if json { return try JSONOutput.print(brokers) }
-    brokers.array.reduce(into: table) { $0.add(row($1)) }.print()
+    brokers.array.reduce(into: table) { $0.add(row($1)) }.print(layout)
   }
 }

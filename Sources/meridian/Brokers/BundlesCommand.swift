@@ -21,16 +21,19 @@ struct BundlesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "list", "List the bundles with their owners.", example: "bundles list demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BUNDLE", "OWNER")
 
     func run(_ session: AdminSession) async throws {
       let bounds = try await session.send(.get("\(target.path)/bundles"))["boundaries"].array.map(\.text)
       let all = try await session.send(.get("/meridian/v1/bundles"))
-      var (table, owners) = (Table("BUNDLE", "OWNER"), [String: JSONValue]())
+      var (table, owners) = (Self.table, [String: JSONValue]())
       for range in zip(bounds, bounds.dropFirst()).map({ "\($0)_\($1)" }) {
         owners[range] = all["\(target.namespace.name)/\(range)"]
         table.add(range, owners[range]?.text ?? "")
       }
-      if target.options.json { try JSONOutput.print(owners) } else { table.print() }
+      if target.options.json { try JSONOutput.print(owners) } else { table.print(tables.layout) }
     }
   }
 
@@ -39,14 +42,17 @@ struct BundlesCommand: AsyncParsableCommand {
       "topics", "List the topics of a bundle with their hash positions.",
       example: "bundles topics demo/orders 0x00000000_0x40000000")
     @OptionGroup var target: Named
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("TOPIC", "POSITION")
 
     func run(_ session: AdminSession) async throws {
       let positions = try await session.send(.get("\(target.path)/topicHashPositions"))["topicHashPositions"]
       if target.options.json { return try JSONOutput.print(positions) }
-      var table = Table("TOPIC", "POSITION")
+      var table = Self.table
       let rows: [(Int64, String)] = positions.object.map { ($0.value.integerValue ?? 0, $0.key) }
       for (position, topic) in rows.sorted(by: <) { table.add(topic, "\(position)") }
-      table.print()
+      table.print(tables.layout)
     }
   }
 

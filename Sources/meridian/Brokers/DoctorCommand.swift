@@ -21,20 +21,26 @@ struct DoctorCommand: AsyncParsableCommand {
   @Flag(help: "Fail if a destination region has neither retention nor a subscription for a replicated topic.")
   var strict = false
   @Flag(help: "Print JSON.") var json = false
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+  private static let table: Table = Table(columns: [
+    .init(title: "", name: "status"), .init(title: "OF"), .init(title: "CHECK"), .init(title: "FOUND"),
+  ])
 
   func run() async throws {
+    ProgressLine.begin("Checking the mesh", json: json)
     let mesh = MeshClient(try regions.regions(orLocalhost: true), timeout: try timeout.duration())
     let findings = await Doctor(mesh, listener: listener, isStrict: strict).run()
     mesh.close()
     if json {
       try JSONOutput.print(findings)
     } else {
-      var table = Table("", "OF", "CHECK", "FOUND")
+      var table = Self.table
       for finding in findings {
         let status = finding.status == .fail ? "FAIL" : finding.status.rawValue
         table.add([status, finding.of, finding.check, finding.found])
       }
-      table.print()
+      table.print(tables.layout)
       var printed: Set<String> = []
       for finding in findings.filter({ $0.advice != nil }) + findings.filter({ $0.hint != nil }) {
         let line = "\(finding.of), \(finding.check): \(finding.advice ?? finding.hint ?? "")"

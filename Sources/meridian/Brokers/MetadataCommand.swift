@@ -24,6 +24,7 @@ struct MetadataCommand: AsyncParsableCommand {
 
     func run() async throws {
       let dump = try await tls.withStore(from, mustExist: true) { try await MetadataDump(of: $0) }
+      ProgressLine.step("Writing and verifying \(dump.count) records")
       // It has the keys of the ledgers.
       umask(0o077)
       try Data(dump.file()).write(to: URL(fileURLWithPath: file.path), options: .atomic)
@@ -83,7 +84,10 @@ struct MetadataCommand: AsyncParsableCommand {
 
 extension MetadataTLSOptions {
   fileprivate func restore(_ dump: MetadataDump, _ url: String) async throws {
-    try await withStore(url, mustExist: false) { try await dump.restore(into: $0) }
+    try await withStore(url, mustExist: false) { store in
+      ProgressLine.step("Writing and verifying \(dump.count) records")
+      try await dump.restore(into: store)
+    }
     print("\(dump.count) records were written and verified")
   }
 
@@ -96,10 +100,12 @@ extension MetadataTLSOptions {
     {
       throw CommandFailure("no metadata store found at \(url); a standalone region keeps its store in DATA/metadata")
     }
+    ProgressLine.begin("Opening the metadata store", json: false)
     let logger = try ServerLog.start("metadata", level: "warning")
     return try await Assembly.start(logger) { parts in
       let store = try await open(url, logger: logger)
       parts.add("the metadata store") { try await store.close() }
+      ProgressLine.step("Reading the metadata store")
       let value = try await body(store)
       await parts.stop()
       return value

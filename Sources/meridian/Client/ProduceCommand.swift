@@ -107,7 +107,11 @@ struct ProduceCommand: AsyncParsableCommand {
       try await client.producer(topic: topic.name, configuration: configuration)
     }
     var pacer = rate.map { Pacer(rate: $0) }
-    var bar = ProgressBar(total: source.total, isEnabled: progress)
+    var bar = ProgressBar(total: source.total)
+    // The line would overwrite messages that are being typed.
+    if progress, source.total != nil || (file ?? "-") != "-" || isatty(STDIN_FILENO) == 0 {
+      ProgressLine.begin("Publishing", json: json)
+    }
     tally.begin()
     var handed = 0
     while !interrupt.isSet, let payload = try await source.next(interrupt) {
@@ -136,7 +140,7 @@ struct ProduceCommand: AsyncParsableCommand {
       }
     }
     try await producer.flush()
-    bar.clear()
+    ProgressLine.end()
   }
 
   /// The regions that get the messages; none of the others for `local`, all of the topic's if nothing was said.

@@ -29,6 +29,9 @@ struct ContextCommand: ParsableCommand {
     static let configuration = CommandConfiguration.verb(
       "list", "List the stored contexts. An asterisk marks the current context.", example: "context list")
     @Flag(help: "Print JSON.") var json = false
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("CURRENT", "NAME", "ADMIN URL", "SERVICE URL", "CREDENTIALS")
 
     private struct Entry: Encodable {
       let context: StoredContext
@@ -54,7 +57,7 @@ struct ContextCommand: ParsableCommand {
       if json {
         return try JSONOutput.print(stored.contexts.map { Entry(context: $0, isCurrent: $0.name == stored.current) })
       }
-      var table = Table("CURRENT", "NAME", "ADMIN URL", "SERVICE URL", "CREDENTIALS")
+      var table = Self.table
       for context in stored.contexts {
         let credentials = [context.tokenFile.map { _ in "token" }, context.tlsCert.map { _ in "certificate" }]
           .compactMap { $0 }
@@ -62,7 +65,7 @@ struct ContextCommand: ParsableCommand {
           context.name == stored.current ? "*" : "", context.name, context.adminUrl, context.serviceUrl ?? "-",
           credentials.isEmpty ? "-" : credentials.joined(separator: ","))
       }
-      table.print()
+      table.print(tables.layout)
       if stored.contexts.isEmpty { Output.note("No contexts are stored. Add one with `meridian context add`.\n") }
     }
   }

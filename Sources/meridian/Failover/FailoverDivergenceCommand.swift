@@ -26,6 +26,9 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
   @Flag(help: "End the hold, and never replicate the held messages.") var discard: Bool = false
   @Flag(help: "Do not ask for confirmation of --discard.") var yes: Bool = false
   @OptionGroup var options: FailoverOptions
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+  private static let table: Table = Table("REGION", "TOPIC", "MESSAGES", "BYTES", "PENDING", "FIRST", "LAST")
 
   func validate() throws {
     guard !deliver || !discard else { throw ValidationError("specify either --deliver or --discard") }
@@ -35,7 +38,7 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     let mesh = try await options.connect()
     let results = try await scope.namespaces(in: mesh).results { try await FailoverDivergence(of: $0, in: mesh) }
     var all = try results.map { try $0.get() }
-    say(Array(all.map(Self.lines).joined(separator: [""])))
+    say(Array(all.map(lines).joined(separator: [""])))
     // The hold on a region that never returns must be able to end.
     if all.flatMap(\.regions).contains(where: { $0.problem != nil }), !deliver || export != nil {
       if options.json { try scope.printJSON(all) }
@@ -77,6 +80,7 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
             guard Output.write(bytes, to: descriptor) else { throw failure() }
             count += messages.count
           }
+          ProgressLine.step("Exporting", "\(count) messages")
         }
       }
       guard fsync(descriptor) == 0 else { throw failure() }
@@ -87,13 +91,13 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     return count
   }
 
-  private static func lines(of divergence: FailoverDivergence) -> [String] {
+  private func lines(of divergence: FailoverDivergence) -> [String] {
     func time(_ ms: Int64?) -> String { ms.flatMap { ISO8601.string(ms: $0) } ?? "-" }
     var notes: [String] = divergence.regions.compactMap { one in one.problem.map { "Unknown for \(one.name): \($0)" } }
     guard let late = divergence.lateMessages, let active = divergence.active else {
       return ["\(divergence.namespace): no forced failover is recorded."] + notes
     }
-    var table = Table("REGION", "TOPIC", "MESSAGES", "BYTES", "PENDING", "FIRST", "LAST")
+    var table = Self.table
     for region in divergence.regions {
       if region.topics?.isEmpty == true { notes.append("No messages were left in \(region.name).") }
       for topic in region.topics ?? [] {
@@ -105,6 +109,6 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       }
     }
     let head = "\(divergence.namespace): messages that the forced failover to \(active) left behind \(late.fate)."
-    return [head] + (table.lines.count > 1 ? table.lines : []) + notes
+    return [head] + (!table.rows.isEmpty ? table.lines(tables.layout) : []) + notes
   }
 }

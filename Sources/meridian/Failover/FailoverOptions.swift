@@ -11,6 +11,7 @@ struct FailoverOptions: ParsableArguments {
   @OptionGroup var timeout: RegionTimeout
 
   func connect() async throws -> FailoverMesh {
+    ProgressLine.begin("Asking the regions", json: json)
     let endpoints = try mesh.regions(localMeshFirst: true, orLocalhost: true)
     return try await FailoverMesh(endpoints, timeout: timeout.duration(), find: mesh.peer)
   }

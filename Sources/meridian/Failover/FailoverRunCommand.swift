@@ -57,7 +57,17 @@ struct FailoverRunCommand: AsyncParsableCommand {
       try Confirmation.ask(for: plans[0].to, "All clients of \(what) will move to \(plans[0].to)\(risk)", or: "--yes")
     }
     let interrupt = LastWord(grace: .zero) { "Interrupted. \(FailoverRun.unfinished)" }
-    let results = await plans.results { try await run.carryOut($0) }
+    ProgressLine.begin("Failing over to \(plans[0].to)", json: options.json)
+    let ended: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
+    let results = await plans.results { plan in
+      defer {
+        ended.withLockedValue { count in
+          count += 1
+          ProgressLine.update(count, of: plans.count, "namespaces")
+        }
+      }
+      return try await run.carryOut(plan)
+    }
     interrupt.leaveToCommand()
     try FailoverResult.report(results, of: plans.map(\.namespace), scope, json: options.json)
   }

@@ -27,6 +27,9 @@ struct FailoverStatusCommand: AsyncParsableCommand {
   var namespace: NamespaceArgument?
   @Flag(help: "Show every replicated namespace.") var all: Bool = false
   @OptionGroup var options: FailoverOptions
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+  private static let table: Table = Table("REGION", "EPOCH", "PRODUCERS", "CONSUMERS")
 
   func validate() throws {
     guard !all || namespace == nil else { throw ValidationError("specify either a namespace or --all") }
@@ -42,18 +45,18 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     }
     let found = try results.map { try $0.get() }
     if options.json { return try namespace == nil ? JSONOutput.print(found) : JSONOutput.print(found[0]) }
-    print(found.isEmpty ? ["No namespace is replicated."] : Array(found.map(Self.lines).joined(separator: [""])))
+    print(found.isEmpty ? ["No namespace is replicated."] : Array(found.map(lines).joined(separator: [""])))
   }
 
-  private static func lines(of status: Status) -> [String] {
-    var table = Table("REGION", "EPOCH", "PRODUCERS", "CONSUMERS")
+  private func lines(of status: Status) -> [String] {
+    var table = Self.table
     var notes: [String] = status.unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
     for name in Set(status.regions.keys).union(status.unreachable.keys).sorted() {
       guard let own = status.regions[name] else {
         table.add(name, "?", "?", "?")
         continue
       }
-      let access = [ClientAccess.Client.producer, .consumer].map { text(of: own.access(for: $0, in: name)) }
+      let access = [ClientAccess.Client.producer, .consumer].map { Self.text(of: own.access(for: $0, in: name)) }
       table.add([name, "\(own.epoch)"] + access)
       if own != status.home { notes.append("\(name) has not heard of the latest change yet.") }
     }
@@ -61,7 +64,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
       notes.append("To finish: meridian failover run \(status.namespace) --to \(target)")
       notes.append("To abandon: meridian failover cancel \(status.namespace)")
     }
-    return ["\(status.namespace): \(status.home.summary)"] + table.lines + notes
+    return ["\(status.namespace): \(status.home.summary)"] + table.lines(tables.layout) + notes
       + status.home.takeoverLines(status.namespace)
   }
 

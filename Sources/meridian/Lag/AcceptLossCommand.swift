@@ -21,6 +21,7 @@ struct AcceptLossCommand: AsyncParsableCommand {
   @OptionGroup var confirmation: Confirmation
 
   func run() async throws {
+    ProgressLine.begin("Asking the regions", json: false)
     let mesh = MeshClient(try regions.regions(localMeshFirst: true), timeout: try timeout.duration())
     defer { mesh.close() }
     let view = await mesh.collector().view(nowMs: Clock.nowMs)

@@ -44,6 +44,7 @@ struct LagCommand: AsyncParsableCommand {
   @Flag(name: .customLong("no-color"), help: "Disable colored output, as the NO_COLOR variable does.") var noColor =
     false
   @Flag(help: "Use only ASCII characters.") var ascii = false
+  @OptionGroup var tables: TableOptions = TableOptions(LagScreen.tables(history: true, subscriptions: true))
 
   /// The value of `--watch` is optional: inserts the default where it is omitted.
   static func withInterval(_ words: [String]) -> [String] {
@@ -58,6 +59,7 @@ struct LagCommand: AsyncParsableCommand {
     let thresholds = try limits.thresholds()
     guard untilOk || maxWait == nil else { throw ValidationError("--max-wait requires --until-ok") }
     guard top >= 0 else { throw ValidationError("--top must be 0 or more") }
+    try tables.requireColumn(in: LagScreen.tables(history: history, subscriptions: subs))
     let verdict: MeshLag.Verdict
     do {
       let source = try LagSource(
@@ -77,14 +79,16 @@ struct LagCommand: AsyncParsableCommand {
   /// Prints one screen; with `--until-ok`, the last one.
   private func once(_ source: LagSource, _ thresholds: LagThresholds) async throws -> MeshLag.Verdict {
     let (deadline, interrupt) = (try waitLimit(), untilOk ? Interrupt.install() : nil)
+    ProgressLine.begin(untilOk ? "Waiting for the status OK" : "Asking the regions", json: json)
     var reported: MeshLag.Verdict?
     while true {
       let lag = try await source.collect(isWaiting: untilOk)
       let verdict = lag.verdict(thresholds, onlyNamespaces: namespace != nil)
-      let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style)
+      let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style())
       if let interrupt, verdict != .ok, deadline.map({ ContinuousClock.now < $0 }) ?? true {
         if verdict != reported { Output.note("\(Clock.timeOfDay())  waiting: \(screen.summary)\n") }
         reported = verdict
+        ProgressLine.update(screen.summary)
         await interrupt.wait(atMost: .milliseconds(500))
         if !interrupt.isSet { continue }
       }
@@ -105,13 +109,14 @@ struct LagCommand: AsyncParsableCommand {
     let (interval, deadline) = (try RegionTimeout.positive("--watch", watch ?? "1s"), try waitLimit())
     let interrupt = Interrupt.install()
     let terminal = Terminal(isInteractive: Terminal.isOutputTerminal && !json)
+    let trend: LiveTrend? = terminal.isInteractive ? source.trend(interval: interval) : nil
     terminal.enter()
     defer { terminal.leave() }
     var verdict = MeshLag.Verdict.unknown
     while !interrupt.isSet {
       let lag = try await source.collect(isWaiting: untilOk)
       verdict = lag.verdict(thresholds, onlyNamespaces: namespace != nil)
-      let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style)
+      let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style(trend?.adding(lag)))
       if json {
         try JSONOutput.printLine(LagDocument(lag: lag, verdict: verdict))
       } else if terminal.isInteractive {
@@ -130,10 +135,12 @@ struct LagCommand: AsyncParsableCommand {
     try maxWait.map { ContinuousClock.now + (try RegionTimeout.positive("--max-wait", $0)) }
   }
 
-  private var style: LagScreen.Style {
-    LagScreen.Style(
+  private func style(_ trend: LagTrend? = nil) -> LagScreen.Style {
+    var style: LagScreen.Style = LagScreen.Style(
       color: useColor, unicode: useUnicode, namespaces: top, history: history,
-      columns: Terminal.isOutputTerminal ? Terminal.size.columns : nil)
+      columns: tables.layout.width)
+    (style.sort, style.trend) = (tables.layout.sort, trend)
+    return style
   }
 
   private var useColor: Bool { !noColor && Terminal.supportsColor }

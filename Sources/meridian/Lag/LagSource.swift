@@ -51,5 +51,7 @@ struct LagSource {
     throw CommandFailure("none of the responding regions has the namespace \(namespace); expected tenant/namespace")
   }
 
+  func trend(interval: Duration) -> LiveTrend { LiveTrend(mesh, interval: interval) }
+
   func close() { mesh.close() }
 }

@@ -14,12 +14,13 @@ struct AutoRecoveryCommand: AsyncParsableCommand {
       "status", "Show whether auto-recovery is enabled, the current auditor, and pending repairs.",
       example: "autorecovery status")
     @OptionGroup var options: AdminOptions
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     func run() async throws {
       try await options.withSession { session in
         let status = try await session.send(.get(LedgersCommand.path("autorecovery/details")))
         if options.json { return try JSONOutput.print(status) }
-        var rows = Table("FIELD", "VALUE")
+        var rows = Table.fields
         rows.add(
           "auto-recovery", status["isEnabled"].isTrue ? "on" : "off, since \(status["disabledSinceMs"].timeText)")
         rows.add("auditor", status["auditor"] == .null ? "none at the moment" : status["auditor"].text)
@@ -29,7 +30,7 @@ struct AutoRecoveryCommand: AsyncParsableCommand {
         rows.add("last scan for lost bookies", status["lastBookieCheckMs"].ageText)
         rows.add("last content check", status["lastContentCheckMs"].ageText)
         rows.add("last placement check", status["lastPlacementCheckMs"].ageText)
-        rows.print()
+        rows.print(tables.layout)
       }
     }
   }

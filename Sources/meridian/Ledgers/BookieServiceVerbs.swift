@@ -2,7 +2,6 @@ import JSONCoding
 import Bytes
 import Commands
 import EventLoops
-import Glibc
 
 /// Verbs of `meridian ledgers` about where bookies are, and whether they stay.
 enum BookieServiceVerbs {
@@ -33,7 +32,7 @@ enum BookieServiceVerbs {
     @Flag(help: "Wait until no ledger depends on the bookie.") var wait = false
 
     func run() async throws {
-      try await target.options.withSession(timeout: .seconds(300)) { session in
+      try await target.options.withSession("Decommissioning", timeout: .seconds(300)) { session in
         let known = try await session.send(.get(LedgersCommand.path("bookie/list_all"))).array
         guard let bookie = known.first(where: { $0["bookieId"].text == target.bookie }) else {
           throw CommandFailure("bookie \(target.bookie) not found in the region at \(session.address)")
@@ -54,7 +53,6 @@ enum BookieServiceVerbs {
           try await pause(for: .seconds(1))
           status = try await session.send(call)
         }
-        if Self.isTerminal, !told.isEmpty { Output.status("") }
         if target.options.json { return try JSONOutput.print(status) }
         print(sentence(status))
       }
@@ -71,15 +69,13 @@ enum BookieServiceVerbs {
         "no ledger needs \(target.bookie) any more: stop its process, then run this command again to delete its cookie"
     }
 
-    private static var isTerminal: Bool { isatty(STDERR_FILENO) == 1 }
-
     /// How many ledgers are left, and what keeps one of them: one line that changes on a terminal, else a line for each change.
     private func progress(_ status: JSONValue, _ stuck: JSONValue?, _ told: inout String) {
       var text = "\(target.bookie): \(status["remainingLedgers"].text) ledgers left"
       if let stuck { text += "; ledger \(stuck["ledgerID"].text): \(stuck["problem"].text)" }
       guard text != told else { return }
       told = text
-      if Self.isTerminal { Output.status(text) } else { Output.note("\(text)\n") }
+      if ProgressLine.isAvailable { ProgressLine.update(text) } else { Output.note("\(text)\n") }
     }
   }
 

@@ -1,6 +1,8 @@
 import JSONCoding
 /// How a ledger's metadata is shown to people.
 enum LedgerFigures {
+  static let segmentTable: Table = Table([("FROM ENTRY", .right), ("THROUGH", .right), ("BOOKIES", .left)])
+
   /// Number of entries; `?` while it is not closed.
   static func entries(_ ledger: JSONValue) -> String {
     ledger["lastEntry"].integerValue.map { String($0 + 1) } ?? "?"
@@ -29,7 +31,7 @@ enum LedgerFigures {
 
   /// The runs of entries with the bookies that hold them.
   static func segments(_ ledger: JSONValue) -> Table {
-    var table = Table([("FROM ENTRY", .right), ("THROUGH", .right), ("BOOKIES", .left)])
+    var table = segmentTable
     let segments = ledger["segments"].array
     for (index, segment) in segments.enumerated() {
       let end: String

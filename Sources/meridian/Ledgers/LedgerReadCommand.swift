@@ -61,6 +61,7 @@ struct LedgerReadCommand: AsyncParsableCommand {
           }
           entries += 1
           bytes += payload.count
+          if output == nil { ProgressLine.end() } else { ProgressLine.step("Reading the ledger", "entry \(entry)") }
           guard Output.write(try rendered(entry, payload), to: file) else {
             throw CommandFailure("cannot write to \(output ?? "the output"): \(String(cString: strerror(errno)))")
           }

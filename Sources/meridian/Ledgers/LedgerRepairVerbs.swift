@@ -25,13 +25,17 @@ enum LedgerRepairVerbs {
       help: ArgumentHelp("Maximum read rate in bytes per second, such as 10M; 0 means no limit.", valueName: "size"))
     var rate = SizeArgument(0)
     @Flag(inversion: .prefixedNo, help: "Mark missing or damaged replicas for repair by auto-recovery.") var mark = true
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("BOOKIE", "FINDING", "ENTRIES")
 
     func validate() throws {
       guard (0...100).contains(percentage) else { throw ValidationError("--percentage must be 0 to 100") }
     }
 
     func run() async throws {
-      try await target.options.withSession(timeout: .seconds(24 * 3600)) { session in
+      try await target.options.withSession("Verifying ledger \(target.ledger)", timeout: .seconds(24 * 3600)) {
+        session in
         let found = try await session.send(
           .get(
             LedgersCommand.path("ledger/verify"),
@@ -58,12 +62,12 @@ enum LedgerRepairVerbs {
       print(
         "ledger \(target.ledger): \(found["entriesChecked"].text) entries, \(found["copiesChecked"].text) replicas, "
           + "\(found["bytesChecked"].bytesText) compared")
-      var table = Table("BOOKIE", "FINDING", "ENTRIES")
+      var table = Self.table
       for finding in ["missing", "damaged"] {
         for copies in found[finding].array { table.add(copies["bookie"].text, finding, LedgerFigures.range(copies)) }
       }
       for bookie in found["unreachableBookies"].array { table.add(bookie.text, "not responding", "-") }
-      if table.lines.count > 1 { table.print() }
+      if !table.rows.isEmpty { table.print(tables.layout) }
       for (field, text) in [
         ("entriesBelowWriteQuorum", "with fewer intact replicas than the write quorum"),
         ("entriesBelowAckQuorum", "with fewer intact replicas than the ack quorum"),
@@ -85,7 +89,7 @@ enum LedgerRepairVerbs {
     @OptionGroup var confirmation: Confirmation
 
     func run() async throws {
-      try await target.options.withSession(timeout: .seconds(300)) { session in
+      try await target.options.withSession("Recovering ledger \(target.ledger)", timeout: .seconds(300)) { session in
         var ledger = try await target.summary(session)
         if ledger["state"] != .string("CLOSED") {
           let owner = LedgerFigures.owner(ledger)
@@ -155,7 +159,7 @@ enum LedgerRepairVerbs {
       let word = "delete all ledgers"
       try confirmation.require(
         word, "Every ledger in the region at \(options.region().adminURL) will be permanently deleted")
-      try await options.withSession(timeout: .seconds(3600)) { session in
+      try await options.withSession("Deleting all ledgers", timeout: .seconds(3600)) { session in
         let answer = try await session.send(.put(LedgersCommand.path("ledger/format"), query: [("confirm", word)]))
         if options.json {
           try JSONOutput.print(answer)

@@ -23,6 +23,12 @@ enum LedgerReportVerbs {
     @Option(help: ArgumentHelp("List only ledgers stored on this bookie.", valueName: "id")) var bookie: String?
     @Option(help: "List only ledgers in this state: OPEN, IN_RECOVERY, CLOSED or UNREADABLE.") var state: String?
     @Option(help: "Maximum number of ledgers to list.") var limit: Int?
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("LEDGER", .right), ("STATE", .left), ("ENTRIES", .right), ("SIZE", .right), ("E/W/A", .left),
+      ("SEGMENTS", .right), ("CREATED", .left), ("OWNER", .left),
+    ])
 
     func validate() throws {
       guard limit ?? 1 >= 1 else { throw ValidationError("--limit must be 1 or more") }
@@ -35,27 +41,28 @@ enum LedgerReportVerbs {
       try await options.withSession { session in
         var found: [JSONValue] = []
         var after: JSONValue?
+        // The first rows of a sorted table can be on any page.
+        let needed: Int = tables.layout.sort == nil ? limit ?? .max : .max
         repeat {
           var query = [("limit", "1000")]
           if let after { query.append(("after", after.text)) }
           let page = try await session.send(.get(LedgersCommand.path("ledger/page"), query: query))
           found += page["ledgers"].array.filter(isWanted)
+          ProgressLine.step("Listing ledgers", "\(found.count) found")
           after = page["next"] == .null ? nil : page["next"]
-        } while after != nil && found.count < limit ?? Int.max
-        found = Array(found.prefix(limit ?? Int.max))
+        } while after != nil && found.count < needed
+        found = Array(found.prefix(needed))
         found.sort { $0["ledgerID"].integerValue ?? 0 < $1["ledgerID"].integerValue ?? 0 }
         if options.json { return try JSONOutput.print(JSONValue.array(found)) }
-        var table = Table([
-          ("LEDGER", .right), ("STATE", .left), ("ENTRIES", .right), ("SIZE", .right), ("E/W/A", .left),
-          ("SEGMENTS", .right), ("CREATED", .left), ("OWNER", .left),
-        ])
+        var table = Self.table
+        table.limit = limit ?? .max
         for ledger in found {
           table.add(
             ledger["ledgerID"].text, ledger["state"].text, LedgerFigures.entries(ledger), ledger["length"].bytesText,
             LedgerFigures.quorums(ledger), String(ledger["segments"].array.count), ledger["createdMs"].timeText,
             LedgerFigures.owner(ledger))
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
 
@@ -74,12 +81,13 @@ enum LedgerReportVerbs {
     static let configuration = CommandConfiguration.verb(
       "show", "Show a ledger's metadata and the bookies that store its entries.", example: "ledgers show 7")
     @OptionGroup var target: LedgerTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields, LedgerFigures.segmentTable)
 
     func run() async throws {
       try await target.options.withSession { session in
         let ledger = try await target.summary(session)
         if target.options.json { return try JSONOutput.print(ledger) }
-        var rows = Table("FIELD", "VALUE")
+        var rows = Table.fields
         rows.add("ledger", ledger["ledgerID"].text)
         rows.add("state", ledger["state"].text)
         rows.add("entries", LedgerFigures.entries(ledger))
@@ -93,9 +101,9 @@ enum LedgerReportVerbs {
           rows.add(key, value.text)
         }
         if ledger["problem"] != .null { rows.add("problem", ledger["problem"].text) }
-        rows.print()
+        rows.print(tables.layout)
         print()
-        LedgerFigures.segments(ledger).print()
+        LedgerFigures.segments(ledger).print(tables.layout)
       }
     }
   }
@@ -105,6 +113,12 @@ enum LedgerReportVerbs {
       "underreplicated", "List the ledgers awaiting repair, and why each is not repaired yet.",
       example: "ledgers underreplicated")
     @OptionGroup var options: AdminOptions
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("LEDGER", .right), ("NOTICED", .left), ("LOST BOOKIES", .left), ("COPIES IN DOUBT", .left),
+      ("ATTEMPTS", .right), ("UNRECOVERABLE", .right), ("WHY NOT YET", .left),
+    ])
 
     func run() async throws {
       try await options.withSession { session in
@@ -120,10 +134,7 @@ enum LedgerReportVerbs {
         found.sort { $0["ledgerID"].integerValue ?? 0 < $1["ledgerID"].integerValue ?? 0 }
         if options.json { return try JSONOutput.print(JSONValue.array(found)) }
         guard !found.isEmpty else { return print("no ledgers are waiting for repair") }
-        var table = Table([
-          ("LEDGER", .right), ("NOTICED", .left), ("LOST BOOKIES", .left), ("COPIES IN DOUBT", .left),
-          ("ATTEMPTS", .right), ("UNRECOVERABLE", .right), ("WHY NOT YET", .left),
-        ])
+        var table = Self.table
         for ledger in found {
           let doubts = ledger["suspects"].array.map { LedgerFigures.copies($0) }
           let shown = doubts.prefix(3).joined(separator: " ") + (doubts.count > 3 ? " …" : "")
@@ -132,7 +143,7 @@ enum LedgerReportVerbs {
             shown.isEmpty ? (ledger["isMisplaced"].isTrue ? "in one failure domain" : "-") : shown,
             ledger["attempts"].text, ledger["unrecoverableEntries"].text, ledger["problem"].text)
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
   }

@@ -23,20 +23,23 @@ enum OrphanVerbs {
     @OptionGroup var options: AdminOptions
     @Option(help: ArgumentHelp("List only the orphaned ledgers of this topic.", valueName: "topic")) var topic:
       TopicArgument?
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([
+      ("LEDGER", .right), ("TOPIC", .left), ("ENTRIES", .right), ("SIZE", .right), ("FIRST", .left),
+      ("LAST", .left),
+      ("PRODUCER", .left), ("BOOKIES", .left), ("NOTE", .left),
+    ])
 
     func run() async throws {
-      try await options.withSession(timeout: .seconds(3600)) { session in
+      try await options.withSession("Searching for orphaned ledgers", timeout: .seconds(3600)) { session in
         let query = topic.map { [("topic", $0.name)] } ?? []
         let found = try await session.send(.get(LedgersCommand.path("ledger/orphaned"), query: query))["ledgers"]
         if options.json { return try JSONOutput.print(found) }
         guard !found.array.isEmpty else {
           return print("No orphaned ledgers found. Each bookie checks for them during garbage collection.")
         }
-        var table = Table([
-          ("LEDGER", .right), ("TOPIC", .left), ("ENTRIES", .right), ("SIZE", .right), ("FIRST", .left),
-          ("LAST", .left),
-          ("PRODUCER", .left), ("BOOKIES", .left), ("NOTE", .left),
-        ])
+        var table = Self.table
         for ledger in found.array {
           table.add(
             ledger["ledgerId"].text, ledger["topic"] == .null ? "?" : ledger["topic"].text, ledger["entries"].text,
@@ -44,7 +47,7 @@ enum OrphanVerbs {
             ledger["producer"] == .null ? "-" : ledger["producer"].text,
             ledger["bookies"].array.map(\.text).joined(separator: " "), Self.note(ledger))
         }
-        table.print()
+        table.print(tables.layout)
       }
     }
 
@@ -86,6 +89,9 @@ enum OrphanVerbs {
     var ledgers: String?
     @Option(help: "Name of the subscription created to retain the adopted messages.") var subscription = "adopted"
     @Flag(help: "Run all checks without changing anything.") var dryRun = false
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table([("LEDGER", .right), ("ENTRIES", .right), ("SIZE", .right)])
 
     private var ids: [Int64]? { ledgers.map { Arguments.items([$0]).map { Int64($0) ?? -1 } } }
 
@@ -97,18 +103,18 @@ enum OrphanVerbs {
     }
 
     func run() async throws {
-      try await options.withSession(timeout: .seconds(24 * 3600)) { session in
+      try await options.withSession("Checking the ledgers", timeout: .seconds(24 * 3600)) { session in
         var query = [("topic", topic.name), ("subscription", subscription), ("dry_run", "\(dryRun)")]
         if let of { query.append(("of", of.name)) }
         let body = ids.map { JSONValue.object(["ledgers": .array($0.map { .integer($0) })]) }
         let answer = try await session.send(.put(LedgersCommand.path("ledger/adopt"), query: query, body))
         if !dryRun { await reload(session) }
         if options.json { return try JSONOutput.print(answer) }
-        var table = Table([("LEDGER", .right), ("ENTRIES", .right), ("SIZE", .right)])
+        var table = Self.table
         for ledger in answer["ledgers"].array {
           table.add(ledger["ledgerId"].text, ledger["entries"].text, ledger["length"].bytesText)
         }
-        table.print()
+        table.print(tables.layout)
         print(
           dryRun
             ? "the ledgers are intact; run without --dry-run to attach them to \(topic.name)"

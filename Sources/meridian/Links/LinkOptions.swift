@@ -8,6 +8,7 @@ struct LinkOptions: ParsableArguments {
   @Flag(help: "Print JSON.") var json: Bool = false
 
   func inspect<Report>(_ body: (LinkInspector) async -> Report) async throws -> Report {
+    ProgressLine.begin("Asking the regions", json: json)
     let client: MeshClient = MeshClient(
       try mesh.regions(localMeshFirst: true, orLocalhost: true), timeout: try timeout.duration())
     defer { client.close() }

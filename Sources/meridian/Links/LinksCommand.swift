@@ -19,10 +19,11 @@ struct LinksCommand: ParsableCommand {
         Example: meridian links list --context us --context eu
         """)
     @OptionGroup var options: LinkOptions
+    @OptionGroup var tables: TableOptions = TableOptions(LinkScreen.table(hasCanaries: true))
 
     func run() async throws {
       let survey: LinkSurvey = try await options.inspect { await $0.survey() }
-      try options.print(survey, or: LinkScreen.list(survey, nowMs: Clock.nowMs()))
+      try options.print(survey, or: LinkScreen.list(survey, nowMs: Clock.nowMs(), layout: tables.layout))
       if survey.regions.isEmpty { throw ExitCode(1) }
     }
   }

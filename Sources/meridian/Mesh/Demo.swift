@@ -59,6 +59,7 @@ struct Demo {
   private func verify(_ topic: TopicName) async throws {
     Output.lines(["", "meridian verify \(topic)   (Ctrl-C to skip)"])
     fflush(nil)
+    ProgressLine.begin("Verifying", json: false)
     let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     let run: Task<VerifyReport, any Error> = Task(on: loop) { [endpoints] in
       let mesh: VerifyMesh = try await VerifyMesh(
@@ -67,7 +68,9 @@ struct Demo {
       return try await mesh.verify { $0.wait = .seconds(5) }
     }
     Signals.listen(to: [SIGINT, SIGTERM]) { _ in run.cancel() }
-    do { Output.lines(VerifyOutput(report: try await run.value).lines) } catch is CancellationError { return }
+    do { Output.lines(VerifyOutput(report: try await run.value, layout: .standard).lines) } catch is CancellationError {
+      return
+    }
     fflush(nil)
   }
 
@@ -86,12 +89,14 @@ struct Demo {
     let terminal = Terminal(isInteractive: Terminal.isOutputTerminal)
     let console: [String] = consoleLines
     if !terminal.isInteractive { Output.lines(console) }
+    let trend: LiveTrend? = terminal.isInteractive ? LiveTrend(mesh, interval: .seconds(1)) : nil
     terminal.enter()
     defer { terminal.leave() }
     while !interrupt.isSet {
       let lag = await collector.collect(nowMs: Clock.nowMs)
-      let style = LagScreen.Style(
+      var style = LagScreen.Style(
         color: terminal.isInteractive, unicode: true, columns: terminal.isInteractive ? Terminal.size.columns : nil)
+      style.trend = trend?.adding(lag)
       let screen = LagScreen(lag: lag, verdict: lag.verdict(), style: style)
       if terminal.isInteractive {
         terminal.draw(

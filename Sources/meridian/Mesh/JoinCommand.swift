@@ -64,6 +64,7 @@ struct JoinCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Joining the regions", json: false)
     var namespaces = try namespace.names()
     if namespaces.isEmpty, regions.allSatisfy({ $0.region.url != nil }) {
       namespaces = [try NamespaceName(Self.demoNamespace)]
@@ -96,6 +97,7 @@ struct JoinCommand: AsyncParsableCommand {
     }
     try await admins.apply(plan.namespaceChanges, progress: plan.changes.show)
     try require(await joiner.checkLinks(withNamespaces: true), "The changes were kept.")
+    ProgressLine.step("Waiting for the links")
     try require(await joiner.awaitLinks(), "The changes were kept.")
     print("\(state): \(namespaces.map(\.description).joined(separator: ", "))")
     for notice in await joiner.retentionNotices() { note(notice.description) }

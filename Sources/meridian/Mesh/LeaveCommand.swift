@@ -54,6 +54,7 @@ struct LeaveCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Separating the regions", json: false)
     let namespaces = try namespace.names()
     let leaving = try await members(regions)
     let staying = from.isEmpty && leaving.count == 1 ? try await peers(of: leaving[0]) : try await members(from)

@@ -24,10 +24,11 @@ struct MeshCommand: AsyncParsableCommand {
       abstract: "Show the regions and links of the mesh.", discussion: "Example: meridian mesh status --json")
     @OptionGroup var mesh: LocalMeshOptions
     @Flag(help: "Print JSON.") var json = false
+    @OptionGroup var tables: TableOptions = TableOptions(MeshStatusOutput.regions, MeshStatusOutput.links)
 
     func run() async throws {
       let status = try await mesh.local.status()
-      if json { try JSONOutput.print(status) } else { MeshStatusOutput.print(status) }
+      if json { try JSONOutput.print(status) } else { MeshStatusOutput.print(status, layout: tables.layout) }
     }
   }
 
@@ -37,6 +38,7 @@ struct MeshCommand: AsyncParsableCommand {
     @OptionGroup var mesh: LocalMeshOptions
 
     func run() async throws {
+      ProgressLine.begin("Stopping the mesh", json: false)
       let regions = try await mesh.local.down()
       let list = "\(regions.count == 1 ? "region" : "regions") \(regions.joined(separator: ", ")) and "
       print("Stopped \(regions.isEmpty ? "" : list)the mesh supervisor. The data remains in \(mesh.data).")

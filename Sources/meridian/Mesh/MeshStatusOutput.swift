@@ -4,8 +4,13 @@ import MeshHealth
 
 /// The status of a mesh as two tables.
 enum MeshStatusOutput {
-  static func print(_ status: MeshStatus) {
-    printTables(status)
+  static let regions: Table = Table("REGION", "STATE", "PID", "PULSAR", "PULSAR TLS", "ADMIN")
+  static let links: Table = Table([
+    ("LINK", .left), ("STATE", .left), ("WAN RTT", .right), ("JITTER", .right), ("BANDWIDTH", .right), ("WHY", .left),
+  ])
+
+  static func print(_ status: MeshStatus, layout: TableLayout) {
+    printTables(status, layout: layout)
     if let line: String = consoleLine(status) { Output.lines(["", line]) }
   }
 
@@ -14,26 +19,24 @@ enum MeshStatusOutput {
     status.regions.first { $0.state == "serving" }.map { "Console: \(ConsoleSite.url(at: $0.adminUrl))" }
   }
 
-  private static func printTables(_ status: MeshStatus) {
-    var regions = Table("REGION", "STATE", "PID", "PULSAR", "PULSAR TLS", "ADMIN")
+  private static func printTables(_ status: MeshStatus, layout: TableLayout) {
+    var regions = Self.regions
     for region in status.regions {
       regions.add(
         region.name, region.state, region.pid.map { String($0) } ?? "-", region.pulsarUrl, region.pulsarTlsUrl,
         region.adminUrl + (region.adminWanUrl.map { " (through the WAN: \($0))" } ?? ""))
     }
-    regions.print()
+    regions.print(layout)
     if let problem = status.problem { Output.note("warning: \(problem)\n") }
     guard !status.links.isEmpty else { return }
     Output.line()
-    var links = Table([
-      ("LINK", .left), ("STATE", .left), ("WAN RTT", .right), ("JITTER", .right), ("BANDWIDTH", .right), ("WHY", .left),
-    ])
+    var links = Self.links
     for link in status.links {
       links.add(
         "\(link.from)->\(link.to)", link.isCut ? "\(link.state) (path cut)" : link.state,
         Humanize.fixed(link.rttMs, digits: 1) + "ms", Humanize.fixed(link.jitterMs, digits: 1) + "ms",
         link.bandwidth.map { Humanize.fixed(Double($0) / 1e6, digits: 1) + "MB/s" } ?? "-", link.reason ?? "")
     }
-    links.print()
+    links.print(layout)
   }
 }

@@ -18,8 +18,12 @@ struct MeshUpCommand: AsyncParsableCommand {
   @OptionGroup var mesh: LocalMeshOptions
   @Flag(help: "Return when the mesh is up, and leave it running.") var detach = false
   @Flag(help: "Produce and consume in every region, show the live lag, and verify at the end.") var demo = false
+  @OptionGroup var tables: TableOptions = TableOptions(MeshStatusOutput.regions, MeshStatusOutput.links)
 
   func validate() throws {
+    guard !demo || (tables.layout.sort == nil && !tables.layout.isWide) else {
+      throw ValidationError("--sort and --wide cannot be used with --demo")
+    }
     guard !(detach && demo) else { throw ValidationError("--demo shows the lag until Ctrl-C; it cannot be detached") }
   }
 
@@ -51,11 +55,12 @@ struct MeshUpCommand: AsyncParsableCommand {
       await interrupt.wait()
     }
     Output.note("stopping\n")
+    ProgressLine.begin("Stopping the mesh", json: false)
     do { _ = try await mesh.local.down() } catch { Output.note("\(error)\n") }
   }
 
   private func show(_ status: MeshStatus) {
-    MeshStatusOutput.print(status)
+    MeshStatusOutput.print(status, layout: tables.layout)
     let tokens = MeshTokens(in: mesh.directory)
     guard tokens.identity.credential != nil else { return }
     print()
@@ -69,6 +74,8 @@ struct MeshUpCommand: AsyncParsableCommand {
 
   /// Brings the mesh up; nil if a signal came before it was.
   private func start(_ interrupt: Interrupt) async throws -> MeshStatus? {
+    ProgressLine.begin("Starting the mesh", json: false)
+    defer { ProgressLine.end() }
     let group = MultiThreadedEventLoopGroup.singleton
     let launcher = MeshLauncher(directory: mesh.directory, group: group)
     let starting = Task(on: group.next()) { [topology] in

@@ -28,6 +28,7 @@ struct PerfConsumeCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: options.json)
     let interrupt = Interrupt.install()
     let lastWord = LastWord { "Interrupted: nothing was measured" }
     let machine = MachineLimits(cores: System.coreCount)
@@ -73,7 +74,7 @@ struct PerfConsumeCommand: AsyncParsableCommand {
       report.endToEndLatencyMs = .init(totals.histogram)
       report.processes = processes
       report.machine = machine
-      try report.print(json: options.json)
+      try report.print(json: options.json, layout: options.tables.layout)
       lastWord.leaveToCommand()
       for receiver in receivers { await receiver.consumer.close() }
       for task in running { await task.value }

@@ -13,6 +13,12 @@ struct PerfJournalCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Size of each synced write.", valueName: "size")) var size = SizeArgument(4096)
   @Option(help: "Number of synced writes to make with each write method that is compared.") var count = 1000
   @Flag(help: "Print the report as JSON.") var json = false
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+  private static let table: Table = Table([
+    ("METHOD", .left), ("MB/s", .right), ("P25 us", .right), ("P50 us", .right), ("P99 us", .right),
+    ("OF BEST", .right),
+  ])
 
   func validate() throws {
     guard size.bytes > 0, size.bytes <= 64 << 20 else { throw ValidationError("--size must be between 1 and 64M.") }
@@ -20,6 +26,7 @@ struct PerfJournalCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: json)
     let (directory, bytes, count) = (directory, size.bytes, count)
     let results = try await onThread {
       try JournalBenchmark.run(directory: directory, batchBytes: bytes, batches: count)
@@ -37,6 +44,17 @@ struct PerfJournalCommand: AsyncParsableCommand {
       return
     }
     print("\(count) synced writes of \(bytes) bytes each")
+    if Terminal.isOutputTerminal || tables.layout.sort != nil {
+      var table: Table = Self.table
+      for result in results {
+        let times: [Double] = [result.quartileMicroseconds, result.medianMicroseconds, result.p99Microseconds]
+        let share: String = best > 0 ? Humanize.fixed(result.bytesPerSecond / best * 100, digits: 0) + " %" : "-"
+        let rate: String = Humanize.fixed(result.bytesPerSecond / 1e6, digits: 1)
+        table.add([result.name, rate] + times.map { Humanize.fixed($0, digits: 0) } + [share])
+      }
+      return table.print(tables.layout)
+    }
+    // Scripts parse these lines.
     for result in results {
       let name = result.name + String(repeating: " ", count: max(0, 36 - result.name.count))
       let times = [

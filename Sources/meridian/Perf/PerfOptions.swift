@@ -19,6 +19,7 @@ struct PerfOptions: ParsableArguments {
   @Flag(inversion: .prefixedNo, help: "Measure raw disk and network performance first, as a baseline.") var limits =
     true
   @Flag(help: "Print JSON (schemaVersion 1).") var json = false
+  @OptionGroup var tables: TableOptions = TableOptions(PerfReport.table)
 
   func validate() throws {
     for text in [duration, warmup] where DurationArgument(argument: text) == nil {

@@ -16,6 +16,7 @@ struct PerfProduceCommand: AsyncParsableCommand {
   @OptionGroup(title: "Connection") var connection: ClientOptions
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: options.json)
     let interrupt = Interrupt.install()
     let lastWord = LastWord { "Interrupted: nothing was measured" }
     let machine = try await options.machineLimits(entryBytes: load.entryBytes)
@@ -49,7 +50,7 @@ struct PerfProduceCommand: AsyncParsableCommand {
       report.firstError = totals.firstError
       report.processes = processes
       report.machine = machine
-      try report.print(json: options.json)
+      try report.print(json: options.json, layout: options.tables.layout)
       lastWord.leaveToCommand()
       for task in running { task.cancel() }
       for generator in generators { await generator.producer.close() }

@@ -50,6 +50,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: options.json)
     let interrupt = Interrupt.install()
     let lastWord = LastWord {
       "Interrupted: the measurement is incomplete; delete the subscription \(Self.subscription) if it still exists"
@@ -71,7 +72,7 @@ struct PerfReplicateCommand: AsyncParsableCommand {
       await producing.close()
       await consuming.close()
       lastWord.leaveToCommand()
-      try report.print(json: options.json)
+      try report.print(json: options.json, layout: options.tables.layout)
       if let code = interrupt.exitCode { throw code }
       if report.failed > 0 || (report.lost ?? 0) > 0 || report.received?.messages == 0 { throw ExitCode.failure }
     } catch let error as PulsarClientError {

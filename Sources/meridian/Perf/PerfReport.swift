@@ -43,6 +43,11 @@ struct PerfReport: Encodable {
     }
   }
 
+  static let table: Table = Table([
+    ("LATENCY ms", .left), ("MEAN", .right), ("P50", .right), ("P90", .right), ("P95", .right), ("P99", .right),
+    ("P99.9", .right), ("MAX", .right),
+  ])
+
   var schemaVersion = 1
   var measurement: String
   var settings: [String: String]
@@ -56,16 +61,13 @@ struct PerfReport: Encodable {
   var processes: [ProcessUsage.Report] = []
   var machine: MachineLimits?
 
-  func print(json: Bool) throws {
+  func print(json: Bool, layout: TableLayout) throws {
     if json { return try JSONOutput.print(self) }
     Output.line(
       "\(measurement)  " + settings.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " "))
     if let published { Output.line("published   \(Self.text(published))") }
     if let received { Output.line("received    \(Self.text(received))") }
-    var table = Table([
-      ("LATENCY ms", .left), ("MEAN", .right), ("P50", .right), ("P90", .right), ("P95", .right), ("P99", .right),
-      ("P99.9", .right), ("MAX", .right),
-    ])
+    var table = Self.table
     for (name, latency) in [("publish", publishLatencyMs), ("end to end", endToEndLatencyMs)] {
       guard let latency else { continue }
       table.add(
@@ -74,7 +76,7 @@ struct PerfReport: Encodable {
             Humanize.fixed($0, digits: 2)
           })
     }
-    table.print()
+    table.print(layout)
     if failed > 0 { Output.line("failed      \(failed), first error: \(firstError ?? "unknown")") }
     if let lost, lost > 0 { Output.line("undelivered \(lost)") }
     for process in processes {

@@ -12,6 +12,7 @@ enum BacklogQuotaVerbs<Target: PolicyTarget> {
     }
     @OptionGroup var target: Target
     @OptionGroup var view: Target.View
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/backlogQuotaMap", query: view.query) }
   }

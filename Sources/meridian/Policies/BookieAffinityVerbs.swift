@@ -12,6 +12,7 @@ enum BookieAffinityVerbs {
       "get-bookie-affinity-group", "Show the bookie groups that store the namespace's ledgers.",
       example: "namespaces get-bookie-affinity-group demo/orders")
     @OptionGroup var target: NamespaceTarget
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/\(BookieAffinityVerbs.resource)") }
   }

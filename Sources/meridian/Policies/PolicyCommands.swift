@@ -71,6 +71,7 @@ enum PolicyCommands<Target: PolicyTarget> {
     var path = ""
     @OptionGroup() var target: Target
     @OptionGroup() var view: Target.View
+    @OptionGroup var tables: TableOptions = TableOptions(.fields)
 
     var call: AdminCall { .get("\(target.path)/\(path)", query: view.query) }
   }

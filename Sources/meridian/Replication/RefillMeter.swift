@@ -1,10 +1,8 @@
 import Failover
-import Glibc
 import MeshHealth
 
 /// Shows the progress of a refill on standard error: one changing line on a terminal, and otherwise a line every five seconds.
 struct RefillMeter: Sendable {
-  private let isTerminal: Bool = isatty(STDERR_FILENO) == 1
   private var phase: RefillCoordinator.Progress.Phase?
   /// The remaining bytes over the last half minute.
   private var samples: [(at: ContinuousClock.Instant, bytes: Int64)] = []
@@ -21,14 +19,11 @@ struct RefillMeter: Sendable {
     // A stream that was refused a moment ago is not worth a line.
     if isDue, progress.problems != reported {
       reported = progress.problems
-      clear()
       for problem in reported { Output.note("Waiting for \(problem)\n") }
     }
-    if isTerminal { return Output.status(line(progress)) }
+    if ProgressLine.isAvailable { return ProgressLine.step(line(progress)) }
     if isNew || isDue || progress.remainingTopics == 0 { Output.note(line(progress) + "\n") }
   }
-
-  func clear() { if isTerminal { Output.status("") } }
 
   private func line(_ progress: RefillCoordinator.Progress) -> String {
     let label: String =

@@ -55,19 +55,22 @@ struct ReplicationCommand: ParsableCommand {
 }
 
 extension [PolicyComparison.Difference] {
-  /// A row for each key and region. Keys and values come from the regions, so control characters are written out.
-  var lines: [String] {
+  static let table: Table = Table("KEY", "REGION", "VALUE")
 
-    var table = Table("KEY", "REGION", "VALUE")
+  /// A row for each key and region. Keys and values come from the regions, so control characters are written out.
+  func lines(_ layout: TableLayout) -> [String] {
+
+    var table = Self.table
     for difference in prefix(Self.shownKeys) {
       var label = [difference.topic, difference.key].compactMap { $0 }.joined(separator: " ")
       for (region, value) in difference.values.sorted(by: { $0.key < $1.key }) {
         let json = String(decoding: (try? PolicyJSON.encode(value)) ?? [], as: UTF8.self)
-        table.add(exchange(&label, with: ""), region, value == .null ? "(not set)" : json)
+        // Sorting can separate the rows of a key.
+        table.add(layout.sort == nil ? exchange(&label, with: "") : label, region, value == .null ? "(not set)" : json)
       }
     }
     let rest = count - Self.shownKeys
-    return table.lines
+    return table.lines(layout)
       + (rest > 0 ? ["and \(rest) more; run `meridian replication status --json` to list them all"] : [])
   }
 

@@ -18,14 +18,16 @@ struct ReplicationCostCommand: AsyncParsableCommand {
     help: ArgumentHelp("Price of sending 1 GB (1,000,000,000 bytes), in any currency.", valueName: "price"))
   var price: Double?
   @OptionGroup var options: LinkOptions
+  @OptionGroup var tables: TableOptions = TableOptions(CostReport.table(hasPrice: true))
 
   func run() async throws {
     if let price, !(0...1e6).contains(price) {
       throw ValidationError("invalid --price-per-gb \(price): expected a number from 0 to 1000000, such as 0.02")
     }
+    try tables.requireColumn(in: [CostReport.table(hasPrice: price != nil)])
     let regions: [BrokerReports<LinkTraffic>] = try await options.inspect { await $0.traffic() }
     let report: CostReport = CostReport(regions, pricePerGB: price)
-    try options.print(report, or: report.lines)
+    try options.print(report, or: report.lines(tables.layout))
     if regions.allSatisfy({ $0.problem != nil }) { throw ExitCode(1) }
   }
 }

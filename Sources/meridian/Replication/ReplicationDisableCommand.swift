@@ -48,6 +48,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Disabling replication", json: false)
     let namespace = try NamespaceName(namespace.name)
     var directory = try RegionDirectory(mesh)
     let (admins, unavailable) = try await directory.regions(of: namespace)

@@ -54,6 +54,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   var relay: Bool = false
   @Flag(help: "Show the planned changes without applying them.") var dryRun = false
   @OptionGroup var mesh: MeshOptions
+  @OptionGroup var tables: TableOptions = TableOptions([PolicyComparison.Difference].table)
 
   private var names: [String] { Arguments.items([regions]) }
 
@@ -66,6 +67,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Enabling replication", json: false)
     let namespace = try NamespaceName(namespace.name)
     var directory = try RegionDirectory(mesh)
     var admins: [RegionAdmin] = []
@@ -77,13 +79,14 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
     }
     if let source = plan.source, !plan.differences.isEmpty {
       print("All regions get the values of \(source):")
-      for line in plan.differences.lines { print("  \(line)") }
+      for line in plan.differences.lines(tables.layout.indented(by: 2)) { print("  \(line)") }
     }
     for note in plan.notes { print("Note: \(note)") }
     guard !dryRun else { return plan.changes.showDryRun() }
 
     try await admins.apply(plan.changes, progress: plan.changes.show)
     let joiner = RegionJoiner(regions: admins, namespaces: [namespace], relay: plan.relay)
+    ProgressLine.step("Waiting for the links")
     var faults = try await joiner.checkLinks(withNamespaces: true)
     if faults.isEmpty { faults = try await joiner.awaitLinks() }
     fflush(nil)
@@ -115,7 +118,8 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
         from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay)
     } catch let conflict as ReplicationEnabler.Conflict {
       let remedy = "Nothing was changed. Add --from REGION to give all regions the values of that region."
-      let lines = ["the regions have different policies for \(namespace)"] + conflict.differences.lines + [remedy]
+      let lines =
+        ["the regions have different policies for \(namespace)"] + conflict.differences.lines(tables.layout) + [remedy]
       throw CommandFailure(lines: lines)
     }
   }

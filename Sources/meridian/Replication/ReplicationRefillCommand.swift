@@ -86,6 +86,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Preparing the refill", json: json)
     let request: RefillRequest = try request()
     var directory: RegionDirectory = try RegionDirectory(mesh)
     var target: RegionAdmin?
@@ -133,7 +134,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
     let meter: NIOLockedValueBox<RefillMeter> = NIOLockedValueBox(RefillMeter())
     defer {
       interrupt.leaveToCommand()
-      meter.withLockedValue { $0.clear() }
+      ProgressLine.end()
     }
     var coordinator: RefillCoordinator = proposal.coordinator
     coordinator.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)

@@ -22,23 +22,29 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
   var namespace: NamespaceArgument?
   @Flag(help: "Print JSON.") var json = false
   @OptionGroup var mesh: MeshOptions
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table, [PolicyComparison.Difference].table)
+
+  private static let table: Table = Table(
+    "REGION", "REPLICATES TO", "POLICY SYNC", "RETENTION", "UNREPLICATED", "SUBSCRIPTIONS")
 
   func run() async throws {
+    ProgressLine.begin("Asking the regions", json: json)
     var directory = try RegionDirectory(mesh)
     var namespaces = try namespace.map { [try NamespaceName($0.name)] }
     if namespaces == nil { namespaces = try await directory.first { _ in true }?.replicatedNamespaces() }
     var all: [ReplicationStatus] = []
     for namespace in namespaces ?? [] {
+      ProgressLine.update(all.count, of: namespaces?.count ?? 0, "namespaces")
       let (admins, unavailable) = try await directory.regions(of: namespace)
       all.append(try await ReplicationStatus(of: namespace, in: admins, unavailable: unavailable))
     }
     if json { return try namespace == nil ? JSONOutput.print(all) : JSONOutput.print(all[0]) }
-    Output.lines(all.isEmpty ? ["No namespace is replicated."] : Array(all.map(Self.lines).joined(separator: [""])))
+    Output.lines(all.isEmpty ? ["No namespace is replicated."] : Array(all.map(lines).joined(separator: [""])))
   }
 
-  private static func lines(of status: ReplicationStatus) -> [String] {
+  private func lines(of status: ReplicationStatus) -> [String] {
     func list(_ names: [String], or empty: String) -> String { names.isEmpty ? empty : names.joined(separator: ",") }
-    var table = Table("REGION", "REPLICATES TO", "POLICY SYNC", "RETENTION", "UNREPLICATED", "SUBSCRIPTIONS")
+    var table = Self.table
     var notes: [String] = status.commonRelay.map { ["Relays are on, over these links: \($0.linkList)."] } ?? []
     for region in status.regions {
       if let problem = region.problem {
@@ -48,7 +54,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
       }
       let backlog = region.sendsTo.map { "\(region.backlog[$0].map(String.init) ?? "unknown") to \($0)" }
       table.add(
-        region.name, list(region.sendsTo, or: "-"), list(region.syncsWith, or: "off"), text(of: region.retention),
+        region.name, list(region.sendsTo, or: "-"), list(region.syncsWith, or: "off"), Self.text(of: region.retention),
         backlog.isEmpty ? "-" : backlog.joined(separator: ", "),
         region.replicateSubscriptions == true ? "all" : "on request")
       notes += (region.pauses ?? []).map { "PAUSED: \($0.notice(in: region.name))" }
@@ -56,13 +62,14 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }
     if !status.differences.isEmpty {
-      notes += ["Policies and grants that differ:"] + status.differences.lines.map { "  \($0)" }
+      notes +=
+        ["Policies and grants that differ:"] + status.differences.lines(tables.layout.indented(by: 2)).map { "  \($0)" }
     } else if status.regions.count(where: { $0.problem == nil }) > 1 {
       let scope = status.regions.allSatisfy { $0.problem == nil } ? "all regions" : "the regions that answered"
       let exception = status.regions.allSatisfy(\.overrides.isEmpty) ? "" : ", apart from overrides"
       notes.append("Policies and grants are equal in \(scope)\(exception).")
     }
-    return [status.namespace] + table.lines + notes + status.notices.map { "Note: \($0)" }
+    return [status.namespace] + table.lines(tables.layout) + notes + status.notices.map { "Note: \($0)" }
   }
 
   private static func text(of retention: RetentionPolicies?) -> String {

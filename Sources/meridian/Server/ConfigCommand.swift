@@ -41,6 +41,9 @@ struct ConfigCommand: AsyncParsableCommand {
     var config: String?
     @Flag(help: "Print JSON.") var json = false
     @Argument(help: "Keys to show; defaults to all.") var keys: [String] = []
+    @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+    private static let table: Table = Table("KEY", "VALUE")
 
     func run() throws {
       let configuration = try EffectiveConfiguration(role: role.role, file: config)
@@ -49,9 +52,9 @@ struct ConfigCommand: AsyncParsableCommand {
         return try JSONOutput.print(JSONValue.object(NameMap(entries.map { ($0.key, JSONValue.string($0.value)) })))
       }
       if keys.count == 1 { return print(entries[0].value) }
-      var table = Table("KEY", "VALUE")
+      var table = Self.table
       for entry in entries { table.add(entry.key, entry.value) }
-      table.print()
+      table.print(tables.layout)
       if keys.isEmpty, !configuration.keysWithoutMeaning.isEmpty {
         Output.note("these keys in the file are ignored: \(configuration.keysWithoutMeaning.count)\n")
       }

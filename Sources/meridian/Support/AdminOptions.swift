@@ -28,12 +28,15 @@ struct AdminOptions: ParsableArguments {
   }
 
   /// Runs a body with a client for the region, and closes the client. `timeout` is for each call.
+  /// - Parameter activity: the label of the progress line.
   @discardableResult
   func withSession<Result: Sendable>(
-    timeout: Duration = .seconds(30), _ body: (AdminSession) async throws -> Result
+    _ activity: String? = nil, timeout: Duration = .seconds(30), _ body: (AdminSession) async throws -> Result
   ) async throws -> Result {
     let session = try AdminSession(region(), timeout: timeout)
     defer { session.close() }
+    ProgressLine.begin(activity ?? "Waiting for the region", json: json)
+    defer { ProgressLine.end() }
     return try await body(session)
   }
 }

@@ -2,16 +2,27 @@ import Bytes
 import Catalog
 import Glibc
 import JSONCoding
+import MeshHealth
 
 /// Prints listings that are too long for one response.
 extension AdminSession {
   private static let pageSize: Int = 10_000
 
-  /// Prints a list of names as ``printNames(_:json:title:)`` does, one page at a time.
+  /// Prints a list of names as ``printNames(_:json:title:layout:)`` does, one page at a time.
   ///
   /// Apache Pulsar and earlier releases ignore `limit` and `after`. Their first response is the whole list.
-  func printPagedNames(_ call: AdminCall, json: Bool, title: String) async throws {
+  func printPagedNames(_ call: AdminCall, json: Bool, title: String, layout: TableLayout) async throws {
     var page: [JSONValue] = try await names(call, after: nil)
+    if layout.sort != nil {
+      var table: Table = Table(title)
+      while !page.isEmpty {
+        table.rows += page.map { [$0.text] }
+        ProgressLine.step("Listing", "\(table.rows.count) names")
+        page = try await names(call, following: page)
+      }
+      return table.print(layout)
+    }
+    ProgressLine.end()
     if json, page.isEmpty { return try JSONOutput.print(JSONValue.array([])) }
     Output.line(json ? "[" : title)
     while !page.isEmpty {

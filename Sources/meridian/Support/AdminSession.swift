@@ -5,6 +5,7 @@ import JSONCoding
 import Commands
 import EventLoops
 import Glibc
+import MeshHealth
 
 extension AdminClient.Response {
   fileprivate var warnings: [String] {
@@ -106,28 +107,28 @@ struct AdminSession {
   }
 
   /// Prints a list of names, one a line under a title, or as JSON.
-  func printNames(_ call: AdminCall, json: Bool, title: String) async throws {
+  func printNames(_ call: AdminCall, json: Bool, title: String, layout: TableLayout) async throws {
     let answer = try await send(call)
     if json { return try JSONOutput.print(answer) }
     var table = Table(title)
     for name in answer.array { table.add(name.text) }
-    table.print()
+    table.print(layout)
   }
 
   /// Prints an object as rows of key and value, or as JSON.
-  func printObject(_ call: AdminCall, json: Bool) async throws {
+  func printObject(_ call: AdminCall, json: Bool, layout: TableLayout) async throws {
     let answer = try await send(call)
-    if json { try JSONOutput.print(answer) } else { Self.printRows(answer) }
+    if json { try JSONOutput.print(answer) } else { Self.printRows(answer, layout: layout) }
   }
 
   /// Prints one value: an object as rows, anything else on a line.
-  static func printRows(_ value: JSONValue) {
+  static func printRows(_ value: JSONValue, layout: TableLayout) {
     guard case .object(let fields) = value else {
       print(value.text)
       return
     }
-    var table = Table("FIELD", "VALUE")
+    var table = Table.fields
     for (key, value) in fields.sorted(by: { $0.key < $1.key }) { table.add(key, value.text) }
-    table.print()
+    table.print(layout)
   }
 }

@@ -2,6 +2,7 @@ import AdminAPI
 import AdminClient
 import JSONCoding
 import Commands
+import EventLoops
 
 /// One call of the admin API, below `/admin/v2/`, or anywhere if its path begins with `/`.
 struct AdminCall {
@@ -56,12 +57,21 @@ extension AdminChange {
 }
 
 /// A verb that returns when bundles have moved. It waits longer than the region does, to hear why they have not.
-protocol AdminMove: AdminChange {}
+protocol AdminMove: AdminChange, Sendable {
+  /// Updates the progress line until it is cancelled. An error only ends the updates.
+  func watchProgress() async throws
+}
 
 extension AdminMove {
+  func watchProgress() async throws {}
+
   func run() async throws {
     let call = try call()
-    try await target.options.withSession(timeout: .seconds(120)) { try await $0.send(call) }
+    let watcher: Task<Void, any Error> = Task(on: MultiThreadedEventLoopGroup.singleton.next()) {
+      if ProgressLine.isAvailable, !target.options.json { try await watchProgress() }
+    }
+    defer { watcher.cancel() }
+    try await target.options.withSession("Moving bundles", timeout: .seconds(120)) { try await $0.send(call) }
   }
 }
 
@@ -95,13 +105,14 @@ extension AdminClientError {
 
 /// A verb that prints a list of names.
 protocol AdminList: AdminVerb {
-  var title: String { get }
+  static var title: String { get }
+  var tables: TableOptions { get }
   var call: AdminCall { get }
 }
 
 extension AdminList {
   func run(_ session: AdminSession) async throws {
-    try await session.printNames(call, json: target.options.json, title: title)
+    try await session.printNames(call, json: target.options.json, title: Self.title, layout: tables.layout)
   }
 }
 
@@ -110,18 +121,19 @@ protocol AdminPagedList: AdminList {}
 
 extension AdminPagedList {
   func run(_ session: AdminSession) async throws {
-    try await session.printPagedNames(call, json: target.options.json, title: title)
+    try await session.printPagedNames(call, json: target.options.json, title: Self.title, layout: tables.layout)
   }
 }
 
 /// A verb that prints one object, as rows of field and value.
 protocol AdminShow: AdminVerb {
+  var tables: TableOptions { get }
   var call: AdminCall { get }
 }
 
 extension AdminShow {
   func run(_ session: AdminSession) async throws {
-    try await session.printObject(call, json: target.options.json)
+    try await session.printObject(call, json: target.options.json, layout: tables.layout)
   }
 }
 

@@ -60,6 +60,7 @@ final class LastWord: Sendable {
     guard isFirst else { return }
     // Whoever reads the output may have stopped, so another thread writes.
     SystemThread {
+      ProgressLine.end()
       if let text { Output.note(text() + "\n") }
       fflush(nil)
       _exit(128 + signal)

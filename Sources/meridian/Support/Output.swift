@@ -34,11 +34,6 @@ enum Output {
     ProgressLine.hidden(endsLine: endsLine) { _ = write((endsLine ? line + "\n" : line).utf8, to: STDERR_FILENO) }
   }
 
-  /// Replaces the current line of the terminal on standard error.
-  static func status(_ text: String) {
-    _ = write("\r\(text.printable)\u{1B}[K".utf8, to: STDERR_FILENO)
-  }
-
   /// Writes all bytes unchanged. Blocks.
   /// - Returns: whether they were taken; not when a reader has gone, or a disk is full: `errno` has the reason.
   static func write(_ bytes: some Sequence<UInt8>, to descriptor: CInt) -> Bool {

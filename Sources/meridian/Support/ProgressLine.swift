@@ -20,6 +20,8 @@ enum ProgressLine {
     var isDrawn: Bool = false
     /// Other output, such as a prompt, has not ended its line.
     var isLineTaken: Bool = false
+    /// A program that reads the output from a pipe needs a moment to print it.
+    var quietUntil: ContinuousClock.Instant = .now
 
     mutating func erase() {
       if isDrawn { put("") }
@@ -83,14 +85,14 @@ enum ProgressLine {
       state.isLineTaken = true
     }
     write()
-    state.withLockedValue { $0.isLineTaken = !endsLine }
+    state.withLockedValue { ($0.isLineTaken, $0.quietUntil) = (!endsLine, .now + .milliseconds(300)) }
   }
 
   private static func draw() {
     // A background job must not draw over the shell's prompt.
     guard [-1, 0, getpgrp()].contains(tcgetpgrp(STDERR_FILENO)) else { return }
     state.withLockedValue { state in
-      guard let operation = state.operation, !state.isLineTaken else { return }
+      guard let operation = state.operation, !state.isLineTaken, state.quietUntil <= .now else { return }
       let seconds: Int64 = (ContinuousClock.now - operation.start).components.seconds
       guard seconds >= 1 else { return }
       let elapsed: String = seconds < 60 ? "\(seconds)s" : Humanize.seconds(Double(seconds))

@@ -1,50 +1,31 @@
-import Bytes
+import MeshHealth
 
-/// Columns of text, aligned for a terminal.
-struct Table {
+typealias Table = FittingTable
+
+/// Short forms for the tables of commands.
+extension FittingTable {
   enum Alignment { case left, right }
 
-  private let header: [String]
-  private let alignments: [Alignment]
-  private var rows: [[String]] = []
+  /// The table for the fields of one object.
+  static let fields: Table = Table("FIELD", "VALUE")
 
   init(_ columns: [(String, Alignment)]) {
-    header = columns.map(\.0)
-    alignments = columns.map(\.1)
+    self.init(columns: columns.map { Column(title: $0.0, isRight: $0.1 == .right) })
   }
 
-  init(_ columns: String...) {
-    self.init(columns.map { ($0, .left) })
-  }
+  init(_ columns: String...) { self.init(columns.map { ($0, .left) }) }
 
-  mutating func add(_ cells: String...) {
-    rows.append(cells)
-  }
+  mutating func add(_ cells: String...) { rows.append(cells) }
 
-  mutating func add(_ cells: [String]) {
-    rows.append(cells)
-  }
+  mutating func add(_ cells: [String]) { rows.append(cells) }
 
-  var lines: [String] {
-    // Escaped first, so that the columns stay aligned.
-    let all = ([header] + rows).map { $0.map(\.printable) }
-    let widths = header.indices.map { column in
-      all.map { $0.indices.contains(column) ? $0[column].count : 0 }.max() ?? 0
-    }
-    return all.map { row in
-      var line = ""
-      for (column, width) in widths.enumerated() {
-        let cell = row.indices.contains(column) ? row[column] : ""
-        let padding = String(repeating: " ", count: width - cell.count)
-        if column > 0 { line += "  " }
-        line += alignments[column] == .right ? padding + cell : cell + padding
-      }
-      while line.hasSuffix(" ") { line.removeLast() }
-      return line
-    }
-  }
+  /// The lines for a screen that has no table options.
+  var lines: [String] { lines(.standard) }
 
-  func print() {
-    Output.lines(lines)
-  }
+  func print(_ layout: TableLayout = .standard) { Output.lines(lines(layout)) }
+}
+
+extension TableLayout {
+  /// Fits the terminal. In a pipe every row is one complete line, because scripts parse it.
+  static var standard: TableLayout { TableLayout(width: Terminal.isOutputTerminal ? Terminal.size.columns : nil) }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import MeshHealth
 
 /// Draws whole screens on a terminal, on its alternate page.
 struct Terminal {
@@ -51,9 +52,9 @@ struct Terminal {
       if inCode {
         result.append(character)
         if character.isLetter { inCode = false }
-      } else if shown < width {
-        result.append(character)
-        shown += 1
+      } else {
+        shown += TextWidth.of(character: character)
+        if shown <= width { result.append(character) }
       }
     }
     return result

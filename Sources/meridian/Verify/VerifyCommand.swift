@@ -3,6 +3,7 @@ import Commands
 import EventLoops
 import Inputs
 import Mesh
+import MeshHealth
 import Verification
 
 /// `meridian verify`: compares the messages that the regions store.
@@ -36,8 +37,11 @@ struct VerifyCommand: AsyncParsableCommand {
   @Flag(help: "Print JSON (schemaVersion 1).") var json: Bool = false
   @OptionGroup var regions: MeshOptions
   @OptionGroup var timeout: RegionTimeout
+  @OptionGroup var tables: TableOptions = TableOptions(
+    VerifyOutput.table(regions: []), Table(columns: [.init(title: "", name: "in-REGION")]))
 
   func run() async throws {
+    ProgressLine.begin("Verifying", json: json)
     let report: VerifyReport
     do {
       report = try await verify()
@@ -48,7 +52,15 @@ struct VerifyCommand: AsyncParsableCommand {
       Output.note("Error: \(error)\n")
       throw ExitCode(3)
     }
-    if json { try JSONOutput.print(report) } else { Output.lines(VerifyOutput(report: report).lines) }
+    // The regions are known only now, and a mistyped one must not cost the result.
+    do { try tables.requireColumn(in: [VerifyOutput.table(regions: report.regions)]) } catch {
+      Output.note("warning: \(error)\n")
+    }
+    if json {
+      try JSONOutput.print(report)
+    } else {
+      Output.lines(VerifyOutput(report: report, layout: tables.layout).lines)
+    }
     switch report.verdict {
     case .equal: return
     case .different: throw ExitCode(1)
@@ -68,10 +80,8 @@ struct VerifyCommand: AsyncParsableCommand {
     let bar: NIOLockedValueBox<ProgressBar> = NIOLockedValueBox(ProgressBar(total: nil))
     let lastWord: LastWord = LastWord(grace: .zero) {
       file?.discard()
-      bar.withLockedValue { $0.clear() }
       return "interrupted before the comparison was complete"
     }
-    defer { bar.withLockedValue { $0.clear() } }
     do {
       var report: VerifyReport = try await mesh.verify(bytesPerSecond: Int(bytes)) { verifier in
         verifier.wait = TimeAmount(wait)

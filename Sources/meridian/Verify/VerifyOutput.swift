@@ -6,6 +6,7 @@ struct VerifyOutput {
   private static let maximumFindings: Int = 20
 
   let report: VerifyReport
+  var layout: TableLayout = TableLayout()
 
   var lines: [String] {
     let (serious, others): ([VerifyReport.Difference], [VerifyReport.Difference]) = (
@@ -18,14 +19,18 @@ struct VerifyOutput {
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
 
+  static func table(regions: [String]) -> Table {
+    Table([("ORIGIN", .left), ("COMPARED", .right)] + regions.map { ("IN \($0)", .right) })
+  }
+
   private var origins: [String] {
     guard !report.origins.isEmpty else { return [] }
-    var table: Table = Table([("ORIGIN", .left), ("COMPARED", .right)] + report.regions.map { ("IN \($0)", .right) })
+    var table: Table = Self.table(regions: report.regions)
     for row in report.origins {
       let name: String = row.origin.region + (row.isEarlierIncarnation ? " (earlier incarnation)" : "")
       table.add([name, "\(row.comparedMessages)"] + report.regions.map { row.regions[$0]?.description ?? "-" })
     }
-    return table.lines
+    return table.lines(layout)
   }
 
   private var summary: [String] {

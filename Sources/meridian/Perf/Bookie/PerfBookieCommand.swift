@@ -56,6 +56,7 @@ struct PerfBookieCommand: AsyncParsableCommand {
   var ledgers = 1_000_000
   @Option(help: "Number of bookie event loops; defaults to one per CPU core.") var threads: Int?
   @Flag(help: "Print JSON (schemaVersion 1).") var json = false
+  @OptionGroup var tables: TableOptions = TableOptions(PerfFigures.table)
 
   func validate() throws {
     for text in [duration, warmup] where DurationArgument(argument: text) == nil {
@@ -87,6 +88,7 @@ struct PerfBookieCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: json)
     let root = "\(directory)/.meridian-perf-\(getpid())"
     // Files that stay behind do not spoil the measurement.
     defer { try? FileManager.default.removeItem(atPath: root) }
@@ -104,6 +106,6 @@ struct PerfBookieCommand: AsyncParsableCommand {
       case .ledgers: try await run.ledgers()
       }
     }
-    try run.figures.print(json: json)
+    try run.figures.print(json: json, layout: tables.layout)
   }
 }

@@ -25,6 +25,11 @@ struct PerfFigures: Encodable {
     case atMost(Double)
   }
 
+  static let table: Table = Table([
+    ("MEASUREMENT", .left), ("FIGURE", .left), ("VALUE", .right), ("UNIT", .left), ("AGAINST", .left),
+    ("THAT", .right), ("RATIO", .right), ("TARGET", .left),
+  ])
+
   var schemaVersion = 1
   var settings: [String: String]
   private(set) var figures: [Figure] = []
@@ -64,13 +69,10 @@ struct PerfFigures: Encodable {
     }
   }
 
-  func print(json: Bool) throws {
+  func print(json: Bool, layout: TableLayout) throws {
     if json { return try JSONOutput.print(self) }
     Output.line(settings.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " "))
-    var table = Table([
-      ("MEASUREMENT", .left), ("FIGURE", .left), ("VALUE", .right), ("UNIT", .left), ("AGAINST", .left),
-      ("THAT", .right), ("RATIO", .right), ("TARGET", .left),
-    ])
+    var table = Self.table
     for figure in figures {
       var target = ""
       if let bound = figure.target, let isReached = figure.isReached {
@@ -80,7 +82,7 @@ struct PerfFigures: Encodable {
         figure.measurement, figure.name, Self.text(figure.value), figure.unit, figure.comparedWith ?? "",
         figure.reference.map(Self.text) ?? "", figure.ratio.map { Humanize.fixed($0, digits: 3) } ?? "", target)
     }
-    table.print()
+    table.print(layout)
   }
 
   private static func text(_ value: Double) -> String {

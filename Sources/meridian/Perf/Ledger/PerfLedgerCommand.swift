@@ -25,6 +25,7 @@ struct PerfLedgerCommand: AsyncParsableCommand {
   @Option(help: "Number of measurement rounds for each scenario (healthy, stopped or slow bookie).") var rounds = 2
   @Option(help: "How many times longer the slow bookie takes to sync its disk.") var slowness = 100.0
   @Flag(help: "Print JSON (schemaVersion 1).") var json = false
+  @OptionGroup var tables: TableOptions = TableOptions(PerfFigures.table)
 
   func validate() throws {
     guard DurationArgument(argument: duration) != nil else {
@@ -42,6 +43,7 @@ struct PerfLedgerCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
+    ProgressLine.begin("Running the benchmark", json: json)
     let root = "\(directory)/.meridian-perf-\(getpid())"
     // Files that stay behind do not spoil the measurement.
     defer { try? FileManager.default.removeItem(atPath: root) }
@@ -59,6 +61,7 @@ struct PerfLedgerCommand: AsyncParsableCommand {
     let group = MultiThreadedEventLoopGroup.sized(1)
     var latencies: [Round: Histogram<UInt64>] = [:]
     for round in 0..<rounds {
+      ProgressLine.update(round, of: rounds, "rounds")
       for kind in Round.allCases {
         let victim = bookies[round % bookies.count]
         let median = latencies[.healthy]?.valueAtPercentile(50) ?? 1000
@@ -78,7 +81,7 @@ struct PerfLedgerCommand: AsyncParsableCommand {
       }
     }
     try await metadata.close()
-    try report(latencies).print(json: json)
+    try report(latencies).print(json: json, layout: tables.layout)
   }
 
   private func measure(
