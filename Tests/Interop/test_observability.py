@@ -194,9 +194,13 @@ def test_lag_and_doctor_know_all_brokers(regions):
     assert [us.admin("GET", "/meridian/v1/links", at=at)[0]["topics"] for at in (0, 1)] == [8, 8]
     assert "FAIL" not in eventually(lambda: run(*doctor))
     assert verify("demo/orders", *doctor[1:])["topics"] == 8
+    findings = us.admin("GET", "/meridian/v1/console/findings", at=1)["doctor"]
+    assert [finding["found"] for finding in findings if finding["check"] == "storage"] == ["ok", "ok"]
+    assert all(len(us.admin("GET", "/meridian/v1/console/history", at=at)["links"]) == 2 for at in (0, 1))
     us.end(1, signal.SIGKILL)
     link = us.admin("GET", "/meridian/v1/links")[0]
     assert us.admin("GET", "/meridian/v1/mesh/lag?subs=true")["subscriptions"]["unknown"][0]["region"] == "us"
     assert "behindMessages" not in link and f"no answer from broker {us.names[1]}" in link["reason"]
+    assert "wire" not in link
     assert f"{us.names[1]}, names and ports: Clients cannot use this broker" in run(*doctor, code=1)
     assert verify("demo/orders", *doctor[1:])["topics"] == 8

@@ -15,6 +15,7 @@ struct BrokerRoutes {
   }
 
   var services: AdminServices
+  var check: HealthCheck
 
   func register(_ routes: inout RouteBuilder) {
     let services = services
@@ -31,7 +32,6 @@ struct BrokerRoutes {
     // Who restarts what is not ready does not help a full disk.
     routes.get("\(base)/ready", needs: .probe, ready)
     routes.get("/status.html", needs: .probe, ready)
-    let check = HealthCheck(services)
     routes.get("\(base)/health", needs: .probe) { request in
       if let redirect = try services.redirectToNamedBroker(request) { return redirect }
       _ = try await ready(request)

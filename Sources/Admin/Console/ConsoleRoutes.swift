@@ -6,9 +6,11 @@ struct ConsoleRoutes {
 
   var services: AdminServices
   var logger: Logger
+  var health: HealthCheck
 
   func register(_ routes: inout RouteBuilder) {
     ConsoleBrokerRoutes(services: services).register(&routes)
     ConsoleBookieRoutes(services: services).register(&routes)
+    OverviewRoutes(services: services, health: health).register(&routes)
   }
 }

@@ -32,7 +32,9 @@ enum AdminRoutes {
       LookupRoutes(services: services, domain: domain).register(&routes)
     }
     SchemaRoutes(services: services).register(&routes)
-    BrokerRoutes(services: services).register(&routes)
+    // Shared, because only one storage check may run at a time.
+    let health: HealthCheck = HealthCheck(services)
+    BrokerRoutes(services: services, check: health).register(&routes)
     MembershipRoutes(services: services).register(&routes)
     ConfigurationRoutes(services: services).register(&routes)
     ShutdownRoutes(services: services, logger: logger).register(&routes)
@@ -52,7 +54,7 @@ enum AdminRoutes {
     CanaryRoutes(services: services).register(&routes)
     VerifyRoutes(services: services).register(&routes)
     PeerRoutes(services: services).register(&routes)
-    ConsoleRoutes(services: services, logger: logger).register(&routes)
+    ConsoleRoutes(services: services, logger: logger, health: health).register(&routes)
     if let storage = services.sources.storage {
       BookieAdminRoutes(services: BookieAdminServices(sources: storage, logger: logger)).register(&routes)
     }

@@ -6,7 +6,7 @@ import MeshHealth
 struct MeshRoutes {
   var services: AdminServices
 
-  private var mesh: any MeshReporting {
+  var mesh: any MeshReporting {
     get throws {
       guard let mesh = services.sources.mesh else {
         throw AdminFailure(503, "Region \(services.localCluster) is not running the replication service")

@@ -35,6 +35,7 @@ final class TrafficMeter: Sendable {
   private struct State {
     var counters: [NamespaceName: Counter] = [:]
     var deleted: LinkTraffic.Count?
+    var window: WireRate.Window = WireRate.Window(start: .now())
     var nextMerge: Int = TrafficMeter.mergeThreshold
   }
 
@@ -55,6 +56,14 @@ final class TrafficMeter: Sendable {
       let counter: Counter = Counter(.zero)
       state.counters[namespace] = counter
       return counter
+    }
+  }
+
+  func recentRate() -> WireRate {
+    state.withLockedValue { state in
+      var total: LinkTraffic.Count = state.deleted ?? .zero
+      for counter in state.counters.values { total = total + counter.withLockedValue { $0 } }
+      return state.window.rate(total: total, now: .now())
     }
   }
 

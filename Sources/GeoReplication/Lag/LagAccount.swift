@@ -88,6 +88,7 @@ enum LagAccount {
           reason: troubled?.bandwidthLimit ?? troubled?.reason ?? "", topics: samples.count,
           blockedTopics: samples.count(where: \.isBlocked))
         lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
+        lag.rates = NamespaceRates.sum(samples.lazy.map(\.rates))
         return lag
       }
       .sorted { $0.namespace < $1.namespace }

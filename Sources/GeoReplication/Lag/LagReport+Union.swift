@@ -37,6 +37,8 @@ extension LinkLag {
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)
     behindBytes = known?.all(\.behindBytes)?.reduce(0, &+)
     etaSeconds = known?.all(\.etaSeconds)?.max()
+    wire = known?.all(\.wire)?.reduce(.zero, +)
+    isPulsar = parts.compactMap(\.isPulsar).first
     for rate in [
       \Self.inBytesPerSecond, \.inMessagesPerSecond, \.outBytesPerSecond, \.outMessagesPerSecond, \.drainBytesPerSecond,
     ] {
@@ -67,6 +69,7 @@ extension NamespaceLag {
     behindSeconds = known?.all(\.behindSeconds)?.max()
     behindMessages = known?.all(\.behindMessages)?.reduce(0, &+)
     behindBytes = known?.all(\.behindBytes)?.reduce(0, &+)
+    rates = NamespaceRates.sum(parts.compactMap(\.rates))
     topics = parts.reduce(0) { $0 + $1.topics }
     pausedTopics = parts.sumUnlessZero(\.pausedTopics)
     blockedTopics = parts.all(\.blockedTopics)?.reduce(0, +)

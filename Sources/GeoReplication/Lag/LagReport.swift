@@ -107,6 +107,10 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var rttMs: Double?
   /// The remote's clock minus ours in milliseconds, as near as the heartbeat can tell.
   public var clockSkewMs: Double?
+  /// The traffic before and after link compression; absent if a broker runs an earlier release.
+  package var wire: WireRate?
+  /// True if the remote region was an Apache Pulsar cluster when the link was last up.
+  package var isPulsar: Bool?
   /// Bytes sent and not acknowledged.
   public var inFlightBytes: Int
   /// Bytes that may be so.
@@ -171,6 +175,8 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
   public var behindMessages: UInt64?
   /// Bytes that are not stored there, at most.
   public var behindBytes: UInt64?
+  /// Absent without traffic, and in reports of earlier releases.
+  package var rates: NamespaceRates?
   /// The topic partition that is furthest behind.
   public var worstTopic: String?
   /// How close the namespace is to its replication backlog limit; absent if it has none.

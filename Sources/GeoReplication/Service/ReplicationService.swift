@@ -173,6 +173,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     state.withLockedValue { Array($0.links.values) }.compactMap(\.channel).sorted { $0.remote < $1.remote }
   }
 
+  package var hasLinks: Bool { state.withLockedValue { !$0.links.isEmpty } }
+
   /// The channel to a region; nil if there is no link to it, or the link is down.
   package func channel(to remote: String) -> LinkChannel? { state.withLockedValue { $0.links[remote] }?.channel }
 
@@ -276,6 +278,10 @@ public final class ReplicationService: TopicReplicatorFactory {
       }
       // The budget can shrink below the bytes that are in flight already.
       report.windowBytes = min(report.windowBytes, max(link.budget.size, report.inFlightBytes))
+      report.wire = link.traffic.recentRate()
+      if configuration.linkProtocol == .automatic, status.wasUp, link.remoteIncarnation == nil {
+        report.isPulsar = true
+      }
       report.topics += rest.current
       report.addPauses(from: policies)
       report.warnings = link.pulsarMirror.warnings

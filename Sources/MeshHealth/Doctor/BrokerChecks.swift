@@ -33,7 +33,7 @@ struct BrokerChecks: Sendable {
     var health: String?
   }
 
-  private static let addressAdvice: String =
+  static let addressAdvice: String =
     "Clients cannot use this broker. Check that it is running, and correct its advertised address, DNS or the firewall."
 
   let region: String
@@ -50,9 +50,7 @@ struct BrokerChecks: Sendable {
     // If some brokers can be reached from here, the others should be too.
     let mustBeReachable = listener != nil || targets.contains { $0.problem == nil }
     let results = await targets.concurrentMap { await examine($0, mustBeReachable: mustBeReachable) }
-    let first = Finding(
-      of: region, check: "region", found: "\(region), brokers: \(targets.count)", isWell: !targets.isEmpty,
-      advice: "Start a broker.")
+    let first: Finding = Self.finding(of: region, brokers: targets.count)
     let settings = SettingDifference.findings(of: region, targets.reduce(into: [:]) { $0[$1.name] = $1.settings })
     return ([first] + results.flatMap(\.findings) + settings, results.compactMap(\.version))
   }
@@ -113,20 +111,32 @@ struct BrokerChecks: Sendable {
         [Finding(of: subject, check: address.check, found: "\(error)", isWell: false, advice: Self.addressAdvice)], nil
       )
     }
-    var findings = [address]
-    if let skew = seen.skewMs {
+    let others: [Finding] = Self.findings(of: subject, skewMs: seen.skewMs, from: "this machine", health: seen.health)
+    return ([address] + others, seen.version)
+  }
+
+  static func finding(of region: String, brokers: Int) -> Finding {
+    Finding(
+      of: region, check: "region", found: "\(region), brokers: \(brokers)", isWell: brokers > 0,
+      advice: "Start a broker.")
+  }
+
+  /// - Parameter observer: the machine whose clock the broker's clock was compared with.
+  static func findings(of subject: String, skewMs: Int64?, from observer: String, health: String?) -> [Finding] {
+    var findings: [Finding] = []
+    if let skew = skewMs {
       findings.append(
         Finding(
-          of: subject, check: "clock", found: "\(skew) ms offset from this machine's clock", isWell: skew < 1000,
-          advice: "Run NTP on the broker and on this machine; expiry and seeking by time use the broker's clock."))
+          of: subject, check: "clock", found: "\(skew) ms offset from \(observer)'s clock", isWell: skew < 1000,
+          advice: "Run NTP on the broker and on \(observer); expiry and seeking by time use the broker's clock."))
     }
-    if let health = seen.health {
+    if let health {
       findings.append(
         Finding(
           of: subject, check: "storage", found: health, isWell: health == "ok",
           advice: "Fix the storage error shown; run `meridian bookie list` to check the bookies."))
     }
-    return (findings, seen.version)
+    return findings
   }
 
   private func adminProblem(_ target: Target) async -> String? {

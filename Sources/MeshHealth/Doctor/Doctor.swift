@@ -5,11 +5,17 @@ import GeoReplication
 
 /// The checks of `meridian doctor`. They change nothing.
 package struct Doctor: Sendable {
-  private struct Recovery: Decodable {
+  package struct Recovery: Decodable, Sendable {
     var underReplicatedLedgers: Int
     var isEnabled: Bool
     var auditor: String?
+
+    package init(underReplicatedLedgers: Int, isEnabled: Bool, auditor: String?) {
+      (self.underReplicatedLedgers, self.isEnabled, self.auditor) = (underReplicatedLedgers, isEnabled, auditor)
+    }
   }
+
+  static let settlingSeconds: Int = 4
 
   private let mesh: MeshClient
   private let listener: String?
@@ -27,23 +33,29 @@ package struct Doctor: Sendable {
     let results = await view.members.concurrentMap { await examine($0) }
     var findings = results.flatMap(\.findings)
     findings += ReplicationChecks(view: view, isStrict: isStrict).findings(policies: await policies(view))
-    let versions = Set(results.flatMap(\.versions)).sorted()
-    if !versions.isEmpty {
-      findings.append(
-        Finding(
-          of: "mesh", check: "versions", found: versions.joined(separator: ", "), isWell: versions.count == 1,
-          advice: "Finish the upgrade, one process at a time."))
-    }
-    return findings
+    return findings + Self.findings(of: "mesh", versions: results.flatMap(\.versions))
+  }
+
+  static func findings(of subject: String, versions all: [String]) -> [Finding] {
+    let versions: [String] = Set(all).sorted()
+    guard !versions.isEmpty else { return [] }
+    return [
+      Finding(
+        of: subject, check: "versions", found: versions.joined(separator: ", "), isWell: versions.count == 1,
+        advice: "Finish the upgrade, one process at a time.")
+    ]
   }
 
   /// A backlog is unknown for a moment whenever a topic is created or moves. That is a fault only if it lasts.
+  static func isSettled(_ view: MeshView) -> Bool {
+    !view.currentStatuses.flatMap(\.report.links).contains {
+      $0.state == .connecting || $0.state == .behind && $0.behindMessages == nil
+    }
+  }
+
   private func settledView() async -> MeshView {
     var view = await mesh.collector().view { WallClock.nowMs() }
-    for _ in 0..<4 {
-      let links = view.currentStatuses.flatMap(\.report.links)
-      guard links.contains(where: { $0.state == .connecting || $0.state == .behind && $0.behindMessages == nil })
-      else { break }
+    for _ in 0..<Self.settlingSeconds where !Self.isSettled(view) {
       await pauseUnlessCancelled(for: .seconds(1))
       view = await mesh.collector().view { WallClock.nowMs() }
     }
@@ -59,7 +71,9 @@ package struct Doctor: Sendable {
       let brokers = try await BrokerChecks(
         region: region.name, endpoint: mesh.regions[index], client: client, listener: listener, timeout: mesh.timeout
       ).run()
-      let stored = await storage(of: region.name, client)
+      let stored = await Self.storage(
+        of: region.name, owners: { try await client.get("/meridian/v1/bundles") },
+        recovery: { try await client.get("/api/v1/autorecovery/details") })
       return (brokers.findings + stored + reported, brokers.versions)
     } catch {
       let advice = Self.advice(httpStatus: (error as? AdminClientError)?.status)
@@ -69,7 +83,7 @@ package struct Doctor: Sendable {
     }
   }
 
-  private static func finding(unexamined region: MeshLag.Region) -> Finding {
+  static func finding(unexamined region: MeshLag.Region) -> Finding {
     guard !region.wasAsked else {
       return Finding(
         of: region.name, check: "region", found: "\(region.adminUrl): \(region.problem ?? "no answer")", isWell: false,
@@ -98,7 +112,9 @@ package struct Doctor: Sendable {
     }
   }
 
-  private func storage(of region: String, _ client: AdminClient) async -> [Finding] {
+  static func storage(
+    of region: String, owners readOwners: () async throws -> [String: String], recovery: () async throws -> Recovery
+  ) async -> [Finding] {
     let owners = await Finding(
       of: region, check: "owners",
       advice: """
@@ -106,7 +122,7 @@ package struct Doctor: Sendable {
         owns each bundle.
         """
     ) {
-      let owners: [String: String] = try await client.get("/meridian/v1/bundles")
+      let owners: [String: String] = try await readOwners()
       let orphans = owners.filter { $0.value.isEmpty }.map(\.key)
       let problem = orphans.min().map { "no owner for \(Humanize.counted(orphans.count, "bundle")), such as \($0)" }
       return (orphans.isEmpty, problem ?? "all \(owners.count) bundles have an owner")
@@ -115,7 +131,7 @@ package struct Doctor: Sendable {
       of: region, check: "copies",
       advice: "Start the bookies that are down, and follow the repair with `meridian autorecovery status`."
     ) {
-      let status: Recovery = try await client.get("/api/v1/autorecovery/details")
+      let status: Recovery = try await recovery()
       let repairs = status.isEnabled && status.auditor != nil
       return (
         status.underReplicatedLedgers == 0 && repairs,

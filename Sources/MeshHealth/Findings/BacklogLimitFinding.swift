@@ -27,7 +27,7 @@ struct BacklogLimitFinding: Sendable {
     status.isReached ? "\(row.lag.namespace) has reached its replication backlog limit in \(row.from)" : nil
   }
 
-  private var description: String {
+  var description: String {
     let usage: [String?] = [
       status.limit.maxBytes.map { "\(Humanize.bytes(Double(status.usedBytes))) of \(Humanize.bytes(Double($0)))" },
       status.limit.maxAgeSeconds.map { "\(Humanize.seconds(status.ageSeconds)) of \(Humanize.seconds(Double($0)))" },

@@ -40,7 +40,8 @@ struct LagFindings {
 
   /// The lines below the headline.
   var summary: [String] {
-    lag.regions.compactMap(problem(of:)) + lag.silentSources.map(\.description).filter { !$0.isEmpty } + certificates
+    lag.regions.compactMap(problem(of:)) + lag.silentSources.map(\.description).filter { !$0.isEmpty }
+      + certificates
       + exposure
   }
 
@@ -81,13 +82,13 @@ struct LagFindings {
     lag.relevantLinks.filter { $0.isCurrent && $0.lag.gaps > 0 }.flatMap { link -> [String] in
       let records = link.lag.gapRecords ?? []
       let title =
-        "\(link.lag.to) is permanently missing messages from \(link.from): \(Humanize.counted(link.lag.gaps, "gap"))"
+        Self.gapSummary(of: link)
         + (records.count < link.lag.gaps && !records.isEmpty ? "; the last \(records.count) are listed below" : "")
       return [title]
         + records.map { record in
           let gap = record.gap
           return "  \(record.topic)  after \(gap.fromLedgerId):\(gap.fromEntryId) through "
-            + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(describe(gap, link))  "
+            + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(Self.describe(gap, link))  "
             + (ISO8601.string(ms: gap.recordedAtMs) ?? "?")
         }
     }
@@ -129,12 +130,14 @@ struct LagFindings {
     return "\(region.name) \(failure): \(reason)\(reason.hasSuffix(".") ? "" : ".")\(report)"
   }
 
-  var certificates: [String] {
+  var certificates: [String] { expiringCertificates.map(\.text) }
+
+  var expiringCertificates: [(verdict: MeshLag.Verdict, text: String)] {
     lag.regions.filter(\.isCurrent).flatMap { region in
       (region.certificates ?? []).filter { thresholds.judge($0, nowMs: lag.asOfMs) > .ok }.map { end in
         let left = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
         let state = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
-        return "\(region.name): the certificate in \(end.file) \(state)"
+        return (thresholds.judge(end, nowMs: lag.asOfMs), "\(region.name): the certificate in \(end.file) \(state)")
       }
     }
   }
@@ -182,7 +185,11 @@ struct LagFindings {
     return parts.joined(separator: ", ") + (link.lag.reason.isEmpty ? "" : " (\(link.lag.reason))")
   }
 
-  private func describe(_ gap: ReplicationGap, _ link: MeshLag.Link) -> String {
+  static func gapSummary(of link: MeshLag.Link) -> String {
+    "\(link.lag.to) is permanently missing messages from \(link.from): \(Humanize.counted(link.lag.gaps, "gap"))"
+  }
+
+  static func describe(_ gap: ReplicationGap, _ link: MeshLag.Link) -> String {
     switch gap.reason ?? .lost {
     case .lost: "lost in both regions"
     case .deleted: "deleted in \(link.lag.to)"

@@ -30,6 +30,14 @@ package struct MeshView: Sendable {
     package var status: RegionStatus?
     /// The index of the answer that belongs to this region; nil if it was not asked.
     package var answer: Int?
+
+    /// The region's outbound links.
+    var links: [MeshLag.Link] {
+      guard let report = status?.report, let age = region.ageSeconds else { return [] }
+      return report.links.map {
+        .init(from: region.name, isCurrent: region.isCurrent, ageSeconds: age, lag: $0, reportedAtMs: report.asOfMs)
+      }
+    }
   }
 
   private struct Relay {
@@ -126,11 +134,9 @@ package struct MeshView: Sendable {
   package func lag(asOfMs: Int64, withSubscriptions: Bool = false) -> MeshLag {
     var lag = MeshLag(asOfMs: asOfMs, regions: members.map(\.region), links: [], namespaces: [])
     for member in members {
-      guard let status = member.status, let age = member.region.ageSeconds else { continue }
+      guard let status = member.status, member.region.ageSeconds != nil else { continue }
       let (name, isCurrent) = (member.region.name, member.region.isCurrent)
-      lag.links += status.report.links.map {
-        .init(from: name, isCurrent: isCurrent, ageSeconds: age, lag: $0, reportedAtMs: status.report.asOfMs)
-      }
+      lag.links += member.links
       lag.namespaces += status.report.namespaces.map { .init(from: name, isCurrent: isCurrent, lag: $0) }
       for state in status.namespaces {
         lag.routes += state.destinations.map { .init(namespace: state.namespace, from: name, to: $0) }

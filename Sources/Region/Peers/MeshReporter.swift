@@ -27,6 +27,8 @@ final class MeshReporter: MeshReporting {
   private let exchange: ReportExchange
   private let book: NIOLockedValueBox<ReportBook>
   private let unreachable: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
+  private let latest: NIOLockedValueBox<(reports: MeshReports, at: NIODeadline)?> = NIOLockedValueBox(nil)
+  private let history: NIOLockedValueBox<HistoryRecorder> = NIOLockedValueBox(HistoryRecorder())
 
   init(of broker: Broker, replication: ReplicationService, lag: RegionLag, peers: AdminPeers, logger: Logger) {
     (self.broker, self.replication, self.lag, self.peers, self.logger) = (broker, replication, lag, peers, logger)
@@ -38,13 +40,13 @@ final class MeshReporter: MeshReporting {
   }
 
   /// Call it before the broker starts, so that the broker announces the capability.
-  func start(in parts: Assembly, on group: any EventLoopGroup) async {
+  func start(in parts: Assembly, on group: any EventLoopGroup, keepsHistory: Bool) async {
     await reload()
     exchange.listen { await self.status() }
     // A region of several brokers asks each of them for every status.
     let interval: TimeAmount = broker.ownership == nil ? .seconds(1) : .seconds(2)
     let tasks = [
-      repeating(every: interval, on: group) { await self.report(on: group) },
+      repeating(every: interval, on: group) { await self.report(on: group, keepsHistory: keepsHistory) },
       repeating(every: .seconds(1), on: group) { await self.save() },
       repeating(every: .milliseconds(500), on: group) { await self.survey.catchUp() },
       repeating(every: Self.reloadInterval, on: group) { if self.broker.ownership != nil { await self.reload() } },
@@ -95,8 +97,16 @@ final class MeshReporter: MeshReporting {
     reports.adminUrls[replication.region, default: []] += listeners.flatMap { [$0.standard] + Array($0.named.values) }
       .flatMap { [$0.webServiceURL, $0.webServiceURLTLS] }
     reports.adminUrls = reports.adminUrls.mapValues { Set($0).subtracting([""]).sorted() }
+    latest.withLockedValue { $0 = (reports, .now()) }
     return reports
   }
+
+  func recentReports() async -> MeshReports {
+    if let last = latest.withLockedValue({ $0 }), NIODeadline.now() - last.at < .seconds(2) { return last.reports }
+    return await reports()
+  }
+
+  var recorder: HistoryRecorder { history.withLockedValue { $0 } }
 
   func accept(_ loss: AcceptedLoss) async throws {
     let isRunning =
@@ -186,10 +196,14 @@ final class MeshReporter: MeshReporting {
     }
   }
 
-  private func report(on group: any EventLoopGroup) async {
-    guard !replication.channels.isEmpty || !book.withLockedValue({ $0.isEmpty }) else { return }
-    _ = await status()
+  private func report(on group: any EventLoopGroup, keepsHistory: Bool) async {
+    if replication.channels.isEmpty, book.withLockedValue({ $0.isEmpty }) {
+      // A link to Apache Pulsar, or one that was never up, carries no reports but has a history.
+      guard keepsHistory, replication.hasLinks, recorder.isDue(nowMs: WallClock.nowMs()) else { return }
+    }
+    let current: MeshReports = await reports()
     for channel in replication.channels { exchange.send(over: channel, on: group.next()) }
+    if keepsHistory { history.withLockedValue { $0.record(current, nowMs: WallClock.nowMs()) } }
   }
 
   private func save(all: Bool = false) async {

@@ -103,7 +103,7 @@ struct BrokerRole: Sendable {
     }
     sources.lag = { await lag.report() }
     let mesh = MeshReporter(of: broker, replication: replication, lag: lag, peers: peers, logger: logger)
-    await mesh.start(in: parts, on: group)
+    await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
     sources.mesh = mesh
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker

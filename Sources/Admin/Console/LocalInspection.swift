@@ -1,0 +1,49 @@
+import Catalog
+import EventLoops
+import Ledgers
+import MeshHealth
+import MetadataStore
+import Ownership
+
+/// Inspects this broker's region for the doctor's checks. Requests to other brokers use this broker's own credentials.
+struct LocalInspection: RegionInspection {
+  private static let timeout: TimeAmount = .seconds(3)
+
+  private let services: AdminServices
+  private let health: HealthCheck
+  private let publishedSettings: Question<[String: [String: String]]>
+  private let autoRecovery: Question<Doctor.Recovery>
+
+  init(_ services: AdminServices, health: HealthCheck) {
+    (self.services, self.health) = (services, health)
+    publishedSettings = Question(on: services.loop, limit: Self.timeout) {
+      try await RegionKeys.publishedSettings(in: services.metadata)
+    }
+    autoRecovery = Question(on: services.loop, limit: Self.timeout) {
+      guard let client = services.sources.storage?.ledgers else {
+        throw AdminFailure(503, "This process has no ledger client")
+      }
+      let status: AutoRecoveryStatus = try await LedgerOperator(client: client).autoRecoveryStatus()
+      return Doctor.Recovery(
+        underReplicatedLedgers: status.underReplicatedLedgers, isEnabled: status.isEnabled, auditor: status.auditor)
+    }
+  }
+
+  var brokers: [String] { services.brokerNames }
+  var owners: [String: String] { services.owners.reduce(into: [:]) { $0[$1.bundle.description] = $1.broker ?? "" } }
+
+  func check(broker: String) async throws -> BrokerCheck {
+    var check: BrokerCheck = try await MeshRoutes(services: services).mesh.check(broker: broker)
+    guard services.ownership == nil else { return check }
+    check.version = services.configuration.version
+    check.health = await health.health().text
+    return check
+  }
+
+  func settings() async throws -> [String: [String: String]] {
+    let running: [String] = brokers
+    return try await publishedSettings.answer().get().filter { running.contains($0.key) }
+  }
+
+  func recovery() async throws -> Doctor.Recovery { try await autoRecovery.answer().get() }
+}

@@ -1,0 +1,69 @@
+import GeoReplication
+
+/// Says in one sentence which messages an unplanned failover would lose.
+struct FailoverRisk {
+  let lag: MeshLag
+  let regions: [OverviewRegion]
+
+  var sentence: String {
+    var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
+    if clauses.isEmpty {
+      guard !lag.links.isEmpty else { return "No namespace is replicated, so there is no region to fail over to." }
+      clauses = [
+        missing == nil && pulsar == nil
+          ? "a failover would lose nothing: no link has a replication backlog"
+          : "no region reports a replication backlog"
+      ]
+    }
+    // No clause starts with a region's name, which must keep its letter case.
+    let text: String = (clauses + [missing, pulsar].compactMap { $0 }).joined(separator: "; ")
+    return text.prefix(1).uppercased() + text.dropFirst() + "."
+  }
+
+  private var silence: String? {
+    let silent: [OverviewRegion] = regions.filter(\.isSilent)
+    guard !silent.isEmpty else { return nil }
+    let names: [String] = silent.map { region in
+      "\(region.name) (\(region.ageSeconds.map { "last report \(Humanize.seconds($0)) ago" } ?? "no report"))"
+    }
+    let text: String = "a failover from \(Self.list(names, "or")) would lose an unknown number of messages"
+    guard let (link, count) = Self.largest(of: lag.links.filter { !$0.isCurrent }) else { return text }
+    return
+      "\(text): \(link.lag.to) already lacked \(Humanize.counted(count, "message")) in the last report of \(link.from)"
+  }
+
+  private var unknownBacklog: String? {
+    lag.links.first { $0.isCurrent && $0.lag.behindMessages == nil }.map {
+      "if \($0.from) fails now, \($0.lag.to) would lack an unknown number of messages"
+    }
+  }
+
+  private var largestBacklog: String? {
+    guard let (link, count) = Self.largest(of: lag.links.filter(\.isCurrent)) else { return nil }
+    // A relayed report is a few seconds old, so its backlog is no upper bound for the present.
+    let amount: String = "\(link.ageSeconds > 0 ? "about" : "up to") \(Humanize.counted(count, "message"))"
+    return "if \(link.from) fails now, \(link.lag.to) would lack \(amount)"
+      + (link.lag.behindSeconds.map { " from the last \(Humanize.seconds(max(0.01, $0)))" } ?? "")
+  }
+
+  private var missing: String? {
+    let names: Set<String> = Set(
+      lag.losses.map(\.missingIn) + lag.withheld.map(\.to) + lag.links.filter { $0.lag.gaps > 0 }.map(\.lag.to))
+    return names.isEmpty ? nil : "some messages are already missing in \(Self.list(names.sorted(), "and"))"
+  }
+
+  private var pulsar: String? {
+    let names: [String] = regions.filter { $0.isPulsar == true }.map(\.name)
+    return names.isEmpty ? nil : "the backlog in \(Self.list(names, "and")) (Apache Pulsar) is unknown"
+  }
+
+  private static func largest(of links: [MeshLag.Link]) -> (MeshLag.Link, UInt64)? {
+    links.map { ($0, $0.lag.behindMessages ?? 0) }.filter { $0.1 > 0 }.max { $0.1 < $1.1 }
+  }
+
+  private static func list(_ names: [String], _ conjunction: String) -> String {
+    let shown: [String] = names.count > 3 ? names.prefix(2) + ["\(names.count - 2) other regions"] : names
+    guard shown.count > 1, let last = shown.last else { return shown.joined() }
+    return "\(shown.dropLast().joined(separator: ", ")) \(conjunction) \(last)"
+  }
+}

@@ -1,0 +1,60 @@
+import GeoReplication
+
+/// The answer to `GET /meridian/v1/console/overview`. Its size does not depend on the number of namespaces.
+package struct MeshOverview: Encodable {
+  struct Link: Encodable {
+    private enum CodingKeys: CodingKey {
+      case from, isCurrent, ageSeconds, stoppedSeconds, isLowerBound, lag, verdict, compressionRatio, wireBytesPerSecond
+    }
+
+    let link: MeshLag.Link
+    /// The metrics that the caller may see.
+    let lag: any Encodable
+
+    func encode(to encoder: any Encoder) throws {
+      var fields: KeyedEncodingContainer<CodingKeys> = encoder.container(keyedBy: CodingKeys.self)
+      try fields.encode(link.from, forKey: .from)
+      try fields.encode(link.isCurrent, forKey: .isCurrent)
+      try fields.encode(link.ageSeconds, forKey: .ageSeconds)
+      try fields.encodeIfPresent(link.stoppedSeconds, forKey: .stoppedSeconds)
+      try fields.encodeIfPresent(link.isLowerBound, forKey: .isLowerBound)
+      try fields.encode(lag, forKey: .lag)
+      try fields.encode(link.verdict(LagThresholds()).name, forKey: .verdict)
+      guard link.isCurrent, let wire = link.lag.wire else { return }
+      try fields.encodeIfPresent(wire.compressionRatio, forKey: .compressionRatio)
+      try fields.encode(wire.bytesPerSecond, forKey: .wireBytesPerSecond)
+    }
+  }
+
+  let asOfMs: Int64
+  let region: String
+  let verdict: String
+  let regions: [OverviewRegion]
+  let links: [Link]
+  let risk: String
+  let problems: [MeshProblem]
+
+  /// - Parameter tenants: those that the caller administers; nil if the caller may observe the whole mesh.
+  package init(_ reports: MeshReports, tenants: Set<String>?) {
+    let view: MeshView = MeshView(reports, at: "")
+    let scoped: TenantView? = tenants.map { TenantView(view, local: reports.local, tenants: $0) }
+    (asOfMs, region) = (reports.local.report.asOfMs, reports.local.region)
+    let lag: MeshLag = scoped?.lag(asOfMs: asOfMs) ?? view.lag(asOfMs: asOfMs)
+    let unsorted: [Link] =
+      scoped?.links.map { Link(link: $0.link, lag: $0) } ?? lag.links.map { Link(link: $0, lag: $0.lag.shortened) }
+    links = unsorted.sorted { ($0.link.from, $0.link.lag.to) < ($1.link.from, $1.link.lag.to) }
+    regions = OverviewRegion.all(in: lag, reports: reports, showsAddresses: tenants == nil)
+    verdict = max(lag.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
+    risk = FailoverRisk(lag: lag, regions: regions).sentence
+    problems = MeshProblem.all(in: lag)
+  }
+}
+
+extension LinkLag {
+  /// Without the lists that grow with the number of namespaces.
+  var shortened: LinkLag {
+    var lag: LinkLag = self
+    (lag.gapRecords, lag.pauses) = (nil, pauses.map { Array($0.prefix(10)) })
+    return lag
+  }
+}
