@@ -14,7 +14,7 @@ export const STATES = {
   notice: state("Notice", "busy", "M8 7v6M8 3.3v.1"),
   blocked: state("Blocked", "bad", "M4 12l8-8a5.6 5.6 0 1 0-8 8a5.6 5.6 0 1 0 8-8"),
   down: state("Down", "bad", "M4 4l8 8M12 4l-8 8"),
-  idle: state("Idle", "plain", "M4 8h8"),
+  local: state("Not replicated", "plain", "M4 8h8"),
   unknown: state("Unknown", "unknown", "M5.2 5.3a2.8 2.8 0 1 1 4.2 2.4C8.5 8.2 8 8.7 8 9.7M8 13.2v.1"),
 };
 

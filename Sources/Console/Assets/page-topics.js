@@ -1,0 +1,77 @@
+import { pauseButton, verifyButton } from "./actions.js";
+import * as format from "./format.js";
+import { localList, remoteList } from "./lists.js";
+import { peekCard } from "./messages.js";
+import { gapList, LAG_COLUMNS, reason, TOPIC_LIST, topicList } from "./replication.js";
+import { user } from "./session.js";
+import { badge, stateOf, STATES } from "./states.js";
+import { resource } from "./store.js";
+import { card, detail, heading, link, linkLink, loaded, namespaceLink, notice, problems, table, tiles, topicLink } from "./widgets.js";
+
+export const topicsPage = () => [heading([], `Topics in ${user().region}`), topicList("Topics by lag", {})];
+
+export function topicTrail(topic) {
+  return [link("Namespaces", "namespaces"), namespaceLink(topic.replace(/^[a-z-]+:\/\//, "").split("/", 2).join("/"))];
+}
+
+export function clientList(title, clients, ...more) {
+  const columns = [
+    ["Name", (client) => client.name],
+    ["Address", (client) => client.address],
+    ["Client", (client) => client.clientVersion],
+    ["Rate", (client) => format.messageRate(client.messagesPerSecond), "number"],
+    ...more,
+  ];
+  return localList(title, clients, { columns, key: ({ name, address }) => `${name} ${address}`, none: "None is connected." });
+}
+
+export function topicPage({ topic: asked }) {
+  return loaded(resource("topic", { topic: asked }), (data) => {
+    const { topic, lag, usage = {}, owner, isLoaded } = data.summary;
+    const from = user().region;
+    const gaps = data.replicators.filter(({ gaps }) => gaps?.length).map(({ to, gaps }) => ({ from, to, records: gaps }));
+    return [
+      heading([...topicTrail(topic), data.partitionOf && topicLink(data.partitionOf)], format.topicName(topic), badge(stateOf(lag.state)),
+        lag.state !== "local" && [pauseButton({ topic }, data.replicators.map(({ to }) => to)), verifyButton({ topic })]),
+      problems(data.problems),
+      data.storageFailure && notice(STATES.down, data.storageFailure),
+      tiles(
+        ["Published", format.messageRate(usage.inMessagesPerSecond), format.byteRate(usage.inBytesPerSecond)],
+        ["Consumed", format.messageRate(usage.outMessagesPerSecond), format.byteRate(usage.outBytesPerSecond)],
+        ["Storage", format.bytes(usage.storageBytes)],
+        ["Partitions", data.partitionCount],
+        ["Broker", isLoaded === false ? "Unloaded" : owner && user().observes ? link(owner, "broker", { name: owner }) : owner]),
+      data.replicators.length > 0 && replicators(from, data.replicators),
+      data.canPeek && data.replicators.filter((row) => row.blockingMessageId).map((row) =>
+        peekCard(`Message that blocks replication to ${row.to}`, { topic, position: row.blockingMessageId, limit: 1 })),
+      gaps.length > 0 && gapList(gaps),
+      data.partitions && localList(data.partitions.length < data.partitionCount ? "Partitions with the highest lag" : "Partitions", data.partitions, TOPIC_LIST),
+      subscriptions(topic),
+      clientList("Producers", data.producers),
+      data.canPeek && peekCard("Latest messages", { topic }),
+    ];
+  });
+}
+
+function replicators(from, rows) {
+  const columns = [
+    ["Link", ({ to, via }) => [linkLink(from, to), detail(via && `via ${via.join(", ")}`)]],
+    ...LAG_COLUMNS,
+    ["Throughput", (row) => format.messageRate(row.outMessagesPerSecond), "number"],
+    ["Reason", reason, "prose"],
+  ];
+  return card("Replication", table(columns, rows, (row) => row.to));
+}
+
+function subscriptions(topic) {
+  const columns = [
+    ["Subscription", ({ subscription }) => link(subscription, "subscription", { topic, subscription })],
+    ["Type", (row) => [row.type, detail(!row.isDurable && "Not durable")]],
+    ["Replicated", ({ isReplicated }) => (isReplicated == null ? "?" : isReplicated ? "Yes" : "No")],
+    ["Backlog in entries", (row) => format.count(row.backlogEntries), "number"],
+    ["Consumed", (row) => format.messageRate(row.outMessagesPerSecond), "number"],
+    ["Consumers", (row) => format.count(row.consumers), "number"],
+  ];
+  const options = { columns, key: (row) => row.subscription, none: "There are no subscriptions." };
+  return remoteList("Subscriptions", "subscriptions", { topic }, options);
+}
