@@ -35,6 +35,9 @@ struct DebugBundleCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Maximum size of each broker's metrics, before compression.", valueName: "size"))
   var maxMetricsSize: SizeArgument = SizeArgument(8 << 20)
   @Flag(help: "Print JSON.") var json: Bool = false
+  @OptionGroup var tables: TableOptions = TableOptions(Self.table)
+
+  private static let table: Table = Table("REGION", "STATUS", "FILES", "REASON")
 
   func validate() throws {
     guard (1 << 10...128 << 20).contains(maxMetricsSize.bytes) else {
@@ -69,14 +72,14 @@ struct DebugBundleCommand: AsyncParsableCommand {
   }
 
   private func show(_ report: Report) {
-    var table: Table = Table("REGION", "STATUS", "FILES", "REASON")
+    var table: Table = Self.table
     for region in report.manifest.regions {
       let count: Int = region.files.count { $0.status == .collected || $0.status == .truncated }
       table.add(
         region.name, region.status == .notAsked ? "not asked" : region.status.rawValue,
         region.status == .partial ? "\(count) of \(region.files.count)" : "\(count)", region.reason ?? "-")
     }
-    table.print()
+    table.print(tables.layout)
     print()
     let files: [BundleManifest.File] = report.manifest.regions.flatMap(\.files)
     if files.contains(where: { $0.httpStatus == 401 }) { print(RegionFinder.credentialsHint) }
