@@ -49,6 +49,9 @@ package final class TopicDirectory: Sendable {
     }
   }
 
+  /// Like ``loaded(_:)``, but it does not keep the topic from being unloaded.
+  func observed(_ name: TopicName) -> LoadedTopic? { state.withLockedValue { $0.slots[name]?.loaded } }
+
   /// Whether the topic is loaded; nobody wants to use it.
   func isLoaded(_ name: TopicName) -> Bool {
     state.withLockedValue { $0.slots[name]?.loaded != nil }

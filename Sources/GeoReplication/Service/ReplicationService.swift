@@ -183,6 +183,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     state.withLockedValue { $0.traffic }.map { $1.report(to: $0) }.sorted { $0.to < $1.to }
   }
 
+  var allLinks: [Link] { state.withLockedValue { Array($0.links.values) } }
+
   func existingLink(to remote: String) -> Link? { state.withLockedValue { $0.links[remote] } }
 
   func link(to remote: String) -> Link {
