@@ -15,6 +15,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 import scale_connections
+import scale_console
 import scale_delayed
 import scale_takeover
 import scale_topics
@@ -29,6 +30,7 @@ class Part(NamedTuple):
 PARTS = {
     "topics-embedded": Part(1_000_000, scale_topics.embedded),
     "topics-etcd": Part(1_000_000, scale_topics.etcd),
+    "console": Part(1_000_000, scale_console.measure),
     "connections-sockets": Part(150_000, scale_connections.sockets),
     "connections-simulated": Part(150_000, scale_connections.simulated),
     "connections-kinds": Part(10_000, scale_connections.kinds),

@@ -48,6 +48,12 @@ class Server:
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(self.arguments, stdout=log, stderr=log)
 
+    def stop(self) -> None:
+        if self.process:
+            self.process.terminate()
+            self.process.wait(60)
+            self.process = None
+
     def kill(self) -> None:
         if self.process:
             self.process.kill()

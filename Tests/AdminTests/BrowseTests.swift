@@ -7,6 +7,15 @@ import TopicLog
 @testable import Admin
 
 @Suite(.oneCore) struct BrowseTests {
+  private struct Generator: RandomNumberGenerator {
+    var state: UInt64
+
+    mutating func next() -> UInt64 {
+      state = state &* 6_364_136_223_846_793_005 &+ 1
+      return state ^ state >> 32
+    }
+  }
+
   /// Follows the cursors through a sorted list of keys.
   private func pages(_ selection: TopicSelection, of topics: [TopicName], limit: Int, from start: String = "0:") throws
     -> [[TopicName]]
@@ -31,7 +40,7 @@ import TopicLog
   }
 
   @Test func pagesListEveryMatchExactlyOnce() throws {
-    var random = SeededGenerator(seed: 38)
+    var random = Generator(state: 38)
     func word(_ lengths: ClosedRange<Int>) -> String {
       String((0..<Int.random(in: lengths, using: &random)).map { _ in "aAbÜü/%: ".randomElement(using: &random)! })
     }
@@ -74,7 +83,7 @@ import TopicLog
   }
 
   @Test func randomInputIsRejectedOrShownAsUndecodable() {
-    var random = SeededGenerator(seed: 38)
+    var random = Generator(state: 38)
     for round in 0..<1000 {
       let text = String((0..<round % 8).map { _ in "019::-x".randomElement(using: &random)! })
       if let id = MessagePeek.ID(text) { #expect(MessagePeek.ID("\(id)") == id) }

@@ -12,5 +12,6 @@ struct ConsoleRoutes {
     ConsoleBrokerRoutes(services: services).register(&routes)
     ConsoleBookieRoutes(services: services).register(&routes)
     OverviewRoutes(services: services, health: health).register(&routes)
+    BrowseRoutes(services: services).register(&routes)
   }
 }

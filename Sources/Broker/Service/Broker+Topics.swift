@@ -329,7 +329,7 @@ extension Broker {
 
 extension BrokerError {
   /// What the policy store refuses.
-  init(_ error: PolicyError) {
+  package init(_ error: PolicyError) {
     switch error.kind {
     case .badRequest: self.init(.badRequest, error.reason)
     case .forbidden: self.init(.notAllowed, error.reason)

@@ -28,6 +28,7 @@ struct BrowseRoutes {
       return try .json(await inspect(request, subscription: name).subscription(name))
     }
     routes.get("\(base)/messages", needs: .enter) { try .json(await messages($0)) }
+    guard services.ownership != nil else { return }
     routes.get(RegionTopics.peerPath, needs: .observe) { request in
       // Checked here, because the audit log records every call of a route that needs `operate`.
       try require(Permission(.operate), request)
@@ -103,9 +104,12 @@ struct BrowseRoutes {
     }
     try require(peek.permission, request)
     audit(peek, request)
-    guard topic.isPersistent else { throw BrokerError(.notAllowed, "\(topic) is not persistent: it stores no messages") }
+    guard topic.isPersistent else {
+      throw BrokerError(.notAllowed, "\(topic) is not persistent: it stores no messages")
+    }
     guard try await partitions(ofExisting: topic) == nil else {
-      throw BrokerError(.notAllowed, "Topic \(topic) is partitioned: specify a partition, such as \(topic.partition(0))")
+      throw BrokerError(
+        .notAllowed, "Topic \(topic) is partitioned: specify a partition, such as \(topic.partition(0))")
     }
     return try await region.messages(peek)
   }

@@ -51,9 +51,12 @@ struct MessagePreview: Codable, Sendable {
     let head: [UInt8] = Array(payload.readableBytesView.prefix(Self.maximumTextBytes))
     if note == nil || note == .chunk, !head.contains(where: { $0 < 0x09 }) {
       // The limit can split a character.
-      text = (0...(head.count < size ? 3 : 0)).lazy.compactMap { String(validating: head.dropLast($0), as: UTF8.self) }.first
+      text =
+        (0...(head.count < size ? 3 : 0)).lazy.compactMap { String(validating: head.dropLast($0), as: UTF8.self) }.first
     }
-    if text == nil { hex = head.prefix(Self.maximumHexBytes).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
+    if text == nil {
+      hex = head.prefix(Self.maximumHexBytes).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
     isTruncated = isTruncated || size > (text == nil ? Self.maximumHexBytes : Self.maximumTextBytes)
   }
 }
@@ -81,7 +84,8 @@ struct EntryContents {
   func preview(_ index: Int) -> MessagePreview {
     let part: BatchReader.Message? = batch.isEmpty ? nil : batch[index]
     var preview: MessagePreview = MessagePreview(
-      id: "\(MessagePeek.ID(position: position, index: part?.index))", publishTimeMs: metadata?.publishTimeMs, note: note)
+      id: "\(MessagePeek.ID(position: position, index: part?.index))", publishTimeMs: metadata?.publishTimeMs,
+      note: note)
     preview.show(
       producer: metadata?.producerName, origin: origin,
       key: part == nil ? metadata?.partitionKey : part?.metadata.partitionKey,

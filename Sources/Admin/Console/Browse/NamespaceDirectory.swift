@@ -72,7 +72,8 @@ struct NamespaceDirectory {
 
   /// With `from` or `to`, only the namespaces on those links, with the figures of those links.
   func rows(from: String?, to: String?, where isShown: (NamespaceName) -> Bool) -> [Row] {
-    let names: Set<NamespaceName> = Set(policies.namespaces() + reportedLinks.keys.compactMap { try? NamespaceName($0) })
+    let names: Set<NamespaceName> = Set(
+      policies.namespaces() + reportedLinks.keys.compactMap { try? NamespaceName($0) })
     return names.filter(isShown).compactMap { name -> Row? in
       let all: [Link] = links(of: name)
       let selected: [Link] = all.filter { from ?? $0.from == $0.from && to ?? $0.to == $0.to }
@@ -129,7 +130,8 @@ struct NamespaceDirectory {
     }
   }
 
-  private func pauses(of name: NamespaceName, in status: RegionStatus, to destinations: [String]) -> [ReplicationPause] {
+  private func pauses(of name: NamespaceName, in status: RegionStatus, to destinations: [String]) -> [ReplicationPause]
+  {
     let all: [ReplicationPause] =
       status.region == policies.localCluster
       ? policies.cachedPauses.pauses : status.report.links.flatMap { $0.pauses ?? [] }

@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import Ownership
 
@@ -19,7 +20,7 @@ struct RegionTopics: Sendable {
   }
 
   /// It is read with GET, because the audit log records every POST.
-  static let peerPath: String = "\(ConsoleRoutes.base)/owned-topics"
+  static let peerPath: String = "/meridian/v1/peer/topics"
   /// The names in one query. Even if every byte is escaped twice, they fit into the head of an HTTP request.
   private static let maximumNameBytes: Int = 8000
 

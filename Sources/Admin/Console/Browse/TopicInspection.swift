@@ -99,7 +99,9 @@ struct TopicInspection {
 
   func subscriptions(_ query: ListQuery) throws -> ListPage<SubscriptionRow> {
     let rows: [SubscriptionRow] = (whole.stats?.subscriptions ?? [:]).filter { query.search.matches($0.key) }
-      .sorted { ($1.value.msgBacklog, Name($0.key)) < ($0.value.msgBacklog, Name($1.key)) }.map { row($0.key, $0.value) }
+      .sorted { ($1.value.msgBacklog, Name($0.key)) < ($0.value.msgBacklog, Name($1.key)) }.map {
+        row($0.key, $0.value)
+      }
     var page: ListPage<SubscriptionRow> = try query.page(of: rows, problems: problems)
     if whole.usage == nil { page.total = nil }
     return page
@@ -144,7 +146,9 @@ struct TopicInspection {
     let all: [SubscriptionCopyStats] = parts.flatMap { $0.stats?.subscriptions[name]?.copies ?? [] }
     return Dictionary(grouping: all, by: \.region).sorted { $0.key < $1.key }.map { _, copies in
       var sum: SubscriptionCopyStats = copies[0]
-      let (ages, backlogs): ([Double], [Int64]) = (copies.compactMap(\.staleSeconds), copies.compactMap(\.backlogEntries))
+      let (ages, backlogs): ([Double], [Int64]) = (
+        copies.compactMap(\.staleSeconds), copies.compactMap(\.backlogEntries)
+      )
       sum.staleSeconds = ages.count == expected ? ages.max() : nil
       sum.backlogEntries = backlogs.count == expected ? backlogs.reduce(0, &+) : nil
       (sum.wouldSkip, sum.problem) = (copies.contains(where: \.wouldSkip), copies.compactMap(\.problem).first)

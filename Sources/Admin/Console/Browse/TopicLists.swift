@@ -38,7 +38,8 @@ struct TopicLists {
         except: Set(ranking.entries.map(\.topic)))
       (names, next) = (names + scan.names, scan.next?.description)
       if ranking.omitted > 0 {
-        problems.append("Only the worst \(TopicRanking.maximumCount) topics are sorted by lag. The rest follow by name.")
+        problems.append(
+          "Only the worst \(TopicRanking.maximumCount) topics are sorted by lag. The rest follow by name.")
       }
     }
     let (facts, failures) = try await region.facts(TopicFacts.Query(topics: names, to: selection.to))
@@ -97,7 +98,8 @@ struct TopicLists {
         description: "Creates the namespace in \(to).", losesMessages: false)
     }
     guard replicator.blockingMessageId != nil else { return nil }
-    let topic: String = "'" + "\(replicator.topic)".unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
+    let topic: String =
+      "'" + "\(replicator.topic)".unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
     return Remedy(
       command: "meridian topics skip \(topic) -s \(LogBrowser.cursorName(to: to)) --count 1",
       description: "Replication resumes once the cause is fixed in \(to). If it cannot be fixed, run this command in "

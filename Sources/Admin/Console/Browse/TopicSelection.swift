@@ -46,8 +46,10 @@ struct TopicRanking: Codable, Sendable {
     let keyed: [(urgency: (Int, Double, Int), entry: Entry)] = candidates.map { ($0.lag.urgency, $0) }
     // Two brokers can report a topic while it moves.
     var seen: Set<TopicName> = []
-    let all: [Entry] = keyed.sorted { $0.urgency == $1.urgency ? $0.entry.topic < $1.entry.topic : $0.urgency > $1.urgency }
-      .map(\.entry).filter { seen.insert($0.topic).inserted }
+    let all: [Entry] = keyed.sorted {
+      $0.urgency == $1.urgency ? $0.entry.topic < $1.entry.topic : $0.urgency > $1.urgency
+    }
+    .map(\.entry).filter { seen.insert($0.topic).inserted }
     entries = Array(all.prefix(max(0, min(limit, Self.maximumCount))))
     self.omitted = omitted + all.count - entries.count
   }
