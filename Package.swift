@@ -162,7 +162,8 @@ let targets: [Target] = [
   floor(
     "Admin",
     [
-      "Access", "AdminAPI", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials", "Failover",
+      "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
+      "Failover",
       "GeoReplication",
       "HTTP", "PulsarClient",
       "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
@@ -252,7 +253,7 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminClient", "Bookie", "Broker", "Catalog", "Credentials", "HTTP", "Ledgers", "MetadataStore",
-      "PulsarWire",
+      "JSONCoding", "PulsarWire",
       "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),

@@ -34,6 +34,7 @@ public final class AdminClient: Sendable {
   private let timeout: Duration
   private let credential: ClientCredential?
   private let connections: AdminConnections
+  private let transport: (any AdminTransport)?
 
   /// Prepares a client; nothing is connected yet.
   /// - Parameters:
@@ -56,7 +57,11 @@ public final class AdminClient: Sendable {
     credential = identity.credential
     address = try AdminURL(url)
     self.timeout = timeout
-    connections = try AdminConnections(to: address, tls: identity.tls, timeout: timeout, group: group)
+    transport = identity.transport
+    // With a transport the connections stay unused, so no certificates are read for them.
+    var own: AdminURL = address
+    if transport != nil { own.isTLS = false }
+    connections = try AdminConnections(to: own, tls: identity.tls, timeout: timeout, group: group)
   }
 
   /// Closes the idle connections. The client may still be used.
@@ -150,6 +155,11 @@ public final class AdminClient: Sendable {
         "?"
         + query.sorted { $0.key < $1.key }
         .map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.joined(separator: "&")
+    }
+    if let transport {
+      let response: Response = try await transport.send(.init(method, target, body: body, timeout: timeout))
+      if response.status < 300 { return response }
+      throw AdminClientError(status: response.status, body: response.body, request: "\(method) \(path)")
     }
     let deadline = NIODeadline.now() + TimeAmount(timeout)
     var address = address

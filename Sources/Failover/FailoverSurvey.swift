@@ -45,7 +45,7 @@ package struct FailoverSurvey: Sendable {
     throw FailoverError(.unreachable, "region \(region) is unreachable: \(reason)")
   }
 
-  func requireNoHold() throws(FailoverError) {
+  package func requireNoHold() throws(FailoverError) {
     guard let region = home.heldRegions.first else { return }
     throw FailoverError(.held, "messages of region \(region) are still held: deliver or discard them first")
   }

@@ -9,6 +9,7 @@ struct ConsoleRoutes {
   var health: HealthCheck
 
   func register(_ routes: inout RouteBuilder) {
+    ActionRoutes(services: services, logger: logger).register(&routes)
     ConsoleBrokerRoutes(services: services).register(&routes)
     ConsoleBookieRoutes(services: services).register(&routes)
     OverviewRoutes(services: services, health: health).register(&routes)

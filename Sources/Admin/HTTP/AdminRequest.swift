@@ -1,4 +1,5 @@
 import Access
+import AdminClient
 import HTTP
 import Catalog
 import Inputs
@@ -42,6 +43,10 @@ struct AdminRequest: Sendable {
   var principal = Principal()
   /// The unread body, in place of `body`, if the route streams it.
   var bodyStream: HTTPRequestBody?
+  /// Answers another request as if this one's sender had made it.
+  var callAsSender: @Sendable (AdminTransportRequest) async -> AdminResponse = { _ in
+    .failure(401, "The request has no sender")
+  }
 
   /// Whether a report is wanted of all brokers, and not of this one.
   var isForRegion: Bool { get throws { try word("scope", of: ["broker", "region"]) == "region" } }

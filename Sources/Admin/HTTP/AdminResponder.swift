@@ -35,7 +35,8 @@ struct AdminResponder: Sendable {
   private func route(_ request: HTTPRequest) async -> HTTPResponse {
     let answer: AdminResponse
     do {
-      answer = await self.answer(request, by: try await routes.get()).compressed(for: request.head.headers)
+      answer = await self.answer(IncomingRequest(request), by: try await routes.get()).compressed(
+        for: request.head.headers)
     } catch {
       answer = .failure(503, "The server failed to start: \(error)")
     }
@@ -46,7 +47,7 @@ struct AdminResponder: Sendable {
       status: answer.status, headers: headers, body: answer.bodyStream ?? .bytes(ByteBuffer(bytes: answer.body)))
   }
 
-  private func answer(_ request: HTTPRequest, by routes: RouteTable<Route>) async -> AdminResponse {
+  private func answer(_ request: IncomingRequest, by routes: RouteTable<Route>) async -> AdminResponse {
     guard let target = AdminRequest.Target(request.head.target) else {
       return .failure(400, "Malformed request path or query")
     }
@@ -72,7 +73,7 @@ struct AdminResponder: Sendable {
       let parameters: [String: String] = route.decodingSubscription(
         in: matched, userAgent: request.head.headers["User-Agent"] ?? "")
       let (what, permission) = ("\(method) \(request.head.target.prefix { $0 != "?" })", route.permission(parameters))
-      let who = Introduction(request)
+      let who = request.sender
       var principal = Principal(address: who.address)
       do throws(BrokerError) {
         if doorkeeper.guards(route.action) { principal = try await doorkeeper.authenticate(who, for: what) }
@@ -85,7 +86,7 @@ struct AdminResponder: Sendable {
         }
         return answer
       }
-      let answer = await run(route, request, target, parameters, as: principal)
+      let answer = await run(route, request, target, parameters, as: principal, by: routes)
       // Of reads, those that can show messages or settings; not what monitors ask all the time.
       if !isRead || [.consume, .operate, .manageFunctions, .manageSources, .manageSinks].contains(route.action),
         answer.status != 307
@@ -99,22 +100,23 @@ struct AdminResponder: Sendable {
   }
 
   private func run(
-    _ route: Route, _ request: HTTPRequest, _ target: AdminRequest.Target, _ parameters: [String: String],
-    as principal: Principal
+    _ route: Route, _ request: IncomingRequest, _ target: AdminRequest.Target, _ parameters: [String: String],
+    as principal: Principal, by routes: RouteTable<Route>
   ) async -> AdminResponse {
     let (method, body): (String, ByteBuffer)
     do {
       method = request.head.method
       // Published messages grow when a broker encodes them and passes them to their topic's owner.
       let limit: Int = route.pattern == PeerPaths.request ? 8 * min(maximumBodySize, .max / 8) : maximumBodySize
-      body = route.streamsBody ? ByteBuffer() : try await request.body.collect(upTo: limit)
+      body = route.streamsBody ? ByteBuffer() : try await request.body(upTo: limit)
     } catch let error as HTTPError {
       return .failure(error.status, error.reason)
     } catch { return .failure(400, "Failed to read the request body: \(error)") }
     let call = AdminRequest(
       method: method, parameters: parameters, query: target.query, body: Array(body.readableBytesView),
       target: request.head.target, headers: request.head.headers, isTLS: isTLS, principal: principal,
-      bodyStream: route.streamsBody ? request.body : nil)
+      bodyStream: route.streamsBody ? request.stream : nil,
+      callAsSender: { await self.answer(request.followed(by: $0), by: routes) })
     let what = "\(method) /\(target.components.joined(separator: "/"))"
     do {
       let answer = try await route.handler(call)
@@ -139,7 +141,7 @@ struct AdminResponder: Sendable {
   }
 
   /// Who changed what.
-  private func noteChange(_ what: String, _ request: HTTPRequest, _ principal: Principal) {
+  private func noteChange(_ what: String, _ request: IncomingRequest, _ principal: Principal) {
     var client = request.remoteAddress.map { "\($0)" } ?? "?"
     if let name = request.peer?.commonName { client += " (\(name))" }
     if principal.proxyAddress != nil { client = "\(principal.address) through \(client)" }

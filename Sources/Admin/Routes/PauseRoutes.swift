@@ -12,20 +12,29 @@ struct PauseRoutes {
   func register(_ routes: inout RouteBuilder) {
     let path: String = "/meridian/v1/replication/pauses"
     routes.get(path, needs: .observe) { _ in try .json(await services.policies.storedPauses()) }
+    routes.get("\(path)/preview", needs: .operate) { try .json(await pause($0, isPreview: true).outcome) }
     routes.post(path, needs: .operate) { request in
-      let scope: ReplicationPause.Scope = try Self.scope(of: request, alsoAccepting: ["reason", "force"])
-      let reason: String? = request.query["reason"].flatMap { $0.isEmpty ? nil : $0 }
-      var outcome: PauseOutcome = try await services.policies.pauseReplication(
-        ReplicationPause(scope, sinceMs: WallClock.nowMs(), reason: reason), force: request.flag("force"))
-      if let topic = scope.topic, await isMissing(topic) {
-        outcome.warnings.append("Topic \(topic) does not exist. The pause applies when it is created.")
-      }
+      let (outcome, scope) = try await pause(request, isPreview: false)
       return try answer(outcome, "paused", scope)
     }
     routes.delete(path, needs: .operate) { request in
       let scope: ReplicationPause.Scope = try Self.scope(of: request)
       return try answer(await services.policies.resumeReplication(scope), "resumed", scope)
     }
+  }
+
+  private func pause(_ request: AdminRequest, isPreview: Bool) async throws -> (
+    outcome: PauseOutcome, scope: ReplicationPause.Scope
+  ) {
+    let scope: ReplicationPause.Scope = try Self.scope(of: request, alsoAccepting: ["reason", "force"])
+    let reason: String? = request.query["reason"].flatMap { $0.isEmpty ? nil : $0 }
+    var outcome: PauseOutcome = try await services.policies.pauseReplication(
+      ReplicationPause(scope, sinceMs: WallClock.nowMs(), reason: reason), force: request.flag("force"),
+      isPreview: isPreview)
+    if let topic = scope.topic, await isMissing(topic) {
+      outcome.warnings.append("Topic \(topic) does not exist. The pause applies when it is created.")
+    }
+    return (outcome, scope)
   }
 
   /// False if that cannot be checked, because the pause is stored already.

@@ -28,6 +28,8 @@ public struct AdminSources: Sendable {
   package var settings: (any DynamicSettingsAuthority)?
   /// Starts the graceful shutdown of the process.
   package var requestShutdown: (@Sendable () -> Void)?
+  /// Nil refuses the console's actions.
+  package var consoleActions: ActionSources?
   /// The reports of the whole mesh; nil if no replication service runs.
   package var mesh: (any MeshReporting)?
   /// The regions that this one is joined with.

@@ -8,8 +8,11 @@ extension PolicyStore {
   }
 
   /// Stores a pause. Without `force`, throws `conflict` if it would stall a replication quorum.
+  /// - Parameter isPreview: whether to return the outcome without storing anything.
   @discardableResult
-  package func pauseReplication(_ pause: ReplicationPause, force: Bool = false) async throws -> PauseOutcome {
+  package func pauseReplication(_ pause: ReplicationPause, force: Bool = false, isPreview: Bool = false) async throws
+    -> PauseOutcome
+  {
     if let size = pause.reason?.utf8.count, size > ReplicationPause.maximumReasonSize {
       throw PolicyError(
         .badRequest, "The reason is \(size) bytes long: expected at most \(ReplicationPause.maximumReasonSize)")
@@ -17,7 +20,7 @@ extension PolicyStore {
     try await validate(pause.scope)
     let impact: PauseImpact = PauseImpact(of: pause.scope, in: self)
     var stall: String?
-    var outcome: PauseOutcome = try await changePauses(pause.scope) { pauses in
+    var outcome: PauseOutcome = try await changePauses(pause.scope, isPreview: isPreview) { pauses in
       let before: ReplicationPauses = pauses
       try pauses.add(pause)
       stall = impact.quorumStall(before: before, after: pauses)
@@ -49,9 +52,17 @@ extension PolicyStore {
     _ = try await changePauses(scope) { $0.remove(where: scope.covers) }
   }
 
-  private func changePauses(_ scope: ReplicationPause.Scope, _ change: (inout ReplicationPauses) throws -> Void)
+  private func changePauses(
+    _ scope: ReplicationPause.Scope, isPreview: Bool = false, _ change: (inout ReplicationPauses) throws -> Void
+  )
     async throws -> PauseOutcome
   {
+    if isPreview {
+      let before: ReplicationPauses = try await storedPauses()
+      var after: ReplicationPauses = before
+      try change(&after)
+      return PauseOutcome(scope, before: before, after: after)
+    }
     let none: ReplicationPauses = ReplicationPauses(of: localCluster)
     var before: ReplicationPauses = none
     let after: ReplicationPauses? = try await update(.pauses(source: localCluster), ReplicationPauses.self) { present in

@@ -24,8 +24,8 @@ public struct ReplicationPause: Codable, Hashable, Sendable {
 
     /// Safe to paste into a shell, whatever the topic's name is.
     package var resumeCommand: String {
-      "meridian replication resume" + (name.map { " \(Self.quoted($0))" } ?? "")
-        + (to.map { " --to \(Self.quoted($0))" } ?? "")
+      "meridian replication resume" + (name.map { " \(ShellWord.quoted($0))" } ?? "")
+        + (to.map { " --to \(ShellWord.quoted($0))" } ?? "")
     }
 
     /// Whether every message of `other` is in this scope.
@@ -43,11 +43,6 @@ public struct ReplicationPause: Codable, Hashable, Sendable {
     func towards(_ region: String) -> Scope { Scope(namespace: namespace, topic: topic, to: region) }
 
     private var name: String? { topic?.description ?? namespace?.description }
-
-    private static func quoted(_ word: String) -> String {
-      if word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-=:._/".contains($0)) }) { return word }
-      return "'" + word.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
-    }
   }
 
   /// What is paused.

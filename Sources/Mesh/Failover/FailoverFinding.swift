@@ -20,10 +20,12 @@ package struct FailoverFinding: Encodable, Sendable {
   var items: [String] = []
   let remedy: String
 
-  package var lines: [String] {
+  package var lines: [String] { lines(after: severity == .problem ? "Problem: " : "Warning: ") }
+
+  package func lines(after label: String) -> [String] {
     var details = Array(items.prefix(Self.shownItems))
     if items.count > details.count { details.append("and \(items.count - details.count) more; --json lists all") }
-    let head = "\(severity == .problem ? "Problem" : "Warning"): \(message)\(items.isEmpty ? "." : ":")"
+    let head = "\(label)\(message)\(items.isEmpty ? "." : ":")"
     return [head] + details.map { "    \($0)" } + ["  \(remedy)"]
   }
 }

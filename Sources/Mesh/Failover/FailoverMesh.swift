@@ -126,7 +126,10 @@ extension Array where Element: Sendable {
       for (index, element) in enumerated() {
         if index >= limit, let result = await group.next() { done.append(result) }
         group.addTask {
-          do { return (index, .success(try await work(element))) } catch { return (index, .failure(error)) }
+          do {
+            let value: Value = try await work(element)
+            return (index, .success(value))
+          } catch { return (index, .failure(error)) }
         }
       }
       for await result in group { done.append(result) }

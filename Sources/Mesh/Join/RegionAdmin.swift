@@ -15,6 +15,8 @@ package struct RegionChange: Sendable {
   var path: String
   var body: [UInt8]?
 
+  package var replacesClusterRecord: Bool { method == "POST" && path.hasPrefix(AdminPath.pulsar(["clusters", ""])) }
+
   init(_ region: String, _ summary: String, _ method: String, _ path: String, _ body: (any Encodable)? = nil) throws {
     (self.region, self.summary, self.method, self.path) = (region, summary, method, path)
     self.body = try body.map { try PolicyJSON.encode($0) }

@@ -7,6 +7,7 @@ package struct VerifyMesh: Sendable {
   private let namespace: NamespaceName
   private let topic: TopicName?
   private let excluded: Set<String>
+  private let maximumTopics: Int
   private var regions: [String: VerifyRegion] = [:]
   /// Why a region did not answer, by its name or else its address.
   private var failures: [String: String] = [:]
@@ -19,9 +20,10 @@ package struct VerifyMesh: Sendable {
   ///   - find: the endpoint of a region, given its name and the admin URL that its peers have for it.
   package init(
     _ endpoints: [RegionEndpoint], requiresAll: Bool, namespace: NamespaceName, topic: TopicName?,
-    excluding excluded: Set<String> = [], timeout: Duration, find: (String, String?) throws -> RegionEndpoint?
+    excluding excluded: Set<String> = [], maximumTopics: Int = .max, timeout: Duration,
+    find: (String, String?) throws -> RegionEndpoint?
   ) async throws {
-    (self.namespace, self.topic, self.excluded) = (namespace, topic, excluded)
+    (self.namespace, self.topic, self.excluded, self.maximumTopics) = (namespace, topic, excluded, maximumTopics)
     try await connect(endpoints.filter { !excluded.contains($0.name ?? "") }, timeout: timeout)
     if requiresAll || regions.isEmpty { required = Set(failures.keys) }
     var sought: Set<String> = excluded.union(failures.keys)
@@ -47,6 +49,12 @@ package struct VerifyMesh: Sendable {
     verifier.excluded = excluded
     verifier.absence = { failure(of: $0) }
     configure(&verifier)
+    let (topics, omissions): ([TopicName], [VerifyReport.Omission]) = extent
+    return try await verifier.verify(topics, omissions: omissions)
+  }
+
+  /// The topics to compare, and what is already known not to be compared.
+  package var extent: (topics: [TopicName], omissions: [VerifyReport.Omission]) {
     let listings: [VerifyListing] = regions.values.map(\.listing)
     let topics: [TopicName] = Set(listings.flatMap(\.topics)).filter { $0.namespace == namespace }.sorted()
     // Such a region can have topics that no other region lists.
@@ -61,7 +69,7 @@ package struct VerifyMesh: Sendable {
         ? "the namespace \(namespace)" : topic.map { "the topic \($0)" } ?? "a persistent topic in \(namespace)"
       omissions.append(.init(region: nil, reason: "none of the responding regions has \(lacking)"))
     }
-    return try await verifier.verify(topics, omissions: omissions)
+    return (topics, omissions)
   }
 
   private func urls(of name: String) -> [String] {
@@ -75,7 +83,8 @@ package struct VerifyMesh: Sendable {
 
   private mutating func connect(_ endpoints: [RegionEndpoint], timeout: Duration) async throws {
     let answers: [Result<VerifyRegion, any Error>] = await endpoints.results(atOnce: endpoints.count) {
-      [namespace, topic] in try await VerifyRegion($0, namespace, topic: topic, timeout: timeout)
+      [namespace, topic, maximumTopics] in
+      try await VerifyRegion($0, namespace, topic: topic, maximumTopics: maximumTopics, timeout: timeout)
     }
     for (endpoint, answer) in zip(endpoints, answers) {
       switch answer {

@@ -22,7 +22,9 @@ final class VerifyRegion: VerifySite {
   private let outage: NIOLockedValueBox<AdminClientError?> = NIOLockedValueBox(nil)
 
   /// - Parameter timeout: for the first answers only. Later calls load topics and read from storage.
-  init(_ endpoint: RegionEndpoint, _ namespace: NamespaceName, topic: TopicName?, timeout: Duration) async throws {
+  init(_ endpoint: RegionEndpoint, _ namespace: NamespaceName, topic: TopicName?, maximumTopics: Int, timeout: Duration)
+    async throws
+  {
     let probe: AdminClient = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: timeout)
     defer { probe.close() }
     var listing: VerifyListing
@@ -32,11 +34,14 @@ final class VerifyRegion: VerifySite {
       guard error.status == 404 else { throw Self.failure(error) }
       throw MeshError("\(endpoint.adminURL) does not support verify: it runs Apache Pulsar or an earlier release")
     }
-    while let after = listing.next {
+    while let after = listing.next, listing.topics.count <= maximumTopics {
       let page: VerifyListing = try await probe.get(Self.path(namespace), query: ["after": after.localName])
       guard page.next != after else { throw MeshError("\(endpoint.adminURL) repeated a page of topics") }
       listing.topics += page.topics
       listing.next = page.next
+    }
+    guard listing.topics.count <= maximumTopics else {
+      throw MeshError("it has more than \(maximumTopics) topics to compare: run `meridian verify` in a terminal")
     }
     // A tenant admin may not read the reports, and finds the other regions through contexts.
     let reports: MeshReports? = try? await probe.get(AdminPath.meridian(["mesh", "reports"]), as: MeshReports.self)

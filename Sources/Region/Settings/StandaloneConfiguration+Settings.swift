@@ -66,6 +66,9 @@ extension StandaloneConfiguration {
     .flag(
       "consoleEnabled", \.consoleEnabled,
       "Serve the web console at /console and its API at /meridian/v1/console on the admin ports."),
+    .list(
+      "consoleSharedTokenClusters", \.consoleSharedTokenClusters,
+      "Regions that accept this region's tokens. Console actions send them the user's token, over verified TLS only."),
     RegionSetting(
       "metricsGatewayTargets",
       "HTTP URLs of the bookies, proxies and etcd members whose metrics observers may read through this broker.",

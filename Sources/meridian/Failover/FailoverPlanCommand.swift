@@ -26,13 +26,23 @@ struct FailoverPlanCommand: AsyncParsableCommand {
 }
 
 extension FailoverPlan {
-  var lines: [String] {
+  var clientLines: [String] {
     let urls = [address.serviceURL, address.serviceURLTLS].filter { !$0.isEmpty }.joined(separator: " or ")
+    return ["Clients are sent to \(urls)"]
+      + (needsCredentials ? ["  They keep their credentials and trusted CAs, which must work in \(to) too."] : [])
+  }
+
+  /// Why `--hold` cannot be used.
+  var holdRefusal: String? {
+    guard home.region == to, let late = home.takeover?.lateMessages, late != .hold else { return nil }
+    return "--hold cannot be added after the failover: the messages \(late.fate)."
+  }
+
+  var lines: [String] {
     var lines: [String] = ["Failover of \(namespace) to \(to)", "Now: \(home.summary)"]
     lines += unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
     lines += atRisk.flatMap { $0.lines("At risk in") }
-    lines.append("Clients are sent to \(urls)")
-    if needsCredentials { lines.append("  They keep their credentials and trusted CAs, which must work in \(to) too.") }
+    lines += clientLines
     if let refusal { lines.append("Problem: \(refusal)") }
     lines += findings.flatMap(\.lines)
     return lines + (refusal == nil && findings.isEmpty ? ["No problems found."] : [])

@@ -36,7 +36,7 @@ struct FailoverResult: Encodable, Sendable {
     guard errors.isEmpty else { throw CommandFailure(lines: errors) }
   }
 
-  private var lines: [String] {
+  var lines: [String] {
     guard let home else { return [] }
     var lines: [String] = ["\(namespace): \(home.summary)"]
     for (region, reason) in (unconfirmed ?? [:]).sorted(by: { $0.key < $1.key }) {

@@ -42,7 +42,11 @@ struct FailoverRunCommand: AsyncParsableCommand {
   func run() async throws {
     let run = FailoverRun(
       stepTimeout: try RegionTimeout.positive("--max-wait", maxWait), mesh: try await options.connect(),
-      isForced: target.force, holds: hold, ignoresProblems: ignoreProblems, isJSON: options.json)
+      isForced: target.force, holds: hold, ignoresProblems: ignoreProblems,
+      say: { [isJSON = options.json] lines in
+        for line in lines { isJSON ? Output.note(line + "\n") : print(line) }
+        fflush(nil)
+      })
     let plans = try await target.plans(scope, in: run.mesh)
     run.say(plans.flatMap { $0.lines + [""] })
     let obstacles = plans.flatMap(obstacles)
@@ -77,16 +81,14 @@ struct FailoverRunCommand: AsyncParsableCommand {
     if reason == nil, plan.hasProblems, !ignoreProblems {
       reason = "the plan reports problems. Correct them, or add --ignore-problems."
     }
-    if hold, plan.home.region == plan.to, let late = plan.home.takeover?.lateMessages, late != .hold, !scope.all {
-      reason = "--hold cannot be added after the failover: the messages \(late.fate)."
-    }
+    if hold, !scope.all, let refusal = plan.holdRefusal { reason = refusal }
     guard let reason else { return [] }
     return ["\(plan.namespace): \(reason)"] + (plan.home.transition == nil ? [] : [FailoverRun.unfinished])
   }
 }
 
 /// Carries out confirmed plans, and reports their progress.
-private struct FailoverRun: Sendable {
+struct FailoverRun: Sendable {
   static let unfinished: String =
     "Clients wait while a failover is in progress: repeat the command, or run `meridian failover cancel`."
 
@@ -95,17 +97,20 @@ private struct FailoverRun: Sendable {
   let isForced: Bool
   let holds: Bool
   let ignoresProblems: Bool
-  let isJSON: Bool
+  let say: @Sendable ([String]) -> Void
+  /// An error that it throws cancels the failover.
+  var beforeActivation: @Sendable () async throws -> Void = {}
 
-  static func steps(of plan: FailoverPlan) -> [String] {
-    var events: [FailoverCoordinator.Event] = [.draining, .movingSubscriptions, .activating, .redirecting]
-    if plan.home.region == plan.to { events = plan.home.transition == nil ? [] : [.cancelling] }
-    return events.map { text(of: $0, plan) }
+  private static let numbered: [FailoverCoordinator.Event] = [
+    .draining, .movingSubscriptions, .activating, .redirecting,
+  ]
+
+  static func events(from home: NamespaceHome, to target: String) -> [FailoverCoordinator.Event] {
+    home.region != target ? numbered : home.transition == nil ? [] : [.cancelling]
   }
 
-  func say(_ lines: [String]) {
-    for line in lines { isJSON ? Output.note(line + "\n") : print(line) }
-    fflush(nil)
+  static func steps(of plan: FailoverPlan) -> [String] {
+    events(from: plan.home, to: plan.to).map { text(of: $0, plan) }
   }
 
   func carryOut(_ plan: FailoverPlan) async throws -> FailoverResult {
@@ -115,7 +120,10 @@ private struct FailoverRun: Sendable {
     coordinator.onEvent = { event in
       if case .waiting = event, NIODeadline.now() < lastLine.withLockedValue({ $0 }) + .seconds(1) { return }
       lastLine.withLockedValue { $0 = .now() }
-      if event == .activating { try await recheck(plan) }
+      if event == .activating {
+        try await recheck(plan)
+        try await beforeActivation()
+      }
       say([Self.text(of: event, plan)])
     }
     var options = FailoverCoordinator.Options()
@@ -147,16 +155,19 @@ private struct FailoverRun: Sendable {
   }
 
   private static func text(of event: FailoverCoordinator.Event, _ plan: FailoverPlan) -> String {
-    let action: String =
-      switch event {
-      case .draining: "step 1 of 4: fence producers and drain the replication backlog"
-      case .collecting: "collect the lost regions' messages from the other survivors"
-      case .movingSubscriptions: "step 2 of 4: close consumers and move subscriptions"
-      case .activating: "step 3 of 4: activate \(plan.to)"
-      case .redirecting: "step 4 of 4: send clients to \(plan.to)"
-      case .cancelling: "cancel the failover in progress"
-      case .waiting(let region, let reason): "waiting for \(region): \(reason)"
-      }
-    return "\(plan.namespace): \(action)"
+    let step: String = numbered.firstIndex(of: event).map { "step \($0 + 1) of \(numbered.count): " } ?? ""
+    return "\(plan.namespace): \(step)\(action(of: event, to: plan.to))"
+  }
+
+  static func action(of event: FailoverCoordinator.Event, to target: String) -> String {
+    switch event {
+    case .draining: "fence producers and drain the replication backlog"
+    case .collecting: "collect the lost regions' messages from the other survivors"
+    case .movingSubscriptions: "close consumers and move subscriptions"
+    case .activating: "activate \(target)"
+    case .redirecting: "send clients to \(target)"
+    case .cancelling: "cancel the failover in progress"
+    case .waiting(let region, let reason): "waiting for \(region): \(reason)"
+    }
   }
 }

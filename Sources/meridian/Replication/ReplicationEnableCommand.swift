@@ -73,38 +73,19 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
     var admins: [RegionAdmin] = []
     for name in names { admins.append(try await directory.region(name)) }
     try RegionAdmin.requireDistinct(admins)
-    let plan = try await plan(namespace, admins)
-    for (region, authority) in plan.join.authorities where plan.join.linkChanges.contains(where: plan.changes.shows) {
-      print("CA of \(region): \(authority.subject.shown), SHA-256 \(authority.fingerprint)")
-    }
-    if let source = plan.source, !plan.differences.isEmpty {
-      print("All regions get the values of \(source):")
-      for line in plan.differences.lines(tables.layout.indented(by: 2)) { print("  \(line)") }
-    }
-    for note in plan.notes { print("Note: \(note)") }
-    guard !dryRun else { return plan.changes.showDryRun() }
+    let run: EnableRun = try await plan(namespace, admins)
+    print(run.notices)
+    guard !dryRun else { return run.plan.changes.showDryRun() }
 
-    try await admins.apply(plan.changes, progress: plan.changes.show)
-    let joiner = RegionJoiner(regions: admins, namespaces: [namespace], relay: plan.relay)
+    defer { fflush(nil) }
+    try await run.apply(progress: run.plan.changes.show)
     ProgressLine.step("Waiting for the links")
-    var faults = try await joiner.checkLinks(withNamespaces: true)
-    if faults.isEmpty { faults = try await joiner.awaitLinks() }
+    print(try await run.awaitLinks())
     fflush(nil)
-    guard faults.isEmpty else {
-      let remedy =
-        "The changes were kept. Replication starts when the links are up; `meridian join` sets their addresses."
-      throw CommandFailure(lines: faults + [remedy])
-    }
-    print("\(namespace) is replicated between \(admins.map(\.name).joined(separator: ", ")), with policy sync.")
-    if let relay = plan.relay { print("Relays are on, over these links: \(relay.linkList).") }
-    if subscriptions {
-      print("All of its durable subscriptions are replicated; `meridian lag --subs` shows their state.")
-    }
-    fflush(nil)
-    for notice in await joiner.retentionNotices() { Output.note("Note: \(notice)\n") }
+    for note in await run.retentionNotes() { Output.note(note + "\n") }
   }
 
-  private func plan(_ namespace: NamespaceName, _ admins: [RegionAdmin]) async throws -> ReplicationEnabler.Plan {
+  private func plan(_ namespace: NamespaceName, _ admins: [RegionAdmin]) async throws -> EnableRun {
     let source = try from.map { name in
       guard let admin = admins.first(where: { $0.name == name }) ?? names.firstIndex(of: name).map({ admins[$0] })
       else {
@@ -112,16 +93,9 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       }
       return admin.name
     }
-    do {
-      let enabler = ReplicationEnabler(regions: admins, namespace: namespace, startAt: startAt?.point)
-      return try await enabler.plan(
-        from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay)
-    } catch let conflict as ReplicationEnabler.Conflict {
-      let remedy = "Nothing was changed. Add --from REGION to give all regions the values of that region."
-      let lines =
-        ["the regions have different policies for \(namespace)"] + conflict.differences.lines(tables.layout) + [remedy]
-      throw CommandFailure(lines: lines)
-    }
+    return try await EnableRun(
+      namespace, in: admins, from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay,
+      startAt: startAt?.point, layout: tables.layout)
   }
 
   private func wantedRetention() throws -> (minutes: Int64, mebibytes: Int64?)? {

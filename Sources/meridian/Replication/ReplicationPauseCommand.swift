@@ -63,14 +63,8 @@ struct ReplicationPauseCommand: AdminVerb {
   func run(_ session: AdminSession) async throws {
     let outcome: PauseOutcome = try await target.send(
       .post, [("reason", reason ?? ""), ("force", "\(force)")], in: session)
-    guard !target.options.json, let pause = outcome.pause else { return try JSONOutput.print(outcome) }
-    Output.line(
-      outcome.changed
-        ? "Paused replication \(pause.scope) in \(outcome.region)." : "In \(outcome.region), \(pause.summary).")
-    if pause.scope.topic?.isPersistent != true {
-      Output.line("Messages of non-persistent topics are not kept, and will not be replicated later.")
-    }
-    Output.line(pause.remedy(in: outcome.region))
+    guard !target.options.json, outcome.pause != nil else { return try JSONOutput.print(outcome) }
+    Output.lines(outcome.pauseLines)
     for warning in outcome.warnings { Output.note("Warning: \(warning)\n") }
   }
 }
@@ -93,14 +87,7 @@ struct ReplicationResumeCommand: AdminVerb {
     if target.options.json {
       try JSONOutput.print(outcome)
     } else {
-      if let pause = outcome.pause {
-        Output.line(
-          "\(outcome.others.isEmpty ? "Resumed" : "Removed the pause on") replication \(pause.scope) in \(outcome.region)."
-        )
-      } else if outcome.others.isEmpty {
-        Output.line("Nothing to resume: \(outcome.region) has no such pause.")
-      }
-      Output.lines(outcome.others.flatMap { ["Still paused: \($0.summary).", $0.remedy(in: outcome.region)] })
+      Output.lines(outcome.resumeLines)
     }
     guard outcome.changed || outcome.others.isEmpty else {
       throw CommandFailure("nothing was resumed: no pause in \(outcome.region) has exactly this name and destination")
@@ -121,5 +108,23 @@ struct ReplicationPausesCommand: AdminVerb {
     if target.options.json { return try JSONOutput.print(all) }
     if all.pauses.isEmpty { Output.line("No replication is paused in \(all.region).") }
     Output.lines(all.pauses.flatMap { ["PAUSED: \($0.summary).", $0.remedy(in: all.region)] })
+  }
+}
+
+extension PauseOutcome {
+  static let nonPersistentNotice: String =
+    "Messages of non-persistent topics are not kept, and will not be replicated later."
+
+  var pauseLines: [String] {
+    guard let pause else { return [] }
+    return [changed ? "Paused replication \(pause.scope) in \(region)." : "In \(region), \(pause.summary)."]
+      + (pause.scope.topic?.isPersistent == true ? [] : [Self.nonPersistentNotice]) + [pause.remedy(in: region)]
+  }
+
+  var resumeLines: [String] {
+    let remaining: [String] = others.flatMap { ["Still paused: \($0.summary).", $0.remedy(in: region)] }
+    guard let pause else { return others.isEmpty ? ["Nothing to resume: \(region) has no such pause."] : remaining }
+    return ["\(others.isEmpty ? "Resumed" : "Removed the pause on") replication \(pause.scope) in \(region)."]
+      + remaining
   }
 }

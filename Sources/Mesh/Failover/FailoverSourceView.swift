@@ -1,0 +1,19 @@
+import Catalog
+import Failover
+
+/// The part of a failover plan that one source region knows without the target.
+package struct FailoverSourceView: Sendable {
+  package let home: NamespaceHome
+  package let risk: FailoverRisk
+  package let findings: [FailoverFinding]
+
+  package init(_ namespace: NamespaceName, from source: FailoverRegion, to target: String, isForced: Bool) async throws
+  {
+    home = try await source.state(of: namespace).home
+    let facts: FailoverFacts = try await source.facts(of: namespace, to: target)
+    risk = FailoverRisk(of: "\(namespace)", from: source.name, to: target, facts: facts, contact: nil, status: nil)
+    var checks: FailoverChecks = FailoverChecks(namespace, to: target)
+    if home.isActive(source.name) { checks.checkSubscriptions(facts, in: source.name, isForced: isForced) }
+    findings = checks.findings
+  }
+}
