@@ -28,7 +28,7 @@ case $verb in
       if [ "$verb" = cut ]; then
         docker network disconnect "meridian-wan-$1" "$id"
       else
-        docker network connect --alias "$REGION-$broker" "meridian-wan-$1" "$id"
+        docker network connect --alias "$REGION-$broker" --alias "$REGION-brokers" "meridian-wan-$1" "$id"
       fi
     done
     ;;

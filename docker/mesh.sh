@@ -8,12 +8,14 @@
 #   docker/mesh.sh TOPOLOGY token ROLE       print a token that all regions accept for 30 days; `admin` is the superuser
 #   docker/mesh.sh TOPOLOGY ca               print the CA certificate that TLS clients must trust
 #   docker/mesh.sh TOPOLOGY cut|heal A B     disconnect the brokers of A from the network shared with B, or reconnect them
+#   docker/mesh.sh TOPOLOGY monitor REGION   start Prometheus and Grafana in REGION, and scrape every process of all regions
 #   docker/mesh.sh TOPOLOGY roll REGION      replace one container at a time, e.g. for an upgrade
 #   docker/mesh.sh TOPOLOGY down [-v]        stop all regions; -v also deletes their data and their CA
 #   docker/mesh.sh TOPOLOGY REGION ARGS      run any Compose command, e.g. us run --rm meridian brokers list
 set -euo pipefail
 . "$(dirname "$0")/cluster.sh"
 . "$docker_dir/topology.sh"
+. "$docker_dir/monitoring.sh"
 
 generated=$docker_dir/.generated
 # These differ from region to region, so the environment must not override them.
@@ -24,6 +26,8 @@ project() { echo "meridian-$(project_suffix "$1")"; }
 is_region() { contains "$(joined "${regions[@]}")" "$1" && [[ $1 != *,* ]]; }
 
 require_region() { is_region "$1" || usage_error "unknown region $(printf %q "$1"): the regions are ${regions[*]}"; }
+
+shares_metrics() { [ -f "$generated/$1/prometheus/$1.token" ]; }
 
 # The name of the network between two regions: the one that both env files specify, otherwise both names in topology order.
 wan_between() {
@@ -48,8 +52,10 @@ wans_of() {
 
 # Prints the Compose file that is merged over region.yaml. What regions share is external, because it belongs to no one project.
 overlay() { # region, networks...
-  local region=$1 number=0 wan service override=""
+  local region=$1 number=0 wan service override="" shared_alias=""
   shift
+  # With this name, Prometheus finds the metrics gateway while either broker runs.
+  if shares_metrics "$region"; then shared_alias=", \"$region-brokers\""; fi
   # Compose 2 merges the definitions of a network, and 1.29 replaces them.
   if [ "$compose_v1" = false ]; then override='!override '; fi
   echo "volumes:"
@@ -61,10 +67,14 @@ overlay() { # region, networks...
     printf '  %s:\n    networks:\n' $service
     for ((number = 1; number <= $#; number++)); do
       case $service in
-        broker-*) echo "      wan-$number: { aliases: [\"$region-$service\"] }" ;;
+        broker-*) echo "      wan-$number: { aliases: [\"$region-$service\"$shared_alias] }" ;;
         *) echo "      wan-$number: {}" ;;
       esac
     done
+    # It replaces the mount with the same target in region.yaml.
+    if [[ $service == broker-* ]] && shares_metrics "$region"; then
+      echo "    volumes: [\"./.generated/$region/broker.conf:/etc/meridian/broker.conf:ro\"]"
+    fi
   done
 }
 
@@ -78,14 +88,18 @@ generate() {
   {
     # public/default always exists, so the service `init` creates nothing that the topology does not have.
     echo NAMESPACE=public/default
+    echo PROMETHEUS_CONFIG=peers/config.yaml
     if [ ! -f "$folder/$1.env" ] || ! grep -q '^PORTS=' "$folder/$1.env"; then port_variables "$1"; fi
     if [ -n "$folder" ] && [ -f "$folder/$1.env" ]; then cat "$folder/$1.env" && echo; fi
     printf '%s\n' "REGION=$1" "WAN_1=${wans[0]}" "WAN_2=${wans[1]}" "PROMETHEUS_PEERS=./.generated/$1/prometheus"
   } | put "$directory/env"
   overlay "$1" "${wans[@]}" | put "$directory/overlay.yaml"
+  if shares_metrics "$1"; then write_shared_metrics_config "$(setting "$1" BROKER_CONFIG broker.conf)" "$directory/broker.conf"; fi
   for other in "${regions[@]}"; do
-    [ "$other" = "$1" ] || echo "- { targets: [\"$other-broker-1:8080\", \"$other-broker-2:8080\"], labels: { region: \"$other\" } }"
+    [ "$other" = "$1" ] || [ -f "$directory/prometheus/$other.site" ] ||
+      echo "- { targets: [\"$other-broker-1:8080\", \"$other-broker-2:8080\"], labels: { region: \"$other\" } }"
   done | put "$directory/prometheus/mesh.yml"
+  write_prometheus_config "$directory/prometheus" "$1" "$(setting "$1" RUNBOOK_URL "")"
   chmod -R a+rX "$directory/prometheus"
 }
 
@@ -134,7 +148,12 @@ remove_shared() { # flags of `down`...
   for region in "${regions[@]}"; do
     if docker volume inspect "$(project "$region")_etcd-1" >/dev/null 2>&1; then return; fi
   done
-  case " $* " in *" -v "* | *" --volumes "*) docker volume rm "$authority" >/dev/null 2>&1 || true ;; esac
+  case " $* " in
+    *" -v "* | *" --volumes "*)
+      docker volume rm "$authority" >/dev/null 2>&1 || true
+      forget_monitoring
+      ;;
+  esac
 }
 
 # Prints a region in which the CLI can run: one with a running broker, or else one that still has its credentials.
@@ -200,6 +219,37 @@ up() {
   echo "The mesh is up. It is safe to run this command again. Next: $0 $topology lag"
 }
 
+forget_monitoring() {
+  local region
+  for region in "${regions[@]}"; do rm -f "$generated/$region"/prometheus/*.{site,token,crt}; done
+}
+
+# Every region gets the token, because a Prometheus without it can no longer scrape any broker.
+monitor() { # region
+  local token certificate region other peer
+  token=$(create_token "$authority" "$image" monitor 365d)
+  certificate=$(with_authority "$authority" "$image" cat /authority/ca.crt)
+  chmod go-rwx "$generated"
+  forget_monitoring
+  for region in "${regions[@]}"; do
+    for other in "${regions[@]}"; do
+      peer=$generated/$region/prometheus/$other
+      put_readable "$peer.token" <<<"$token"
+      [ "$other" != "$region" ] || continue
+      put_readable "$peer.crt" <<<"$certificate"
+      # The brokers of a region share one certificate.
+      printf '%s\n' "BROKERS=$other-broker-1:8443,$other-broker-2:8443" "GATEWAY=$other-brokers:8443" \
+        "SERVER_NAME=$other-broker-1" | put_readable "$peer.site"
+    done
+    generate "$region"
+    start_services "$region" broker-1 broker-1
+    start_services "$region" broker-2 broker-2
+    restart_prometheus "$region"
+  done
+  COMPOSE_PROFILES=observability quietly compose "$1" up -d --no-deps prometheus grafana || fail "$1: failed to start Prometheus and Grafana"
+  echo "$1: Prometheus on port $(port "$1" PROMETHEUS_PORT 9090), Grafana on port $(port "$1" GRAFANA_PORT 3000)"
+}
+
 case ${1:-} in
   "") print_help >&2 && exit 64 ;;
   -h | --help | help) print_help && exit ;;
@@ -254,6 +304,11 @@ case $command in
     require_region "$1"
     require_region "$2"
     PROJECT=$(project "$1") REGION=$1 "$docker_dir/chaos.sh" "$command" "$(wan_between "$1" "$2")"
+    ;;
+  monitor)
+    [ $# -eq 1 ] || usage_error "monitor expects a region, e.g. monitor us"
+    require_region "$1"
+    monitor "$1"
     ;;
   roll)
     [ $# -eq 1 ] || usage_error "roll expects a region, e.g. roll us"

@@ -275,6 +275,7 @@ services:
     profiles: [observability]
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.53.0}
     mem_limit: 2g
+    command: --config.file=/etc/prometheus/${PROMETHEUS_CONFIG:-prometheus.yml} --storage.tsdb.path=/prometheus
     environment:
       # Trusts the CA certificates that are stored with the targets of other regions.
       SSL_CERT_DIR: /etc/prometheus/peers

@@ -6,7 +6,9 @@
 #   docker/site.sh token ROLE [LIFETIME] print a token for an application, valid for 30d by default
 #   docker/site.sh renew                 replace all certificates and the superuser's token, without a restart
 #   docker/site.sh meridian ARGUMENTS    run the CLI inside the site as its superuser, e.g. meridian doctor
-#   docker/site.sh monitor REGION ADDRESS CA_FILE   make this site's Prometheus scrape the brokers of another site
+#   docker/site.sh share-metrics [LIFETIME]   let another site's Prometheus scrape this site, with a token (default 365d)
+#   docker/site.sh monitor REGION ADDRESS CA_FILE [TOKEN_FILE]   make this site's Prometheus scrape another site; without the
+#                                        token from its share-metrics, only its link and broker totals
 #   docker/site.sh roll                  replace one container at a time, e.g. for an upgrade
 #   docker/site.sh down [-v]             stop the site; -v also deletes its data, its CA and its token key
 #   docker/site.sh compose ARGUMENTS     run any Compose command, e.g. compose logs broker-1
@@ -15,6 +17,7 @@
 # variables of docker/.env.example that are set in the environment. SITE_DIR selects a directory other than site/.
 set -euo pipefail
 . "$(dirname "$0")/cluster.sh"
+. "$docker_dir/monitoring.sh"
 
 site_dir=${SITE_DIR:-$(dirname "$docker_dir")/site}
 [[ $site_dir == /* ]] || site_dir=$PWD/$site_dir
@@ -25,7 +28,8 @@ unset REGION ADVERTISED_ADDRESS WAN_1 WAN_2 AUTHORITY_VOLUME PORT_SET PROMETHEUS
 project() { echo "meridian-site-$(project_suffix "$1")"; }
 
 compose() {
-  PROMETHEUS_PEERS=$site_dir/prometheus "${program[@]}" -p "$(project "$1")" -f "$docker_dir/region.yaml" --env-file "$settings" "${@:2}"
+  PROMETHEUS_PEERS=$site_dir/prometheus PROMETHEUS_CONFIG=$(setting PROMETHEUS_CONFIG peers/config.yaml) \
+    "${program[@]}" -p "$(project "$1")" -f "$docker_dir/region.yaml" --env-file "$settings" "${@:2}"
 }
 
 setting() { # variable, [default]
@@ -86,6 +90,8 @@ load() {
   require_docker
 }
 
+configure_prometheus() { write_prometheus_config "$site_dir/prometheus" "$region" "$(setting RUNBOOK_URL)"; }
+
 export_credentials() (
   umask 077
   mkdir -p "$site_dir/credentials"
@@ -114,17 +120,50 @@ Console: https://$address:$(port ADMIN_TLS_PORT 8443)/console/
 STEPS
 }
 
-monitor() { # region, address, CA file
+share_metrics() { # lifetime
+  local token
+  token=$(create_token "$(setting AUTHORITY_VOLUME)" "$image" monitor "$1")
+  chmod go-rwx "$site_dir"
+  write_shared_metrics_config "$(setting BROKER_CONFIG broker.conf)" "$site_dir/broker-metrics.conf"
+  save BROKER_CONFIG "$site_dir/broker-metrics.conf"
+  (umask 077 && mkdir -p "$site_dir/credentials" && echo "$token" >"$site_dir/credentials/monitor.token")
+  put_readable "$site_dir/prometheus/$region.token" <<<"$token"
+  configure_prometheus
+  restart_prometheus "$region"
+  cat <<STEPS
+$region: the broker settings are now in $site_dir/broker-metrics.conf. The first time, apply them with \`$0 roll\`.
+The brokers' metrics then require a token. Copy ca.crt and monitor.token (valid for $1) from $site_dir/credentials
+to each site that monitors this one, and run there:
+  docker/site.sh monitor $region $address ca.crt monitor.token
+STEPS
+}
+
+monitor() { # region, address, CA file, [token file]
   check_region_name "$1"
   check_address "$2"
+  [ "$1" != "$region" ] || usage_error "$1 is this site, which its Prometheus always scrapes; specify another site"
   grep -qs 'BEGIN CERTIFICATE' "$3" || fail "$3 is not a readable PEM certificate; use ca.crt from the credentials of site $1"
-  install -m 644 "$3" "$site_dir/prometheus/$1.crt"
-  local targets="\"$2:$(port BROKER_1_ADMIN_TLS_PORT 8444)\", \"$2:$(port BROKER_2_ADMIN_TLS_PORT 8445)\""
-  echo "- { targets: [$targets], labels: { __scheme__: https, region: \"$1\" } }" >"$site_dir/prometheus/$1.yml"
-  chmod a+rX "$site_dir/prometheus" "$site_dir/prometheus/$1.yml"
-  # Prometheus reads CA certificates only when it starts.
-  if [ -n "$(container "$region" prometheus)" ]; then quietly docker restart "$(container "$region" prometheus)"; fi
-  echo "$region: Prometheus scrapes $targets; edit $site_dir/prometheus/$1.yml if $1 uses other ports"
+  [ $# -eq 3 ] || grep -qsE '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+){2}\s*$' "$4" ||
+    fail "$4 is not a readable token; use monitor.token, which \`site.sh share-metrics\` writes on site $1"
+  local peer=$site_dir/prometheus/$1 file first second
+  first=$2:$(port BROKER_1_ADMIN_TLS_PORT 8444) second=$2:$(port BROKER_2_ADMIN_TLS_PORT 8445)
+  put_readable "$peer.crt" <"$3"
+  if [ $# -eq 4 ]; then
+    file=$peer.site
+    chmod go-rwx "$site_dir"
+    put_readable "$peer.token" <"$4"
+    # A new token for the same address keeps the ports that were edited.
+    [[ $(env_value "$file" GATEWAY) == "$2":* ]] ||
+      printf '%s\n' "BROKERS=$first,$second" "GATEWAY=$2:$(port ADMIN_TLS_PORT 8443)" | put_readable "$file"
+    rm -f "$peer.yml"
+  else
+    file=$peer.yml
+    echo "- { targets: [\"$first\", \"$second\"], labels: { __scheme__: https, region: \"$1\" } }" | put_readable "$file"
+    rm -f "$peer.site" "$peer.token"
+  fi
+  configure_prometheus
+  restart_prometheus "$region"
+  echo "$region: Prometheus scrapes $1 at $2; if $1 uses other ports than this site, edit $file and run \`$0 compose restart prometheus\`"
 }
 
 [ $# -gt 0 ] || { print_help >&2 && exit 64; }
@@ -161,8 +200,14 @@ case $command in
     load
     run_cli "$region" "$@"
     ;;
+  share-metrics)
+    [ $# -le 1 ] || usage_error "share-metrics expects at most the lifetime of the token, e.g. share-metrics 90d"
+    load
+    share_metrics "${1:-365d}"
+    ;;
   monitor)
-    [ $# -eq 3 ] || usage_error "monitor expects a region, its address and its CA certificate, e.g. monitor eu eu.example.com eu-ca.crt"
+    [ $# -eq 3 ] || [ $# -eq 4 ] ||
+      usage_error "monitor expects a region, its address, its CA certificate and optionally a token, e.g. monitor eu eu.example.com ca.crt monitor.token"
     load
     monitor "$@"
     ;;
@@ -178,12 +223,13 @@ case $command in
     load
     stop_cluster "$region" "$@"
     if [ $# -gt 0 ]; then
-      rm -rf "$settings" "$site_dir/credentials" "$site_dir/prometheus"
+      rm -rf "$settings" "$site_dir/broker-metrics.conf" "$site_dir/credentials" "$site_dir/prometheus"
       echo "$region: data, keys and settings deleted"
     fi
     ;;
   compose)
     load
+    configure_prometheus
     compose "$region" "$@"
     ;;
   *) usage_error "unknown command $(printf %q "$command")" ;;

@@ -110,3 +110,142 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="SubscriptionCopyWouldSkip", alertstate="firing"})', eval_time: 17m, exp_samples: [{ labels: "{}", value: 1 }] }
+  # With two regions, only the one that turns bad is reported, although the instances have the same names.
+  - interval: 1m
+    input_series:
+      - { series: 'auditor_meridian_under_replicated_ledgers{cluster="us"}', values: "0+0x60" }
+      - { series: 'auditor_meridian_under_replicated_ledgers{cluster="eu"}', values: "0+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: &firing 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', eval_time: 55m, exp_samples: [{ labels: '{alertname="LedgersUnderReplicated", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'auditor_meridian_unrecoverable_ledgers{cluster="us"}', values: "0+0x60" }
+      - { series: 'auditor_meridian_unrecoverable_ledgers{cluster="eu"}', values: "0+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="LedgersUnrecoverable", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_backlog_quota_holding_producers{cluster="us"}', values: "0+0x60" }
+      - { series: 'meridian_backlog_quota_holding_producers{cluster="eu"}', values: "0+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 13m, exp_samples: [{ labels: '{alertname="BacklogQuotaHoldsProducers", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_policy_drift{cluster="us"}', values: "0+0x60" }
+      - { series: 'meridian_policy_drift{cluster="eu"}', values: "0+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="PolicyDrift", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_link_canary_failing{cluster="us"}', values: "0+0x60" }
+      - { series: 'meridian_link_canary_failing{cluster="eu"}', values: "0+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 13m, exp_samples: [{ labels: '{alertname="CanaryFailing", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'auditor_meridian_is_auditor{cluster="us"}', values: "1+0x60" }
+      - { series: 'auditor_meridian_is_auditor{cluster="eu"}', values: "1+0x10 0+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 42m, exp_samples: [{ labels: '{alertname="AutoRecoveryOffOrUnknown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'auditor_meridian_recovery_enabled{cluster="us"}', values: "1+0x60" }
+      - { series: 'auditor_meridian_recovery_enabled{cluster="eu"}', values: "1+0x10 0+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 42m, exp_samples: [{ labels: '{alertname="AutoRecoveryOffOrUnknown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'up{cluster="us", job="etcd", scrape="gateway"}', values: "1+0x60" }
+      - { series: 'up{cluster="eu", job="etcd", scrape="gateway"}', values: "1+0x10 0+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 14m, exp_samples: [{ labels: '{alertname="MetricsGatewayDown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'up{cluster="us", job="broker", scrape="remote"}', values: "1+0x60" }
+      - { series: 'up{cluster="eu", job="broker", scrape="remote"}', values: "1+0x10 0+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 14m, exp_samples: [{ labels: '{alertname="PeerRegionUnreachable", cluster="eu"}', value: 1 }, { labels: '{alertname="ProcessDown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'up{cluster="us", job="etcd", scrape="gateway"}', values: "1+0x60" }
+      - { series: 'up{cluster="eu", job="etcd", scrape="gateway"}', values: "1+0x10 0+0x50" }
+      - { series: 'up{cluster="us", job="proxy", scrape="gateway"}', values: "1+0x60" }
+      - { series: 'up{cluster="eu", job="proxy", scrape="gateway"}', values: "1+0x10 1+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 14m, exp_samples: [{ labels: '{alertname="ProcessDown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'pulsar_storage_backlog_age_seconds{cluster="us"}', values: "80000+0x60" }
+      - { series: 'pulsar_storage_backlog_age_seconds{cluster="eu"}', values: "80000+0x10 90000+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="SubscriptionBacklogOld", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'etcd_mvcc_db_total_size_in_bytes{cluster="us"}', values: "69+0x60" }
+      - { series: 'etcd_mvcc_db_total_size_in_bytes{cluster="eu"}', values: "69+0x10 71+0x50" }
+      - { series: 'etcd_server_quota_backend_bytes{cluster="us"}', values: "100+0x60" }
+      - { series: 'etcd_server_quota_backend_bytes{cluster="eu"}', values: "100+0x10 100+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="EtcdNearQuota", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_metadata_bytes{cluster="us"}', values: "69+0x60" }
+      - { series: 'meridian_metadata_bytes{cluster="eu"}', values: "69+0x10 71+0x50" }
+      - { series: 'meridian_metadata_quota_bytes{cluster="us"}', values: "100+0x60" }
+      - { series: 'meridian_metadata_quota_bytes{cluster="eu"}', values: "100+0x10 100+0x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="EtcdNearQuota", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="us", le="0.1"}', values: "0+10x60" }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="eu", le="0.1"}', values: "0+10x10 100+0x50" }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="us", le="1"}', values: "0+10x60" }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="eu", le="1"}', values: "0+10x10 110+10x50" }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="us", le="+Inf"}', values: "0+10x60" }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="eu", le="+Inf"}', values: "0+10x10 110+10x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="EtcdSlowDisk", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'etcd_server_leader_changes_seen_total{cluster="us"}', values: "9+0x60" }
+      - { series: 'etcd_server_leader_changes_seen_total{cluster="eu"}', values: "9+0x10 10+1x50" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="EtcdLeaderUnstable", cluster="eu"}', value: 1 }] }
+  # A gap that exists at the first scrape fires. It does not fire again when its topic moves to another broker.
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_link_last_gap_timestamp_seconds{instance="a"}', values: "_x10 590+0x80 0+0x20" }
+      - { series: 'meridian_link_last_gap_timestamp_seconds{instance="b"}', values: "0+0x90 590+0x20" }
+      - { series: 'meridian_link_gaps{instance="b"}', values: "0+0x90 1+0x20" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 9m, exp_samples: [] }
+      - { expr: count(ALERTS), eval_time: 100m, exp_samples: [] }
+    alert_rule_test:
+      - alertname: ReplicationGap
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              action: "Some messages will never reach the remote region. Run `meridian lag` for the topics and the reason."
+              runbook_url: docs/guides/runbook.md#replicationgap
+  # Ledgers that were repaired at once cause no alert.
+  - interval: 1m
+    input_series:
+      - { series: 'auditor_NUM_UNDER_REPLICATED_LEDGERS', values: "0+0x10 5+0x10" }
+      - { series: 'auditor_meridian_under_replicated_ledgers', values: "0+0x10 5 0+0x9" }
+    promql_expr_test: [{ expr: count(ALERTS), eval_time: 18m, exp_samples: [] }]

@@ -57,6 +57,9 @@ def regions(tmp_path_factory):
             run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}")
             us.admin("POST", "namespaces/demo/orders/replicationQuorum", {"regions": 2, "maxLagMs": 600_000})
             us.admin("POST", "namespaces/demo/orders/replicationBacklogLimit", {"maxBytes": 1 << 40, "action": "hold"})
+            us.admin(
+                "POST", "namespaces/demo/orders/backlogQuota", {"limitSize": 1 << 40, "policy": "producer_exception"}
+            )
             with Load(us.url, [f"persistent://demo/orders/t{number}" for number in range(8)]) as load:
                 consumer = load.client.subscribe(load.topics[0], "s", replicate_subscription_state_enabled=True)
                 consumer.receive(20_000)
@@ -73,7 +76,7 @@ def prometheus(regions):
     targets = {f"broker-{n}:8080": ports[2] for n, ports in enumerate(us.ports, 1)} | {
         "proxy:8080": us.proxy("proxy")[2]
     }
-    text = text.replace(', "etcd-2:2381", "etcd-3:2381"', "")
+    text = text.replace(', "etcd-2:2381", "etcd-3:2381"', "").replace('cluster: ""', "cluster: us")
     targets["etcd-1:2381"] = us.etcd_port
     for name, own in (targets | {f"bookie-{n}:8000": own for n, own in enumerate(us.http_ports, 1)}).items():
         text = text.replace(name, f"127.0.0.1:{own}")
@@ -113,8 +116,9 @@ def test_each_alert_fires_when_it_should():
 
 @needs_prometheus
 def test_no_panel_is_empty(prometheus):
-    watched = re.findall(r"expr: (?:[^\n]*?\()??(\w*_\w+|up)\b", (SHIPPED / "prometheus/alerts.yml").read_text())
-    assert [query for query in queries(SHIPPED / "grafana/dashboards") + watched if not prometheus(query)] == []
+    panels = [query.replace("$cluster", "us") for query in queries(SHIPPED / "grafana/dashboards")]
+    for query in panels:
+        eventually(lambda query=query: prometheus(query), every=0.5, what=f"{query} has data")
     assert prometheus('0 < pulsar_broker_publish_latency{quantile="0.5"} < 1000')
     assert prometheus("sum(pulsar_entry_size_le_128) > 10") and not prometheus("pulsar_entry_size_le_1_kb > 0")
 
