@@ -60,7 +60,7 @@ class MonitoredSite(Processes):
         run("context", "add", self.name, *urls.split(), "--token-file", admin, "--tls-trust", self.ca)
 
     def _prepare(self):
-        for folder in ("bin", "authority", "site"):
+        for folder in ("bin", "authority", "site/prometheus"):
             (self.directory / folder).mkdir(parents=True)
         (self.directory / "bin/meridian").symlink_to(os.path.abspath(BINARY))
         (self.directory / "bin/docker").write_text(DOCKER)

@@ -34,7 +34,7 @@ def test_every_alert_has_a_runbook_section_and_a_rule_test():
 
 
 def test_the_runbook_uses_commands_and_flags_that_exist():
-    for command, rest in set(re.findall(r"`meridian((?: [a-z][a-z-]*)+)([^`]*)`", RUNBOOK)):
+    for command, rest in set(re.findall(r"`meridian((?: (?!off )[a-z][a-z-]*)+)([^`]*)`", RUNBOOK)):
         text = run(*command.split(), "--help")
         assert f"USAGE: meridian{command}" in text and all(flag in text for flag in re.findall(r"--[\w-]+", rest))
 

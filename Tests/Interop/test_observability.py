@@ -55,6 +55,7 @@ def regions(tmp_path_factory):
         eu.start(*tls("eu"), f"--config={directory}/eu.conf")
         with us:
             run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}")
+            us.cli("links", "canary", "enable")
             us.admin("POST", "namespaces/demo/orders/replicationQuorum", {"regions": 2, "maxLagMs": 600_000})
             us.admin("POST", "namespaces/demo/orders/replicationBacklogLimit", {"maxBytes": 1 << 40, "action": "hold"})
             us.admin(
@@ -117,7 +118,10 @@ def test_each_alert_fires_when_it_should():
 @needs_prometheus
 def test_no_panel_is_empty(prometheus):
     panels = [query.replace("$cluster", "us") for query in queries(SHIPPED / "grafana/dashboards")]
-    for query in panels:
+    rules = (SHIPPED / "prometheus/alerts.yml").read_text()
+    # etcd's size is not known right after the start.
+    watched = re.findall(r"\b(?:meridian|pulsar|bookie|auditor|replication|etcd)_(?!metadata)\w+", rules)
+    for query in panels + watched:
         eventually(lambda query=query: prometheus(query), every=0.5, what=f"{query} has data")
     assert prometheus('0 < pulsar_broker_publish_latency{quantile="0.5"} < 1000')
     assert prometheus("sum(pulsar_entry_size_le_128) > 10") and not prometheus("pulsar_entry_size_le_1_kb > 0")
