@@ -70,8 +70,9 @@ def leaks(files, *secrets):
 
 def plant_secrets(region):
     record = {
-        "serviceUrl": f"http://user:HUSH-1@127.0.0.1:{region.admin_port}",
-        "serviceUrlTls": f"https://127.0.0.1:{region.admin_port}/?sig=HUSH-2",
+        "serviceUrl": region.admin_url,
+        # The address fields reject a user and a password, but this one accepts any text.
+        "brokerClientTlsKeyStore": f"https://user:HUSH-1@127.0.0.1:{region.admin_port}/store?sig=HUSH-2",
         "brokerServiceUrl": region.url,
         "authenticationPlugin": "basic",
         "authenticationParameters": '{"userId":"u","password":"HUSH-3"}',
@@ -84,9 +85,9 @@ def plant_secrets(region):
 
 @pytest.fixture(scope="module")
 def sites(tmp_path_factory):
-    with Sites(tmp_path_factory.mktemp("sites")) as sites:
+    with Sites(tmp_path_factory.mktemp("sites"), observerRoles="observer") as sites:
         sites.run("join", "us", "eu", "--namespace", "acme/orders")
-        sites.run("produce", "acme/orders/t", "-m", "HUSH-payload", "--context", "us")
+        sites.run("produce", "acme/orders/t", "HUSH-payload", "--context", "us")
         yield sites
 
 
@@ -131,7 +132,9 @@ def test_a_bundle_has_both_sites_and_no_secrets(sites, tmp_path):
     assert statuses(files) == {"us": "complete", "eu": "complete"}
     keys = [base64.b64encode(site.secret).decode() for site in sites.all]
     assert leaks(files, "HUSH", "eyJ", "PRIVATE KEY", *keys) == []
-    assert json.loads(files["regions/us/clusters/planted.json"])["serviceUrl"].startswith("http://***@127.0.0.1")
+    assert json.loads(files["regions/us/clusters/planted.json"])["brokerClientTlsKeyStore"].startswith(
+        "https://***@127.0.0.1"
+    )
     for site in sites.all:
         broker = f"regions/{site.name}/brokers/127.0.0.1_{site.admin_port}"
         settings = json.loads(files[f"{broker}/configuration.json"])
@@ -159,6 +162,22 @@ def test_metrics_are_bounded_and_no_file_is_replaced_silently(sites, tmp_path):
     assert "summed by namespace" in metrics["reason"] and 3000 < len(files[metrics["path"]]) <= 4096
 
 
+def test_an_observer_gets_a_partial_bundle(sites, tmp_path):
+    path = tmp_path / "b.tar.gz"
+    run(
+        "debug-bundle",
+        "--context=us",
+        "-o",
+        path,
+        code=3,
+        MERIDIAN_TOKEN=sites.us.token("observer"),
+        **sites.environment,
+    )
+    files = unpack(path)
+    names = {name.split("/")[-1] for name in files}
+    assert statuses(files)["us"] == "partial" and "metrics.txt" in names and "configuration.json" not in names
+
+
 def test_failing_regions_do_not_stop_the_rest(sites, tmp_path, hanging):
     class Gateway(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
@@ -175,7 +194,7 @@ def test_failing_regions_do_not_stop_the_rest(sites, tmp_path, hanging):
         gateway.shutdown()
         gateway.server_close()
     files = unpack(tmp_path / "b.tar.gz")
-    assert list(statuses(files).values()) == ["complete", "refused", "unreachable", "partial"]
+    assert list(statuses(files).values()) == ["complete", "refused", "unreachable", "unreachable"]
     assert "requests done, waiting for" in text and "The bundle is incomplete" in text
     assert "failed for ***" in files["manifest.json"] and leaks(files | {"terminal": text}, *token.split(".")) == []
 
@@ -183,7 +202,7 @@ def test_failing_regions_do_not_stop_the_rest(sites, tmp_path, hanging):
 def test_every_broker_is_collected_through_a_proxy(tmp_path):
     with Cluster(tmp_path) as cluster:
         topic = "persistent://public/default/t"
-        run("produce", topic, "-m", "x", "--service-url", cluster.url)
+        run("produce", topic, "x", "--service-url", cluster.url)
         proxy = f"http://127.0.0.1:{cluster.proxy('proxy')[2]}"
         run("debug-bundle", "--admin-url", proxy, "-o", tmp_path / "b.tar.gz")
         files = unpack(tmp_path / "b.tar.gz")

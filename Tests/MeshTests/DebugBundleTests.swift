@@ -8,6 +8,7 @@ import Testing
   private static let leaks = [
     "https://user:HUSH@host/a", "pulsar://u:a/b@HUSH@host:1", "`http://user:HUSH…`", "https://h/c?sig=HUSH",
     "eyJhbGciOi.HUSH.HUSH", "Authorization: Bearer HUSHHUSH", "Basic HUSHHUSH=", "data:;base64,HUSH", "token:HUSH",
+    "`u:HUSH@h:1`",
     "keyStorePassword=HUSH", #"{"client_secret": "a \" HUSH"}"#, #"x="{\"password\":\"HUSH\"}""#,
     "-----BEGIN PRIVATE KEY-----\nHUSH\n-----END PRIVATE KEY-----",
   ]

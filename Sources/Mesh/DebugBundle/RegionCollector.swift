@@ -37,6 +37,8 @@ struct RegionCollector: Sendable {
       ].concurrentMap { await document($0.0, as: directory / $0.1, isOptional: true) }
       items += await brokers + clusters
       if items.contains(where: { $0.entry.status == .failed }) { region.status = .partial }
+      // Only a gateway in front of the region answered.
+      if items.allSatisfy({ $0.content == nil }) { region.status = .unreachable }
     }
     region.files = items.map(\.entry)
     region.reason = region.files.first { $0.status == .failed }?.reason

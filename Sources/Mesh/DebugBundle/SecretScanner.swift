@@ -8,7 +8,7 @@ struct SecretScanner {
 
   let text: [UInt8]
 
-  var secrets: [Range<Int>] { inURLs + tokens + inlineData + privateKeys + assignments }
+  var secrets: [Range<Int>] { Array([inURLs, inAddresses, tokens, inlineData, privateKeys, assignments].joined()) }
 
   /// Where a known secret occurs. A short one counts only as a whole word, because it can be part of a metric's name.
   func occurrences(ofSecret secret: String) -> [Range<Int>] {
@@ -27,6 +27,15 @@ struct SecretScanner {
       let shown: String = String(decoding: text[rest], as: UTF8.self)
       if found.isEmpty, shown.contains("…") || shown.contains("...") { found.append(rest) }
       return found
+    }
+  }
+
+  /// `user:password@host`, as errors about an invalid URL repeat it without the scheme.
+  private var inAddresses: [Range<Int>] {
+    find("@").compactMap { at in
+      let start: Int = text[..<at.lowerBound].lastIndex(where: Self.endsWord).map { $0 + 1 } ?? 0
+      guard let colon = text[start..<at.lowerBound].firstIndex(of: UInt8(ascii: ":")) else { return nil }
+      return text[colon...].starts(with: "://".utf8) ? nil : start..<at.lowerBound
     }
   }
 
@@ -64,7 +73,9 @@ struct SecretScanner {
 
   private func byte(_ index: Int) -> UInt8 { text.indices.contains(index) ? text[index] : 0 }
 
-  private func word(from start: Int) -> Range<Int> { run(from: start) { $0 > 0x20 && !"\"`".utf8.contains($0) } }
+  private func word(from start: Int) -> Range<Int> { run(from: start) { !Self.endsWord($0) } }
+
+  private static func endsWord(_ byte: UInt8) -> Bool { byte <= 0x20 || "\"`".utf8.contains(byte) }
 
   private func quoted(from start: Int) -> Range<Int> {
     var end: Int = start

@@ -42,7 +42,7 @@ package struct MeshSummary {
     let kinds: [String?] = [
       lag.links.contains { $0.verdict(thresholds) != .ok } ? findings.headline : nil, findings.losses.first,
       lag.quorums.compactMap(\.headline).first, BacklogLimitFinding.all(in: lag).compactMap(\.headline).first,
-      findings.blockedRelays.first, findings.gaps.first, findings.certificates.first,
+      CanaryFinding.headline(in: lag), findings.blockedRelays.first, findings.gaps.first, findings.certificates.first,
     ]
     return kinds.compactMap { $0 }
   }
@@ -51,10 +51,10 @@ package struct MeshSummary {
     let rows: [Row] = lag.regions.map(row).sorted { $0.verdict > $1.verdict }
     let shown: Int = rows.count < lines ? rows.count : lines - 2
     let cells: [[String]] = [["REGION", "BEHIND", "MSGS", "OUT msg/s", "STATE"]] + rows.prefix(shown).map(\.cells)
-    let widths: [Int] = (0..<4).map { column in cells.map { $0[column].count }.max() ?? 0 }
+    let widths: [Int] = (0..<4).map { column in cells.map { TextWidth.of($0[column]) }.max() ?? 0 }
     let table: [String] = cells.map { row in
       let padded: [String] = widths.enumerated().map { column, width in
-        let space: String = String(repeating: " ", count: width - row[column].count)
+        let space: String = String(repeating: " ", count: width - TextWidth.of(row[column]))
         return column == 0 ? row[column] + space : space + row[column]
       }
       return (padded + [row[4]]).joined(separator: "  ")
@@ -70,8 +70,8 @@ package struct MeshSummary {
     let name: String = cut(region.name.printable, to: Self.longestName)
     let problem: String? = region.httpStatus.map(Self.refusal) ?? region.problem
     guard region.isCurrent else {
-      let age: String = region.ageSeconds.map { " for \(Humanize.seconds($0))" } ?? ""
-      return Row(verdict: .unknown, cells: [name, "?", "?", "?", "unknown\(age): \(problem ?? "no report")"])
+      let age: String = region.ageSeconds.map { ", last seen \(Humanize.seconds($0)) ago" } ?? ""
+      return Row(verdict: .unknown, cells: [name, "?", "?", "?", "unknown: \(problem ?? "no report")\(age)"])
     }
     let links: [MeshLag.Link] = lag.links.filter { $0.from == region.name }
     let note: String = region.answered ? "" : " (relayed); \(problem ?? "no answer")"
@@ -81,7 +81,8 @@ package struct MeshSummary {
     let seconds: [Double] = links.compactMap(\.lag.behindSeconds)
     let messages: [UInt64] = links.compactMap(\.lag.behindMessages)
     let verdict: MeshLag.Verdict = worst.verdict(thresholds)
-    let label: String? = worst.isStopped ? nil : worst.lag.pauseLabel
+    let canary: String? = worst.lag.canary?.isFailing == true ? "canary failing" : nil
+    let label: String? = worst.isStopped ? nil : worst.lag.pauseLabel ?? canary
     let state: String = "\(verdict.name): \(style.name(of: worst)) \(label ?? worst.lag.state.label)"
     return Row(
       verdict: verdict,
@@ -99,6 +100,6 @@ package struct MeshSummary {
 
   private func cut(_ text: String, to width: Int) -> String {
     let mark: String = style.unicode ? "…" : "..."
-    return text.count <= width ? text : text.prefix(max(0, width - mark.count)) + mark
+    return TextWidth.of(text) <= width ? text : TextWidth.prefix(of: text[...], within: width - mark.count) + mark
   }
 }

@@ -75,9 +75,14 @@ struct DebugBundleCommand: AsyncParsableCommand {
     var table: Table = Self.table
     for region in report.manifest.regions {
       let count: Int = region.files.count { $0.status == .collected || $0.status == .truncated }
+      var reason: String = region.reason ?? "-"
+      // A gateway's error page is of no use in a table.
+      if reason.hasPrefix("<"), let status = region.files.first(where: { $0.status == .failed })?.httpStatus {
+        reason = "HTTP \(status)"
+      }
       table.add(
         region.name, region.status == .notAsked ? "not asked" : region.status.rawValue,
-        region.status == .partial ? "\(count) of \(region.files.count)" : "\(count)", region.reason ?? "-")
+        region.status == .partial ? "\(count) of \(region.files.count)" : "\(count)", reason)
     }
     table.print(tables.layout)
     print()
