@@ -65,6 +65,12 @@ import Testing
     }
   }
 
+  @Test func anAddressIsNotSplitWithinItsPort() {
+    let table = table(["A", "B"], [["us", "pulsar+ssl://127.0.0.1:16651"]])
+    #expect(table.lines(TableLayout(width: 31)) == ["A  B", "us pulsar+ssl://127.0.0.1:16651"])
+    #expect(table.lines(TableLayout(width: 30)) == ["A   B", "us  pulsar+ssl://", "    127.0.0.1:16651"])
+  }
+
   @Test func wideCharactersStayAligned() {
     let lines = table(["A", "B"], [["注文", "x"], ["🚀", "y"], ["e\u{301}", "z"]]).lines(TableLayout())
     #expect(lines == ["A     B", "注文  x", "🚀    y", "e\u{301}     z"])

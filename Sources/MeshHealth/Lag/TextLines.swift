@@ -21,7 +21,7 @@ enum TextLines {
       var rest: Int = TextWidth.of(word)
       while TextWidth.of(line) + rest > width, !word.isEmpty {
         var part: Substring = TextWidth.prefix(of: word, within: width - TextWidth.of(line))
-        if let end = part.dropFirst(part.count / 2).lastIndex(where: { separators.contains($0) }) {
+        if let end = part.dropFirst(part.count / 3).lastIndex(where: { separators.contains($0) }) {
           part = part[...end]
         }
         lines.append(line + part)

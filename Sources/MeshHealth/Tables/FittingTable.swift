@@ -19,8 +19,8 @@ package struct FittingTable: Sendable {
   }
 
   private static let gap: String = "  "
-  /// The widths below which sentences, timestamps and any cells become hard to read.
-  private static let least: (sentence: Int, timestamp: Int, cell: Int) = (20, 24, 16)
+  /// The widths below which sentences, timestamps, 64-bit numbers and other cells become hard to read.
+  private static let least: (sentence: Int, timestamp: Int, number: Int, cell: Int) = (20, 24, 20, 16)
 
   package let columns: [Column]
   package var rows: [[String]] = []
@@ -41,7 +41,9 @@ package struct FittingTable: Sendable {
     var shown: [Int] = Array(columns.indices)
     guard let width = layout.width else { return all.flatMap { lines(of: $0, shown, widths) } }
 
-    func isTooWide() -> Bool { shown.reduce(0) { $0 + widths[$1] } + (shown.count - 1) * Self.gap.count > width }
+    func isTooWide(gap: String = Self.gap) -> Bool {
+      shown.reduce(0) { $0 + widths[$1] } + (shown.count - 1) * gap.count > width
+    }
     func shrink(to floors: [Int]) {
       while isTooWide(), let widest = shown.filter({ widths[$0] > floors[$0] }).max(by: { widths[$0] < widths[$1] }) {
         widths[widest] = min(width, widths[widest] - 1)
@@ -57,19 +59,20 @@ package struct FittingTable: Sendable {
         all.lazy.flatMap { $0[column].split(separator: " ") }.reduce(Self.least.sentence) { max($0, TextWidth.of($1)) }
       }
       shrink(to: words)
+      if isTooWide(), !isTooWide(gap: " ") { return all.flatMap { lines(of: $0, shown, widths, gap: " ") } }
       shrink(to: words.map { min($0, Self.least.timestamp) })
-      shrink(to: words.map { _ in Self.least.cell })
+      shrink(to: columns.map { $0.isRight ? Self.least.number : Self.least.cell })
     }
     return isTooWide() ? records(all, shown, within: width) : all.flatMap { lines(of: $0, shown, widths) }
   }
 
-  private func lines(of row: [String], _ shown: [Int], _ widths: [Int]) -> [String] {
+  private func lines(of row: [String], _ shown: [Int], _ widths: [Int], gap: String = Self.gap) -> [String] {
     let cells: [[String]] = shown.map { Self.wrap(row[$0], to: widths[$0]) }
     return (0..<(cells.map(\.count).max() ?? 0)).map { line in
       let parts: [String] = zip(shown, cells).map { column, pieces in
         Self.pad(line < pieces.count ? pieces[line] : "", to: widths[column], isRight: columns[column].isRight)
       }
-      return TextLines.withoutEnd(parts.joined(separator: Self.gap))
+      return TextLines.withoutEnd(parts.joined(separator: gap))
     }
   }
 
