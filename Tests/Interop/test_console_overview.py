@@ -50,6 +50,7 @@ def test_sessions_and_refusals(regions):
     }.items():
         session = get(us, "session", role)
         assert (session["observes"], session["operates"], session["tenants"]) == rights
+        assert session["clusters"] == ["eu", "us"]
     assert "console" not in us.text("audit") and "alice may not" not in us.text("audit")
     expired = us.get("/meridian/v1/console/session", token("root", life=-3600))
     assert expired.status_code == 401 and "expired" in expired.json()["reason"]

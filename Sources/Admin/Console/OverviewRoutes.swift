@@ -15,6 +15,7 @@ struct OverviewRoutes {
     let observes: Bool
     let operates: Bool
     let tenants: [String]
+    let clusters: [String]
   }
 
   private let services: AdminServices
@@ -53,7 +54,8 @@ struct OverviewRoutes {
       region: services.localCluster, broker: services.brokerID(), version: services.initialConfiguration.version,
       authentication: services.initialConfiguration.doorkeeper.settings.authenticates,
       role: request.principal.role?.text, expiresAtMs: request.principal.endMs, observes: scope.observes,
-      operates: scope.operates, tenants: scope.operates ? [] : services.policies.tenants().filter(scope.administers))
+      operates: scope.operates, tenants: scope.operates ? [] : services.policies.tenants().filter(scope.administers),
+      clusters: services.policies.clusters())
   }
 
   private func history(for request: AdminRequest) throws -> MeshHistory {
