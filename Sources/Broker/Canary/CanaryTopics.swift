@@ -67,7 +67,9 @@ final class CanaryTopics: CanaryHost {
     for outcome in try await BatchPublisher(batch, to: .persistent(topic), of: runningBroker()).publish().outcomes {
       switch outcome {
       case .stored: break
-      case .rejected(let reason), .unconfirmed(let reason): throw BrokerError(.persistence, reason)
+      case .rejected(let reason), .unconfirmed(let reason):
+        let cause: String? = await topic.eventLoop.perform { topic.log.ledgerFailure }
+        throw BrokerError(.persistence, cause ?? reason)
       }
     }
   }

@@ -72,7 +72,7 @@ struct LagTables {
         eta(lag),
         lag.rttMs.map { Humanize.fixed($0, digits: $0 < 10 ? 1 : 0) + "ms" } ?? "-",
         "\(Humanize.bytes(Double(lag.inFlightBytes)))/\(Humanize.bytes(Double(lag.windowBytes)))",
-        lag.reason,
+        lag.reason.isEmpty && lag.canary?.isFailing == true ? "canary failing" : lag.reason,
       ]
       return start + figures
     }
@@ -136,7 +136,7 @@ struct LagTables {
     let (unicode, ascii): (String, String) =
       switch link.lag.state {
       case .connecting: ("…", "..")
-      case .ok: ("✓", "ok")
+      case .ok: link.lag.canary?.isFailing == true ? ("!", "!") : ("✓", "ok")
       case .catchingUp: ("▼", "v")
       case .behind: ("▲", "^")
       case .blocked: ("‖", "||")

@@ -84,6 +84,7 @@ package struct CanaryChange: Encodable, Sendable {
     }
     lines += results.map { "\($0.name): \($0.canary?.summary ?? "unknown")" }
     lines += failed.map { "Failed to change region \($0.region): \($0.reason)" }
-    return lines + notAsked.map { "The links from \($0) were not changed: pass its --context or --admin-url." }
+    return lines
+      + notAsked.map { "\($0) was not changed. If it is a Meridian region, pass its --context or --admin-url." }
   }
 }
