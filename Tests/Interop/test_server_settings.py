@@ -10,6 +10,7 @@ import pulsar
 import pytest
 import requests
 
+from console_actions import Actions
 from meridian import BINARY, Region, eventually, free_ports, quiet
 from processes import Processes
 
@@ -100,6 +101,18 @@ def test_a_region_works_without_plaintext_ports(secure):
     eventually(lambda: "2 brokers agree" in run("doctor", *both, **trust), within=60, every=0.5, what="doctor passes")
     assert "pulsar+ssl://" in run("brokers", "list", "--admin-url", secure.admin("b"), **trust)
     assert "ok" in run("health", "--admin-url", secure.admin("b"), **trust)
+
+
+def test_console_actions_need_no_plaintext_port(secure):
+    run("join", f"us={secure.admin('a')}", f"eu={secure.admin('eu')}", MERIDIAN_TLS_TRUST=secure.ca)
+    proxy, *brokers = [Actions(secure.admin(name), ca=secure.ca) for name in ("proxy", "a", "b")]
+    proxy.run("enable", namespace="demo/console", regions=["us", "eu"])
+    url = f"pulsar+ssl://127.0.0.1:{secure.ports['a'][0]}"
+    for number in range(4):
+        run("produce", f"demo/console/t{number}", "x", "--service-url", url, MERIDIAN_TLS_TRUST=secure.ca)
+    proxy.run("verify", namespace="demo/console")
+    failover = proxy.start("failover", namespace="demo/console", to="eu")
+    assert all("eu is active" in console.finish(failover)["result"] for console in (*brokers, proxy))
 
 
 def test_brokers_of_a_region_are_compared(secure):
