@@ -9,7 +9,12 @@ from meridian import eventually
 class Actions:
     def __init__(self, admin_url, token=None, ca=True):
         self.url = admin_url + "/meridian/v1/console/actions"
-        self.options = {"headers": bearer(token) if token else {}, "verify": ca, "timeout": 90, "allow_redirects": False}
+        self.options = {
+            "headers": bearer(token) if token else {},
+            "verify": ca,
+            "timeout": 90,
+            "allow_redirects": False,
+        }
 
     def post(self, route, action, status=200, **fields):
         answer = requests.post(f"{self.url}/{route}", json={"action": action} | fields, **self.options)

@@ -26,7 +26,9 @@ def local(tmp_path_factory):
 
 def paste(mesh, command):
     script = f'meridian() {{ "$0" "$@"; }}; {command}'
-    ended = subprocess.run(["bash", "-c", script, BINARY], cwd=mesh.directory, capture_output=True, text=True, timeout=90)
+    ended = subprocess.run(
+        ["bash", "-c", script, BINARY], cwd=mesh.directory, capture_output=True, text=True, timeout=90
+    )
     assert ended.returncode == 0, ended.stdout + ended.stderr
     return ended.stdout.strip()
 
@@ -66,7 +68,7 @@ def test_enable_verify_and_fail_over_like_the_commands(local):
     assert "eu lacks 1 message" in console.run("verify", "failed", **ORDERS)["result"]
 
 
-@pytest.mark.parametrize("reason", ["--force", "it's $(echo x) `echo y` \\ \"é\" *", "two\nlines\u202e'"])
+@pytest.mark.parametrize("reason", ["--force", 'it\'s $(echo x) `echo y` \\ "é" *', "two\nlines\u202e'"])
 def test_the_command_of_a_pause_stores_the_same_pause(local, reason):
     def pauses():
         stored = requests.get(local.admin_url("eu") + PAUSES, timeout=20).json()["pauses"]
@@ -96,7 +98,8 @@ def test_bad_requests_are_refused(local):
         console.post(route, "pause", 400, to="eu", namspace="demo/orders")
         console.post(route, "pause", 400, to=local.admin_url("eu"))
         console.post(route, "failover", 400, to="eu", hold=True, **ORDERS)
-    assert "not joined" in console.refusal("failover", namespace="demo/orders", to="mars")
+    findings = console.refusal("failover", namespace="demo/orders", to="mars")
+    assert "not joined" in findings and "At risk" not in findings
     assert "mars" in console.refusal("pause", to="mars")
     assert "soon" in console.refusal("enable", regions=["us", "eu"], retention="soon", **ORDERS)
     assert [console.get(run).status_code for run in ("", "../x", "change-1-1")] == [404] * 3
@@ -140,7 +143,7 @@ def test_with_separate_secrets_only_a_silent_region_is_left_out(tmp_path):
         point_at_eu(sites, tls=sites.us.https_url)
         assert "cannot use the admin API of region eu" in operator.refusal("failover", **FORCED)
         point_at_eu(sites, plain=f"http://127.0.0.1:{free_ports(1)[0]}")
-        assert "not treated as lost" in operator.refusal("failover", **FORCED)
+        assert "may be running" in operator.refusal("failover", **FORCED)
         assert "127.0.0.1" not in tenant.refusal("verify", **ORDERS)
 
         sites.eu.kill()

@@ -9,7 +9,12 @@ package struct FailoverSourceView: Sendable {
 
   package init(_ namespace: NamespaceName, from source: FailoverRegion, to target: String, isForced: Bool) async throws
   {
-    home = try await source.state(of: namespace).home
+    let state: FailoverState = try await source.state(of: namespace)
+    // Without a link there is no backlog, which would read as nothing at risk.
+    guard state.destinations.contains(target) else {
+      throw MeshError("region \(source.name) does not replicate \(namespace) to \(target)")
+    }
+    home = state.home
     let facts: FailoverFacts = try await source.facts(of: namespace, to: target)
     risk = FailoverRisk(of: "\(namespace)", from: source.name, to: target, facts: facts, contact: nil, status: nil)
     var checks: FailoverChecks = FailoverChecks(namespace, to: target)

@@ -15,7 +15,7 @@ package struct RegionChange: Sendable {
   var path: String
   var body: [UInt8]?
 
-  package var replacesClusterRecord: Bool { method == "POST" && path.hasPrefix(AdminPath.pulsar(["clusters", ""])) }
+  package var writesClusterRecord: Bool { path.hasPrefix(AdminPath.pulsar(["clusters", ""])) }
 
   init(_ region: String, _ summary: String, _ method: String, _ path: String, _ body: (any Encodable)? = nil) throws {
     (self.region, self.summary, self.method, self.path) = (region, summary, method, path)

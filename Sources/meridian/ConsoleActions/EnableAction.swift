@@ -22,14 +22,15 @@ struct EnableAction: Sendable {
       request.namespace, in: admins, from: request.from, retention: minutes.map { ($0, nil) },
       subscriptions: request.subscriptions)
     let changes: [RegionChange] = run.plan.changes
+    // These addresses depend on where each region is reached from, and a broker sees other ones than its operator.
+    let joining: [String] = Set(changes.filter(\.writesClusterRecord).map(\.region)).sorted()
+    guard joining.isEmpty else {
+      throw CommandFailure(
+        "This would add or change links in \(joining.joined(separator: ", ")), which the console does not do. "
+          + "Run the command instead.")
+    }
     plan.steps = changes.filter(changes.shows).map { "\($0.region): \($0.summary)" } + ["Wait until the links are up"]
     plan.add(.warning, run.notices)
-    // Addresses depend on where a region is reached from, and a broker does not see its own region from outside.
-    for change in changes where change.replacesClusterRecord {
-      plan.add(
-        .blocker,
-        ["The console does not change existing links (\(change.region): \(change.summary)). Run the command instead."])
-    }
     plan.perform { progress in
       try await run.apply { change in
         if changes.shows(change) { progress(["\(change.region): \(change.summary)"]) }

@@ -14,9 +14,9 @@ enum RegionFault: Equatable, Sendable {
     return switch self {
     case .denied(let status, true): "Region \(region) refused your token (HTTP \(status)). \(remedy)"
     case .denied(_, false): "Region \(region) needs its own credentials, which the console does not have. \(remedy)"
-    case .failed(let reason): "This broker cannot use the admin API of region \(region). \(reason) \(remedy)"
+    case .failed(let reason): "This broker cannot use the admin API of region \(region). \(remedy) Reason: \(reason)"
     case .silent(let reason):
-      signOfLife.map { "Region \(region) is not treated as lost, because \($0). \(reason) \(remedy)" }
+      signOfLife.map { "Region \(region) may be running, because \($0). \(reason) \(remedy)" }
     }
   }
 }

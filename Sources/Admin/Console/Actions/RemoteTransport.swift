@@ -64,10 +64,13 @@ final class RemoteTransport: AdminTransport {
     await withTaskGroup(of: Bool.self) { group in
       for endpoint in PortProbe.endpoints(of: url) {
         group.addTask {
-          let connection: HTTPClientConnection? = try? await .connect(
-            host: endpoint.host, port: endpoint.port, tls: tls, on: loop, timeout: .seconds(2), maximumAnswer: 0)
-          connection?.close()
-          return connection != nil
+          // The timeout of a connection does not cover its TLS handshake.
+          await TimeLimit.value(within: .seconds(3), on: loop) {
+            let connection: HTTPClientConnection? = try? await .connect(
+              host: endpoint.host, port: endpoint.port, tls: tls, on: loop, timeout: .seconds(2), maximumAnswer: 0)
+            connection?.close()
+            return connection != nil
+          } ?? false
         }
       }
       return await group.contains(true)
@@ -76,7 +79,10 @@ final class RemoteTransport: AdminTransport {
 
   private static func connect(_ urls: [String], _ settings: Settings) async -> Contact {
     let probes: [Task<Contact, Never>] = urls.map { url in
-      Task(on: settings.loop) { await probe(url, settings) }
+      Task(on: settings.loop) {
+        await TimeLimit.value(within: probeTime, on: settings.loop) { await probe(url, settings) }
+          ?? .unusable(.silent("\(shown(.timeout(url: url, after: probeTime), settings))"))
+      }
     }
     var faults: [RegionFault] = []
     for probe in probes {
