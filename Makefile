@@ -11,7 +11,7 @@ DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -137,6 +137,10 @@ chart: ## Redraw docs/images/round-trip.svg from the table in docs/performance.m
 
 recording: build ## Record docs/images/lag.svg from a local mesh (one minute)
 	Tools/images/record_lag.py $(MERIDIAN) docs/images/lag.svg
+
+screenshot: build ## Take docs/images/console.png from a local mesh (three minutes; needs chromium)
+	@scripts/venv.sh
+	@$(MEASURE) Tools/images/screenshot_console.py $(MERIDIAN) docs/images/console.png
 
 format: ## Format the Swift sources in place
 	swift format --in-place --parallel --recursive Package.swift Sources Tests

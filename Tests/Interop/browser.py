@@ -106,4 +106,4 @@ def visit(browser):
     found = [(tab.faults, tab.context.cookies()) for tab in tabs]
     for tab in tabs:
         tab.context.close()
-    assert found == [([], [])] * len(tabs)
+    assert found == [([], [])] * len(tabs), found

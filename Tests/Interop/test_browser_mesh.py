@@ -13,7 +13,7 @@ from load import Load
 from meridian import Mesh, eventually, freeze
 
 TOPIC = "persistent://demo/orders/created"
-HEALTHY = "All 3 regions are healthy"
+HEALTHY = "Replication is healthy across 3 regions"
 
 
 @pytest.fixture(scope="module")
@@ -51,7 +51,7 @@ def test_a_healthy_mesh_and_a_cut_link(three, tab):
     with Load(three.url("us"), [TOPIC]):
         expect(tab.title).to_have_text(HEALTHY)
         expect(arrow(tab, ": OK")).to_have_count(6)
-        expect(arrow(tab, r"us → eu: OK, lag [\d.]+ m?s, throughput [1-9][\d.]* msg/s")).to_be_visible()
+        expect(arrow(tab, r"us → eu: OK, lag [\d.]+ m?s, throughput [1-9][\d.]* msg.s")).to_be_visible()
         expect(tab.card("History").locator("figcaption")).to_have_text(
             [re.compile(rf"{title}peak \d") for title in ("Lag", "Throughput", "Round trip", "Compression")]
         )
@@ -193,7 +193,7 @@ def test_enable_pause_resume_verify_and_fail_over(three, tab, client):
 
     tab.press("Verify…")
     tab.confirm("Verify", "meridian verify demo/payments")
-    expect(tab.dialog.locator("pre")).to_contain_text("equal")
+    expect(tab.dialog.locator("pre")).to_contain_text("Verdict: EQUAL")
     tab.look("verify")
     tab.press("Close")
 
@@ -216,7 +216,8 @@ def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
     three.kill("ap")
     try:
         expect(tab.title).to_have_text("Region ap is not reporting")
-        expect(tab.page.get_by_role("img", name=re.compile(r"Region ap: Unknown · \d+ s old"))).to_be_visible()
+        # A forced failover needs a region to have been silent for six seconds.
+        expect(tab.page.get_by_role("img", name=re.compile(r"Region ap: Unknown · ([89]|\d\d+) s old"))).to_be_visible()
         expect(arrow(tab, r"^ap → ..: Unknown, .*throughput \?")).to_have_count(2)
         expect(arrow(tab, "→ ap: Down")).to_have_count(2)
         tab.look("dead")

@@ -54,7 +54,7 @@ def test_a_tenant_admin_sees_only_that_tenant(sites, tab):
     answers = []
     tab.page.on("requestfinished", lambda request: "/meridian/" in request.url and answers.append(request))
     tab.sign_in(sites.us.token("acme-admin"))
-    expect(tab.title).to_have_text("All 2 regions are healthy")
+    expect(tab.title).to_have_text("Replication is healthy across 2 regions")
     sections = ["Overview", "Namespaces", "Topics", "Findings"]
     expect(tab.page.get_by_label("Sections").get_by_role("link")).to_have_text(sections)
     for page in ["Overview", "us → eu", "Namespaces", "acme/orders", "Topics", "acme/orders/created", "Findings"]:

@@ -20,7 +20,10 @@ export function layOut(regions, links, isNarrow) {
   const named = new Map(nodes.map((node) => [node.region.name, node]));
   const taken = [...nodes];
   const edges = links.filter(({ from, to }) => from !== to && named.has(from) && named.has(to)).map((link) => {
-    const { at, ...shape } = arc(named.get(link.from), named.get(link.to), labelSize);
+    const [from, to] = [named.get(link.from), named.get(link.to)];
+    // A narrow triangle has no room inside, so its long sides bulge outwards.
+    const bulge = isNarrow && count === 3 ? ((from.x + to.x) / 2 - width / 2) * 0.55 : 0;
+    const { at, ...shape } = arc(from, to, labelSize, bulge);
     const label = [0.5, 0.42, 0.58, 0.34, 0.66, 0.27, 0.73]
       .map((t) => ({ ...at(t), ...labelSize }))
       .find((box) => !taken.some((other) => overlaps(box, other)));
@@ -37,10 +40,10 @@ function spread(values, length, margin) {
 }
 
 /** Bends to its left, far enough that the labels of the two directions clear each other. */
-function arc(from, to, labelSize) {
+function arc(from, to, labelSize, bulge) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const normal = { x: (to.y - from.y) / length, y: (from.x - to.x) / length };
-  const bend = Math.min(labelSize.w / Math.abs(normal.x), labelSize.h / Math.abs(normal.y)) / 2 + 8;
+  const bend = Math.min(labelSize.w / Math.abs(normal.x), labelSize.h / Math.abs(normal.y)) / 2 + (bulge ? 2 : 8) + bulge * normal.x;
   const at = (t) => {
     const offset = 4 * bend * t * (1 - t);
     return { x: from.x + (to.x - from.x) * t + normal.x * offset, y: from.y + (to.y - from.y) * t + normal.y * offset };

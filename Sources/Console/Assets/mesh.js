@@ -14,7 +14,7 @@ export function mesh() {
   return { error: source.error, data: source.data && describe(source) };
 }
 
-export function describe({ data, isStale, ageSeconds }) {
+function describe({ data, isStale, ageSeconds }) {
   const aged = (item) => (isStale ? { ...item, isCurrent: false, ageSeconds: item.ageSeconds + ageSeconds } : item);
   const regions = data.regions.map(aged).map((region) => describeRegion(region, data.region));
   regions.sort((a, b) => b.isLocal - a.isLocal);
@@ -56,7 +56,7 @@ function describeLink(link, regions) {
     backlog: atLeast(format.count, lag.behindMessages),
     backlogBytes: atLeast(format.bytes, lag.behindBytes),
     live: isCurrent ? { ...lag, compressionRatio: link.compressionRatio, wire: link.wireBytesPerSecond } : {},
-    reason: isCurrent ? format.sentence(lag.reason ?? "") : `No current report from ${link.from} (${age(link.ageSeconds)})`,
+    reason: isCurrent ? lag.reason : `no current report from ${link.from} (${age(link.ageSeconds)})`,
   };
 }
 
@@ -88,5 +88,5 @@ function headline(verdict, regions, links) {
   }
   if (verdict !== "OK") return titled("The mesh needs attention");
   if (!links.length) return { state: STATES.local, title: "No namespace is replicated yet" };
-  return titled(`All ${regions.length} regions are healthy`);
+  return titled(`Replication is healthy across ${regions.length} regions`);
 }

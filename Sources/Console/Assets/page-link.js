@@ -4,8 +4,7 @@ import * as format from "./format.js";
 import { remoteList } from "./lists.js";
 import { mesh } from "./mesh.js";
 import { peekCard } from "./messages.js";
-import { drainTime } from "./page-overview.js";
-import { elsewhere, namespaceList, pausesCard, reason, topicList } from "./replication.js";
+import { drainTime, elsewhere, gapsLink, namespaceList, pausesCard, reason, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { remember, update } from "./store.js";
@@ -27,7 +26,7 @@ export function linkPage({ from, to }) {
       heading([link("Overview", "")], found.name, badge(state), pauseButton({ from, to })),
       found.reason && notice(state === STATES.ok ? STATES.notice : state, found.reason),
       lag.warnings?.map((text) => notice(STATES.warning, text)),
-      lag.gaps > 0 && notice(STATES.warning, "This link has ", link(format.counted(lag.gaps, "gap"), "findings"), `: messages that ${to} will never receive.`),
+      lag.gaps > 0 && notice(STATES.warning, "This link has ", gapsLink(lag), `: messages that ${to} will never receive.`),
       figures(found),
       isLocal && lag.blockedTopics > 0 && blocked(to),
       pausesCard((lag.pauses ?? []).map((pause) => ({ from, ...pause }))),

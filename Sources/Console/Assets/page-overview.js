@@ -5,6 +5,7 @@ import { h } from "./dom.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
 import { levelState, mesh } from "./mesh.js";
+import { drainTime, gapsLink } from "./replication.js";
 import { badge, icon } from "./states.js";
 import { card, detail, linkLink, loaded, notice } from "./widgets.js";
 
@@ -18,22 +19,21 @@ const COLUMNS = [
   ["Backlog", (link) => link.backlog, "number"],
   ["Throughput", ({ live }) => format.byteRate(live.outBytesPerSecond), "number"],
   ["Round trip", ({ live }) => format.milliseconds(live.rttMs), "number"],
-  ["Reason", ({ reason, live }) => [reason, detail(drainTime(live))], "prose"],
+  ["Reason", ({ reason, live, lag }) => [reason, detail(drainTime(live)), detail(lag.gaps > 0 && gapsLink(lag))], "prose"],
 ];
-
-export const drainTime = (lag) => lag.etaSeconds >= 1 && `Caught up in about ${format.seconds(lag.etaSeconds)}`;
 
 export function overviewPage() {
   return loaded(mesh(), (data) => {
-    const notices = data.problems.map(({ level, text }) => notice(levelState(level), text));
-    const leading = Math.min(LEADING_PROBLEMS, data.problems.filter(({ level }) => level !== "INFO").length);
+    const notices = (problems) => problems.map(({ level, text }) => notice(levelState(level), text));
+    const leading = data.problems.filter(({ level }) => ["CRIT", "WARN"].includes(level)).slice(0, LEADING_PROBLEMS);
+    const others = data.problems.filter((problem) => !leading.includes(problem));
     return [
       h("div", { class: `verdict ${data.state.tone}` },
         icon(data.state),
         h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk))),
-      notices.slice(0, leading),
+      notices(leading),
       h("div", { class: "split" }, card("Mesh", diagram(data), enableButton()), history()),
-      notices.length > leading && card("Notices", notices.slice(leading)),
+      others.length > 0 && card("Notices", notices(others)),
       localList("Links", data.links, { columns: COLUMNS, key: (link) => link.name, none: "There are no links." }),
     ];
   });

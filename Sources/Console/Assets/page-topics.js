@@ -17,7 +17,7 @@ export function topicTrail(topic) {
 export function clientList(title, clients, ...more) {
   const columns = [
     ["Name", (client) => client.name],
-    ["Address", (client) => client.address],
+    ["Address", (client) => client.address?.replace(/^\//, "")],
     ["Client", (client) => client.clientVersion],
     ["Rate", (client) => format.messageRate(client.messagesPerSecond), "number"],
     ...more,

@@ -7,7 +7,7 @@ import { localList, remoteList } from "./lists.js";
 import { mesh } from "./mesh.js";
 import { remoteHref } from "./router.js";
 import { badge, stateOf } from "./states.js";
-import { card, detail, linkLink, namespaceLink, table, topicLink } from "./widgets.js";
+import { card, detail, link, linkLink, namespaceLink, table, topicLink } from "./widgets.js";
 
 export const lagFigure = (lag, unit, field) => (lag.state === "local" ? "–" : unit(lag[field]));
 
@@ -17,7 +17,9 @@ export const LAG_COLUMNS = [
   ["Backlog", ({ lag }) => lagFigure(lag, format.count, "behindMessages"), "number"],
 ];
 
-export const reason = ({ lag }) => format.sentence(lag.reason ?? "");
+export const reason = ({ lag }) => lag.reason;
+export const drainTime = (lag) => lag.etaSeconds >= 1 && `About ${format.seconds(lag.etaSeconds)} to catch up`;
+export const gapsLink = (lag) => link(format.counted(lag.gaps, "gap"), "findings");
 
 /** A link into the console of another region, which has its own credentials. */
 export function elsewhere(region, text, page, parameters) {
