@@ -60,7 +60,10 @@ package struct FittingTable: Sendable {
       }
       shrink(to: words)
       if isTooWide(), !isTooWide(gap: " ") { return all.flatMap { lines(of: $0, shown, widths, gap: " ") } }
-      shrink(to: words.map { min($0, Self.least.timestamp) })
+      let floors: [Int] = words.map { min($0, Self.least.timestamp) }
+      // The first column identifies the row.
+      shrink(to: [min(words[0], max(floors[0], width * 2 / 3))] + floors.dropFirst())
+      shrink(to: floors)
       shrink(to: columns.map { $0.isRight ? Self.least.number : Self.least.cell })
     }
     return isTooWide() ? records(all, shown, within: width) : all.flatMap { lines(of: $0, shown, widths) }

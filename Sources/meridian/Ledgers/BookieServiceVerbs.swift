@@ -71,11 +71,14 @@ enum BookieServiceVerbs {
 
     /// How many ledgers are left, and what keeps one of them: one line that changes on a terminal, else a line for each change.
     private func progress(_ status: JSONValue, _ stuck: JSONValue?, _ told: inout String) {
-      var text = "\(target.bookie): \(status["remainingLedgers"].text) ledgers left"
-      if let stuck { text += "; ledger \(stuck["ledgerID"].text): \(stuck["problem"].text)" }
-      guard text != told else { return }
+      let count: String = "\(target.bookie): \(status["remainingLedgers"].text) ledgers left"
+      ProgressLine.update(count)
+      // A problem gets a line of its own, because the progress line is cut to the terminal's width.
+      let problem: String? = stuck.map { "ledger \($0["ledgerID"].text): \($0["problem"].text)" }
+      let text: String = [ProgressLine.isAvailable ? nil : count, problem].compactMap { $0 }.joined(separator: "; ")
+      guard !text.isEmpty, text != told else { return }
       told = text
-      if ProgressLine.isAvailable { ProgressLine.update(text) } else { Output.note("\(text)\n") }
+      Output.note("\(text)\n")
     }
   }
 
