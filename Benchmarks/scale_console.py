@@ -19,6 +19,7 @@ KEY = f"/{NAMESPACE}/persistent/t"
 
 def measure(run: Run) -> None:
     """Copies the metadata of one replicated topic, because clients need an hour to create a million."""
+    run.settings.setdefault("topicIdleUnloadSeconds", "1")
     with Region(run, "us") as us, Region(run, "eu") as eu:
         us.start()
         eu.start()
@@ -27,6 +28,8 @@ def measure(run: Run) -> None:
         with Session(run, origin.port) as session:
             Publisher(session, PREFIX, closes=True).publish_all(range(1), "creating a topic")
         wait_for_replication(run, origin)
+        # Only a topic that was unloaded for being idle stays unloaded after a restart.
+        run.wait(lambda: not page(origin)["items"][0]["isLoaded"], "waiting for the topic to be unloaded")
         origin.stop()
         run.timed("copying the metadata, s", lambda: copy_topic(run, next(us.directory.glob("*/metadata"))))
         us.start()
@@ -47,7 +50,7 @@ def measure_pages(run: Run, broker: Broker, when: str) -> None:
             rows = page(broker, **query)["items"]
             times.append(time.monotonic() - start)
         run.note(f"{name} {when}, ms", statistics.median(times) * 1000)
-        return [row["topic"] for row in rows]
+        return [row["topic"] for row in rows if not row["isLoaded"]]
 
     # The cursors of a search without matches lead through all names.
     cursors, start = [""], time.monotonic()
@@ -61,7 +64,7 @@ def measure_pages(run: Run, broker: Broker, when: str) -> None:
     deep = median("deep page", cursor=f"0:/topics{KEY}5")
     found = median("search for a name", search=f"t{run.count - 1}")
     if len(first) != min(25, run.count) or found != [f"{PREFIX}{run.count - 1}"] or run.count > 6 and not deep:
-        run.problems.append(f"the console did not list the expected topics {when}")
+        run.problems.append(f"the console did not list the expected unloaded topics {when}")
 
 
 def copy_topic(run: Run, store: pathlib.Path) -> None:

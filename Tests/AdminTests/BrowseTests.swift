@@ -79,6 +79,9 @@ import TopicLog
     #expect(ranking.entries.map(\.topic.localName) == ["t3", "t2", "t1"])
     #expect(ranking.omitted == 1)
     #expect(RowLag(uniting: [.settled, lags[0]]) == lags[0])
+    let partlyKnown = RowLag(uniting: [lags[0], lags[2]])
+    #expect(partlyKnown == RowLag(state: .down, behindSecondsAtLeast: 90))
+    #expect(partlyKnown.urgency.1 == 90)
     #expect(RowLag(uniting: [lags[2], lags[3]]) == RowLag(state: .blocked, behindSeconds: 90))
   }
 

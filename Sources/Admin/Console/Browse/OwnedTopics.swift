@@ -46,8 +46,8 @@ struct OwnedTopics: Sendable {
     let statuses: [TopicName: [ReplicatorStatus]] = Dictionary(
       grouping: await replication?.replicatorStatuses(to: query.to) { names.contains($0) } ?? [], by: \.topic)
     var all: [TopicFacts] = []
-    for name in query.topics {
-      var facts: TopicFacts = try await describe(name, query, broker)
+    for var facts in try await describeAll(query, broker) {
+      let name: TopicName = facts.topic
       facts.problem = failures[name]
       for status in statuses[name] ?? [] {
         var replicator: TopicFacts.Replicator = TopicFacts.Replicator(status)
@@ -74,6 +74,14 @@ struct OwnedTopics: Sendable {
       query.start?.position = try await broker.position(ofID: id, in: log)
     }
     return try await query.read(log)
+  }
+
+  /// Concurrently and in no order: on a busy broker, each visit to a topic's loop waits for milliseconds.
+  private func describeAll(_ query: TopicFacts.Query, _ broker: Broker) async throws -> [TopicFacts] {
+    try await withThrowingTaskGroup(of: TopicFacts.self) { group in
+      for name in query.topics { group.addTask { try await describe(name, query, broker) } }
+      return try await group.reduce(into: []) { $0.append($1) }
+    }
   }
 
   /// Everything but the state of running replicators.

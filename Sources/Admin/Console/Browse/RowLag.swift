@@ -15,6 +15,8 @@ struct RowLag: Codable, Equatable, Sendable {
 
   var state: State
   var behindSeconds: Double?
+  /// The oldest backlog that is known, if `behindSeconds` is unknown because of another link.
+  var behindSecondsAtLeast: Double?
   var behindMessages: UInt64?
   var behindBytes: UInt64?
   var reason: String?
@@ -24,7 +26,9 @@ struct RowLag: Codable, Equatable, Sendable {
   /// Unknown lag follows known lag: after a restart, it would otherwise hide every backlog that has been measured.
   var urgency: (Int, Double, Int) {
     if state == .blocked { return (3, behindSeconds ?? .infinity, 0) }
-    guard let behindSeconds else { return (state == .local ? 0 : 1, 0, state.severity) }
+    guard let behindSeconds = behindSeconds ?? behindSecondsAtLeast else {
+      return (state == .local ? 0 : 1, 0, state.severity)
+    }
     if behindSeconds >= Self.toleranceSeconds || state == .paused { return (2, behindSeconds, state.severity) }
     return (state == .unknown ? 1 : 0, 0, state.severity)
   }
@@ -49,6 +53,8 @@ extension RowLag {
     }
     func add(_ a: UInt64, _ b: UInt64) -> UInt64 { a + min(b, .max - a) }
     behindSeconds = unite(\.behindSeconds, max)
+    let ages: [Double] = parts.compactMap { $0.behindSeconds ?? $0.behindSecondsAtLeast }
+    behindSecondsAtLeast = behindSeconds == nil ? ages.filter { $0 >= Self.toleranceSeconds }.max() : nil
     behindMessages = unite(\.behindMessages, add)
     behindBytes = unite(\.behindBytes, add)
   }
