@@ -81,7 +81,7 @@ def test_the_keyboard_and_the_themes(tab):
     expect(tab.card("History").get_by_role("status")).to_contain_text(re.compile(r"us → eu[\d.]+ ms"))
     tab.page.reload()
     expect(tab.title).to_have_text(HEALTHY)
-    for key in ("Tab", "Enter", "Tab", "Enter"):
+    for key in ("Tab", "Enter", "Tab", "Tab", "Tab", "Enter"):
         tab.page.keyboard.press(key)
     expect(tab.dialog).to_contain_text("Enable replication")
     for key in ("Escape", "/", *"us "):
@@ -184,7 +184,7 @@ def test_enable_pause_resume_verify_and_fail_over(three, tab, client):
     tab.press("Close")
     client.create_producer("demo/payments/received").send(b"held")
     expect(tab.rows("Pauses")).to_contain_text("new disks")
-    expect(tab.rows("Links").filter(has_text="us → eu")).to_contain_text("Paused")
+    expect(tab.rows("Links").first).to_contain_text("us → euPaused")
     tab.look("namespace")
     tab.press("Resume…")
     tab.confirm("Resume", "meridian replication resume")
@@ -223,6 +223,8 @@ def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
         tab.look("dead")
         expect(lost.title).to_have_text("The console has no current data from ap")
         expect(arrow(lost, ": Unknown")).to_have_count(6)
+        survivor = lost.page.get_by_role("link", name="us", exact=True)
+        expect(survivor).to_have_attribute("href", re.compile(f":{three.ports['us'][2]}/console/#/$"))
         lost.look("own-region-dead")
 
         tab.go("namespace", namespace="demo/forced")

@@ -15,7 +15,7 @@ from sites import Sites
 
 @pytest.fixture(scope="module")
 def sites(tmp_path_factory):
-    with Sites(tmp_path_factory.mktemp("sites")) as sites:
+    with Sites(tmp_path_factory.mktemp("sites"), observerRoles="on-call") as sites:
         sites.run("join", "us", "eu")
         for namespace in ("acme/orders", "acme/moved", "rival/plans"):
             sites.run("replication", "enable", namespace, "--regions=us,eu", "--retention=1d")
@@ -66,6 +66,18 @@ def test_a_tenant_admin_sees_only_that_tenant(sites, tab):
     tab.go("topic", topic="persistent://rival/plans/created")
     expect(tab.main.locator(".notice.bad")).to_be_visible()
     expect(tab.title).to_have_count(0)
+
+
+def test_an_observer_sees_the_mesh_and_cannot_act(sites, tab):
+    tab.sign_in(sites.us.token("on-call"))
+    for page in ["Brokers", "Bookies", "Topics", "Namespaces", "rival/plans"]:
+        tab.follow(page)
+        tab.look("observer-" + page.lower().replace("/", "-"))
+        expect(tab.main.locator(".notice.bad")).to_have_count(0)
+    tab.press("Pause…")
+    tab.press("Review")
+    expect(tab.dialog).to_contain_text("it needs a superuser")
+    expect(tab.dialog.get_by_role("button")).to_have_text(["Copy", "Close", "Back"])
 
 
 def test_an_action_that_needs_another_regions_credentials_shows_its_command(sites, tab):

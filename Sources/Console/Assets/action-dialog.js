@@ -108,7 +108,7 @@ function progress(action) {
   return frame(action.plan.summary, [
     h("div", { role: "status" }, badge(error ? STATES.unknown : stateOf(...(OUTCOMES[data?.state] ?? OUTCOMES.running)))),
     error && notice(STATES.unknown, error.message),
-    steps("Progress", data?.progress ?? []),
+    data?.progress.length > 0 && part("Progress", h("pre", {}, data.progress.join("\n"))),
     data?.result && part("Result", h("pre", {}, data.result)),
     part("Equivalent command", command(action.plan.command)),
     !action.finished && detail("The action continues if you close this dialog."),

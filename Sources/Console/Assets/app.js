@@ -69,7 +69,8 @@ function topBar(user, current, page) {
   const health = user && mesh().data;
   const needsAttention = page !== "" && health && !["good", "plain"].includes(health.state.tone);
   return h("header", { class: "top" },
-    h("a", { class: "brand", href: href("") }, h("img", { src: "icon.svg", alt: "", width: 26, height: 26 }), "Meridian"),
+    h("a", { class: "brand", href: href(""), "aria-label": "Meridian" },
+      h("img", { src: "icon.svg", alt: "", width: 26, height: 26 }), h("span", {}, "Meridian")),
     user && h("nav", { "aria-label": "Sections" },
       SECTIONS.filter((section) => user.observes || !section.needsObserver).map((section) =>
         h("a", { href: href(Object.keys(section.pages)[0]), "aria-current": section === current && "page" }, section.title))),

@@ -29,13 +29,15 @@ function label({ link, label: frame }) {
   const { state, name, from, to } = link;
   const rate = format.messageRate(link.live.outMessagesPerSecond);
   const first = link.isCurrent ? link.behind : "";
-  const second = ["good", "busy"].includes(state.tone) || link.live.outMessagesPerSecond >= 1 ? rate : state.label;
+  // The rate is an average, so it stays above zero for some seconds after a link goes down.
+  const isMoving = link.lag.state !== "down" && link.live.outMessagesPerSecond >= 1;
+  const second = isMoving || ["good", "busy"].includes(state.tone) ? rate : state.label;
   const description = `${name}: ${state.label}, lag ${link.behind}, throughput ${rate}`;
   return h("a", { class: `label ${state.tone}`, key: name, href: href("link", { from, to }), "aria-label": description },
     h("g", { transform: place(frame) },
       h("title", {}, description),
       box(frame, 9),
-      icon(state, { x: -7 - first.length * 3.9, y: -14.5 }),
+      icon(state, { x: -7 - first.replace(".", "").length * 4.4, y: -14.5 }),
       h("text", { class: "figure", x: 9, y: -3 }, first),
       h("text", { y: 13 }, second)));
 }

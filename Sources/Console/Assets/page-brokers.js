@@ -1,6 +1,6 @@
 import * as format from "./format.js";
 import { localList } from "./lists.js";
-import { LAG_COLUMNS, reason } from "./replication.js";
+import { byLag, LAG_COLUMNS, reason } from "./replication.js";
 import { badge, stateOf, STATES, urgency } from "./states.js";
 import { resource } from "./store.js";
 import { card, detail, facts, heading, link, linkLink, loaded, notice, table, tiles } from "./widgets.js";
@@ -50,7 +50,7 @@ export function brokerPage({ name }) {
         ["Connections", format.count(status.connections)],
         ["CPU", format.percent(load.cpu), load.cpus && `of ${format.counted(load.cpus, "core")}`],
         ["Memory", format.bytes(load.memoryBytes), load.memoryLimitBytes && `of ${format.bytes(load.memoryLimitBytes)}`]),
-      links.length > 0 && card("Links of this broker", table(linkColumns, links.map((lag) => ({ lag })))),
+      links.length > 0 && card("Links of this broker", table(linkColumns, byLag(links.map((lag) => ({ lag }))))),
       busiestBundles.length > 0 && card("Busiest bundles", table(BUNDLES, busiestBundles)),
       card("Details", facts(
         ["Version", status.version],

@@ -1,7 +1,7 @@
 import { cancelButton, enableButton, failoverButton, pauseButton, releaseButton, verifyButton } from "./actions.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
-import { elsewhere, LAG_COLUMNS, lagFigure, namespaceList, pausesCard, reason, topicList } from "./replication.js";
+import { byLag, elsewhere, LAG_COLUMNS, lagFigure, namespaceList, pausesCard, reason, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { resource } from "./store.js";
@@ -54,7 +54,7 @@ function links(data) {
     ["Subscription lag", (row) => staleness(copies(row)), "number"],
     ["Furthest behind", (row) => [worstTopic(row), detail(reason(row)), detail(limit(row.backlogLimit))], "prose"],
   ];
-  return localList("Links", data.links, { columns, key: ({ from, to }) => format.linkName(from, to) });
+  return localList("Links", byLag(data.links), { columns, key: ({ from, to }) => format.linkName(from, to) });
 }
 
 function staleness(report) {
@@ -68,8 +68,8 @@ function staleness(report) {
   ];
 }
 
-function worstTopic({ from, worstTopic: topic }) {
-  if (!topic) return null;
+function worstTopic({ from, lag, worstTopic: topic }) {
+  if (!topic || (lag.behindMessages === 0 && lag.state !== "blocked")) return null;
   return from === user().region ? topicLink(topic) : elsewhere(from, format.topicName(topic), "topic", { topic });
 }
 

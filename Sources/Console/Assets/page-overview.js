@@ -5,7 +5,7 @@ import { h } from "./dom.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
 import { levelState, mesh } from "./mesh.js";
-import { drainTime, gapsLink } from "./replication.js";
+import { drainTime, elsewhere, gapsLink } from "./replication.js";
 import { badge, icon } from "./states.js";
 import { card, detail, linkLink, loaded, notice } from "./widgets.js";
 
@@ -32,9 +32,15 @@ export function overviewPage() {
         icon(data.state),
         h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk))),
       notices(leading),
-      h("div", { class: "split" }, card("Mesh", diagram(data), enableButton()), history()),
+      h("div", { class: "split" }, card("Mesh", diagram(data), otherConsoles(data.regions), enableButton()), history()),
       others.length > 0 && card("Notices", notices(others)),
       localList("Links", data.links, { columns: COLUMNS, key: (link) => link.name, none: "There are no links." }),
     ];
   });
+}
+
+function otherConsoles(regions) {
+  const others = regions.filter((region) => region.adminUrl && !region.isLocal && !region.isPulsar);
+  return others.length > 0 &&
+    h("span", { class: "consoles" }, "Other consoles: ", others.map(({ name }, index) => [index > 0 && ", ", elsewhere(name, name, "")]));
 }

@@ -2,7 +2,7 @@ import { pauseButton, verifyButton } from "./actions.js";
 import * as format from "./format.js";
 import { localList, remoteList } from "./lists.js";
 import { peekCard } from "./messages.js";
-import { gapList, LAG_COLUMNS, reason, TOPIC_LIST, topicList } from "./replication.js";
+import { byLag, gapList, LAG_COLUMNS, reason, TOPIC_LIST, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { resource } from "./store.js";
@@ -60,7 +60,7 @@ function replicators(from, rows) {
     ["Throughput", (row) => format.messageRate(row.outMessagesPerSecond), "number"],
     ["Reason", reason, "prose"],
   ];
-  return card("Replication", table(columns, rows, (row) => row.to));
+  return card("Replication", table(columns, byLag(rows), (row) => row.to));
 }
 
 function subscriptions(topic) {

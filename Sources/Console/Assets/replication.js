@@ -6,7 +6,7 @@ import * as format from "./format.js";
 import { localList, remoteList } from "./lists.js";
 import { mesh } from "./mesh.js";
 import { remoteHref } from "./router.js";
-import { badge, stateOf } from "./states.js";
+import { badge, stateOf, urgency } from "./states.js";
 import { card, detail, link, linkLink, namespaceLink, table, topicLink } from "./widgets.js";
 
 export const lagFigure = (lag, unit, field) => (lag.state === "local" ? "–" : unit(lag[field]));
@@ -16,6 +16,13 @@ export const LAG_COLUMNS = [
   ["Lag", ({ lag }) => lagFigure(lag, format.seconds, "behindSeconds"), "number"],
   ["Backlog", ({ lag }) => lagFigure(lag, format.count, "behindMessages"), "number"],
 ];
+
+/** The most urgent first. Whole seconds keep healthy rows in place. */
+export function byLag(rows) {
+  const rank = ({ lag }) => urgency(stateOf(lag.state));
+  const seconds = ({ lag }) => Math.floor(lag.behindSeconds ?? 0);
+  return [...rows].sort((a, b) => rank(b) - rank(a) || seconds(b) - seconds(a));
+}
 
 export const reason = ({ lag }) => lag.reason;
 export const drainTime = (lag) => lag.etaSeconds >= 1 && `About ${format.seconds(lag.etaSeconds)} to catch up`;
