@@ -193,7 +193,7 @@ def test_enable_pause_resume_verify_and_fail_over(three, tab, client):
 
     tab.press("Verify…")
     tab.confirm("Verify", "meridian verify demo/payments")
-    expect(tab.dialog.locator("pre")).to_contain_text("Verdict: EQUAL")
+    expect(tab.dialog).to_contain_text("Verdict: EQUAL")
     tab.look("verify")
     tab.press("Close")
 

@@ -56,7 +56,7 @@ function describeLink(link, regions) {
     backlog: atLeast(format.count, lag.behindMessages),
     backlogBytes: atLeast(format.bytes, lag.behindBytes),
     live: isCurrent ? { ...lag, compressionRatio: link.compressionRatio, wire: link.wireBytesPerSecond } : {},
-    reason: isCurrent ? lag.reason : `no current report from ${link.from} (${age(link.ageSeconds)})`,
+    reason: isCurrent ? lag.reason || (!lag.canary?.isSkipped && lag.canary?.problem) : `no current report from ${link.from} (${age(link.ageSeconds)})`,
   };
 }
 

@@ -49,7 +49,7 @@ function figures({ behind, backlog, backlogBytes, live }) {
     ["Published", format.messageRate(live.inMessagesPerSecond), format.byteRate(live.inBytesPerSecond)],
     ["Round trip", format.milliseconds(live.rttMs), live.via && `via ${live.via.join(", ")}`],
     live.compressionRatio && ["Compression", format.ratio(live.compressionRatio), `${format.byteRate(live.wire)} on the wire`],
-    canary && ["Canary", canary.isFailing ? "Failing" : format.milliseconds(canary.latencyMs), canary.problem]);
+    canary && ["Canary", canary.isFailing ? "Failing" : canary.isSkipped ? "Skipped" : format.milliseconds(canary.latencyMs), canary.problem]);
 }
 
 function blocked(to) {
@@ -59,7 +59,11 @@ function blocked(to) {
     ["Topic", (row) => topicLink(row.topic)],
     ["Reason", reason, "prose"],
     ["Blocking message", (row) => (row.blockingMessageId && row.canPeek ? button(`Show ${row.blockingMessageId}`, () => show(row)) : row.blockingMessageId)],
-    ["Remedy", ({ remedy }) => remedy && [detail(remedy.description), command(remedy.command)], "prose"],
+    ["Remedy", ({ remedy }) => remedy && [
+      remedy.losesMessages && badge(stateOf("warning", "Loses messages")),
+      detail(remedy.description),
+      command(remedy.command),
+    ], "prose"],
   ];
   return [
     remoteList("Blocked topics", "blocked", { to }, { columns, key: (row) => row.topic, none: "No topic is blocked." }),

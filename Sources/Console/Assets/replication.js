@@ -9,7 +9,11 @@ import { remoteHref } from "./router.js";
 import { badge, stateOf, urgency } from "./states.js";
 import { card, detail, link, linkLink, namespaceLink, table, topicLink } from "./widgets.js";
 
-export const lagFigure = (lag, unit, field) => (lag.state === "local" ? "–" : unit(lag[field]));
+export function lagFigure(lag, unit, field) {
+  if (lag.state === "local") return "–";
+  const least = lag[`${field}AtLeast`];
+  return lag[field] == null && least > 0 ? `≥ ${unit(least)}` : unit(lag[field]);
+}
 
 export const LAG_COLUMNS = [
   ["State", ({ lag }) => badge(stateOf(lag.state))],
