@@ -93,7 +93,7 @@ def prometheus(sites):
     us.script("site.sh", "monitor", "eu", "eu.example.com", eu.ca, eu.token)
     file = us.site / "prometheus/config.yaml"
     config = yaml.safe_load(file.read_text())
-    config["global"] |= {"scrape_interval": "1s", "evaluation_interval": "1s"}
+    config["global"] |= {"scrape_interval": "2s", "evaluation_interval": "1s"}
     published = {f"eu.example.com:{port}": own[3] for port, own in zip((8444, 8445, 8443), eu.ports.values())}
     ports = us.targets | published
     for group in (group for job in config["scrape_configs"] for group in job.get("static_configs", [])):

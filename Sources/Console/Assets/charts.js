@@ -49,7 +49,7 @@ function swatch(index) {
 
 function chart({ title, field, unit, least }, lines, axis, state) {
   const highest = peak(lines.map((line) => peak(line[field])));
-  const top = roundUp(Math.max(least, highest));
+  const top = roundUp(Math.max(least, highest * 1.05));
   const index = state.pointer?.field === field ? Math.min(state.pointer.index, axis.last) : null;
   const point = (to) => update(state, { pointer: { field, index: Math.max(0, Math.min(axis.last, Math.round(to))) } });
   const leave = () => update(state, { pointer: null });

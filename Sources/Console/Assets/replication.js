@@ -29,7 +29,8 @@ export function byLag(rows) {
 }
 
 export const reason = ({ lag }) => lag.reason;
-export const drainTime = (lag) => lag.etaSeconds >= 1 && `About ${format.seconds(lag.etaSeconds)} to catch up`;
+export const drainTime = (lag) =>
+  lag.state === "catchingUp" && lag.etaSeconds >= 1 && `About ${format.seconds(lag.etaSeconds)} to catch up`;
 export const gapsLink = (lag) => link(format.counted(lag.gaps, "gap"), "findings");
 
 /** A link into the console of another region, which has its own credentials. */

@@ -29,7 +29,7 @@ struct FailoverRisk {
     let text: String = "a failover from \(Self.list(names, "or")) would lose an unknown number of messages"
     guard let (link, count) = Self.largest(of: lag.links.filter { !$0.isCurrent }) else { return text }
     return
-      "\(text): \(link.lag.to) already lacked \(Humanize.counted(count, "message")) in the last report of \(link.from)"
+      "\(text): \(link.lag.to) already lacked \(Self.messages(count)) in the last report of \(link.from)"
   }
 
   private var unknownBacklog: String? {
@@ -41,7 +41,7 @@ struct FailoverRisk {
   private var largestBacklog: String? {
     guard let (link, count) = Self.largest(of: lag.links.filter(\.isCurrent)) else { return nil }
     // A relayed report is a few seconds old, so its backlog is no upper bound for the present.
-    let amount: String = "\(link.ageSeconds > 0 ? "about" : "up to") \(Humanize.counted(count, "message"))"
+    let amount: String = "\(link.ageSeconds > 0 ? "about" : "up to") \(Self.messages(count))"
     return "if \(link.from) fails now, \(link.lag.to) would lack \(amount)"
       + (link.lag.behindSeconds.map { " from the last \(Humanize.seconds(max(0.01, $0)))" } ?? "")
   }
@@ -55,6 +55,10 @@ struct FailoverRisk {
   private var pulsar: String? {
     let names: [String] = regions.filter { $0.isPulsar == true }.map(\.name)
     return names.isEmpty ? nil : "the backlog in \(Self.list(names, "and")) (Apache Pulsar) is unknown"
+  }
+
+  private static func messages(_ count: UInt64) -> String {
+    "\(Humanize.count(count)) message\(count == 1 ? "" : "s")"
   }
 
   private static func largest(of links: [MeshLag.Link]) -> (MeshLag.Link, UInt64)? {
