@@ -43,6 +43,7 @@ public enum AdminClientError: Error, Hashable, Sendable, CustomStringConvertible
   /// One sentence.
   public var description: String {
     switch self {
+    case .badURL(let url) where url.contains("@"): "Invalid admin URL: it must not contain a user name or password."
     case .badURL(let url): "Invalid admin URL \(url.shown): expected http://host:port or https://host:port."
     case .unreachable(let url, let reason): "Cannot reach the admin API at \(url): \(reason)."
     case .timeout(let url, let duration): "The admin API at \(url) did not answer within \(duration)."

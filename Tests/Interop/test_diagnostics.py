@@ -124,6 +124,31 @@ def test_the_summary_of_two_sites(sites, tmp_path):
         assert problem in mesh and "unset MERIDIAN_TOKEN" in mesh
 
 
+def test_a_cluster_record_masks_the_parameters_of_its_tls_plugin(sites):
+    field = "brokerClientSslFactoryPluginParams"
+    sites.us.admin("PUT", "clusters/masked", {"serviceUrl": sites.us.admin_url, field: "HUSH"})
+    assert json.loads(sites.run("clusters", "get", "masked", "--context", "us", "--json"))[field] == "***"
+    sites.us.admin("DELETE", "clusters/masked")
+
+
+@pytest.mark.parametrize(
+    "command, code",
+    [
+        ("clusters create x --context us --url http://{}", 1),
+        ("clusters create x --context us --broker-url pulsar://{}", 1),
+        ("tenants list --context us --admin-url http://{}", 1),
+        ("produce t m --context us --service-url pulsar://{}", 1),
+        ("lag --admin-url http://{}", 3),
+        ("doctor --admin-url http://{}", 1),
+        ("join eu http://{}", 64),
+    ],
+)
+def test_an_error_does_not_repeat_the_password_of_a_url(sites, tmp_path, command, code):
+    arguments = command.format(f"user:HUSH/HUSH@127.0.0.1:{sites.us.admin_port}").split()
+    text = " ".join(on_terminal(tmp_path, *arguments, code=code, **sites.environment).split())
+    assert "must not contain a user name or password" in text and "HUSH" not in text
+
+
 def test_a_bundle_has_both_sites_and_no_secrets(sites, tmp_path):
     plant_secrets(sites.us)
     on_terminal(tmp_path, "debug-bundle", **sites.environment)

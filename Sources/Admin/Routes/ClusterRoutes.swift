@@ -5,7 +5,10 @@ import Catalog
 /// `/admin/v2/clusters`
 struct ClusterRoutes {
   private static var secrets: [WritableKeyPath<ClusterData, String?>] {
-    [\.authenticationParameters, \.brokerClientTlsKeyStorePassword, \.brokerClientTlsTrustStorePassword]
+    [
+      \.authenticationParameters, \.brokerClientTlsKeyStorePassword, \.brokerClientTlsTrustStorePassword,
+      \.brokerClientSslFactoryPluginParams,
+    ]
   }
 
   var services: AdminServices

@@ -98,7 +98,9 @@ public struct ClusterData: Codable, Hashable, Sendable {
     do throws(InputError) {
       _ = try ServiceURLText.read(address, schemes: schemes)
     } catch {
-      throw PolicyError(.badRequest, "\(field): \(error)")
+      // If a password contains a slash, the error quotes the part before it.
+      let problem: String = url.contains("@") ? "the URL must not contain a user name or password" : "\(error)"
+      throw PolicyError(.badRequest, "\(field): \(problem)")
     }
   }
 }

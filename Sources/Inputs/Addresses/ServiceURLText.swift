@@ -32,6 +32,10 @@ public struct ServiceURLText: Hashable, Sendable {
   /// - Throws: what is wrong with it.
   public static func read(_ text: String, schemes: [Scheme]) throws(InputError) -> ServiceURLText {
     let forms = schemes.map { "\($0.name)://host:\($0.port)" }.joined(separator: " or ")
+    // The other errors quote the text, and would show the password.
+    guard !text.contains("@") else {
+      throw InputError("the URL must not contain a user name or password", write: forms)
+    }
     var found: Scheme?
     var endpoints: [Endpoint] = []
     for part in ListText.read(text) {

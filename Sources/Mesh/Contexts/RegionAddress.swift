@@ -15,8 +15,6 @@ package enum RegionAddress: Sendable {
 
   /// Parses a URL and returns it in the form that is stored: one scheme, and a port for every host.
   package func normalized(_ url: String) throws(InputError) -> String {
-    // The parser's error would show the password.
-    guard !url.contains("@") else { throw InputError("the URL must not contain a user name or password") }
     let parsed = try parse(url)
     return "\(parsed.scheme)://"
       + parsed.endpoints.map { "\(HostText(host: $0.host, port: $0.port))" }.joined(separator: ",")

@@ -96,7 +96,8 @@ package struct RegionResolver {
         region.identity = AdminIdentity(tls: TLSConfiguration(trustRootsFile: context.tlsTrust))
       }
     }
-    region[address] = url
+    // Reports name the region by this address. One with a password is invalid, and stays so when it is masked.
+    region[address] = url.lastIndex(of: "@").map { "***\(url[$0...])" } ?? url
     return try withVariables(region)
   }
 

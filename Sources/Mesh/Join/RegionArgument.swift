@@ -24,6 +24,9 @@ package struct RegionArgument: Sendable, Equatable {
   }
 
   private init(_ text: String, schemes: [ServiceURLText.Scheme], example: String) throws(InputError) {
+    guard !text.contains("@") else {
+      throw InputError("invalid region: it must not contain a user name or password", write: example)
+    }
     let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     name = String(parts[0].trimmed)
     guard NamespaceName.isValidPart(name) else { throw InputError("invalid region \(text.shown)", write: example) }
