@@ -24,6 +24,8 @@ final class BookieConnection: @unchecked Sendable {
   private let directory: BookieDirectory
   private let configuration: LedgerClientConfiguration
   private let logger: Logger
+  /// Whether successes and failures count toward the bookie's placement and quarantine.
+  private let affectsReputation: Bool
 
   private var state = State.idle
   private var epoch: UInt64 = 0
@@ -43,13 +45,14 @@ final class BookieConnection: @unchecked Sendable {
 
   init(
     bookieID: String, eventLoop: any EventLoop, directory: BookieDirectory, configuration: LedgerClientConfiguration,
-    logger: Logger
+    logger: Logger, affectsReputation: Bool = true
   ) {
     self.bookieID = bookieID
     self.eventLoop = eventLoop
     self.directory = directory
     self.configuration = configuration
     self.logger = logger
+    self.affectsReputation = affectsReputation
   }
 
   /// Bytes of memory that adds take which the bookie has not answered.
@@ -224,7 +227,7 @@ final class BookieConnection: @unchecked Sendable {
       // The bookie may have stopped while it was being called.
       guard epoch == attempt else { return }
       state = .local(connection)
-      directory.noteSuccess(of: bookieID)
+      if affectsReputation { directory.noteSuccess(of: bookieID) }
       return flush()
     }
     state = .connecting
@@ -333,7 +336,7 @@ final class BookieConnection: @unchecked Sendable {
       state = .backingOff(until: .now() + .nanoseconds(delay))
     case .shutDown: break
     }
-    if unserved.isEmpty { directory.noteFailure(of: bookieID) }
+    if unserved.isEmpty, affectsReputation { directory.noteFailure(of: bookieID) }
     failAll()
     for wanted in unserved { readOneByOne(wanted) }
   }
@@ -346,7 +349,7 @@ final class BookieConnection: @unchecked Sendable {
   private func negotiated(_ answer: BookieAuthMessage) {
     guard case .negotiating(let socket) = state else { return }
     failedAttempts = 0
-    directory.noteSuccess(of: bookieID)
+    if affectsReputation { directory.noteSuccess(of: bookieID) }
     state = .network(socket, hasRequestIDs: answer.pluginName == BookieAuthMessage.requestIDPluginName)
     flush()
   }
@@ -390,7 +393,7 @@ final class BookieConnection: @unchecked Sendable {
     let count = expired.reduce(0) { $0 + $1.count }
     logger.info(
       "bookie requests timed out", metadata: ["bookie": "\(bookieID)", "count": "\(count)"])
-    directory.noteFailure(of: bookieID, count: min(count, 10))
+    if affectsReputation { directory.noteFailure(of: bookieID, count: min(count, 10)) }
     for waiter in expired { waiter.fail() }
     // A peer that has been silent for as long as a request may take is not worth waiting for; nor is one that takes no
     // bytes, whose requests we no longer count but still hold.

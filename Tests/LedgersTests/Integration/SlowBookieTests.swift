@@ -41,6 +41,24 @@ import Testing
     }
   }
 
+  @Test func aPingNeitherQuarantinesASlowBookieNorFailsItsWrites() async throws {
+    try await BookieCluster.with(1) { cluster in
+      let client = await cluster.client(.inProcess) {
+        ($0.addEntryTimeout, $0.readEntryTimeout, $0.bookieErrorThresholdPerInterval) = (.seconds(60), .seconds(1), 1)
+      }
+      let operations = LedgerOperator(client: client)
+      let options = LedgerOptions(ensembleSize: 1, writeQuorumSize: 1, ackQuorumSize: 1)
+      let ledger = try await client.createLedger(options, on: cluster.loop)
+      #expect(try await operations.ping("bookie-1", timeout: .seconds(2)).get() != nil)
+      await cluster.faults(of: "bookie-1") { $0.delay = .seconds(4) }
+      // On both loops, with timeouts on both sides of the read timeout.
+      let pings = try [500, 500, 2000, 2000].map { try operations.ping("bookie-1", timeout: .milliseconds($0)) }
+      #expect(try await LedgerLoad.run(ledger, count: 1).acknowledged == 1)
+      for ping in pings { #expect(try await ping.get() == nil) }
+      #expect(client.directory.suspects.isEmpty && client.directory.quarantines == 0)
+    }
+  }
+
   @Test func aDeadBookieCostsBoundedMemoryAndTheWriterGoesOn() async throws {
     try await BookieCluster.with(3) { cluster in
       let client = await cluster.client(.inProcess) {
