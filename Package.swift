@@ -253,7 +253,7 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminClient", "Bookie", "Broker", "Catalog", "Credentials", "HTTP", "Ledgers", "MetadataStore",
-      "JSONCoding", "PulsarWire",
+      "GeoReplication", "JSONCoding", "MeshHealth", "PulsarWire",
       "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),

@@ -65,6 +65,7 @@ def test_the_blocking_message_is_shown_and_the_remedy_skips_it(sites):
     assert "terminated" in blocked["lag"]["reason"]
     assert get.all("messages", "text", topic=topic, to="eu") == ["second"]
     assert get.all("topics", "topic", to="eu", limit=1) == [topic, idle]
+    eventually(lambda: get("namespaces")["items"][0].get("blockedTopics"))
     worst = get("namespaces")["items"][0]
     assert (worst["worstTopic"], worst["blockedTopics"], worst["regions"]) == (topic, 1, ["eu", "us"])
     assert get.all("namespaces", "namespace", **{"from": "us", "to": "eu"}) == ["acme/orders"]
@@ -74,7 +75,9 @@ def test_the_blocking_message_is_shown_and_the_remedy_skips_it(sites):
     for route in "namespaces", "topics", "blocked":
         assert "acme" not in json.dumps(console(us, "shop")(route, to="eu"))
 
-    sites.run(*shlex.split(blocked["remedy"]["command"])[1:], "--context", "us")
+    command = shlex.split(blocked["remedy"]["command"])
+    assert command[-2:] == ["--context", "us"]
+    sites.run(*command[1:])
     assert get("topic", topic=topic)["replicators"][0]["gaps"][0]["through"] == blocked["blockingMessageId"]
     client.close()
 

@@ -67,6 +67,22 @@ import Testing
       overview.risk.contains("ap (no report) or eu (last report 41.0s ago)") && overview.risk.contains("5 messages"))
   }
 
+  @Test(arguments: [nil, ["a"]] as [Set<String>?])
+  func nothingIsLostOnlyIfTheDestinationIsKnownToKeepEverything(tenants: Set<String>?) {
+    func risk(_ change: (inout RegionStatus, inout RegionStatus) -> Void) -> String {
+      var (us, eu) = (Fixture.status("us", to: ["eu"]), Fixture.status("eu"))
+      change(&us, &eu)
+      return MeshOverview(Self.mesh(us, eu), tenants: tenants).risk
+    }
+    #expect(risk { _, _ in }.hasPrefix("A failover would lose nothing"))
+    let doubts = [
+      risk { _, eu in eu.namespaces[0].hasRetention = false }, risk { _, eu in eu.isComplete = false },
+      risk { _, eu in eu.isTruncated = true }, risk { us, _ in us.report.links[0].gaps = 1 },
+    ]
+    #expect(doubts[0].contains("not kept in eu"))
+    for text in doubts { #expect(text.hasPrefix("No region reports a replication backlog")) }
+  }
+
   @Test func aPulsarClusterIsNotExpectedToReport() {
     var reports = MeshReports(local: Fixture.status("us", to: ["old"]))
     #expect(MeshOverview(reports, tenants: nil).verdict == "UNKNOWN")

@@ -4,20 +4,36 @@ import GeoReplication
 struct FailoverRisk {
   let lag: MeshLag
   let regions: [OverviewRegion]
+  /// The current reports, with the details of all tenants.
+  let statuses: [RegionStatus]
 
   var sentence: String {
+    let caveats: [String] = [missing, unretained, pulsar].compactMap { $0 }
     var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
     if clauses.isEmpty {
       guard !lag.links.isEmpty else { return "No namespace is replicated, so there is no region to fail over to." }
       clauses = [
-        missing == nil && pulsar == nil
+        caveats.isEmpty && isConclusive
           ? "a failover would lose nothing: no link has a replication backlog"
           : "no region reports a replication backlog"
       ]
     }
     // No clause starts with a region's name, which must keep its letter case.
-    let text: String = (clauses + [missing, pulsar].compactMap { $0 }).joined(separator: "; ")
+    let text: String = (clauses + caveats).joined(separator: "; ")
     return text.prefix(1).uppercased() + text.dropFirst() + "."
+  }
+
+  /// False if a gap or a lack of retention could be absent from `lag`.
+  private var isConclusive: Bool {
+    lag.links.allSatisfy { link in
+      guard let destination = statuses.first(where: { $0.region == link.lag.to }),
+        let whole = statuses.first(where: { $0.region == link.from })?.report.links.first(where: {
+          $0.to == link.lag.to
+        })
+      else { return false }
+      // A gap without a record can belong to any tenant.
+      return destination.isComplete && !destination.isTruncated && whole.gaps <= whole.gapRecords?.count ?? 0
+    }
   }
 
   private var silence: String? {
@@ -50,6 +66,12 @@ struct FailoverRisk {
     let names: Set<String> = Set(
       lag.losses.map(\.missingIn) + lag.withheld.map(\.to) + lag.links.filter { $0.lag.gaps > 0 }.map(\.lag.to))
     return names.isEmpty ? nil : "some messages are already missing in \(Self.list(names.sorted(), "and"))"
+  }
+
+  private var unretained: String? {
+    let names: [String] = Set(lag.notices.map(\.region)).sorted()
+    guard !names.isEmpty else { return nil }
+    return "some replicated messages are not kept in \(Self.list(names, "and")) (no retention and no subscription)"
   }
 
   private var pulsar: String? {

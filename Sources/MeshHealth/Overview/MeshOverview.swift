@@ -45,7 +45,7 @@ package struct MeshOverview: Encodable {
     links = unsorted.sorted { ($0.link.from, $0.link.lag.to) < ($1.link.from, $1.link.lag.to) }
     regions = OverviewRegion.all(in: lag, reports: reports, showsAddresses: tenants == nil)
     verdict = max(lag.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
-    risk = FailoverRisk(lag: lag, regions: regions).sentence
+    risk = FailoverRisk(lag: lag, regions: regions, statuses: view.currentStatuses).sentence
     problems = MeshProblem.all(in: lag)
   }
 }

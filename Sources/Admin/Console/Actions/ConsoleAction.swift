@@ -76,7 +76,8 @@ package enum ConsoleAction: Equatable, Sendable {
       + "To abandon the failover, run: \(Self.cancel(move.namespace).command)"
   }
 
-  private static func command(
+  /// A command line whose words are quoted with `ShellWord`.
+  static func command(
     _ verb: String, _ name: String?, _ options: KeyValuePairs<String, String?> = [:],
     _ flags: KeyValuePairs<String, Bool> = [:]
   ) -> String {

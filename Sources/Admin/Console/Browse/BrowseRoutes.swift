@@ -42,7 +42,7 @@ struct BrowseRoutes {
   private func namespaces(_ request: AdminRequest) async throws -> ListPage<NamespaceDirectory.Row> {
     let (scope, query): (ConsoleScope, ListQuery) = (ConsoleScope(request, services), try ListQuery(request))
     let (from, to): (String?, String?) = (try regionName("from", request), try regionName("to", request))
-    let directory: NamespaceDirectory = await directory()
+    let directory: NamespaceDirectory = await directory(for: scope)
     // A tenant of the same name can have other admins in another region.
     let rows: [NamespaceDirectory.Row] = directory.rows(from: from, to: to) {
       query.search.matches($0.description) && scope.sees($0.tenant)
@@ -56,15 +56,16 @@ struct BrowseRoutes {
     let name: NamespaceName = try NamespaceName(required("namespace", request))
     let scope: ConsoleScope = ConsoleScope(request, services)
     if !scope.observes { try require(Permission(.administer, name), request) }
-    guard let details = await directory().details(of: name, for: scope) else {
+    guard let details = await directory(for: scope).details(of: name) else {
       throw BrokerError.namespaceNotFound(name)
     }
     return details
   }
 
-  private func directory() async -> NamespaceDirectory {
-    let reports: MeshReports? = await services.sources.mesh?.reports()
-    return NamespaceDirectory(reports.map { MeshView($0, at: "").members } ?? [], policies: services.policies)
+  private func directory(for scope: ConsoleScope) async -> NamespaceDirectory {
+    let reports: MeshReports? = await services.sources.mesh?.recentReports()
+    return NamespaceDirectory(
+      reports.map { MeshView($0, at: "").members } ?? [], policies: services.policies, observes: scope.observes)
   }
 
   private func lists(_ request: AdminRequest) async throws -> TopicLists {

@@ -53,10 +53,12 @@ struct NamespaceDirectory {
 
   private let members: [MeshView.Member]
   private let policies: PolicyStore
+  private let observes: Bool
   private var reportedLinks: [String: [Link]] = [:]
 
-  init(_ members: [MeshView.Member], policies: PolicyStore) {
-    (self.members, self.policies) = (members, policies)
+  /// - Parameter observes: whether the caller may observe the whole mesh.
+  init(_ members: [MeshView.Member], policies: PolicyStore, observes: Bool) {
+    (self.members, self.policies, self.observes) = (members, policies, observes)
     for member in members {
       guard let status = member.status else { continue }
       for lag in status.report.namespaces { reportedLinks[lag.namespace, default: []].append(Link(lag, of: member)) }
@@ -92,9 +94,9 @@ struct NamespaceDirectory {
   }
 
   /// Nil if no region is known to have the namespace.
-  func details(of name: NamespaceName, for scope: ConsoleScope) -> Details? {
+  func details(of name: NamespaceName) -> Details? {
     let (own, links): (NamespacePolicies?, [Link]) = (policies.cachedPolicies(for: name), links(of: name))
-    guard own != nil || scope.observes && !links.isEmpty else { return nil }
+    guard own != nil || observes && !links.isEmpty else { return nil }
     let summary: Row = row(name, links, of: links)
     var details: Details = Details(
       summary: summary, links: links, quorum: own?.replicationQuorum, backlogLimit: own?.replicationBacklogLimit,
@@ -106,12 +108,14 @@ struct NamespaceDirectory {
         own.allowedClusters.isEmpty || own.allowedClusters.contains($0)
       }.sorted()
     }
-    details.quorums = reported { ($0.quorums ?? []).filter { $0.namespace == summary.namespace } }
-    details.subscriptions = reported { ($0.subscriptions ?? []).filter { $0.namespace == summary.namespace } }
-    details.pauses = reported { status in
+    details.quorums = reported(by: summary.regions) { ($0.quorums ?? []).filter { $0.namespace == summary.namespace } }
+    details.subscriptions = reported(by: summary.regions) {
+      ($0.subscriptions ?? []).filter { $0.namespace == summary.namespace }
+    }
+    details.pauses = reported(by: summary.regions) { status in
       pauses(of: name, in: status, to: links.filter { $0.from == status.region }.map(\.to)).map {
         // An operator's note can mention other tenants.
-        scope.observes || !$0.scope.isWholeLink ? $0 : ReplicationPause($0.scope, sinceMs: $0.sinceMs)
+        observes ? $0 : ReplicationPause($0.scope, sinceMs: $0.sinceMs)
       }
     }
     let partial: [String] = members.compactMap(\.status).filter { !$0.isComplete || $0.subscriptions == nil }
@@ -122,8 +126,8 @@ struct NamespaceDirectory {
     return details
   }
 
-  private func reported<Value>(_ values: (RegionStatus) -> [Value]) -> [Reported<Value>] {
-    members.flatMap { member in
+  private func reported<Value>(by regions: [String], _ values: (RegionStatus) -> [Value]) -> [Reported<Value>] {
+    members.filter { observes || regions.contains($0.region.name) }.flatMap { member in
       (member.status.map(values) ?? []).map {
         Reported(from: member.region.name, isCurrent: member.region.isCurrent, value: $0)
       }
@@ -155,6 +159,8 @@ struct NamespaceDirectory {
         expect(remote, policies.localCluster)
       }
     }
+    // Unless this region sends or receives the namespace, its namesake in other regions can have other admins.
+    guard observes || links.contains(where: { [$0.from, $0.to].contains(policies.localCluster) }) else { return [] }
     return links.sorted { ($0.from, $0.to) < ($1.from, $1.to) }
   }
 

@@ -55,7 +55,7 @@ struct TopicLists {
     let page: ListPage<TopicName> = try query.page(of: ranking.entries.map(\.topic))
     let (facts, failures) = try await region.facts(
       TopicFacts.Query(topics: page.items, to: selection.to, findsBlockingMessages: true))
-    let reports: MeshReports? = facts.isEmpty ? nil : await region.services.sources.mesh?.reports()
+    let reports: MeshReports? = facts.isEmpty ? nil : await region.services.sources.mesh?.recentReports()
     let destination: RegionStatus? = reports?.others.map(\.status).first { $0.region == selection.to }
     let items: [Blocked] = facts.flatMap(\.replicators).map {
       Blocked(
@@ -94,16 +94,18 @@ struct TopicLists {
       let listed: [String] = region.services.policies.cachedPolicies(for: namespace)?.replicationClusters ?? []
       let regions: String = Set(listed + [region.services.localCluster, to]).sorted().joined(separator: ",")
       return Remedy(
-        command: "meridian replication enable \(namespace) --regions \(regions)",
+        command: ConsoleAction.command("replication enable", "\(namespace)", ["regions": regions]),
         description: "Creates the namespace in \(to).", losesMessages: false)
     }
     guard replicator.blockingMessageId != nil else { return nil }
-    let topic: String =
-      "'" + "\(replicator.topic)".unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
+    let source: String = region.services.localCluster
+    // Every other source has a cursor of the same name, so the command must not depend on the current context.
     return Remedy(
-      command: "meridian topics skip \(topic) -s \(LogBrowser.cursorName(to: to)) --count 1",
-      description: "Replication resumes once the cause is fixed in \(to). If it cannot be fixed, run this command in "
-        + "\(region.services.localCluster) to skip the message, or its whole batch. \(to) will never receive it.",
+      command: ConsoleAction.command(
+        "topics skip", "\(replicator.topic)",
+        ["subscription": LogBrowser.cursorName(to: to), "count": "1", "context": source]),
+      description: "Replication resumes once the cause is fixed. If it cannot be fixed, run this command once, with "
+        + "the context of \(source), to skip the message or its whole batch. \(to) will never receive it.",
       losesMessages: true)
   }
 }
