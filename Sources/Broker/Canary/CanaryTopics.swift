@@ -11,6 +11,8 @@ import Topics
 final class CanaryTopics: CanaryHost {
   /// A received topic is deleted after two checks without a stream. Its sender has abandoned it by then.
   private static let idleCheck: TimeAmount = .seconds(30)
+  /// Far more than one generation needs. No grant or quota limits what another region writes to a received topic.
+  private static let maximumBytes: Int64 = 2 << 20
 
   private struct State {
     /// Nil while the broker is not running.
@@ -56,7 +58,10 @@ final class CanaryTopics: CanaryHost {
       await discard(topic)
       throw error
     }
-    if name.destination == broker.policies.localCluster { discardWhenIdle(topic, wasIdle: false) }
+    if name.destination == broker.policies.localCluster {
+      discardWhenIdle(topic, wasIdle: false)
+      await topic.eventLoop.perform { self.discardWhenOversized(topic) }
+    }
     return topic
   }
 
@@ -105,6 +110,14 @@ final class CanaryTopics: CanaryHost {
     _ = topic.eventLoop.scheduleTask(in: Self.idleCheck) { [self, weak topic] in
       guard let topic else { return }
       guard wasIdle, !topic.isInUse else { return discardWhenIdle(topic, wasIdle: !topic.isInUse) }
+      Task(on: topic.eventLoop) { await self.discard(topic) }
+    }
+  }
+
+  /// Call it on the topic's loop.
+  private func discardWhenOversized(_ topic: Topic) {
+    _ = topic.log.addAppendListener { [self, weak topic] in
+      guard let topic, topic.log.totalSize > Self.maximumBytes else { return }
       Task(on: topic.eventLoop) { await self.discard(topic) }
     }
   }

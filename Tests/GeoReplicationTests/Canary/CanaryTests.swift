@@ -104,6 +104,20 @@ extension GeoMesh {
     }
   }
 
+  @Test func theDestinationDeletesATopicThatGrowsTooLarge() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false) { mesh in
+      let broker = mesh["eu"].broker
+      let topic = try await broker.canaryTopics.open(CanaryName(from: "us", to: "eu", generation: 1))
+      var batch = PublishBatch(producerName: "large", address: "", schema: .init(type: .none, data: []))
+      batch.messages = [.init(payload: Array(repeating: 0, count: 1_500_000))]
+      for remaining in [1, 0] {
+        _ = try await BatchPublisher(batch, to: .persistent(topic), of: broker).publish()
+        try await pause(for: .seconds(1))
+        #expect(try await mesh.canaryTopics(in: "eu").count == remaining)
+      }
+    }
+  }
+
   @Test func relayedAndPausedLinksAreSkipped() async throws {
     try await GeoMesh.with(GeoMesh.hub) { mesh in
       let policies = mesh["us"].policies
