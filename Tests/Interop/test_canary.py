@@ -24,6 +24,7 @@ def test_a_canary_between_secured_regions(tmp_path):
         lag = sites.run("lag", "--json")
         assert "__meridian" not in lag and "__meridian" not in sites.eu.admin("GET", "tenants")
         assert [link["lag"]["canary"]["latencyMs"] > 0 for link in json.loads(lag)["links"]] == [True, True]
+        assert sites.eu.admin("GET", "/meridian/v1/console/topics")["items"] == []
         with contextlib.closing(sites.eu.client("app")) as client, pytest.raises(pulsar.AuthorizationError):
             client.create_producer("__meridian/link-canary/us@eu@1")
 

@@ -10,7 +10,7 @@ struct TopicSelection: Codable, Sendable {
   var search: SearchText = SearchText("")
 
   func includes(_ other: NamespaceName) -> Bool {
-    namespace ?? other == other && tenants?.contains(other.tenant) != false
+    namespace ?? other == other && tenants?.contains(other.tenant) != false && other != CanaryName.namespace
   }
 
   /// Checks everything but `to`.
