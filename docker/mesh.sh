@@ -242,6 +242,9 @@ monitor() { # region
         "SERVER_NAME=$other-broker-1" | put_readable "$peer.site"
     done
     generate "$region"
+  done
+  # Only now, so that a broker that fails to start leaves no other region without its token.
+  for region in "${regions[@]}"; do
     start_services "$region" broker-1 broker-1
     start_services "$region" broker-2 broker-2
     restart_prometheus "$region"
