@@ -116,6 +116,22 @@ def test_lists_are_paged_and_searched(three, tab):
     expect(names).to_have_text(["demo/many/t07"])
 
 
+def test_a_topic_after_blank_pages_is_found_and_stays_when_it_starts_to_lag(tab):
+    """A broker returns blank pages only among tens of thousands of topics, so these pages are mocked."""
+    pages = {None: {"items": [], "next": "a"}, "a": {"items": [], "next": "b"}}
+    pages["b"] = {"items": [{"topic": TOPIC, "lag": {"state": "ok"}}]}
+
+    def answer(route):
+        cursor = re.search(r"cursor=(\w+)", route.request.url)
+        route.fulfill(json=pages[cursor and cursor[1]])
+
+    tab.page.route(re.compile(r"/v1/console/topics"), answer)
+    tab.follow("Topics")
+    expect(tab.rows("Topics by lag")).to_contain_text("OK")
+    pages[None]["items"], pages["b"]["items"] = [{"topic": TOPIC, "lag": {"state": "blocked"}}], []
+    expect(tab.rows("Topics by lag")).to_contain_text("Blocked")
+
+
 @pytest.mark.parametrize(
     "section, card, text", [("Brokers", "Brokers by lag", "us → eu"), ("Bookies", "Bookies by state", "Disk used")]
 )

@@ -10,12 +10,21 @@ const PAGE_SIZE = 25;
 export function remoteList(title, path, parameters, options) {
   const state = listState(title);
   const wanted = { ...parameters, search: state.search, limit: PAGE_SIZE, cursor: state.cursors.at(-1) };
-  const scan = remember(`scan ${path} ${JSON.stringify(wanted)}`, { cursor: wanted.cursor });
-  // One request searches a bounded number of names, so a page can be empty although more follow.
-  const page = resource(path, { ...wanted, cursor: scan.cursor }, { everyMs: state.search ? 15000 : 4000 });
-  const isScanning = page.data?.items.length === 0 && page.data.next != null && !page.data.problems?.length;
-  if (isScanning && page.data.next !== scan.cursor) update(scan, { cursor: page.data.next });
-  return list(title, state, isScanning ? {} : page, options);
+  return list(title, state, firstRows(path, wanted), options);
+}
+
+/** One request searches a bounded number of names, so a page can be empty although more follow. */
+function firstRows(path, wanted) {
+  const isBlank = ({ data }) => data?.items.length === 0 && data.next != null;
+  const pace = { everyMs: wanted.search ? 8000 : 4000 };
+  // This page is polled even if it is blank, because a topic moves to it when it starts to lag.
+  const first = resource(path, wanted, pace);
+  if (!isBlank(first)) return first;
+  const scan = remember(`scan ${path} ${JSON.stringify(wanted)}`, { cursor: first.data.next });
+  const page = resource(path, { ...wanted, cursor: scan.cursor }, pace);
+  if (!isBlank(page) || page.data.next === scan.cursor) return page;
+  update(scan, { cursor: page.data.next });
+  return {};
 }
 
 /** A list whose rows are all here. The search looks at the text that `options.key` returns. */

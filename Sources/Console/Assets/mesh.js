@@ -65,6 +65,7 @@ function linkState({ lag, isCurrent, verdict }, destination) {
   if (["down", "blocked"].includes(lag.state)) return stateOf(lag.state);
   let state = stateOf(lag.state);
   if (lag.pausedTopics || lag.pauses?.some(({ scope }) => !scope.namespace && !scope.topic)) state = STATES.paused;
+  else if (state === STATES.behind && lag.behindSeconds == null) state = STATES.unknown;
   else if (lag.canary?.isFailing) state = stateOf("warning", "Canary fails");
   else if (state === STATES.ok && verdict !== "OK") state = verdict === "UNKNOWN" ? STATES.unknown : STATES.warning;
   else if (state === STATES.ok && destination?.state === STATES.unknown) state = STATES.unknown;

@@ -20,8 +20,9 @@ export function peekCard(title, parameters, isOpen = false) {
   }
   const page = resource("messages", { limit: 10, ...parameters, cursor: state.cursor }, { everyMs: Infinity });
   const next = page.data?.next;
+  const none = next == null ? "There are no messages." : "This part of the topic has no messages to show.";
   return card(title,
-    loaded(page, (data) => [problems(data.problems), data.items.length ? data.items.map(message) : empty("There are no messages.")]),
+    loaded(page, (data) => [problems(data.problems), data.items.length ? data.items.map(message) : empty(none)]),
     next != null && !parameters.position && button("More", () => update(state, { cursor: next })),
     tool("Refresh", () => (state.cursor ? update(state, { cursor: null }) : page.reload())));
 }

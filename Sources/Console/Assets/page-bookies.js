@@ -39,6 +39,7 @@ export function bookiePage({ id }) {
     return [
       heading([link("Bookies", "bookies")], id, badge(stateOfBookie(bookie))),
       problems([problem, bookie.problem].filter(Boolean)),
+      storage?.inLimbo && notice(STATES.warning, "This bookie is in limbo: it may have lost entries."),
       tiles(
         ["Disk used", diskUse(bookie), `${format.bytes(bookie.freeDiskBytes)} free of ${format.bytes(bookie.totalDiskBytes)}`],
         ["Response time", format.milliseconds(bookie.responseMs)],

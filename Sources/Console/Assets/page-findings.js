@@ -1,7 +1,7 @@
 import * as format from "./format.js";
 import { localList } from "./lists.js";
 import { levelState } from "./mesh.js";
-import { gapList } from "./replication.js";
+import { gapList, oldReport } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { resource } from "./store.js";
@@ -30,6 +30,7 @@ export function findingsPage() {
         notice(STATES.unknown, `These lists may be incomplete, because there is no current report from ${data.unknownRegions.join(", ")}.`),
       data.omitted > 0 && notice(STATES.notice, `${format.counted(data.omitted, "finding")} did not fit. Run meridian doctor to see all.`),
       user().observes && localList("Doctor", data.doctor.filter(({ status }) => status !== "ok"), CHECKS),
+      !user().observes && notice(STATES.notice, "Only recent gaps are listed here. The page of a topic shows its own gaps."),
       gapList(data.gaps),
       localList("Policy drift", data.drift, DRIFT),
       data.certificates.length > 0 && certificates(data),
@@ -41,7 +42,7 @@ export function findingsPage() {
 function certificates({ certificates, asOfMs }) {
   const left = ({ expiresAtMs }) => (expiresAtMs > asOfMs ? format.milliseconds(expiresAtMs - asOfMs) : "Expired");
   const columns = [
-    ["Region", (row) => [row.region, detail(!row.isCurrent && "From an old report")]],
+    ["Region", (row) => [row.region, oldReport(row.isCurrent)]],
     ["Time left", (row) => badge(levelState(row.isCurrent ? row.level : "UNKNOWN", left(row)))],
     ["Expires", (row) => format.time(row.expiresAtMs)],
     ["File", (row) => row.file, "wide"],

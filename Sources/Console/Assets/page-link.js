@@ -10,6 +10,8 @@ import { badge, stateOf, STATES } from "./states.js";
 import { remember, update } from "./store.js";
 import { button, card, command, detail, heading, link, loaded, notice, table, tiles, topicLink } from "./widgets.js";
 
+// The overview omits any further ones.
+const MOST_PAUSES = 10;
 const CHANGES = [
   ["Time", (change) => format.time(change.atMs), "short"],
   ["State", (change) => badge(stateOf(change.state)), "short"],
@@ -20,16 +22,17 @@ export function linkPage({ from, to }) {
   return loaded(mesh(), ({ links }) => {
     const found = links.find((each) => each.from === from && each.to === to);
     if (!found) return notice(STATES.unknown, `No link from ${from} to ${to} is reported.`);
-    const { lag, state } = found;
+    const { lag, state, isCurrent } = found;
+    const pauses = (lag.pauses ?? []).map((pause) => ({ from, isCurrent, ...pause }));
     const isLocal = from === user().region;
     return [
       heading([link("Overview", "")], found.name, badge(state), pauseButton({ from, to })),
       found.reason && notice(state === STATES.ok ? STATES.notice : state, found.reason),
-      lag.warnings?.map((text) => notice(STATES.warning, text)),
+      found.live.warnings?.map((text) => notice(STATES.warning, text)),
       lag.gaps > 0 && notice(STATES.warning, "This link has ", gapsLink(lag), `: messages that ${to} will never receive.`),
       figures(found),
-      isLocal && lag.blockedTopics > 0 && blocked(to),
-      pausesCard((lag.pauses ?? []).map((pause) => ({ from, ...pause }))),
+      isLocal && lag.blockedTopics > 0 && lag.state !== "down" && blocked(to),
+      pausesCard(pauses, pauses.length < MOST_PAUSES ? "Pauses" : `Pauses (first ${MOST_PAUSES})`),
       history({ from, to }),
       namespaceList("Namespaces", { from, to }),
       isLocal

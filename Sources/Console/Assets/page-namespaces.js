@@ -1,7 +1,7 @@
 import { cancelButton, enableButton, failoverButton, pauseButton, releaseButton, verifyButton } from "./actions.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
-import { byLag, elsewhere, LAG_COLUMNS, lagFigure, namespaceList, pausesCard, reason, topicList } from "./replication.js";
+import { byLag, elsewhere, LAG_COLUMNS, lagFigure, namespaceList, oldReport, pausesCard, reason, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { resource } from "./store.js";
@@ -21,15 +21,15 @@ export function namespacePage({ namespace }) {
         regions.length > 1 && failoverButton(namespace, regions, failover)),
       problems(data.problems),
       failover && failoverNotices(failover),
-      data.quorums.filter(({ value }) => value.state.reason).map(({ from, value }) =>
-        notice(STATES.warning, `Replication quorum in ${from}: ${value.state.reason}`)),
+      data.quorums.filter(({ value }) => value.state.reason).map(({ from, isCurrent, value }) =>
+        notice(STATES.warning, `Replication quorum in ${from}: ${value.state.reason}`, oldReport(isCurrent))),
       tiles(
         ["Regions", regions.join(", ")],
         failover && ["Active region", failover.region ?? "All", failover.region && `since ${format.time(failover.sinceMs)}`],
         ["Highest lag", lagFigure(lag, format.seconds, "behindSeconds")],
         ["Backlog in messages", lagFigure(lag, format.count, "behindMessages")],
         quorum && ["Replication quorum", format.counted(quorum.regions, "region")]),
-      pausesCard(data.pauses.map(({ from, value }) => ({ from, ...value }))),
+      pausesCard(data.pauses.map(({ value, ...source }) => ({ ...source, ...value }))),
       data.links.length > 0 && links(data),
       summary.isLocal && topicList(`Topics in ${user().region}`, { namespace }),
     ];

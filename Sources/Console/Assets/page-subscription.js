@@ -23,7 +23,7 @@ export function subscriptionPage({ topic, subscription }) {
       ["Type", summary.type, !summary.isDurable && "Not durable"]),
     data.markDeletePosition && card("Cursor", facts(["Mark-delete position", data.markDeletePosition], ["Read position", data.readPosition])),
     data.copies.length > 0 && card("Copies in other regions", table(COPIES, data.copies)),
-    clientList("Consumers", data.consumers, UNACKNOWLEDGED),
+    clientList("Consumers", data.consumers, summary.consumers, UNACKNOWLEDGED),
     data.canPeek && peekCard("Next messages", { topic, subscription }),
   ]);
 }

@@ -14,7 +14,8 @@ export function topicTrail(topic) {
   return [link("Namespaces", "namespaces"), namespaceLink(topic.replace(/^[a-z-]+:\/\//, "").split("/", 2).join("/"))];
 }
 
-export function clientList(title, clients, ...more) {
+/** `total` is undefined if the broker of the topic did not answer. */
+export function clientList(title, clients, total, ...more) {
   const columns = [
     ["Name", (client) => client.name],
     ["Address", (client) => client.address?.replace(/^\//, "")],
@@ -22,14 +23,18 @@ export function clientList(title, clients, ...more) {
     ["Rate", (client) => format.messageRate(client.messagesPerSecond), "number"],
     ...more,
   ];
-  return localList(title, clients, { columns, key: ({ name, address }) => `${name} ${address}`, none: "None is connected." });
+  const none = total == null ? "No information is available." : "None is connected.";
+  const shown = total > clients.length && clients.length > 0 ? `${title} (first ${clients.length})` : title;
+  return localList(shown, clients, { columns, key: ({ name, address }) => `${name} ${address}`, none });
 }
 
 export function topicPage({ topic: asked }) {
   return loaded(resource("topic", { topic: asked }), (data) => {
     const { topic, lag, usage = {}, owner, isLoaded } = data.summary;
     const from = user().region;
-    const gaps = data.replicators.filter(({ gaps }) => gaps?.length).map(({ to, gaps }) => ({ from, to, records: gaps }));
+    const gaps = data.replicators
+      .filter(({ gaps }) => gaps?.length)
+      .map(({ to, gaps }) => ({ from, to, records: gaps.map((gap) => ({ ...gap, reason: format.words(gap.reason ?? "") })) }));
     return [
       heading([...topicTrail(topic), data.partitionOf && topicLink(data.partitionOf)], format.topicName(topic), badge(stateOf(lag.state)),
         lag.state !== "local" && [pauseButton({ topic }, data.replicators.map(({ to }) => to)), verifyButton({ topic })]),
@@ -47,7 +52,7 @@ export function topicPage({ topic: asked }) {
       gaps.length > 0 && gapList(gaps),
       data.partitions && localList(data.partitions.length < data.partitionCount ? "Partitions with the highest lag" : "Partitions", data.partitions, TOPIC_LIST),
       subscriptions(topic),
-      clientList("Producers", data.producers),
+      clientList("Producers", data.producers, usage.producers),
       data.canPeek && peekCard("Latest messages", { topic }),
     ];
   });

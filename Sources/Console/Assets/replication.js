@@ -31,6 +31,7 @@ export function byLag(rows) {
 export const reason = ({ lag }) => lag.reason;
 export const drainTime = (lag) =>
   lag.state === "catchingUp" && lag.etaSeconds >= 1 && `About ${format.seconds(lag.etaSeconds)} to catch up`;
+export const oldReport = (isCurrent) => detail(!isCurrent && "From an old report");
 export const gapsLink = (lag) => link(format.counted(lag.gaps, "gap"), "findings");
 
 /** A link into the console of another region, which has its own credentials. */
@@ -65,16 +66,16 @@ export const TOPIC_LIST = {
 
 export const topicList = (title, scope) => remoteList(title, "topics", scope, TOPIC_LIST);
 
-/** Each pause has its source region in `from`. */
-export function pausesCard(pauses) {
+/** Each pause has its source region in `from`, and `isCurrent`. */
+export function pausesCard(pauses, title = "Pauses") {
   const columns = [
     ["Paused", ({ scope }) => format.topicName(scope.topic ?? scope.namespace ?? "All namespaces")],
     ["Link", ({ from, scope }) => format.linkName(from, scope.to ?? "all regions")],
-    ["Since", (pause) => format.time(pause.sinceMs)],
+    ["Since", (pause) => [format.time(pause.sinceMs), oldReport(pause.isCurrent)]],
     ["Reason", (pause) => pause.reason, "prose"],
     ["Action", ({ from, scope }) => resumeButton({ from, ...scope }), "short"],
   ];
-  return pauses.length > 0 && card("Pauses", table(columns, pauses, ({ from, scope }) => from + JSON.stringify(scope)));
+  return pauses.length > 0 && card(title, table(columns, pauses, ({ from, scope }) => from + JSON.stringify(scope)));
 }
 
 /** `links` have `from`, `to`, the `count` of their gaps and the latest `records`. */

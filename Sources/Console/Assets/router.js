@@ -16,7 +16,7 @@ export function route() {
 export function remoteHref(adminUrl, page, parameters) {
   try {
     const url = new URL(adminUrl.split(",")[0]);
-    return /^https?:$/.test(url.protocol) ? `${url.origin}/console/${href(page, parameters)}` : null;
+    return /^https?:$/.test(url.protocol) ? `${url.origin}${url.pathname.replace(/\/$/, "")}/console/${href(page, parameters)}` : null;
   } catch {
     return null;
   }
