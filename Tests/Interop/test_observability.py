@@ -146,7 +146,8 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     us.admin("PUT", compaction)
     eventually(lambda: us.admin("GET", compaction)["status"] == "SUCCESS", within=60, what="compaction")
     brokers = [f"{ports[2]}/metrics{query}" for ports in us.ports[:2] for query in ("", "?scope=region")]
-    others = [f"{port}/metrics" for port in (us.http_ports[0], us.proxy("described")[2])]
+    # Only the auditor has the metrics of ledger repair, and it can be any bookie.
+    others = [f"{port}/metrics" for port in (*us.http_ports, us.proxy("described")[2])]
     page = (ROOT / "docs/reference/metrics.md").read_text()
     rows = re.findall(r"^\| `(\w+)` \| (\w+) \| (.*?) ?\|", page, re.M)
     described = {name: (kind, set(re.findall(r"\w+", labels))) for name, kind, labels in rows}
@@ -157,7 +158,7 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
             assert name in described, (
                 f"describe {name} in Sources/Admin/Metrics/Descriptions, then run `make reference`"
             )
-            assert f"# HELP {name} " in text or target == others[1]
+            assert f"# HELP {name} " in text or target == others[-1]
             # With scope=region, every series has the label `broker` as well.
             if "scope" not in target or name == "meridian_broker_up":
                 exposed.setdefault(name, (kind, set()))[1].update(re.findall(r'[{,](\w+)="', samples))

@@ -51,7 +51,7 @@ enum StartScreen {
     }
     guard !regions.isEmpty else {
       Output.line("No mesh found: there is no stored context, and no local mesh in \(RegionResolver.defaultData).")
-      Output.line("For a region on this machine, set MERIDIAN_ADMIN_URL, such as http://localhost:8080.")
+      Output.line("For a standalone region, set MERIDIAN_ADMIN_URL, such as http://localhost:8080.")
       return forSetup
     }
     let mesh: MeshClient = MeshClient(regions, timeout: timeout)
