@@ -131,16 +131,22 @@ def test_cumulative_acknowledgements_follow_a_consumer_there_and_back(sites, nam
         assert moved(here, name, there) == rest
 
 
-def test_chunks(sites, name):
-    us, eu, _ = sites
+@pytest.mark.parametrize("link", ["fast", "slow"])
+def test_chunks(sites, name, link):
+    us, eu, ap = sites
     with contextlib.closing(us.client()) as client:
         producer = client.create_producer(f"demo/orders/{name}", chunking_enabled=True)
+        if link == "slow":
+            # The acknowledgement arrives before its chunks.
+            rate = {"dispatchThrottlingRateInMsg": 1, "dispatchThrottlingRateInByte": -1, "ratePeriodInSecond": 1}
+            us.topic("POST", f"{name}/replicatorDispatchRate", rate)
         for letter in "ab":
             producer.send(letter.encode().ljust(5_500_000))
     acknowledge(us, name, 2, "b")
-    await_copy(us, name, eu)
-    assert subscription(eu, name)["msgBacklog"] == 2
-    assert remaining(eu, name) == ["a"]
+    assert moved(us, name, eu) == "a"
+    await_copy(us, name, ap)
+    # Without a consumer, a timer applies an early acknowledgement.
+    eventually(lambda: subscription(ap, name)["msgBacklog"] == 2)
 
 
 def test_a_delayed_message_stays_in_the_copy(sites, name):
