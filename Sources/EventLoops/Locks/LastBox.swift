@@ -6,9 +6,6 @@ package struct LastBox<Value: Equatable & Sendable>: Sendable {
 
   package init() {}
 
-  /// What was boxed last. Any thread.
-  package var value: Value? { last.withLockedValue { $0 }?.value }
-
   /// The box of the last call, if that holds the same. Any thread.
   package func box(_ value: Value) -> Boxed<Value> {
     if let last = last.withLockedValue({ $0 }), last.value == value { return last }

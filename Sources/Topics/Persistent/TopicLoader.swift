@@ -18,6 +18,7 @@ package struct TopicLoader: Sendable {
   package let liveConfiguration: LiveConfiguration
   /// Those of the topic that was loaded last: most have the same.
   private let lastPolicies = LastBox<EffectivePolicies>()
+  private let policyCache: EffectivePolicyCache = EffectivePolicyCache()
   package let metadata: any MetadataStore
   package let ledgers: LedgerClient
   /// Nil if the broker has no tiered storage.
@@ -48,12 +49,7 @@ package struct TopicLoader: Sendable {
 
   /// What holds for a topic. It is worked out once for those in a row that set the same.
   package func policies(namespace: NamespacePolicies, topic: TopicPolicies, limits: RegionLimits) -> EffectivePolicies {
-    if let last = lastPolicies.value, last.limits == limits,
-      last.applied.isOf(topic: topic, namespace: namespace, defaults: configuration.defaults)
-    {
-      return last
-    }
-    return EffectivePolicies(configuration: configuration, namespace: namespace, topic: topic, limits: limits)
+    policyCache.policies(liveConfiguration, namespace: namespace, topic: topic, limits: limits)
   }
 
   /// Takes the topic over. Throws ``BrokerError``.
