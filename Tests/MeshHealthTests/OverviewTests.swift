@@ -49,6 +49,16 @@ import Testing
     }
   }
 
+  @Test func aTenantSeesThatACanaryFailsButNotItsError() throws {
+    var (us, canary) = (Fixture.status("us", to: ["eu"]), CanaryStatus(problem: "bookie-7 is full"))
+    canary.isFailing = true
+    us.report.links[0].canary = canary
+    let reports = Self.mesh(us, Fixture.status("eu"))
+    let text = try json(MeshOverview(reports, tenants: ["a"])) + json(MeshFindings(reports, doctor: [], tenants: ["a"]))
+    #expect(text.contains("test messages do not reach eu") && !text.contains("bookie-7"))
+    #expect(try json(MeshOverview(reports, tenants: nil)).contains("bookie-7"))
+  }
+
   @Test func aNamespaceThatATruncatedReportOmitsIsUnknown() {
     var eu = Fixture.status("eu", to: ["us"])
     (eu.isTruncated, eu.namespaces, eu.report.namespaces) = (true, [], [])

@@ -32,6 +32,8 @@ struct TenantLink {
     (lag.rttMs, lag.isPulsar, lag.via) = (all.rttMs, all.isPulsar, rows.compactMap(\.via).first)
     lag.isIndirect = !rows.isEmpty && rows.allSatisfy { $0.isIndirect == true } ? true : all.isIndirect
     lag.canary = all.canary
+    // A storage error can name bookies and metadata servers.
+    if all.canary?.isFailing == true { lag.canary?.problem = "test messages do not reach \(all.to)" }
     lag.topics = rows.map(\.topics).reduce(0, &+)
     lag.blockedTopics = rows.compactMap(\.blockedTopics).reduce(0, &+)
     let paused: Int = rows.compactMap(\.pausedTopics).reduce(0, &+)
