@@ -1,5 +1,6 @@
 """The failover routes of the admin API, and Pulsar's migration calls."""
 
+import contextlib
 import signal
 
 import pulsar
@@ -64,8 +65,8 @@ def test_migration_is_a_planned_failover(sites):
     eu.admin("POST", f"namespaces/{namespace}/permissions/us", ["produce"])
     client = us.client()
     consumer, producer = client.subscribe(f"{namespace}/t", "s"), client.create_producer(f"{namespace}/t")
-    for _ in range(3):
-        producer.send(b"m")
+    for payload in (b"a", b"b", b"c"):
+        producer.send(payload)
     consumer.acknowledge(consumer.receive(20_000))
     client.close()
 
@@ -76,7 +77,9 @@ def test_migration_is_a_planned_failover(sites):
     us.admin("POST", migrate + "false", {"brokerServiceUrl": eu.url})
     us.admin("POST", migration, True)
     assert us.admin("GET", migration) is True
-    assert eu.admin("GET", f"{topic}/stats")["subscriptions"]["s"]["msgBacklog"] == 2
+    with contextlib.closing(eu.client()) as client:
+        consumer = client.subscribe(f"{namespace}/t", "s")
+        assert [consumer.receive(20_000).data() for _ in range(2)] == [b"b", b"c"]
     for site in (us, eu):
         assert site.admin("GET", f"{base(namespace)}/service-url") == {"serviceUrl": eu.url}
     us.admin("POST", migration, False)
