@@ -148,6 +148,15 @@ tests:
       - { expr: *firing, eval_time: 13m, exp_samples: [{ labels: '{alertname="CanaryFailing", cluster="eu"}', value: 1 }] }
   - interval: 1m
     input_series:
+      - { series: 'meridian_link_canary_skipped{cluster="us", instance="leader"}', values: "1+0x60" }
+      - { series: 'meridian_link_canary_skipped{cluster="us", instance="other"}', values: "0+0x60" }
+      - { series: 'meridian_link_canary_skipped{cluster="eu", instance="other"}', values: "0+0x60" }
+      - { series: 'meridian_link_canary_failing{cluster="eu", instance="leader"}', values: "0+0x10 stale" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 22m, exp_samples: [{ labels: '{alertname="CanaryUnknown", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
       - { series: 'auditor_meridian_is_auditor{cluster="us"}', values: "1+0x60" }
       - { series: 'auditor_meridian_is_auditor{cluster="eu"}', values: "1+0x10 0+0x50" }
     promql_expr_test:

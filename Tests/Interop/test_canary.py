@@ -28,7 +28,16 @@ def test_a_canary_between_secured_regions(tmp_path):
         with contextlib.closing(sites.eu.client("app")) as client, pytest.raises(pulsar.AuthorizationError):
             client.create_producer("__meridian/link-canary/us@eu@1")
 
+        def skipped():
+            return re.findall(r'canary_skipped{.*remote_cluster="eu"} (\d)', sites.us.call("GET", "/metrics").text)
+
+        eventually(lambda: skipped() == ["0"])
+        sites.run("replication", "pause", "--to", "eu")
+        eventually(lambda: skipped() == ["1"])
+        sites.run("replication", "resume", "--to", "eu")
+
         sites.run("links", "canary", "disable", "us:eu")
+        eventually(lambda: skipped() == [])
         assert sites.us.admin("GET", "/meridian/v1/links/canary") == {"allLinks": True, "exceptions": ["eu"]}
         assert "canary_failing{" not in sites.us.call("GET", "/metrics").text
         sites.run("leave", "us", "eu")

@@ -29,9 +29,11 @@ enum LinkMetrics {
         "topics": Double(link.topics), "blocked_topics": Double(link.blockedTopics), "gaps": Double(link.gaps),
         "relays": Double(link.via?.count ?? 0), "last_gap_timestamp_seconds": Double(lastGapMs / 1000),
         "pauses": Double(link.pauses?.count ?? 0), "paused_topics": Double(link.pausedTopics ?? 0),
+        "canary_skipped": link.canary?.isSkipped == true ? 1 : 0,
       ]
       // A link that is absent by design is neither up nor down.
-      return figures.filter { $0.key != "up" || link.isIndirect != true }.map {
+      let isAbsent: [String: Bool] = ["up": link.isIndirect == true, "canary_skipped": link.canary == nil]
+      return figures.filter { isAbsent[$0.key] != true }.map {
         MetricSample(
           "meridian_link_\($0)", $1 ?? .nan, labels: [.init("cluster", cluster), .init("remote_cluster", link.to)])
       }

@@ -195,6 +195,15 @@ groups:
         annotations:
           action: "Test messages do not reach the remote region. Run `meridian doctor` for the reason."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#canaryfailing'
+      - alert: CanaryUnknown
+        expr: >-
+          max by (cluster, remote_cluster) (meridian_link_canary_skipped) == 0
+          unless on (cluster, remote_cluster) meridian_link_canary_failing
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          action: "The canary is enabled, but has no result. Check that all brokers of the region are up and scraped."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#canaryunknown'
       - alert: EtcdNearQuota
         expr: >-
           (max by (cluster) (etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0))

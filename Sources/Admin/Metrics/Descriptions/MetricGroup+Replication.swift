@@ -44,6 +44,9 @@ extension MetricGroup {
         "meridian_link_canary_latency_seconds",
         "Time from publishing the last delivered canary message to receiving the remote region's receipt."),
       .gauge("meridian_link_canary_age_seconds", "Time since a canary message was last delivered."),
+      .gauge(
+        "meridian_link_canary_skipped",
+        "1 if this broker knows that the link's canary is skipped, otherwise 0. Absent if the canary is disabled."),
       .gauge("meridian_link_blocked_topics", "Topics and partitions whose replication is blocked."),
       .gauge("meridian_link_gaps", "Replication gaps: ranges of messages that the remote region will never receive."),
       .gauge(
