@@ -158,6 +158,13 @@ let targets: [Target] = [
       "MetadataStore", "PulsarClient", "Statistics", "Transport",
     ] + ground, cold),
 
+  floor(
+    "MeshOperations",
+    [
+      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
+      "JSONCoding", "MeshHealth", "Statistics", "TopicLog", "Transport", "Verification",
+    ] + ground, cold),
+
   // Floor 12
   floor(
     "Admin",
@@ -184,8 +191,8 @@ let targets: [Target] = [
   floor(
     "Mesh",
     [
-      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
-      "JSONCoding", "MeshHealth", "Region", "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
+      "AdminClient", "Catalog", "Credentials", "GeoReplication", "Inputs", "JSONCoding", "MeshHealth", "MeshOperations",
+      "Region", "Transport",
     ] + ground, cold),
 
   // Floor 15
@@ -195,7 +202,7 @@ let targets: [Target] = [
       [
         "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
         "Compression", "Console", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers",
-        "Mesh",
+        "Mesh", "MeshOperations",
         "MeshHealth", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Topics", "Transport",
         "Verification",
       ] + ground), swiftSettings: strict + cold),
@@ -259,8 +266,11 @@ let targets: [Target] = [
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
   tests(
+    "MeshOperations",
+    ["AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Statistics"] + ground),
+  tests(
     "Mesh",
-    ["AdminClient", "Catalog", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Statistics", "Transport"] + ground
+    ["Catalog", "JSONCoding", "MeshOperations", "Transport"] + ground
   ),
   .testTarget(
     name: "FaultTests",

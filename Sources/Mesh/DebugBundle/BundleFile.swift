@@ -1,4 +1,5 @@
 import Glibc
+import MeshOperations
 
 /// The destination of a debug bundle: a file that only its owner can read. All calls block.
 package struct BundleFile {

@@ -4,6 +4,7 @@ import Credentials
 import EventLoops
 import JSONCoding
 import MeshHealth
+import MeshOperations
 
 /// The diagnostics of all regions as a tar archive. Every file passes through one `Redactor`.
 package struct DebugBundle: Sendable {

@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import JSONCoding
 import MeshHealth
+import MeshOperations
 
 /// Reads one region's part of a debug bundle, with that region's credentials. A failed request does not stop the others.
 struct RegionCollector: Sendable {

@@ -1,3 +1,5 @@
+import MeshOperations
+
 /// A POSIX ustar archive in memory. Its members are regular files that only their owner can read.
 struct TarArchive {
   /// A relative path that is safe to extract, whatever names it was made from.

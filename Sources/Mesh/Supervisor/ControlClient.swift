@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import FoundationEssentials
+import MeshOperations
 import Transport
 
 /// Gives orders to the supervisor of a local mesh.

@@ -1,5 +1,6 @@
 import EventLoops
 import FoundationEssentials
+import MeshOperations
 
 /// A local mesh as those see it who command it. Its supervisor may have been killed: then what was written down tells
 /// which regions run.

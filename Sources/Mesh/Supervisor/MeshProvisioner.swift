@@ -2,6 +2,7 @@ import AdminClient
 import Catalog
 import EventLoops
 import FoundationEssentials
+import MeshOperations
 
 /// Tells the regions of a local mesh of each other: clusters, tenants, namespaces. Doing it again changes nothing.
 struct MeshProvisioner {

@@ -2,6 +2,7 @@ import EventLoops
 import FoundationEssentials
 import Glibc
 import Inputs
+import MeshOperations
 
 /// Reads and writes the state of a local mesh.
 struct MeshStateFile {

@@ -1,6 +1,6 @@
 import AdminClient
 import Credentials
-import HTTP
+import MeshOperations
 import Transport
 
 /// The keys of a local mesh with authentication, and the token of its superuser.
@@ -28,21 +28,14 @@ package struct MeshTokens: Sendable {
     return AdminIdentity(try? ClientCredential(plugin: "token", parameters: adminTokenURL))
   }
 
-  package var adminTokenURL: String { Self.url(directory.adminToken) }
+  package var adminTokenURL: String { StoredContext.fileURL(directory.adminToken) }
 
   /// What a process asks of its clients.
   var settings: [String: String] {
     [
       "authenticationEnabled": "true", "authorizationEnabled": "true", "authenticationProviders": "token,tls",
-      "tokenPublicKey": Self.url(directory.verifyingKey), "superUserRoles": Self.superuser,
+      "tokenPublicKey": StoredContext.fileURL(directory.verifyingKey), "superUserRoles": Self.superuser,
     ]
-  }
-
-  /// The `file://` URL of an absolute path.
-  static func url(_ path: String) -> String {
-    "file://"
-      + path.split(separator: "/", omittingEmptySubsequences: false).map { PercentCoding.encode(String($0)) }.joined(
-        separator: "/")
   }
 
   private static func pem(_ kind: String, _ key: [UInt8]) -> String {

@@ -1,5 +1,6 @@
 import EventLoops
 import FoundationEssentials
+import MeshOperations
 
 extension RegionPart {
   func program() throws -> String {

@@ -1,4 +1,5 @@
 import EventLoops
+import MeshOperations
 import Telemetry
 import Transport
 import MeshHealth

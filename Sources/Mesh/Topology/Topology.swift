@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import MeshOperations
 
 /// A mesh as its topology file declares it.
 public struct Topology: Sendable, Equatable {

@@ -1,3 +1,4 @@
+import MeshOperations
 import Region
 import Catalog
 import EventLoops

@@ -3,6 +3,7 @@ import Catalog
 import Commands
 import JSONCoding
 import Mesh
+import MeshOperations
 import Transport
 
 /// `meridian namespaces set-clusters`: changes one region, as in Pulsar, and reports what the other regions lack.

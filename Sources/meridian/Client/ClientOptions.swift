@@ -1,7 +1,7 @@
 import AdminClient
 import Commands
 import EventLoops
-import Mesh
+import MeshOperations
 import PulsarClient
 import Transport
 

@@ -1,7 +1,7 @@
 import Admin
 import AdminClient
 import Commands
-import Mesh
+import MeshOperations
 
 /// Plans the actions of the web console with the code of their commands. It runs in a broker, so it prints nothing and
 /// reads neither contexts nor environment variables.

@@ -1,7 +1,7 @@
 import Admin
 import Catalog
-import Mesh
 import MeshHealth
+import MeshOperations
 
 /// `meridian replication enable` in the console.
 struct EnableAction: Sendable {

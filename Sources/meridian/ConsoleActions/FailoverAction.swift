@@ -1,7 +1,7 @@
 import Admin
 import Catalog
 import Failover
-import Mesh
+import MeshOperations
 
 /// `meridian failover run`, `cancel` and `release` in the console.
 ///

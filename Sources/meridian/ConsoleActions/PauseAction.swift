@@ -2,7 +2,7 @@ import Admin
 import AdminAPI
 import AdminClient
 import Catalog
-import Mesh
+import MeshOperations
 import Statistics
 
 /// `meridian replication pause` and `resume` in the console.

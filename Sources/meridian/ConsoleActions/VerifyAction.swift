@@ -1,7 +1,7 @@
 import Admin
 import Catalog
 import EventLoops
-import Mesh
+import MeshOperations
 import Verification
 
 /// `meridian verify` in the console.

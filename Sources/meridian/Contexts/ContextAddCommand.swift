@@ -2,7 +2,7 @@ import AdminClient
 import Commands
 import Glibc
 import Inputs
-import Mesh
+import MeshOperations
 import Transport
 
 /// `meridian context add`: checks and stores a context.

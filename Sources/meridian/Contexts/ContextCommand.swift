@@ -1,6 +1,6 @@
 import Commands
 import Inputs
-import Mesh
+import MeshOperations
 
 /// `meridian context`: named regions, each with its own addresses and credentials.
 struct ContextCommand: ParsableCommand {

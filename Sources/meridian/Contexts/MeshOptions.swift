@@ -1,6 +1,6 @@
 import AdminClient
 import Commands
-import Mesh
+import MeshOperations
 
 /// How a command that spans regions finds them.
 struct MeshOptions: ParsableArguments {

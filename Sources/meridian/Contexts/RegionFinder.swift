@@ -1,6 +1,7 @@
 import AdminClient
 import EventLoops
 import Mesh
+import MeshOperations
 
 /// Finds regions in this process's environment, the user's contexts and the local mesh.
 enum RegionFinder {

@@ -2,6 +2,7 @@ import Commands
 import Compression
 import Mesh
 import MeshHealth
+import MeshOperations
 import Statistics
 
 /// `meridian debug-bundle`: the diagnostics of all regions in one file.

@@ -1,6 +1,7 @@
 import AdminClient
 import Mesh
 import MeshHealth
+import MeshOperations
 
 /// What `meridian` prints on a terminal without arguments: the current mesh, and five commands that suit its state.
 enum StartScreen {

@@ -1,7 +1,7 @@
 import Catalog
 import Commands
 import Failover
-import Mesh
+import MeshOperations
 
 /// `meridian failover`: moves the clients of a namespace between regions.
 struct FailoverCommand: ParsableCommand {

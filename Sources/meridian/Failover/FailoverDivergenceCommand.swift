@@ -2,8 +2,8 @@ import Catalog
 import Commands
 import Failover
 import Glibc
-import Mesh
 import MeshHealth
+import MeshOperations
 import Statistics
 
 /// `meridian failover divergence`.

@@ -2,7 +2,7 @@ import AdminClient
 import Catalog
 import Commands
 import Inputs
-import Mesh
+import MeshOperations
 
 /// How the failover commands find their regions and print their results.
 struct FailoverOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import Catalog
 import Commands
-import Mesh
+import MeshOperations
 
 /// `meridian failover plan`.
 struct FailoverPlanCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import Catalog
 import Failover
 import Glibc
-import Mesh
+import MeshOperations
 
 /// What `run`, `cancel` or `release` did with one namespace.
 struct FailoverResult: Encodable, Sendable {

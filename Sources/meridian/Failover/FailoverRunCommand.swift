@@ -3,7 +3,7 @@ import Commands
 import EventLoops
 import Failover
 import Glibc
-import Mesh
+import MeshOperations
 
 /// `meridian failover run`.
 struct FailoverRunCommand: AsyncParsableCommand {

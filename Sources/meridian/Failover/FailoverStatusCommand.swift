@@ -1,7 +1,7 @@
 import Catalog
 import Commands
 import Failover
-import Mesh
+import MeshOperations
 import Statistics
 
 /// `meridian failover status`.

@@ -5,6 +5,7 @@ import Glibc
 import Inputs
 import Mesh
 import MeshHealth
+import MeshOperations
 import PulsarClient
 import Transport
 import Verification

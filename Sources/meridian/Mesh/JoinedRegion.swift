@@ -2,7 +2,7 @@ import Catalog
 import Commands
 import EventLoops
 import Inputs
-import Mesh
+import MeshOperations
 
 /// A region on the command line of `join` and `leave`.
 struct JoinedRegion: InputArgument {

@@ -1,7 +1,7 @@
 import Catalog
 import Commands
 import Inputs
-import Mesh
+import MeshOperations
 
 /// `meridian leave`: undoes `meridian join`.
 struct LeaveCommand: AsyncParsableCommand {

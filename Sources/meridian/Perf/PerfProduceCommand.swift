@@ -1,6 +1,6 @@
 import Commands
 import EventLoops
-import Mesh
+import MeshOperations
 import PulsarClient
 import Transport
 

@@ -1,7 +1,7 @@
 import Catalog
 import Inputs
-import Mesh
 import MeshHealth
+import MeshOperations
 
 /// A planned `meridian replication enable`. It prints nothing, because the console runs it too.
 struct EnableRun: Sendable {

@@ -1,7 +1,7 @@
 import Catalog
 import Failover
-import Mesh
 import MeshHealth
+import MeshOperations
 
 /// The plan and the result of `meridian replication refill`, as text or as what `--json` prints.
 struct RefillReport: Encodable {

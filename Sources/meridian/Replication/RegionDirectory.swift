@@ -3,7 +3,7 @@ import Catalog
 import Commands
 import EventLoops
 import Inputs
-import Mesh
+import MeshOperations
 
 /// Finds the admin API of regions by name, among those that `meridian lag` would ask. It connects to no more than it must.
 struct RegionDirectory {

@@ -2,8 +2,8 @@ import Catalog
 import Commands
 import Inputs
 import JSONCoding
-import Mesh
 import MeshHealth
+import MeshOperations
 
 /// `meridian replication`: one namespace in many regions.
 struct ReplicationCommand: ParsableCommand {

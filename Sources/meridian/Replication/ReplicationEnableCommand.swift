@@ -2,8 +2,8 @@ import Catalog
 import Commands
 import Glibc
 import Inputs
-import Mesh
 import MeshHealth
+import MeshOperations
 
 /// `meridian replication enable`.
 struct ReplicationEnableCommand: AsyncParsableCommand {

@@ -4,7 +4,7 @@ import EventLoops
 import Failover
 import Glibc
 import Inputs
-import Mesh
+import MeshOperations
 
 /// `meridian replication refill`.
 struct ReplicationRefillCommand: AsyncParsableCommand {

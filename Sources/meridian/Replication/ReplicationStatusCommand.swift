@@ -1,7 +1,7 @@
 import Catalog
 import Commands
-import Mesh
 import MeshHealth
+import MeshOperations
 import Statistics
 
 /// `meridian replication status`.

@@ -1,6 +1,6 @@
 import AdminClient
 import Commands
-import Mesh
+import MeshOperations
 
 /// How a command finds the region that it talks to, and how it prints.
 struct AdminOptions: ParsableArguments {

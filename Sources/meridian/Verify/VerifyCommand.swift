@@ -2,8 +2,8 @@ import Catalog
 import Commands
 import EventLoops
 import Inputs
-import Mesh
 import MeshHealth
+import MeshOperations
 import Verification
 
 /// `meridian verify`: compares the messages that the regions store.

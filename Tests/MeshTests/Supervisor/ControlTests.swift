@@ -1,5 +1,6 @@
 import EventLoops
 import Glibc
+import MeshOperations
 import TestSupport
 import Testing
 import Transport

@@ -4,7 +4,7 @@ import JSONCoding
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite("Comparing the policies of regions", .oneCore)
 struct PolicyComparisonTests {

@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import Credentials
+import HTTP
 import Inputs
 import Transport
 
@@ -54,11 +55,18 @@ package struct StoredContext: Codable, Equatable, Sendable {
 
   func url(_ address: RegionAddress) -> String? { address == .admin ? adminUrl : serviceUrl }
 
+  /// The `file://` URL of an absolute path.
+  package static func fileURL(_ path: String) -> String {
+    "file://"
+      + path.split(separator: "/", omittingEmptySubsequences: false).map { PercentCoding.encode(String($0)) }.joined(
+        separator: "/")
+  }
+
   /// The region as this context describes it, ignoring flags and environment variables.
   package func endpoint() throws -> RegionEndpoint {
     var credential: ClientCredential?
     if let tokenFile {
-      credential = try ClientCredential(plugin: "token", parameters: MeshTokens.url(tokenFile))
+      credential = try ClientCredential(plugin: "token", parameters: Self.fileURL(tokenFile))
     } else if let tlsCert, let tlsKey {
       let files = try PolicyJSON.encode(["tlsCertFile": tlsCert, "tlsKeyFile": tlsKey])
       credential = try ClientCredential(plugin: "tls", parameters: String(decoding: files, as: UTF8.self))

@@ -2,7 +2,7 @@ import Catalog
 
 extension RelayTopology {
   /// Links each pair for which `isLinked` holds in both directions.
-  init(regions: [String], maxRetainedBytes: Int64? = nil, isLinked: (String, String) -> Bool) {
+  package init(regions: [String], maxRetainedBytes: Int64? = nil, isLinked: (String, String) -> Bool) {
     var links: [String: [String]] = [:]
     for one in regions {
       links[one] = Set(regions).filter { $0 != one && isLinked(one, $0) && isLinked($0, one) }.sorted()
@@ -10,7 +10,7 @@ extension RelayTopology {
     self.init(links: links, maxRetainedBytes: maxRetainedBytes)
   }
 
-  var regionNames: [String] { links.keys.sorted() }
+  package var regionNames: [String] { links.keys.sorted() }
 
   /// Each link once, such as `ap<->eu, ap<->us`.
   package var linkList: String {
@@ -19,20 +19,20 @@ extension RelayTopology {
   }
 
   /// Two regions that no path connects; nil if there are none.
-  var disconnectedPair: (String, String)? {
+  package var disconnectedPair: (String, String)? {
     guard let first = regionNames.first else { return nil }
     let reached: RelayTopology = component(of: first)
     return regionNames.first { !reached.contains($0) }.map { (first, $0) }
   }
 
   /// The part that is connected to `region`.
-  func component(of region: String) -> RelayTopology {
+  package func component(of region: String) -> RelayTopology {
     let reached: [String] = regionNames.filter { $0 == region || path(from: region, to: $0) { _ in true } != nil }
     return RelayTopology(regions: reached, maxRetainedBytes: maxRetainedBytes, isLinked: isLinked)
   }
 
   /// Whether two regions reach each other only through relays.
-  func separates(_ one: String, _ other: String) -> Bool {
+  package func separates(_ one: String, _ other: String) -> Bool {
     one != other && contains(one) && contains(other) && !isLinked(one, other)
   }
 }

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct RelayPlanningTests {
   private let hub = RelayTopology(links: ["us": ["ap"], "eu": ["ap"], "ap": ["us", "eu"]], maxRetainedBytes: 7)

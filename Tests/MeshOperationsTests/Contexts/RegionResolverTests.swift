@@ -4,7 +4,7 @@ import Inputs
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct RegionResolverTests {
   private struct Setup {

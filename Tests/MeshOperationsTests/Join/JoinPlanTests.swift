@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 @testable import Catalog
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct JoinPlanTests {
   private let orders: NamespaceName

@@ -2,7 +2,7 @@ import Inputs
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct ContextSetTests {
   @Test func theFirstContextIsCurrentUntilItIsRemoved() throws {

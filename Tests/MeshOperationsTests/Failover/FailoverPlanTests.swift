@@ -5,7 +5,7 @@ import Statistics
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct FailoverPlanTests {
   private func facts(_ backlogs: [FailoverFacts.Backlog?], problems: [String] = []) -> FailoverFacts {

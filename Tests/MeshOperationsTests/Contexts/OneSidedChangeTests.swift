@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import MeshOperations
 
 @Suite(.oneCore) struct OneSidedChangeTests {
   private let added = OneSidedChange(namespace: "a/b", local: "us", before: ["us"], after: ["us", "eu"])
