@@ -8,10 +8,23 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 from meridian import Mesh, Region  # noqa: E402
 
+# These start first, longest first, so that no worker is left with a long file while the others are idle.
+LONGEST_FILES = """
+    pulsar_mesh functions failover_drills failover_clients access pulsar_subscriptions offload brokers faults docs
+""".split()
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items):
+    if "PYTEST_XDIST_WORKER" in os.environ:
+        ranks = {f"test_{name}": rank for rank, name in enumerate(LONGEST_FILES)}
+        items.sort(key=lambda item: ranks.get(item.path.stem, len(ranks)))
+
 
 @pytest.fixture(scope="session", autouse=True)
 def no_stored_contexts(tmp_path_factory):
-    """Keeps the commands under test away from the developer's own contexts."""
+    """Keeps the commands under test away from the developer's own contexts, and from the caches of other workers."""
+    os.environ["XDG_CACHE_HOME"] = str(tmp_path_factory.mktemp("cache"))
     os.environ["XDG_CONFIG_HOME"] = str(tmp_path_factory.mktemp("config"))
     os.environ.pop("MERIDIAN_CONTEXT", None)
 

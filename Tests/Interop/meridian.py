@@ -1,47 +1,18 @@
 """Real Meridian processes for the tests: regions and meshes on free ports, with data in temporary directories."""
 
-import itertools
 import json
 import os
 import pathlib
 import signal
-import socket
 import subprocess
 import time
 
 import pulsar
 import requests
 
+from ports import free_ports
+
 BINARY = os.environ.get("MERIDIAN_BIN", str(pathlib.Path(__file__).parents[2] / ".build/debug/meridian"))
-
-
-# Below the range (32768 and up) from which the system takes ports for outgoing connections: such a port could be taken
-# while the region that owns it is stopped. Each is handed out once in a run; runs side by side start elsewhere.
-_PORTS = range(20_000, 26_000)
-_next_port = itertools.count(os.getpid() * 97)
-
-
-def use_ports(ports):
-    """Makes `free_ports` choose from another range."""
-    global _PORTS
-    _PORTS = ports
-
-
-def free_ports(count):
-    """Ports that nothing listens on."""
-    ports = []
-    for number in itertools.islice(_next_port, len(_PORTS)):
-        if len(ports) == count:
-            break
-        port = _PORTS[number % len(_PORTS)]
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        ports.append(port)
-    assert len(ports) == count, f"no {count} free ports in {_PORTS}"
-    return ports
 
 
 def eventually(check, within=20, every=0.05, what="the condition"):

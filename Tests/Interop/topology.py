@@ -4,8 +4,10 @@ import os
 import pathlib
 import re
 import subprocess
+import weakref
 
-from meridian import BINARY, eventually, free_ports
+from meridian import BINARY
+from ports import PortBlock
 from processes import run
 
 ROOT = pathlib.Path(__file__).parents[2]
@@ -15,7 +17,9 @@ class Topology:
     def __init__(self, name, directory):
         self.name, self.directory = name, directory
         # The ports of a region's processes follow from its first ones.
-        self.base = eventually(lambda: (ports := free_ports(480))[-1] - ports[0] == 479 and ports[0])
+        block = PortBlock()
+        weakref.finalize(self, block.release)
+        self.base = block.ports[0]
 
     def moved(self, text):
         """The text with this mesh's ports for the usual ones."""

@@ -23,11 +23,8 @@ import requests
 
 from deployment import NAMESPACE, REGIONS, Deployment
 from faults import KINDS, inject, schedule
-from meridian import BINARY, use_ports
+from meridian import BINARY
 from traffic import LOGS, Traffic
-
-# No other test uses these, so the ports of a killed process stay free.
-PORTS = range(30_000, 32_000)
 
 
 def progress(text):
@@ -125,7 +122,6 @@ def main():
     faulthandler.enable()
     # Ends the run even if the client library deadlocks.
     faulthandler.dump_traceback_later(60 * options.minutes + 6 * options.timeout, exit=True)
-    use_ports(PORTS)
     directory = pathlib.Path(tempfile.mkdtemp(prefix="meridian-soak-", dir=options.directory)).resolve()
     progress(f"starting {', '.join(REGIONS)} in {directory}, seed {options.seed}")
     deployment = Deployment(directory, options.timeout)
