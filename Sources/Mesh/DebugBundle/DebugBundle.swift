@@ -95,7 +95,7 @@ package struct DebugBundle: Sendable {
   /// The output of `lag`, `links list` and `doctor`.
   private static func overview(of mesh: MeshClient) async throws -> (lag: MeshLag, items: [BundleItem]) {
     async let survey: LinkSurvey = LinkInspector(mesh).survey()
-    async let checks: [Finding] = Doctor(mesh, listener: nil, isStrict: false).run()
+    async let checks: [DoctorRow] = Doctor(mesh, listener: nil, isStrict: false).run()
     let lag: MeshLag = await mesh.collector().collect(withSubscriptions: true) { WallClock.nowMs() }
     let (links, findings) = await (survey, checks)
     // No text is wrapped, because a secret that spans two lines would not be recognized.

@@ -45,12 +45,12 @@ struct BrokerChecks: Sendable {
   /// Credentials that were sent over TLS are not sent on without it.
   private var usesTLS: Bool { endpoint.adminURL.lowercased().hasPrefix("https:") }
 
-  func run() async throws -> (findings: [Finding], versions: [String]) {
+  func run() async throws -> (findings: [DoctorRow], versions: [String]) {
     let targets = try await bestTargets()
     // If some brokers can be reached from here, the others should be too.
     let mustBeReachable = listener != nil || targets.contains { $0.problem == nil }
     let results = await targets.concurrentMap { await examine($0, mustBeReachable: mustBeReachable) }
-    let first: Finding = Self.finding(of: region, brokers: targets.count)
+    let first: DoctorRow = Self.finding(of: region, brokers: targets.count)
     let settings = SettingDifference.findings(of: region, targets.reduce(into: [:]) { $0[$1.name] = $1.settings })
     return ([first] + results.flatMap(\.findings) + settings, results.compactMap(\.version))
   }
@@ -83,16 +83,16 @@ struct BrokerChecks: Sendable {
     }
   }
 
-  private func examine(_ target: Target, mustBeReachable: Bool) async -> (findings: [Finding], version: String?) {
+  private func examine(_ target: Target, mustBeReachable: Bool) async -> (findings: [DoctorRow], version: String?) {
     let subject = "\(region) \(target.name)"
-    var address = Finding(
+    var address = DoctorRow(
       of: subject, check: "names and ports", found: "\(target.admin) \(target.service)", isWell: true, advice: "")
     let seen: Observation
     do {
       if let problem = target.problem {
         guard !mustBeReachable else { throw Problem(description: problem) }
         seen = try await observeFromInside(target, after: problem)
-        address = Finding(
+        address = DoctorRow(
           of: subject, check: "names and ports",
           notice: "reachable inside the region, but not from this machine (\(problem))",
           hint: "This is normal behind a proxy or a port mapping. Clients on this machine need a proxy, or a listener "
@@ -108,31 +108,31 @@ struct BrokerChecks: Sendable {
       }
     } catch {
       return (
-        [Finding(of: subject, check: address.check, found: "\(error)", isWell: false, advice: Self.addressAdvice)], nil
+        [DoctorRow(of: subject, check: address.check, found: "\(error)", isWell: false, advice: Self.addressAdvice)], nil
       )
     }
-    let others: [Finding] = Self.findings(of: subject, skewMs: seen.skewMs, from: "this machine", health: seen.health)
+    let others: [DoctorRow] = Self.findings(of: subject, skewMs: seen.skewMs, from: "this machine", health: seen.health)
     return ([address] + others, seen.version)
   }
 
-  static func finding(of region: String, brokers: Int) -> Finding {
-    Finding(
+  static func finding(of region: String, brokers: Int) -> DoctorRow {
+    DoctorRow(
       of: region, check: "region", found: "\(region), brokers: \(brokers)", isWell: brokers > 0,
       advice: "Start a broker.")
   }
 
   /// - Parameter observer: the machine whose clock the broker's clock was compared with.
-  static func findings(of subject: String, skewMs: Int64?, from observer: String, health: String?) -> [Finding] {
-    var findings: [Finding] = []
+  static func findings(of subject: String, skewMs: Int64?, from observer: String, health: String?) -> [DoctorRow] {
+    var findings: [DoctorRow] = []
     if let skew = skewMs {
       findings.append(
-        Finding(
+        DoctorRow(
           of: subject, check: "clock", found: "\(skew) ms offset from \(observer)'s clock", isWell: skew < 1000,
           advice: "Run NTP on the broker and on \(observer); expiry and seeking by time use the broker's clock."))
     }
     if let health {
       findings.append(
-        Finding(
+        DoctorRow(
           of: subject, check: "storage", found: health, isWell: health == "ok",
           advice: "Fix the storage error shown; run `meridian bookie list` to check the bookies."))
     }

@@ -28,7 +28,7 @@ package struct Doctor: Sendable {
     (self.mesh, self.listener, self.isStrict) = (mesh, listener, isStrict)
   }
 
-  package func run() async -> [Finding] {
+  package func run() async -> [DoctorRow] {
     let view = await settledView()
     let results = await view.members.concurrentMap { await examine($0) }
     var findings = results.flatMap(\.findings)
@@ -36,11 +36,11 @@ package struct Doctor: Sendable {
     return findings + Self.findings(of: "mesh", versions: results.flatMap(\.versions))
   }
 
-  static func findings(of subject: String, versions all: [String]) -> [Finding] {
+  static func findings(of subject: String, versions all: [String]) -> [DoctorRow] {
     let versions: [String] = Set(all).sorted()
     guard !versions.isEmpty else { return [] }
     return [
-      Finding(
+      DoctorRow(
         of: subject, check: "versions", found: versions.joined(separator: ", "), isWell: versions.count == 1,
         advice: "Finish the upgrade, one process at a time.")
     ]
@@ -62,7 +62,7 @@ package struct Doctor: Sendable {
     return view
   }
 
-  private func examine(_ member: MeshView.Member) async -> (findings: [Finding], versions: [String]) {
+  private func examine(_ member: MeshView.Member) async -> (findings: [DoctorRow], versions: [String]) {
     let (region, nowMs) = (member.region, WallClock.nowMs())
     let reported = region.isCurrent ? member.status.map { ReplicationChecks.findings(of: $0, nowMs: nowMs) } ?? [] : []
     guard let index = member.answer, region.answered else { return ([Self.finding(unexamined: region)] + reported, []) }
@@ -78,24 +78,24 @@ package struct Doctor: Sendable {
     } catch {
       let advice = Self.advice(httpStatus: (error as? AdminClientError)?.status)
       return (
-        [Finding(of: region.name, check: "region", found: "\(error)", isWell: false, advice: advice)] + reported, []
+        [DoctorRow(of: region.name, check: "region", found: "\(error)", isWell: false, advice: advice)] + reported, []
       )
     }
   }
 
-  static func finding(unexamined region: MeshLag.Region) -> Finding {
+  static func finding(unexamined region: MeshLag.Region) -> DoctorRow {
     guard !region.wasAsked else {
-      return Finding(
+      return DoctorRow(
         of: region.name, check: "region", found: "\(region.adminUrl): \(region.problem ?? "no answer")", isWell: false,
         advice: advice(httpStatus: region.httpStatus))
     }
     guard region.isCurrent else {
-      return Finding(
+      return DoctorRow(
         of: region.name, check: "region",
         found: region.ageSeconds.map { "last report \(Humanize.seconds($0)) ago" } ?? "no report yet", isWell: false,
         advice: "Check that the region is running and that its links are up.")
     }
-    return Finding(
+    return DoctorRow(
       of: region.name, check: "region",
       notice: "status was relayed by \(region.via ?? "another region"), so the brokers were not checked",
       hint: "To check its brokers and storage too, add its --context or --admin-url.")
@@ -114,8 +114,8 @@ package struct Doctor: Sendable {
 
   static func storage(
     of region: String, owners readOwners: () async throws -> [String: String], recovery: () async throws -> Recovery
-  ) async -> [Finding] {
-    let owners = await Finding(
+  ) async -> [DoctorRow] {
+    let owners = await DoctorRow(
       of: region, check: "owners",
       advice: """
         Start a broker that the namespace's isolation policy allows; `meridian bundles list` shows which broker \
@@ -127,7 +127,7 @@ package struct Doctor: Sendable {
       let problem = orphans.min().map { "no owner for \(Humanize.counted(orphans.count, "bundle")), such as \($0)" }
       return (orphans.isEmpty, problem ?? "all \(owners.count) bundles have an owner")
     }
-    let copies = await Finding(
+    let copies = await DoctorRow(
       of: region, check: "copies",
       advice: "Start the bookies that are down, and follow the repair with `meridian autorecovery status`."
     ) {

@@ -24,10 +24,10 @@ package struct RegionDoctor: Sendable {
       reports = await fetch()
     }
     let view: MeshView = MeshView(reports, at: "")
-    var findings: [Finding] = await examine(reports.local.region)
+    var findings: [DoctorRow] = await examine(reports.local.region)
     for member in view.members {
       if member.answer == nil {
-        var finding: Finding = Doctor.finding(unexamined: member.region)
+        var finding: DoctorRow = Doctor.finding(unexamined: member.region)
         if finding.hint != nil { finding.hint = "To check its brokers and storage, open the console of \(finding.of)." }
         findings.append(finding)
       }
@@ -38,27 +38,27 @@ package struct RegionDoctor: Sendable {
     return MeshFindings(reports, doctor: findings, tenants: nil)
   }
 
-  private func examine(_ region: String) async -> [Finding] {
-    let results: [(findings: [Finding], version: String?)] = await inspection.brokers.concurrentMap {
+  private func examine(_ region: String) async -> [DoctorRow] {
+    let results: [(findings: [DoctorRow], version: String?)] = await inspection.brokers.concurrentMap {
       await examine(broker: $0, of: region)
     }
-    var findings: [Finding] = [BrokerChecks.finding(of: region, brokers: results.count)] + results.flatMap(\.findings)
+    var findings: [DoctorRow] = [BrokerChecks.finding(of: region, brokers: results.count)] + results.flatMap(\.findings)
     do { findings += SettingDifference.findings(of: region, try await inspection.settings()) } catch {
       findings.append(
-        Finding(of: region, check: "settings", found: "\(error)", isWell: false, advice: "Check the metadata store."))
+        DoctorRow(of: region, check: "settings", found: "\(error)", isWell: false, advice: "Check the metadata store."))
     }
     findings += await Doctor.storage(of: region, owners: { inspection.owners }, recovery: inspection.recovery)
     return findings + Doctor.findings(of: region, versions: results.compactMap(\.version))
   }
 
-  private func examine(broker: String, of region: String) async -> (findings: [Finding], version: String?) {
+  private func examine(broker: String, of region: String) async -> (findings: [DoctorRow], version: String?) {
     let subject: String = "\(region) \(broker)"
     var check: BrokerCheck = BrokerCheck()
     do { check = try await inspection.check(broker: broker) } catch { check.problem = "\(error)" }
-    let address: Finding = Finding(
+    let address: DoctorRow = DoctorRow(
       of: subject, check: "names and ports", found: check.problem ?? "reachable inside the region",
       isWell: check.problem == nil, advice: BrokerChecks.addressAdvice)
-    let others: [Finding] = BrokerChecks.findings(
+    let others: [DoctorRow] = BrokerChecks.findings(
       of: subject, skewMs: check.clockOffsetMs.map { Int64(clamping: $0.magnitude) }, from: "the answering broker",
       health: check.health)
     return ([address] + others, check.version)

@@ -51,12 +51,12 @@ package struct CanaryFinding: Sendable {
       "Check the bookies and metadata stores of \(link.from) and \(link.to), and run `meridian links test \(link)`."
   }
 
-  var finding: Finding {
+  var finding: DoctorRow {
     let check: String = "canary to \(link.to)"
     guard status.isSkipped == true else {
-      return Finding(of: link.from, check: check, found: summary, isWell: remedy == nil, advice: remedy ?? "")
+      return DoctorRow(of: link.from, check: check, found: summary, isWell: remedy == nil, advice: remedy ?? "")
     }
-    return Finding(
+    return DoctorRow(
       of: link.from, check: check, notice: summary,
       hint: "If the link needs no canary: meridian links canary disable \(link)")
   }

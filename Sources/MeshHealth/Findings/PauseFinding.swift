@@ -27,7 +27,7 @@ package struct PauseFinding: Hashable, Sendable {
       + (all.count > limit ? ["and \(all.count - limit) more; `meridian replication pauses` lists them"] : [])
   }
 
-  var finding: Finding {
-    Finding(of: region, check: "replication pause", notice: pause.summary, hint: pause.remedy(in: region))
+  var finding: DoctorRow {
+    DoctorRow(of: region, check: "replication pause", notice: pause.summary, hint: pause.remedy(in: region))
   }
 }

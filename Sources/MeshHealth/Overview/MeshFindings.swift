@@ -47,7 +47,7 @@ package struct MeshFindings: Encodable, Sendable {
   private static let limits: (doctor: Int, drift: Int) = (500, 200)
 
   let asOfMs: Int64
-  let doctor: [Finding]
+  let doctor: [DoctorRow]
   let gaps: [Gaps]
   let drift: [Drift]
   let certificates: [Certificate]
@@ -57,12 +57,12 @@ package struct MeshFindings: Encodable, Sendable {
   let omitted: Int
 
   /// - Parameter tenants: those that the caller administers; nil if the caller may observe the whole mesh.
-  package init(_ reports: MeshReports, doctor checks: [Finding], tenants: Set<String>?) {
+  package init(_ reports: MeshReports, doctor checks: [DoctorRow], tenants: Set<String>?) {
     let view: MeshView = MeshView(reports, at: "")
     let scoped: TenantView? = tenants.map { TenantView(view, local: reports.local, tenants: $0) }
     asOfMs = reports.local.report.asOfMs
     let lag: MeshLag = scoped?.lag(asOfMs: asOfMs) ?? view.lag(asOfMs: asOfMs)
-    let order: [Finding.Status] = [.fail, .notice, .ok]
+    let order: [DoctorRow.Status] = [.fail, .notice, .ok]
     doctor = Array(order.flatMap { status in checks.filter { $0.status == status } }.prefix(Self.limits.doctor))
     gaps = lag.links.filter { $0.lag.gaps > 0 }.map(Gaps.init)
     let differing: [PolicyDrift] = PolicyDrift.find(

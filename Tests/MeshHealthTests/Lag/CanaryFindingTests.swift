@@ -5,7 +5,7 @@ import Testing
 @testable import MeshHealth
 
 @Suite(.oneCore) struct CanaryFindingTests {
-  private func expect(_ verdict: MeshLag.Verdict, _ status: Finding.Status, _ change: (inout CanaryStatus) -> Void) {
+  private func expect(_ verdict: MeshLag.Verdict, _ status: DoctorRow.Status, _ change: (inout CanaryStatus) -> Void) {
     var canary = CanaryStatus()
     change(&canary)
     var link = LinkLag(to: "eu", state: .ok, reason: "", sinceMs: 0, connected: true)

@@ -1,5 +1,5 @@
 /// The result of one check of `meridian doctor`.
-package struct Finding: Encodable, Sendable, Equatable {
+package struct DoctorRow: Encodable, Sendable, Equatable {
   package enum Status: String, Encodable, Sendable {
     case ok
     /// Worth knowing, but possibly intended.

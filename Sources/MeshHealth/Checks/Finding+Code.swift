@@ -1,0 +1,16 @@
+extension Finding {
+  /// The kind of check. The raw values appear in JSON.
+  package enum Code: String, Encodable, Sendable {
+    // From the regions' reports.
+    case report, truncatedReport, silentSource, linkLag, namespaceLag, link, path, linkWarning, canary, pause
+    case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
+    case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift
+
+    // From the inspection of a region.
+    case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked
+
+    // Before a failover.
+    case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
+    case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
+  }
+}
