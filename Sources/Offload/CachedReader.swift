@@ -1,3 +1,4 @@
+import EventLoops
 import Bytes
 import Ledgers
 
@@ -8,12 +9,12 @@ struct CachedReader: Sendable {
 
   let object: LedgerObject
   let engine: OffloadEngine
-  let gate: Gate
+  let gate: ConcurrencyLimit
 
   /// Returns entries of one block. A read of a single entry, as in a seek, causes no read-ahead.
   func read(from first: Int64, maxEntries: Int, maxBytes: Int) async throws -> LedgerEntries {
     let cached: BlockCache.Item = try await engine.cache.item(key(nil), on: engine.group) { _ in
-      [.success(.index(try await gate.pass { try await object.readIndex() }))]
+      [.success(.index(try await gate.withSlot { try await object.readIndex() }))]
     }
     guard case .index(let index) = cached, let number = index.block(containing: first) else { throw noEntry(first) }
     let fetch: BlockCache.Fetch = { try await self.fetch($0, in: index) }
@@ -57,7 +58,7 @@ struct CachedReader: Sendable {
     BlockCache.Item, any Error
   >] {
     let blocks: ArraySlice<Block> = index.blocks[(keys.first?.block ?? 0)...].prefix(keys.count)
-    let contents: [ByteBuffer] = try await gate.pass { try await object.read(blocks) }
+    let contents: [ByteBuffer] = try await gate.withSlot { try await object.read(blocks) }
     return zip(blocks, contents).map { block, content in
       // A slice would keep the whole response in memory for as long as one of its blocks is cached.
       var own: ByteBuffer = ByteBuffer(capacity: content.readableBytes)

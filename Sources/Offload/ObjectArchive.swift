@@ -16,7 +16,7 @@ package struct ObjectArchive: LedgerArchive {
   ) async throws {
     let upload: LedgerUpload = LedgerUpload(object: object(of: ledger), engine: engine, source: source)
     let task: Task<Void, any Error> = Task(on: engine.group.next()) {
-      try await gates.uploads.pass { try await upload.run() }
+      try await gates.uploads.withSlot { try await upload.run() }
     }
     try await withTaskCancellationHandler {
       try await task.value
@@ -41,7 +41,7 @@ package struct ObjectArchive: LedgerArchive {
 
   /// Throws unless the store accepts the credentials for a listing within a few seconds.
   package func checkAccess() async throws {
-    _ = try await engine.group.next().run(withinSeconds: 5) {
+    _ = try await withTimeout(.seconds(5), on: engine.group.next()) {
       try await objects.list(prefix: engine.keys.prefix, page: nil)
     }
   }

@@ -26,15 +26,15 @@ package final class OffloadEngine: Sendable {
 
   /// Each store has its own, so that a slow store does not delay the others.
   struct Gates: Sendable {
-    let uploads: Gate
-    let reads: Gate
+    let uploads: ConcurrencyLimit
+    let reads: ConcurrencyLimit
   }
 
   let configuration: Configuration
   let keys: ObjectKeys
   let group: any EventLoopGroup
   let cache: BlockCache
-  let throttle: Throttle
+  let throttle: SharedPacer
   private let gates: NIOLockedValueBox<[Name: Gates]> = NIOLockedValueBox([:])
 
   /// - Parameter incarnation: the region's. It separates the objects of regions that share a store.
@@ -44,7 +44,7 @@ package final class OffloadEngine: Sendable {
     self.group = group
     keys = ObjectKeys(incarnation: incarnation)
     cache = BlockCache(limit: configuration.cacheBytes)
-    throttle = Throttle(bytesPerSecond: configuration.uploadBytesPerSecond)
+    throttle = SharedPacer(bytesPerSecond: configuration.uploadBytesPerSecond ?? 0)
   }
 
   /// The memory that the read cache uses.
@@ -57,7 +57,8 @@ package final class OffloadEngine: Sendable {
       let found: Gates =
         gates[Name(store)]
         ?? Gates(
-          uploads: Gate(width: configuration.concurrentUploads), reads: Gate(width: configuration.concurrentReads))
+          uploads: ConcurrencyLimit(configuration.concurrentUploads),
+          reads: ConcurrencyLimit(configuration.concurrentReads))
       gates[Name(store)] = found
       return found
     }

@@ -79,7 +79,8 @@ struct OrphanSweep {
     guard let topic = parsed.topic else { return nil }
     if latest?.topic != Name(topic) {
       do {
-        latest = (Name(topic), try await OffloadedCopies.read(of: topic, in: metadata))
+        let copies = try await OffloadedCopies.read(of: topic, in: metadata)
+        latest = (Name(topic), copies)
       } catch is TopicLogError {
         // A record that cannot be decoded is no evidence, and must not stop the sweep of other topics.
         latest = (Name(topic), nil)

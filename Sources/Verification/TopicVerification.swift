@@ -159,14 +159,14 @@ struct TopicVerification: Sendable {
   private mutating func ask<Value: Sendable>(
     _ regions: [String], _ work: @escaping @Sendable (String, ThrottledSite) async throws -> Value
   ) async throws -> [String: Value] {
-    let sites: [String: ThrottledSite] = verifier.sites.filter { regions.contains($0.key) }
-    let answers: [(String, Result<Value, SiteFailure>)] = try await sites.concurrentMap { region, site in
-      do { return (region, .success(try await work(region, site))) } catch let failure as SiteFailure {
-        return (region, .failure(failure))
+    let sites: [(key: String, value: ThrottledSite)] = verifier.sites.filter { regions.contains($0.key) }
+    let answers: [Result<Value, SiteFailure>] = try await sites.concurrentMap { region, site in
+      do { return .success(try await work(region, site)) } catch let failure as SiteFailure {
+        return .failure(failure)
       }
     }
     var values: [String: Value] = [:]
-    for (region, answer) in answers {
+    for (region, answer) in zip(sites.map(\.key), answers) {
       do { values[region] = try answer.get() } catch { try tolerate(error) }
     }
     return values

@@ -66,21 +66,3 @@ package struct Verifier: Sendable {
     return report
   }
 }
-
-extension Sequence where Element: Sendable {
-  /// The results are in the order of completion. The first failure cancels the rest.
-  func concurrentMap<Value: Sendable>(
-    atOnce limit: Int = .max, _ work: @escaping @Sendable (Element) async throws -> Value
-  ) async throws -> [Value] {
-    try await withThrowingTaskGroup(of: Value.self) { group in
-      var values: [Value] = []
-      for (index, element) in enumerated() {
-        if index >= limit, let value = try await group.next() { values.append(value) }
-        try Task.checkCancellation()
-        group.addTask { try await work(element) }
-      }
-      for try await value in group { values.append(value) }
-      return values
-    }
-  }
-}

@@ -27,11 +27,11 @@ final class ThrottledSite: Sendable {
   private let region: String
   private let site: any VerifySite
   private let bytesPerSecond: Int
-  /// When the bytes that have been read are paid for.
-  private let freeAt: NIOLockedValueBox<NIODeadline> = NIOLockedValueBox(.now())
+  private let pacer: SharedPacer
 
   init(_ region: String, _ site: any VerifySite, bytesPerSecond: Int) {
     (self.region, self.site, self.bytesPerSecond) = (region, site, max(1024, bytesPerSecond))
+    pacer = SharedPacer(bytesPerSecond: self.bytesPerSecond)
   }
 
   func copy(of topic: TopicName) async throws(SiteFailure) -> TopicCopy {
@@ -43,7 +43,7 @@ final class ThrottledSite: Sendable {
     var request: DigestRequest = first
     request.maxBytes = min(bytesPerSecond / 4, DigestRequest.pageBytes.upperBound)
     while request.after < request.through {
-      while case let rest = freeAt.withLockedValue({ $0 }) - .now(), rest > .zero { try await pause(for: rest) }
+      try await pacer.waitUntilFree()
       let started: NIODeadline = .now()
       let page: DigestPage
       do { page = try await site.digests(of: topic, request) } catch {
@@ -52,8 +52,7 @@ final class ThrottledSite: Sendable {
       guard page.isPlausible, page.next ?? .latest > request.after else {
         throw SiteFailure(region: region, reason: "it sent an invalid page after \(request.after)")
       }
-      let cost: TimeAmount = .microseconds(Int64(page.bytesRead * 1_000_000 / bytesPerSecond))
-      freeAt.withLockedValue { $0 = max($0, started) + cost }
+      pacer.charge(page.bytesRead, since: started)
       try take(page)
       (request.after, request.windows) = (page.next ?? request.through, page.windows)
     }

@@ -83,7 +83,7 @@ struct OffloadedLogTests {
     try await pause(for: .seconds(1))
     let log: TopicLog = try await open(archives { _, _ in try await pause(for: .minutes(10)) })
     func search(after start: Position, beforeMs: Int64) async throws -> Position? {
-      try await log.eventLoop.run(withinSeconds: 5) {
+      try await withTimeout(.seconds(5), on: log.eventLoop) {
         try await log.lastPosition(after: start, storedBeforeMs: beforeMs) { _ in 0 }
       }
     }
@@ -91,7 +91,7 @@ struct OffloadedLogTests {
     #expect(try await log.on { log.lastPosition(closedBeforeMs: WallClock.nowMs()) } == end)
     #expect(try await search(after: end, beforeMs: .max) == nil)
     #expect(try await search(after: .earliest, beforeMs: 1) == nil)
-    await #expect(throws: StorageTimeout.self) { try await search(after: .earliest, beforeMs: .max) }
+    await #expect(throws: TimeoutError.self) { try await search(after: .earliest, beforeMs: .max) }
     try await log.on { (log.configuration.retentionTime, log.configuration.retentionSize) = (.zero, 0) }
     try await log.trim()
     #expect(try await log.on { log.totalEntries } == 0)

@@ -122,7 +122,10 @@ package struct Authenticator: Sendable {
       return try settings.openID.rules.check(
         token, keys: await issuer.keys(id: token.header.text("kid")), nowMs: WallClock.nowMs())
     }
-    if proof.method == "basic", let passwords { return (try await passwords.user(of: proof), nil) }
+    if proof.method == "basic", let passwords {
+      let user: String = try await passwords.user(of: proof)
+      return (user, nil)
+    }
     if providers.contains(.tls), let certificate, certificate.isVerified {
       let name =
         switch settings.certificateRole {

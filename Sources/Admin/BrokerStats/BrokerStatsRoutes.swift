@@ -82,7 +82,8 @@ struct BrokerStatsRoutes {
           dimensions: ["broker": services.brokerID(), "cluster": services.localCluster, "metric": name],
           metrics: metrics))
     }
-    let (counts, load): (BrokerCounts, LoadReport) = (broker.counts.withLockedValue { $0 }, await load())
+    let counts: BrokerCounts = broker.counts.withLockedValue { $0 }
+    let load: LoadReport = await load()
     let connections: [String: Int] = [
       "brk_active_connections": broker.connectionCount,
       "brk_connection_created_total_count": counts.connectionsOpened,

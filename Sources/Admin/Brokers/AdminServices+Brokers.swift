@@ -15,15 +15,12 @@ extension AdminServices {
 
   /// The topics of each broker; nil for one that does not answer.
   func statsByBroker() async -> [(broker: String, topics: [TopicName: TopicStats]?)] {
-    await withTaskGroup(of: (broker: String, topics: [TopicName: TopicStats]?).self) { group in
-      group.addTask { (brokerID(), await sources.member?.allTopicStats()) }
-      for other in ownership?.others ?? [] {
-        group.addTask { (other.broker, try? await sources.member?.ask(other, .stats)) }
-      }
-      var all: [(broker: String, topics: [TopicName: TopicStats]?)] = []
-      for await one in group { all.append(one) }
-      return all.sorted { $0.broker < $1.broker }
+    let brokers: [BrokerSession?] = [nil] + (ownership?.others ?? [])
+    let stats: [[TopicName: TopicStats]?] = await brokers.concurrentMap { [sources] other in
+      guard let other else { return await sources.member?.allTopicStats() }
+      return try? await sources.member?.ask(other, .stats)
     }
+    return zip(brokers, stats).map { (broker: $0?.broker ?? brokerID(), topics: $1) }.sorted { $0.broker < $1.broker }
   }
 
   /// The listener that a caller names, or whose admin address it has used.

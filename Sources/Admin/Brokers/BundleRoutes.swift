@@ -89,9 +89,8 @@ struct BundleRoutes {
   }
 
   private func split(_ request: AdminRequest) async throws -> AdminResponse {
-    let (bundle, settings, unloads) = try await (
-      bundle(request), services.configuration.balance, request.flag("unload")
-    )
+    let bundle = try await bundle(request)
+    let (settings, unloads) = (services.configuration.balance, try request.flag("unload"))
     let name = request.query["splitAlgorithmName"] ?? ""
     guard let algorithm = name.isEmpty ? settings.splitAlgorithm : SplitAlgorithm(rawValue: name) else {
       let known = SplitAlgorithm.allCases.map(\.rawValue).joined(separator: ", ")

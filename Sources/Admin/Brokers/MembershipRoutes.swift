@@ -97,7 +97,8 @@ struct MembershipRoutes {
           address: try services.sources.member?.listeners.address(for: listener))
       ]
     }
-    let (loads, map) = (try await ownership.loads(), ownership.watch.map)
+    let loads = try await ownership.loads()
+    let map: RegionMap = ownership.watch.map
     let settings = try await RegionKeys.publishedSettings(in: services.metadata)
     return try map.brokers.map { session in
       let name = session.broker

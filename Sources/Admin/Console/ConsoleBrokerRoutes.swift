@@ -50,12 +50,8 @@ struct ConsoleBrokerRoutes: Sendable {
     for owner in services.owners { bundles[owner.broker, default: 0] += 1 }
     let own: String = services.brokerID()
     let others: [BrokerSession?] = (services.ownership?.others ?? []).filter { $0.broker != own }
-    let rows: [Row] = await withTaskGroup(of: Row.self) { group in
-      for other in [nil] + others {
-        let count: Int = bundles[other?.broker ?? own] ?? 0
-        group.addTask { await row(of: other, bundles: count) }
-      }
-      return await group.reduce(into: []) { $0.append($1) }
+    let rows: [Row] = await ([nil] + others).concurrentMap { [bundles] other in
+      await row(of: other, bundles: bundles[other?.broker ?? own] ?? 0)
     }
     return Answer(region: services.localCluster, asOfMs: WallClock.nowMs(), brokers: rows.sorted { $0.name < $1.name })
   }

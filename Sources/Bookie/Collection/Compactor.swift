@@ -64,7 +64,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
   private let storage: BookieStorage
   private let appender: EntryLogAppender
   private var schedule: CompactionSchedule
-  private var pacer: Pacer
+  private var pacer: BytePacer
   private var job: Job?
   private var isWaiting = false
   private var callbacks: [CompactionKind: [@Sendable () -> Void]] = [:]
@@ -86,7 +86,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
       major: CompactionSchedule.Settings(
         threshold: configuration.majorCompactionThreshold, interval: TimeAmount(configuration.majorCompactionInterval)),
       isForced: configuration.forceCompactionWhenFull, now: storage.environment.now())
-    pacer = Pacer(bytesPerSecond: configuration.compactionRateByBytes)
+    pacer = BytePacer(bytesPerSecond: configuration.compactionRateByBytes)
   }
 
   func turn() -> WorkerTurn {
@@ -116,7 +116,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
       advanceCheck()
       return .again
     }
-    if let pause = pacer.pause(now: now) { return .wait(until: pause) }
+    if let pause = pacer.busyUntil(now: now) { return .wait(until: pause) }
     if job == nil, isCheckWanted, nextCheck <= now {
       beginCheck(now)
       return .again
@@ -233,7 +233,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
     }
     source.bytes += run.byteCount
     source.next = run.last < .max ? run.last + 1 : nil
-    pacer.spent(run.byteCount, now: storage.environment.now())
+    pacer.charge(run.byteCount, now: storage.environment.now())
   }
 
   /// Makes the copies durable, reads them back, and hands them to the flusher.

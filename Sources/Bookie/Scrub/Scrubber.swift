@@ -20,7 +20,7 @@ final class Scrubber: StorageWorker, @unchecked Sendable {
   let mailbox = Mailbox<Command>()
   private let storage: BookieStorage
   private let interval: TimeAmount
-  private var pacer: Pacer
+  private var pacer: BytePacer
   private var due: NIODeadline?
   /// Where the next runs are looked up.
   private var place: LocationPlace?
@@ -41,7 +41,7 @@ final class Scrubber: StorageWorker, @unchecked Sendable {
   init(storage: BookieStorage) {
     self.storage = storage
     interval = TimeAmount(storage.configuration.scrubInterval)
-    pacer = Pacer(bytesPerSecond: storage.configuration.scrubRateByBytes)
+    pacer = BytePacer(bytesPerSecond: storage.configuration.scrubRateByBytes)
     noted = storage.environment.now()
     isNew = false
     guard interval > .zero else { return }
@@ -67,7 +67,7 @@ final class Scrubber: StorageWorker, @unchecked Sendable {
     }
     if !commands.isEmpty { return .again }
     let now = storage.environment.now()
-    if let pause = pacer.pause(now: now) { return .wait(until: pause) }
+    if let pause = pacer.busyUntil(now: now) { return .wait(until: pause) }
     if isRunning, let retry, retry > now { return .wait(until: retry) }
     if isRunning {
       advance(now)
@@ -138,7 +138,7 @@ final class Scrubber: StorageWorker, @unchecked Sendable {
 
   private func verify(_ run: LocationRun, _ ledgerID: Int64) throws(BookieError) {
     let reading = try RunReading(run, ledgerID: ledgerID, storage: storage)
-    pacer.spent(run.byteCount, now: storage.environment.now())
+    pacer.charge(run.byteCount, now: storage.environment.now())
     let damaged = try reading.confirmedDamage(storage)
     let count = Int64(damaged.count)
     storage.state.withLockedValue { state in

@@ -19,7 +19,9 @@ extension FailoverOrder {
     func present() -> Set<TopicName> { Set(broker.directory.present.filter { $0.namespace == namespace }) }
     var (names, rest): (Set<TopicName>, FailoverPart) = (present(), FailoverPart())
     switch self {
-    case .cuts, .divergence: return (names.union(try await broker.storedTopics(in: namespace)), rest)
+    case .cuts, .divergence:
+      names.formUnion(try await broker.storedTopics(in: namespace))
+      return (names, rest)
     case .settle, .discard, .facts: break
     }
     let listing: IdleTopics.Listing? = broker.currentListing(of: namespace)

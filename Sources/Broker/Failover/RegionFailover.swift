@@ -94,7 +94,8 @@ package struct RegionFailover: FailoverSite {
   }
 
   package func divergentEntries(of topic: TopicName, after position: Position) async throws -> DivergencePage {
-    let (active, position) = (try await successor(in: topic.namespace), try Self.checked(position))
+    let active: String = try await successor(in: topic.namespace)
+    let position: Position = try Self.checked(position)
     if let page: DivergencePage = try await broker.askOwner(of: topic, .divergentEntries(after: position)) {
       return page
     }

@@ -20,7 +20,10 @@ extension Broker {
       guard topic.state != .closed else { throw BrokerError.notReady("Topic \(name) is being unloaded") }
       return try topic.relay?.receive(Array(message.body), from: sender.region)
     }.get()
-    if let answer { (reply.outcome, reply.body) = (.answered, .init(try await answer.get())) }
+    if let answer {
+      reply.body = .init(try await answer.get())
+      reply.outcome = .answered
+    }
     return reply
   }
 

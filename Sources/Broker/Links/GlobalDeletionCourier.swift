@@ -101,7 +101,8 @@ struct GlobalDeletionCourier: Sendable {
         group.addTask {
           var results: [(Delivery, Attempt)] = []
           for delivery in deliveries where delivery.target.region == region && !Task.isCancelled {
-            results.append((delivery, await attempt(delivery)))
+            let result: Attempt = await attempt(delivery)
+            results.append((delivery, result))
           }
           return results
         }

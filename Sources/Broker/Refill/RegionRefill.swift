@@ -85,17 +85,7 @@ package struct RegionRefill: RefillSite {
     if let step = steps.first(where: { $0.topic.namespace != namespace || !$0.topic.isPersistent }) {
       throw PolicyError(.badRequest, "\(step.topic) is not a persistent topic of namespace \(namespace)")
     }
-    // Optimized by Swift 6.3, tasks that returned `(index, try await …)` delivered a corrupt index.
-    let answers: NIOLockedValueBox<[RefillAnswer]> = NIOLockedValueBox(steps.map { _ in RefillAnswer(isDone: false) })
-    await withTaskGroup(of: Void.self) { group in
-      for index in steps.indices {
-        group.addTask {
-          let answer: RefillAnswer = await attempt(steps[index])
-          answers.withLockedValue { $0[index] = answer }
-        }
-      }
-    }
-    return answers.withLockedValue { $0 }
+    return await steps.concurrentMap { await attempt($0) }
   }
 
   private func attempt(_ step: RefillStep) async -> RefillAnswer {
@@ -118,23 +108,17 @@ package struct RegionRefill: RefillSite {
   private func askOthers<Value: Codable & Sendable>(
     _ request: BrokerRequest, within limit: TimeAmount?, for _: Value.Type
   ) async -> [(broker: String, answer: Result<Value, any Error>)] {
-    await withTaskGroup(of: (broker: String, answer: Result<Value, any Error>).self) { group in
-      for other in broker.ownership?.others ?? [] {
-        group.addTask {
-          let name: String = "\(other.broker)"
-          let ask: @Sendable () async throws -> Value = { try await broker.ask(other, request) }
-          do {
-            let value: Value = if let limit { try await racing(until: .now() + limit, ask) } else { try await ask() }
-            return (name, .success(value))
-          } catch {
-            return (name, .failure(error))
-          }
-        }
+    let others: [BrokerSession] = (broker.ownership?.others ?? []).sorted { $0.broker < $1.broker }
+    let answers: [Result<Value, any Error>] = await others.concurrentMap { other in
+      let ask: @Sendable () async throws -> Value = { try await broker.ask(other, request) }
+      do {
+        let value: Value = if let limit { try await withTimeout(limit, ask) } else { try await ask() }
+        return .success(value)
+      } catch {
+        return .failure(error)
       }
-      var answers: [(broker: String, answer: Result<Value, any Error>)] = []
-      for await answer in group { answers.append(answer) }
-      return answers.sorted { $0.broker < $1.broker }
     }
+    return zip(others, answers).map { ($0.broker, $1) }
   }
 
   private func confirmedState(of namespace: NamespaceName) async throws -> RefillState {

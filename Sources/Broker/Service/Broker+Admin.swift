@@ -47,16 +47,10 @@ extension Broker {
   /// The statistics of every topic that is loaded, by name.
   public func loadedTopicStats(_ options: StatsOptions = StatsOptions()) async -> [TopicName: TopicStats] {
     // Concurrently: on a busy broker, each visit to a topic's loop waits for milliseconds.
-    await withTaskGroup(of: (TopicName, TopicStats?).self) { tasks in
-      var all: [TopicName: TopicStats] = [:]
-      for (index, topic) in directory.all.enumerated() {
-        if index >= 128, let (name, stats) = await tasks.next() { all[name] = stats }
-        // A topic that has closed meanwhile is left out.
-        tasks.addTask { (topic.name, try? await topic.stats(options)) }
-      }
-      for await (name, stats) in tasks { all[name] = stats }
-      return all
-    }
+    let topics: [LoadedTopic] = directory.all
+    // A topic that has closed meanwhile is left out.
+    let stats: [TopicStats?] = await topics.concurrentMap(atOnce: 128) { try? await $0.stats(options) }
+    return zip(topics, stats).reduce(into: [:]) { $0[$1.0.name] = $1.1 }
   }
 
   /// The storage of a topic. Throws `topicNotFound`.

@@ -43,7 +43,8 @@ extension ClientSession {
       sink.epoch = try await self.broker.initialEpoch(for: command, on: topicName)
       var local = spec
       let ids = try await self.broker.prepareIDs(for: &local, on: topic)
-      return (topic, try await topic.subscribe(local, sink: sink), ids)
+      let consumer = try await topic.subscribe(local, sink: sink)
+      return (topic, consumer, ids)
     } then: { session, result in
       session.consumerOpened(spec, in: topicName.namespace, requestID: requestID, sink, result)
     }

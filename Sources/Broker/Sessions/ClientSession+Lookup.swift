@@ -97,7 +97,8 @@ extension ClientSession {
         }
         version = number
       }
-      return (topic, try await self.broker.schema(of: topic, version: version))
+      let schema = try await self.broker.schema(of: topic, version: version)
+      return (topic, schema)
     } then: { session, result in
       var response = ProtoCommandGetSchemaResponse()
       response.requestID = requestID

@@ -23,7 +23,8 @@ package final class TopicCompaction: @unchecked Sendable {
   package private(set) var lastCheckMs: Int64 = 0
 
   private let configuration: CompactionConfiguration
-  private let slots: CompactionSlots
+  /// Limits how many topics of a broker are compacted at once, and with that the memory of their key tables.
+  private let slots: ConcurrencyLimit
   private var state: CompactionState = CompactionState()
   private var task: Task<Void, Never>?
   /// Whether an operator asked for the current run.
@@ -32,7 +33,7 @@ package final class TopicCompaction: @unchecked Sendable {
   private var isStopped: Bool = false
   private var failure: String?
 
-  package init(log: TopicLog, configuration: CompactionConfiguration, slots: CompactionSlots) {
+  package init(log: TopicLog, configuration: CompactionConfiguration, slots: ConcurrencyLimit) {
     self.log = log
     self.configuration = configuration
     self.slots = slots
@@ -172,8 +173,10 @@ package final class TopicCompaction: @unchecked Sendable {
 
   private func runPass() async throws {
     guard state.run != nil else { return }
-    await slots.acquire()
-    defer { slots.release() }
+    try await slots.withSlot { try await compact() }
+  }
+
+  private func compact() async throws {
     try Task.checkCancellation()
     guard let run: CompactionState.Run = state.run else { return }
     guard run.base.horizon < run.target else {

@@ -88,17 +88,8 @@ struct SurvivorCollection: Sendable {
   private func inEach<Value: Sendable>(_ regions: [String], _ call: @escaping @Sendable (String) async -> Value) async
     -> [(String, Value)]
   {
-    await withTaskGroup(of: (String, Value).self) { group in
-      for region in regions {
-        group.addTask {
-          let value: Value = await call(region)
-          return (region, value)
-        }
-      }
-      var answers: [(String, Value)] = []
-      for await answer in group { answers.append(answer) }
-      return answers.sorted { $0.0 < $1.0 }
-    }
+    let answers: [Value] = await regions.concurrentMap(call)
+    return zip(regions, answers).sorted { $0.0 < $1.0 }
   }
 
   private func wait(for queue: inout RefillQueue, _ id: Int64) async throws -> [String] {

@@ -1,3 +1,4 @@
+import EventLoops
 import MetadataStore
 import Telemetry
 
@@ -20,7 +21,7 @@ public final class AutoRecovery: Sendable {
     configuration: AutoRecoveryConfiguration = AutoRecoveryConfiguration(), logger: Logger
   ) -> AutoRecovery {
     let counters = AutoRecoveryCounters()
-    let throttle = SharedThrottle(bytesPerSecond: configuration.replicationRateByBytes)
+    let throttle = SharedPacer(bytesPerSecond: configuration.replicationRateByBytes)
     let auditor = Auditor(
       client: client, metadata: metadata, configuration: configuration, throttle: throttle, statistics: counters,
       name: name, logger: logger)

@@ -67,7 +67,7 @@ public struct LedgerOperator: Sendable {
     let verifier = LedgerVerifier(
       access: ReplicaAccess(
         id: id, metadata: try await client.ledgerMetadata(id), bookies: try client.bookies(on: client.group.next())),
-      percentage: percentage, maximumEntries: 256, throttle: SharedThrottle(bytesPerSecond: bytesPerSecond))
+      percentage: percentage, maximumEntries: 256, throttle: SharedPacer(bytesPerSecond: bytesPerSecond))
     let found = try await verifier.verify { try Task.checkCancellation() }
     if marks, !found.suspects.isEmpty {
       try await client.marks.mark(id) { _ = $0.add(suspects: found.suspects) }

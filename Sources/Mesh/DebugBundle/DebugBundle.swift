@@ -97,7 +97,8 @@ package struct DebugBundle: Sendable {
     async let survey: LinkSurvey = LinkInspector(mesh).survey()
     async let checks: [DoctorRow] = Doctor(mesh, listener: nil, isStrict: false).run()
     let lag: MeshLag = await mesh.collector().collect(withSubscriptions: true) { WallClock.nowMs() }
-    let (links, findings) = await (survey, checks)
+    let links: LinkSurvey = await survey
+    let findings: [Finding] = await checks
     // No text is wrapped, because a secret that spans two lines would not be recognized.
     let style: LagScreen.Style = .init(color: false, unicode: false, namespaces: 100, history: true, columns: nil)
     let doctor: [String] = findings.flatMap { finding -> [String] in

@@ -157,20 +157,3 @@ package struct Doctor: Sendable {
     }
   }
 }
-
-extension Array where Element: Sendable {
-  /// Transforms all elements at the same time, and keeps their order.
-  package func concurrentMap<Value: Sendable>(_ transform: @escaping @Sendable (Element) async -> Value) async
-    -> [Value]
-  {
-    await withTaskGroup(of: (Int, Value).self) { group in
-      for (index, element) in enumerated() {
-        group.addTask {
-          let value: Value = await transform(element)
-          return (index, value)
-        }
-      }
-      return await group.reduce(into: [(Int, Value)]()) { $0.append($1) }.sorted { $0.0 < $1.0 }.map { $0.1 }
-    }
-  }
-}

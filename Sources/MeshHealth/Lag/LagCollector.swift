@@ -116,7 +116,8 @@ package actor LagCollector {
     let requests: [Task<Void, Never>] = indices.map { index in
       Task(on: loop) { [fetch] in
         do {
-          continuation.yield((index, .success(try await fetch(index))))
+          let answer = try await fetch(index)
+          continuation.yield((index, .success(answer)))
         } catch {
           continuation.yield((index, .failure(error)))
         }

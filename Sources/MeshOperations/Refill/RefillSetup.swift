@@ -138,7 +138,8 @@ package struct RefillSetup: Sendable {
 
   private mutating func planTenant(like source: RegionAdmin, regions: [String], known: Set<String>) async throws {
     let path: String = AdminPath.pulsar(["tenants", namespace.tenant])
-    let (model, present): (TenantInfo, TenantInfo?) = (try await source.get(path), try await target.find(path))
+    let model: TenantInfo = try await source.get(path)
+    let present: TenantInfo? = try await target.find(path)
     var tenant: TenantInfo = present ?? model
     if present == nil { tenant.allowedClusters.removeAll { !known.contains($0) } }
     if present?.allowedClusters.isEmpty != true {

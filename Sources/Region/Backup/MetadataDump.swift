@@ -40,7 +40,8 @@ package struct MetadataDump: Sendable {
 
   /// Reads until two passes agree in every version: the pages of one pass are not of one moment.
   package init(of store: any MetadataStore) async throws {
-    var (last, passes) = (try await Self.lasting(in: store), 0)
+    var last = try await Self.lasting(in: store)
+    var passes: Int = 0
     while case let next = try await Self.lasting(in: store), next != last {
       (last, passes) = (next, passes + 1)
       guard passes < 10 else {

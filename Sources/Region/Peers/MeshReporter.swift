@@ -217,7 +217,8 @@ final class MeshReporter: MeshReporting {
 
   private func reload() async {
     await logger.attempt("load lag reports", level: .debug) {
-      let (records, losses) = (try await store.records(), try await store.acceptedLosses())
+      let records = try await store.records()
+      let losses = try await store.acceptedLosses()
       book.withLockedValue { book in
         for record in records { book.restore(record, now: .now) }
         for loss in losses { book.accept(loss) }

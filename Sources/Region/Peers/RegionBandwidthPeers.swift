@@ -9,9 +9,6 @@ struct RegionBandwidthPeers: BandwidthPeers {
   var membership: (session: String, brokers: Int)? { ownership.session.map { ($0, ownership.others.count + 1) } }
 
   func reports() async -> [BandwidthReport?] {
-    await withTaskGroup(of: BandwidthReport?.self) { group in
-      for other in ownership.others { group.addTask { try? await peers.bandwidth(of: other) } }
-      return await group.reduce(into: []) { $0.append($1) }
-    }
+    await ownership.others.concurrentMap { try? await peers.bandwidth(of: $0) }
   }
 }

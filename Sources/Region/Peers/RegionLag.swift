@@ -50,12 +50,13 @@ package final class RegionLag: Sendable {
 
   /// The region's report, the parts of the other brokers that answered, and whether all replicated topics are covered.
   func gather() async -> (report: LagReport, others: [Part], isComplete: Bool) {
-    guard let others = broker.ownership?.others else { return (await measure(), [], true) }
-    let asked = NIODeadline.now()
-    let parts = await withTaskGroup(of: (String, Part?).self) { group in
-      for other in others { group.addTask { (other.broker, try? await self.ask(other)) } }
-      return await group.reduce(into: [String: Part]()) { $0[$1.0] = $1.1 }
+    guard let others = broker.ownership?.others else {
+      let report: LagReport = await measure()
+      return (report, [], true)
     }
+    let asked = NIODeadline.now()
+    let answers: [Part?] = await others.concurrentMap { try? await self.ask($0) }
+    let parts: [String: Part] = zip(others, answers).reduce(into: [:]) { $0[$1.0.broker] = $1.1 }
     let silent = silences.withLockedValue { silences in
       let before = silences
       silences = others.filter { parts[$0.broker] == nil }.reduce(into: [:]) {

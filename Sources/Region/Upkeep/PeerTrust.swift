@@ -141,10 +141,11 @@ struct PeerTrust: Sendable {
       // The certificate watch reports unreadable files.
       guard !peers.isEmpty, let pems = try? await readOwn().authorities.map(\.pem) else { continue }
       let due = peers.keys.filter { region in sent[region].map { $0.pems != pems || $0.next <= .now() } ?? true }
-      await withTaskGroup(of: (String, Bool).self) { group in
-        for region in due { group.addTask { (region, await announce(pems, to: region, over: replication)) } }
-        for await (region, isDone) in group { sent[region] = (pems, .now() + (isDone ? interval : .seconds(2))) }
+      let next: [NIODeadline] = await due.concurrentMap { region in
+        let isDone: Bool = await announce(pems, to: region, over: replication)
+        return .now() + (isDone ? interval : .seconds(2))
       }
+      for (region, time) in zip(due, next) { sent[region] = (pems, time) }
     }
   }
 

@@ -63,32 +63,23 @@ extension TopicLog {
   /// Closes the ledgers that the owner before may still write, and learns what is in them.
   private func recoverChain(_ record: TopicRecord) async throws {
     let listed: [LedgerChain.Segment] = try record.segments(of: name)
-    // The bookies may have deleted an offloaded ledger, which must not count as lost.
-    let suspects = listed.indices.filter {
-      !listed[$0].location.isOffloaded && (listed[$0].closedAtMs == 0 || $0 >= listed.count - 2)
+    let suspects: [Int64] = RecoveredLedger.suspects(in: listed)
+    let readers: [SegmentReader?] = try await suspects.concurrentMap { try await self.recover($0) }
+    // A reader names its own ledger, so that its result cannot be taken for that of another.
+    let results: [RecoveredLedger] = zip(suspects, readers).map { id, reader in
+      RecoveredLedger(
+        ledgerID: reader?.id ?? id, entries: reader.map { $0.lastEntry + 1 } ?? 0, size: reader?.length ?? 0)
     }
-    // A ledger that was looked for and does not exist has an entry without a reader.
-    var recovered: [Int64: SegmentReader?] = [:]
-    try await withThrowingTaskGroup(of: (Int64, SegmentReader?).self) { group in
-      for index in suspects {
-        let id = record.ledgers[index].ledgerID
-        group.addTask { (id, try await self.recover(id)) }
-      }
-      for try await (id, reader) in group { recovered[id] = .some(reader) }
-    }
+    let recovered: [LedgerChain.Segment] = try RecoveredLedger.apply(
+      results, to: listed, of: name, nowMs: WallClock.nowMs())
     var segments: [LedgerChain.Segment] = []
-    for ledger in listed {
-      var segment = ledger
-      let reader = recovered[ledger.ledgerID] ?? nil
-      if recovered[ledger.ledgerID] != nil {
-        if reader == nil {
-          logger.error(
-            "a ledger of the topic does not exist; its entries are lost",
-            metadata: ["topic": "\(name)", "ledger": "\(ledger.ledgerID)", "entries": "\(ledger.entries)"])
-        }
-        segment.entries = reader.map { $0.lastEntry + 1 } ?? 0
-        segment.size = reader?.length ?? 0
-        if segment.closedAtMs == 0 { segment.closedAtMs = WallClock.nowMs() }
+    for (ledger, segment) in zip(listed, recovered) {
+      let suspect: Int? = suspects.firstIndex(of: ledger.ledgerID)
+      let reader: SegmentReader? = suspect.flatMap { readers[$0] }
+      if suspect != nil, reader == nil {
+        logger.error(
+          "a ledger of the topic does not exist; its entries are lost",
+          metadata: ["topic": "\(name)", "ledger": "\(ledger.ledgerID)", "entries": "\(ledger.entries)"])
       }
       if segment.entries > 0 {
         segments.append(segment)

@@ -52,7 +52,8 @@ struct OriginSearch {
     }
     if hasPulsarEntries { first = try await next(of: nil, in: 0..<first).index }
     guard first < count, let entry = place.entry else { return (first, false) }
-    return (first, try await read(first, 1).first?.mark == entry)
+    let isExact: Bool = try await read(first, 1).first?.mark == entry
+    return (first, isExact)
   }
 
   /// The number after the origin's last entry that precedes `mark`, or a lower one.

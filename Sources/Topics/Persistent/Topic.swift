@@ -73,7 +73,7 @@ public final class Topic: @unchecked Sendable {
   let replicators = ReplicatorHost()
   /// See ``useCompaction()``.
   var compaction: TopicCompaction?
-  let compactionSlots: CompactionSlots
+  let compactionSlots: ConcurrencyLimit
   let policyApplier = TopicPolicyApplier()
   /// Present while the namespace has a replication quorum.
   var quorum: TopicQuorum?
@@ -95,7 +95,7 @@ public final class Topic: @unchecked Sendable {
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
     policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: LiveConfiguration,
-    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, compactionSlots: CompactionSlots,
+    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, compactionSlots: ConcurrencyLimit,
     createdAtMs: Int64
   ) {
     self.compactionSlots = compactionSlots

@@ -29,7 +29,7 @@ package struct TopicLoader: Sendable {
   /// The deletions of topics in all regions.
   package let deletions: GlobalDeletionStore
   let schemas: SchemaRegistry
-  private let compactionSlots: CompactionSlots
+  private let compactionSlots: ConcurrencyLimit
   package let logger: Logger
 
   package init(
@@ -43,7 +43,7 @@ package struct TopicLoader: Sendable {
     self.cache = cache
     self.deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
     self.schemas = schemas
-    compactionSlots = CompactionSlots(count: configuration.compaction.maxConcurrentRuns)
+    compactionSlots = ConcurrencyLimit(configuration.compaction.maxConcurrentRuns)
     self.logger = logger
   }
 
@@ -97,7 +97,7 @@ package struct TopicLoader: Sendable {
 
   /// Reads one entry of a topic that is not loaded; nil if it does not exist.
   package func readStored(_ position: Position, of name: TopicName, on loop: any EventLoop) async throws -> LogEntry? {
-    try await loop.run(withinSeconds: Topic.maintenanceReadSeconds) { [metadata, ledgers, archives] in
+    try await withTimeout(.seconds(Topic.maintenanceReadSeconds), on: loop) { [metadata, ledgers, archives] in
       try await TopicLog.readStored(
         position, of: name.storagePath, metadata: metadata, ledgers: ledgers, archives: archives, on: loop)
     }

@@ -186,7 +186,7 @@ extension Topic {
     for subscription in subscriptions {
       do {
         if isReadable {
-          _ = try await eventLoop.run(withinSeconds: Self.maintenanceReadSeconds) {
+          _ = try await withTimeout(.seconds(Self.maintenanceReadSeconds), on: eventLoop) {
             try await subscription.expireMessages(storedBeforeMs: cutoffMs)
           }
         } else {

@@ -55,21 +55,15 @@ struct SetClustersCommand: AdminVerb {
     let change = OneSidedChange(namespace: target.namespace.name, local: local, before: before, after: after)
     let configured = configuredRegions(beside: here)
     let path = "/admin/v2/\(target.path)/replication"
-    let remotes = await withTaskGroup(of: (String, OneSidedChange.Remote).self) { tasks in
-      // An unlisted region can still be sending, but only regions that the user configured are asked about that.
-      for name in known where name != local && (change.affected.contains(name) || configured[name] != nil) {
-        tasks.addTask {
-          var region = configured[name]
-          if region == nil { region = await Self.recordedRegion(name, client, trusting: here.identity.tls) }
-          guard let region else { return (name, .unknown("there is no context \(name)")) }
-          return (name, await Self.ask(region, named: name, path))
-        }
-      }
-      var remotes: [String: OneSidedChange.Remote] = [:]
-      for await (name, remote) in tasks { remotes[name] = remote }
-      return remotes
+    // An unlisted region can still be sending, but only regions that the user configured are asked about that.
+    let asked: [String] = known.filter { $0 != local && (change.affected.contains($0) || configured[$0] != nil) }
+    let remotes: [OneSidedChange.Remote] = await asked.concurrentMap { name in
+      var region = configured[name]
+      if region == nil { region = await Self.recordedRegion(name, client, trusting: here.identity.tls) }
+      guard let region else { return .unknown("there is no context \(name)") }
+      return await Self.ask(region, named: name, path)
     }
-    return change.notices(remotes)
+    return change.notices(Dictionary(zip(asked, remotes)) { $1 })
   }
 
   /// The regions of the local mesh if `here` is one of them, or else the stored contexts. Environment variables are not

@@ -214,7 +214,8 @@ enum BookieReportVerbs {
           do {
             let call = AdminCall.get(
               BookieTarget.path(bookie, "bookie/ledger_entries"), query: [("ledger_id", "\(ledger)")])
-            answers.append((bookie, try await session.send(call)))
+            let answer: JSONValue = try await session.send(call)
+            answers.append((bookie, answer))
           } catch let error as AdminClientError where error.status == 404 {
             continue
           }

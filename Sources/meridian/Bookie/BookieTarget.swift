@@ -45,7 +45,8 @@ struct BookieTarget: ParsableArguments {
   func ask(_ session: AdminSession, _ path: String) async throws -> [(bookie: String, answer: JSONValue)] {
     var answers: [(bookie: String, answer: JSONValue)] = []
     for bookie in try await bookies(session) {
-      answers.append((bookie, try await session.send(.get(Self.path(bookie, path)))))
+      let answer: JSONValue = try await session.send(.get(Self.path(bookie, path)))
+      answers.append((bookie, answer))
     }
     return answers
   }

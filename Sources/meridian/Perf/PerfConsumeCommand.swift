@@ -44,12 +44,10 @@ struct PerfConsumeCommand: AsyncParsableCommand {
       try await lastWord.connecting(to: address) {
         for index in 0..<topics {
           for _ in 0..<consumers {
-            receivers.append(
-              (
-                try await client.consumer(
-                  topic: topics == 1 ? topic : "\(topic)-\(index)", subscription: subscription,
-                  configuration: configuration), LatencyRecorder()
-              ))
+            let consumer: Consumer = try await client.consumer(
+              topic: topics == 1 ? topic : "\(topic)-\(index)", subscription: subscription, configuration: configuration
+            )
+            receivers.append((consumer, LatencyRecorder()))
           }
         }
       }

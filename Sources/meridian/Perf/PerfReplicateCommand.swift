@@ -102,11 +102,9 @@ struct PerfReplicateCommand: AsyncParsableCommand {
               randomizes: load.batching.compression == .none,
               recorder: LatencyRecorder()))
         }
-        receivers.append(
-          (
-            try await consuming.consumer(topic: name, subscription: Self.subscription, configuration: configuration),
-            LatencyRecorder()
-          ))
+        let consumer: Consumer = try await consuming.consumer(
+          topic: name, subscription: Self.subscription, configuration: configuration)
+        receivers.append((consumer, LatencyRecorder()))
       }
     }
     let receiving = receivers.map { receiver in

@@ -61,20 +61,6 @@ struct CompactionTests {
     #expect(CompactionSchedule.candidates(logs, threshold: 0.05) == [3])
   }
 
-  @Test("Work is spread by bytes, and a pause saves nothing up")
-  func pacer() {
-    var pacer = Pacer(bytesPerSecond: 1000)
-    #expect(pacer.pause(now: Self.start) == nil)
-    pacer.spent(500, now: Self.start)
-    #expect(pacer.pause(now: Self.start) == Self.start + .milliseconds(500))
-    #expect(pacer.pause(now: Self.start + .seconds(10)) == nil)
-    pacer.spent(1000, now: Self.start + .seconds(10))
-    #expect(pacer.pause(now: Self.start + .seconds(10)) == Self.start + .seconds(11))
-    var unlimited = Pacer(bytesPerSecond: 0)
-    unlimited.spent(1 << 40, now: Self.start)
-    #expect(unlimited.pause(now: Self.start) == nil)
-  }
-
   /// Ledgers 0 and 1 side by side in several logs, of which 1 is deleted.
   static func halfDeleted(_ adjust: (inout BookieConfiguration) -> Void = { _ in }) throws -> StorageRig {
     let rig = try StorageRig {

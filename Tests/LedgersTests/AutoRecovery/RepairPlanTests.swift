@@ -150,20 +150,4 @@ import Testing
       SuspectCopies.merged([.init(bookie: "a", first: 0, last: 9), .init(bookie: "a", first: 100, last: 104)]).count
         == 2)
   }
-
-  private static func take(_ throttle: inout ByteThrottle, _ bytes: Int, now: NIODeadline) -> TimeAmount {
-    throttle.take(bytes, now: now)
-  }
-
-  @Test func theThrottleSpreadsBytesOverTime() {
-    var throttle = ByteThrottle(bytesPerSecond: 1_000)
-    let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
-    #expect(Self.take(&throttle, 500, now: start) == .milliseconds(500))
-    #expect(Self.take(&throttle, 500, now: start) == .seconds(1))
-    #expect(Self.take(&throttle, 0, now: start + .seconds(5)) == .zero)
-    // A pause earns no burst.
-    #expect(Self.take(&throttle, 1_000, now: start + .seconds(10)) == .seconds(1))
-    var unlimited = ByteThrottle(bytesPerSecond: 0)
-    #expect(Self.take(&unlimited, Int.max, now: start) == .zero)
-  }
 }

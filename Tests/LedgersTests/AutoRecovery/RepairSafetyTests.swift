@@ -72,7 +72,7 @@ import Testing
       var configuration = AutoRecoveryConfiguration()
       configuration.rereplicationEntryBatchSize = 10
       let repairer = LedgerRepairer(
-        client: client, configuration: configuration, throttle: SharedThrottle(bytesPerSecond: 0),
+        client: client, configuration: configuration, throttle: SharedPacer(bytesPerSecond: 0),
         statistics: AutoRecoveryCounters(), loop: cluster.loop, logger: client.logger)
       // Half-way the target loses a part of its journal.
       let metadata = cluster.metadata
@@ -158,7 +158,7 @@ import Testing
 
   private static func repairer(_ cluster: BookieCluster, _ client: LedgerClient) -> LedgerRepairer {
     LedgerRepairer(
-      client: client, configuration: AutoRecoveryConfiguration(), throttle: SharedThrottle(bytesPerSecond: 0),
+      client: client, configuration: AutoRecoveryConfiguration(), throttle: SharedPacer(bytesPerSecond: 0),
       statistics: AutoRecoveryCounters(), loop: cluster.loop, logger: client.logger)
   }
 

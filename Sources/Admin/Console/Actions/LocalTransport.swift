@@ -8,7 +8,9 @@ struct LocalTransport: AdminTransport {
 
   func send(_ request: AdminTransportRequest) async throws(AdminClientError) -> AdminClient.Response {
     // As over a connection, the handler finishes its work even if the caller stops waiting.
-    let response: AdminResponse? = await TimeLimit.value(within: request.timeout, on: loop) { await respond(request) }
+    let response: AdminResponse? = try? await withTimeout(TimeAmount(request.timeout), on: loop, cancels: false) {
+      await respond(request)
+    }
     guard let response else { throw .timeout(url: "this broker", after: request.timeout) }
     return AdminClient.Response(status: response.status, body: response.body)
   }

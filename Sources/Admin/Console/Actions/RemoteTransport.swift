@@ -65,12 +65,13 @@ final class RemoteTransport: AdminTransport {
       for endpoint in PortProbe.endpoints(of: url) {
         group.addTask {
           // The timeout of a connection does not cover its TLS handshake.
-          await TimeLimit.value(within: .seconds(3), on: loop) {
+          let isAccepted: Bool? = try? await withTimeout(.seconds(3), on: loop, cancels: false) {
             let connection: HTTPClientConnection? = try? await .connect(
               host: endpoint.host, port: endpoint.port, tls: tls, on: loop, timeout: .seconds(2), maximumAnswer: 0)
             connection?.close()
             return connection != nil
-          } ?? false
+          }
+          return isAccepted ?? false
         }
       }
       return await group.contains(true)
@@ -80,8 +81,10 @@ final class RemoteTransport: AdminTransport {
   private static func connect(_ urls: [String], _ settings: Settings) async -> Contact {
     let probes: [Task<Contact, Never>] = urls.map { url in
       Task(on: settings.loop) {
-        await TimeLimit.value(within: probeTime, on: settings.loop) { await probe(url, settings) }
-          ?? .unusable(.silent("\(shown(.timeout(url: url, after: probeTime), settings))"))
+        let contact: Contact? = try? await withTimeout(TimeAmount(probeTime), on: settings.loop, cancels: false) {
+          await probe(url, settings)
+        }
+        return contact ?? .unusable(.silent("\(shown(.timeout(url: url, after: probeTime), settings))"))
       }
     }
     var faults: [RegionFault] = []

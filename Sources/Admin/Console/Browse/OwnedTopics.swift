@@ -76,12 +76,9 @@ struct OwnedTopics: Sendable {
     return try await query.read(log)
   }
 
-  /// Concurrently and in no order: on a busy broker, each visit to a topic's loop waits for milliseconds.
+  /// Concurrently: on a busy broker, each visit to a topic's loop waits for milliseconds.
   private func describeAll(_ query: TopicFacts.Query, _ broker: Broker) async throws -> [TopicFacts] {
-    try await withThrowingTaskGroup(of: TopicFacts.self) { group in
-      for name in query.topics { group.addTask { try await describe(name, query, broker) } }
-      return try await group.reduce(into: []) { $0.append($1) }
-    }
+    try await query.topics.concurrentMap { try await describe($0, query, broker) }
   }
 
   /// Everything but the state of running replicators.

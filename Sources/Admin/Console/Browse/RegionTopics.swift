@@ -92,10 +92,7 @@ struct RegionTopics: Sendable {
   }
 
   private func ask(_ queries: [(BrokerSession?, Query)], timeout: Duration) async -> [Answer] {
-    await withTaskGroup(of: Answer.self) { group in
-      for (broker, query) in queries { group.addTask { await ask(broker, query, timeout: timeout) } }
-      return await group.reduce(into: []) { $0.append($1) }
-    }
+    await queries.concurrentMap { broker, query in await ask(broker, query, timeout: timeout) }
   }
 
   /// - Parameter broker: nil for this broker.

@@ -10,7 +10,7 @@ struct Auditor {
   let client: LedgerClient
   let metadata: any MetadataStore
   let configuration: AutoRecoveryConfiguration
-  let throttle: SharedThrottle
+  let throttle: SharedPacer
   let statistics: AutoRecoveryCounters
   let name: String
   let logger: Logger

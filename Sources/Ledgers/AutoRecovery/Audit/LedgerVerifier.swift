@@ -54,7 +54,7 @@ struct LedgerVerifier {
   static let samples = 16
   /// Entries read at once from each bookie, at most.
   let maximumEntries: Int
-  let throttle: SharedThrottle
+  let throttle: SharedPacer
 
   func verify(proceed: () async throws -> Void) async throws -> LedgerVerification {
     let fragments = access.metadata.fragments

@@ -15,14 +15,14 @@ struct LedgerRepairer {
 
   let client: LedgerClient
   let configuration: AutoRecoveryConfiguration
-  let throttle: SharedThrottle
+  let throttle: SharedPacer
   let statistics: AutoRecoveryCounters
   let loop: any EventLoop
   let logger: Logger
   private let spares = NIOLockedValueBox(SpareSightings())
 
   init(
-    client: LedgerClient, configuration: AutoRecoveryConfiguration, throttle: SharedThrottle,
+    client: LedgerClient, configuration: AutoRecoveryConfiguration, throttle: SharedPacer,
     statistics: AutoRecoveryCounters, loop: any EventLoop, logger: Logger
   ) {
     self.client = client

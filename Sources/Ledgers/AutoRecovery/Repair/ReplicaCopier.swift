@@ -1,3 +1,4 @@
+import EventLoops
 import BookieWire
 import Bytes
 
@@ -21,7 +22,7 @@ struct ReplicaCopier {
   let access: ReplicaAccess
   /// Entries in one chunk, at most.
   let maximumEntries: Int
-  let throttle: SharedThrottle
+  let throttle: SharedPacer
   /// Told the bytes that were read and written.
   var onMoved: @Sendable (_ read: Int, _ written: Int, _ entries: Int) -> Void = { _, _, _ in }
 
