@@ -26,6 +26,8 @@ if grep -rnw --include='*.swift' --exclude={Boxed,Deque}.swift '_read' Sources; 
   exit 1
 fi
 
+scripts/awaited_tuples.py Sources Tests/Simulation
+
 if grep -rn --include='*.swift' --exclude=Output.swift 'Swift\.print' Sources/meridian; then
   echo "lint: these lines print text without escaping it; use Output.line." >&2
   exit 1
