@@ -81,9 +81,9 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
     fromLedgerId == other.fromLedgerId && fromEntryId == other.fromEntryId && recordedAtMs == other.recordedAtMs
   }
 
-  fileprivate static let fields: [(name: String, path: WritableKeyPath<ReplicationGap, Int64> & Sendable)] = [
-    ("fromLedger", \.fromLedgerId), ("fromEntry", \.fromEntryId), ("throughLedger", \.throughLedgerId),
-    ("throughEntry", \.throughEntryId), ("recordedAtMs", \.recordedAtMs),
+  fileprivate static let fields: [(key: CursorKey, path: WritableKeyPath<ReplicationGap, Int64> & Sendable)] = [
+    (.gapFromLedger, \.fromLedgerId), (.gapFromEntry, \.fromEntryId), (.gapThroughLedger, \.throughLedgerId),
+    (.gapThroughEntry, \.throughEntryId), (.gapRecordedAtMs, \.recordedAtMs),
   ]
 }
 
@@ -133,52 +133,40 @@ public struct ReplicationGaps: Hashable, Sendable {
 
   // MARK: In a cursor's properties
 
-  private static let reasonField = "reason"
-  private static let limitField: String = "byBacklogLimit"
-
-  private static func countKey(_ region: String) -> String { "meridian.gaps.\(region)" }
-
-  private static func key(_ region: String, _ index: Int, _ field: String) -> String {
-    "meridian.gap.\(region).\(index).\(field)"
-  }
-
   /// The regions of which there is something in the properties of a cursor.
   public static func regions(in properties: [String: Int64]) -> [String] {
-    properties.keys.compactMap { $0.hasPrefix(countKey("")) ? String($0.dropFirst(countKey("").count)) : nil }
+    properties.parts(of: .gapCount)
   }
 
   /// What ``write(into:region:)`` wrote.
   public init(properties: [String: Int64], region: String) {
-    guard let count = properties[Self.countKey(region)], count > 0 else { return }
+    guard let count = properties[.gapCount, for: region], count > 0 else { return }
     self.count = count
     for index in 0..<Self.maximumRecords {
       var gap = ReplicationGap(
         fromLedgerId: -1, fromEntryId: -1, throughLedgerId: -1, throughEntryId: -1, recordedAtMs: 0)
-      var isWhole = true
+      let slot: String = "\(region).\(index)"
       for field in ReplicationGap.fields {
-        guard let value = properties[Self.key(region, index, field.name)] else {
-          isWhole = false
-          break
-        }
+        guard let value = properties[field.key, for: slot] else { return }
         gap[keyPath: field.path] = value
       }
-      guard isWhole else { return }
-      gap.reason = properties[Self.key(region, index, Self.reasonField)].flatMap(ReplicationGap.Reason.init(code:))
-      if properties[Self.key(region, index, Self.limitField)] == 1 { gap.byBacklogLimit = true }
+      gap.reason = properties[.gapReason, for: slot].flatMap(ReplicationGap.Reason.init(code:))
+      if properties[.gapByBacklogLimit, for: slot] == 1 { gap.byBacklogLimit = true }
       records.append(gap)
     }
   }
 
   /// Puts them into the properties of a cursor, in place of what was there of the region.
   public func write(into properties: inout [String: Int64], region: String) {
-    guard count > 0 else { return }
-    properties[Self.countKey(region)] = count
-    for (index, gap) in records.enumerated() {
-      for field in ReplicationGap.fields {
-        properties[Self.key(region, index, field.name)] = gap[keyPath: field.path]
-      }
-      properties[Self.key(region, index, Self.reasonField)] = gap.reason?.code
-      properties[Self.key(region, index, Self.limitField)] = gap.byBacklogLimit == true ? 1 : nil
+    guard count > 0 || properties[.gapCount, for: region] != nil else { return }
+    properties[.gapCount, for: region] = count > 0 ? count : nil
+    for index in 0..<Self.maximumRecords {
+      let slot: String = "\(region).\(index)"
+      let gap: ReplicationGap? = index < records.count ? records[index] : nil
+      guard gap != nil || properties[.gapFromLedger, for: slot] != nil else { return }
+      for field in ReplicationGap.fields { properties[field.key, for: slot] = gap?[keyPath: field.path] }
+      properties[.gapReason, for: slot] = gap?.reason?.code
+      properties[.gapByBacklogLimit, for: slot] = gap?.byBacklogLimit == true ? 1 : nil
     }
   }
 

@@ -18,11 +18,11 @@ extension Subscription {
       name, log: log, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication)
     do {
       return try await log.eventLoop.submit {
-        if let isReplicated { cursor.properties[replicatedProperty] = isReplicated ? 1 : nil }
+        if let isReplicated { cursor.properties[.replicated] = isReplicated ? 1 : nil }
         return Subscription(
           topic: topic, name: name, log: log, cursor: cursor,
           configuration: configuration,
-          isReplicated: cursor.properties[replicatedProperty] == 1, wallClockMs: wallClockMs)
+          isReplicated: cursor.properties[.replicated] == 1, wallClockMs: wallClockMs)
       }.get()
     } catch {
       throw translated(error)
@@ -36,7 +36,7 @@ extension Subscription {
   ) async throws -> TopicCursor {
     do {
       var saved: [String: Int64] = await log.eventLoop.perform { CompactedStart.properties(for: initial, in: log) }
-      if isReplicated == true { saved[replicatedProperty] = 1 }
+      if isReplicated == true { saved[.replicated] = 1 }
       let cursor = try await log.openCursor(name, initial: initial, properties: saved, replication: replication)
       guard !properties.isEmpty else { return cursor }
       let place = try await log.eventLoop.submit { (cursor.markDelete, cursor.attachment) }.get()

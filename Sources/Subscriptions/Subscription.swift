@@ -17,8 +17,6 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     case closed
   }
 
-  /// The property of the cursor that says that the subscription's state is replicated; Pulsar's name.
-  package static let replicatedProperty = "pulsar.replicated.subscription"
   /// How long a non-durable subscription waits for its reader to come back after a seek.
   static let reconnectGrace = TimeAmount.seconds(60)
 

@@ -4,13 +4,10 @@ import TopicLog
 /// compaction of a topic that is not loaded.
 package enum CompactionCursor {
   package static let name: String = "__compaction"
-  /// The view's first ledger, under Pulsar's name. Absent while the view is empty.
-  static let ledgerProperty: String = "CompactedTopicLedger"
-  static let unfinishedProperty: String = "meridian.compaction.unfinished"
 
   /// Whether compaction holds messages, in the view or in the log.
   package static func keepsMessages(properties: [String: Int64], backlogEntries: Int64) -> Bool {
-    backlogEntries > 0 || properties[ledgerProperty] != nil
+    backlogEntries > 0 || properties[.viewLedger] != nil
   }
 
   package static func keepsMessages(in log: StoredLog) -> Bool {
@@ -18,11 +15,11 @@ package enum CompactionCursor {
   }
 
   /// Whether the log has a view with entries. On the log's loop.
-  package static func hasView(in log: TopicLog) -> Bool { log.cursors[name]?.properties[ledgerProperty] != nil }
+  package static func hasView(in log: TopicLog) -> Bool { log.cursors[name]?.properties[.viewLedger] != nil }
 
   /// Whether a topic that is not loaded must be loaded to be compacted.
   package static func isDue(in log: StoredLog, threshold: Int64) -> Bool {
     guard let cursor: StoredLog.Cursor = log.cursors[name] else { return threshold > 0 && log.totalSize > 0 }
-    return cursor.properties[unfinishedProperty] != nil || threshold > 0 && cursor.backlogSize > threshold
+    return cursor.properties[.compactionUnfinished] != nil || threshold > 0 && cursor.backlogSize > threshold
   }
 }

@@ -199,8 +199,8 @@ package final class TopicCompaction: @unchecked Sendable {
     guard let cursor else { throw TopicLogError.noSuchCursor(topic: log.name, cursor: CompactionCursor.name) }
     // The state refers to ledgers that a new owner deletes unless it knows them.
     cursor.requireLedger()
-    cursor.properties[CompactionCursor.ledgerProperty] = view.segments.first?.ledgerID
-    cursor.properties[CompactionCursor.unfinishedProperty] = state.run == nil ? nil : 1
+    cursor.properties[.viewLedger] = view.segments.first?.ledgerID
+    cursor.properties[.compactionUnfinished] = state.run == nil ? nil : 1
     try await cursor.setMarkDelete(view.horizon, attachment: state.encoded)
   }
 

@@ -8,34 +8,6 @@ import TopicLog
 import Topics
 import Transport
 
-/// What a replicator keeps with its cursor.
-enum CursorProperty {
-  static let stored = "meridian.stored"
-  static let dropped = "meridian.dropped"
-  static let incarnation = ReplicatorProperty.incarnation
-  /// 0 until a Pulsar cluster is sent something. Older cursors do not have it.
-  static let begun = "meridian.begun"
-  /// Present from when the replicator becomes idle until the next stream is open. It is 2 with ``RemoteRecord/expectsCopy``.
-  static let rested: String = "meridian.rested"
-
-  static func remoteRecord(from properties: [String: Int64], region: String) -> RemoteRecord {
-    RemoteRecord(
-      incarnation: properties[incarnation].map { UInt64(bitPattern: $0) }, hasBegun: properties[begun] != 0,
-      wasIdle: properties[rested] != nil, expectsCopy: properties[rested] == 2,
-      gaps: ReplicationGaps(properties: properties, region: region))
-  }
-
-  static func read(_ name: String, from properties: [String: Int64]) -> Position? {
-    guard let ledger = properties["\(name).ledger"], let entry = properties["\(name).entry"] else { return nil }
-    return Position(ledgerID: ledger, entryID: entry)
-  }
-
-  static func write(_ position: Position?, as name: String, to properties: inout [String: Int64]) {
-    properties["\(name).ledger"] = position?.ledgerID
-    properties["\(name).entry"] = position?.entryID
-  }
-}
-
 extension Replicator {
   /// Logs and saves a gap that the state machine has found.
   func record(_ from: Position, _ through: Position, _ reason: ReplicationGap.Reason) {
@@ -83,17 +55,16 @@ extension Replicator {
     }
   }
 
-  func saveProperties() {
-    var properties: [String: Int64] = [:]
-    CursorProperty.write(state.lastStored, as: CursorProperty.stored, to: &properties)
-    CursorProperty.write(state.dropped, as: CursorProperty.dropped, to: &properties)
-    properties[CursorProperty.incarnation] = state.remote.incarnation.map { Int64(bitPattern: $0) }
-    properties[CursorProperty.begun] = state.remote.hasBegun ? 1 : 0
-    if state.remote.wasIdle { properties[CursorProperty.rested] = state.remote.expectsCopy ? 2 : 1 }
-    drops.including(state.remote.gaps).write(into: &properties, region: link.remote)
-    LateStart(properties: cursor.properties)?.write(into: &properties, cursor: state.acknowledged)
+  func saveProperties() { write(into: &cursor.properties) }
+
+  private func write(into properties: inout [String: Int64]) {
+    var record: ReplicatorRecord = ReplicatorRecord(
+      lastStored: state.lastStored, dropped: state.dropped, remote: state.remote)
+    record.remote.gaps = drops.including(state.remote.gaps)
+    record.write(into: &properties, region: link.remote, savedGaps: gapsInCursor)
+    gapsInCursor = record.remote.gaps
+    LateStart(properties: properties)?.write(into: &properties, cursor: state.acknowledged)
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
-    if cursor.properties != properties { cursor.properties = properties }
   }
 
   /// Makes the cursor durable at once.
@@ -108,7 +79,7 @@ extension Replicator {
 
   func moveCursor(to position: Position) {
     guard upholds(audit.movingCursor(to: position)) else { return }
-    saveProperties()
+    cursor.editProperties { write(into: &$0) }
     cursor.acknowledgeCumulative(position)
     if isCanary { link.canaryReceipts.withLockedValue { $0 }?.yield() }
     cursor.readPosition = max(cursor.readPosition, position)

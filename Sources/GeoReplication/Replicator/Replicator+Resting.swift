@@ -38,7 +38,7 @@ extension Replicator {
     guard state.stage.isIdle || state.stage.isReportingIdle else { return }
     // The topic's maintenance lets the replicator rest again.
     topic.wakeMaintenance()
-    if cursor.properties[ReplicatorProperty.settled] != nil { saveProperties() }
+    if cursor.properties[.settled] != nil { saveProperties() }
     perform(state.wake(now: .now()))
   }
 

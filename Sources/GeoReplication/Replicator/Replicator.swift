@@ -26,6 +26,8 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   var state: ReplicatorState
   var audit: ReplicationAudit
   var chain: ChainNotes
+  /// The gaps that this replicator last wrote to the cursor's properties.
+  var gapsInCursor: ReplicationGaps?
   var stream: ReplicatorStream?
   /// What the remote calls the versions of the topic's schemas.
   var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
@@ -60,13 +62,12 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     logger[metadataKey: "to"] = "\(link.remote)"
     self.logger = logger
     audit = ReplicationAudit(cursor: cursor.markDelete)
-    let properties = cursor.properties
-    chain = ChainNotes(properties: properties)
+    let saved: ReplicatorRecord = ReplicatorRecord(properties: cursor.properties, region: link.remote)
+    chain = ChainNotes(properties: cursor.properties)
     let nowMs = WallClock.nowMs()
     state = ReplicatorState(
-      markDelete: cursor.markDelete, lastStored: CursorProperty.read(CursorProperty.stored, from: properties),
-      head: topic.log.lastConfirmed, dropped: CursorProperty.read(CursorProperty.dropped, from: properties),
-      remote: CursorProperty.remoteRecord(from: properties, region: link.remote),
+      markDelete: cursor.markDelete, lastStored: saved.lastStored, head: topic.log.lastConfirmed,
+      dropped: saved.dropped, remote: saved.remote,
       epoch: UInt64(max(0, nowMs)) << 16, configuration: configuration.replicator, now: .now(), nowMs: nowMs)
   }
 

@@ -142,7 +142,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   public func links() async -> [LinkLag] { await collect(isTick: false).links }
 
   /// Nothing was sent yet.
-  public var cursorProperties: [String: Int64] { [CursorProperty.begun: 0] }
+  public var cursorProperties: [String: Int64] { ReplicatorRecord.initialProperties }
 
   /// A replicator of `topic` towards `remoteCluster`; on the topic's loop.
   public func makeReplicator(topic: Topic, remoteCluster: String, cursor: TopicCursor) -> any TopicReplicator {

@@ -6,9 +6,6 @@ import TopicLog
 /// What a stream leaves out between the entries that it sends. The receiver stores the notes with the next entry, and so knows
 /// exactly which of the origin's entries it lacks.
 struct ChainNotes: Sendable {
-  private static let startProperty: String = "meridian.chain"
-  private static let notePrefix: String = "meridian.missing."
-
   /// Nothing is known about the entries up to here, because this cursor has not read them. Nil before its first read.
   private(set) var start: Position?
   /// In log order: for each region, the last entry for it that was skipped between two sent entries.
@@ -16,12 +13,9 @@ struct ChainNotes: Sendable {
   private var lastLocalMessages: UInt64?
 
   init(properties: [String: Int64]) {
-    start = CursorProperty.read(Self.startProperty, from: properties)
-    let names = properties.keys.filter { $0.hasPrefix(Self.notePrefix) && $0.hasSuffix(".entry") }.map {
-      $0.dropLast(6)
-    }
-    let saved = names.compactMap { name in
-      CursorProperty.read(String(name), from: properties).map { (String(name.dropFirst(Self.notePrefix.count)), $0) }
+    start = properties[.chainLedger, .chainEntry]
+    let saved: [(String, Position)] = properties.parts(of: .missingEntry).compactMap { region in
+      properties[.missingLedger, .missingEntry, for: region].map { (region, $0) }
     }
     for note in saved.sorted(by: { ($0.1, $0.0) < ($1.1, $1.0) }) { skipped.append(note) }
   }
@@ -29,10 +23,11 @@ struct ChainNotes: Sendable {
   /// Saves the notes of the entries that the cursor has passed, unless the receiver has stored them.
   mutating func write(to properties: inout [String: Int64], cursor: Position, lastStored: Position?) {
     while let first = skipped.first, first.position <= lastStored ?? .earliest { skipped.removeFirst() }
-    CursorProperty.write(start, as: Self.startProperty, to: &properties)
+    properties[.chainLedger, .chainEntry] = start
+    for region in properties.parts(of: .missingEntry) { properties[.missingLedger, .missingEntry, for: region] = nil }
     for note in skipped {
       guard note.position <= cursor else { break }
-      CursorProperty.write(note.position, as: Self.notePrefix + note.region, to: &properties)
+      properties[.missingLedger, .missingEntry, for: note.region] = note.position
     }
   }
 

@@ -2,19 +2,16 @@ import TopicLog
 
 /// The subscription's side of its ``SubscriptionReplica``. On the loop.
 extension Subscription {
-  /// The cursor property that exempts a subscription from the namespace policy and from other regions' reports.
-  package static let turnedOffProperty: String = "meridian.replicated.off"
-
   /// Whether a client or an operator has asked to replicate this very subscription.
-  package var isFlaggedReplicated: Bool { cursor.properties[Self.replicatedProperty] == 1 }
-  package var isReplicationTurnedOff: Bool { cursor.properties[Self.turnedOffProperty] != nil }
+  package var isFlaggedReplicated: Bool { cursor.properties[.replicated] == 1 }
+  package var isReplicationTurnedOff: Bool { cursor.properties[.replicationOff] != nil }
 
   /// When a consumer of this region last acknowledged a message; 0 if none has since the topic was loaded.
   package var lastAcknowledgedMs: Int64 { counters.lastAckedMs }
 
   package func setReplicationFlag(_ isOn: Bool) {
-    cursor.properties[Self.replicatedProperty] = isOn ? 1 : nil
-    cursor.properties[Self.turnedOffProperty] = isOn ? nil : 1
+    cursor.properties[.replicated] = isOn ? 1 : nil
+    cursor.properties[.replicationOff] = isOn ? nil : 1
     replica?.reporter.resync()
   }
 

@@ -95,6 +95,13 @@ public final class TopicCursor: @unchecked Sendable {
     }
   }
 
+  /// Changes the properties without copying them. The cursor is saved even if they stay the same, so use it when the cursor moves.
+  package func editProperties(_ edit: (inout [String: Int64]) -> Void) {
+    log.eventLoop.assertInEventLoop()
+    state.editProperties(edit)
+    saveSoon()
+  }
+
   /// An opaque snapshot that is saved atomically with the mark-delete position.
   public var attachment: [UInt8]? {
     log.eventLoop.assertInEventLoop()

@@ -164,6 +164,11 @@ struct CursorState: Sendable {
     generation += 1
   }
 
+  mutating func editProperties(_ edit: (inout [String: Int64]) -> Void) {
+    edit(&properties)
+    generation += 1
+  }
+
   mutating func setProperties(_ properties: [String: Int64]) {
     guard self.properties != properties else { return }
     self.properties = properties

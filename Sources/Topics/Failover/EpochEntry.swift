@@ -4,35 +4,31 @@ import TopicLog
 
 /// What a topic saves once in each failover epoch, in the properties of its progress cursor: the epoch, and its cuts.
 enum EpochEntry {
-  private static let prefix: String = "meridian.home/"
-
   static func isSaved(for home: NamespaceHome, in properties: [String: Int64]) -> Bool {
-    properties[prefix + "epoch"] == Int64(home.epoch) && properties[prefix + "since"] == home.sinceMs
+    properties[.homeEpoch] == Int64(home.epoch) && properties[.homeSinceMs] == home.sinceMs
   }
 
   /// Whether the topic missed an epoch, which may have been a takeover from its region.
   static func hasMissedEpoch(before home: NamespaceHome, local: String, in properties: [String: Int64]) -> Bool {
     // A region that stays active after losing the target of a failover skips one epoch on purpose.
     let step: Int64 = home.region == local && home.previous ?? local == local ? 2 : 1
-    return properties[prefix + "epoch", default: 0] < Int64(home.epoch) - step
+    return (properties[.homeEpoch] ?? 0) < Int64(home.epoch) - step
   }
 
   /// Replaces the entry of an earlier epoch.
   static func write(_ home: NamespaceHome, cuts: [OriginKey: OriginPosition], into properties: inout [String: Int64]) {
-    properties = properties.filter { !$0.key.hasPrefix(prefix) }
-    properties[prefix + "epoch"] = Int64(home.epoch)
-    properties[prefix + "since"] = home.sinceMs
+    properties.removeAll(.cutLedger)
+    properties.removeAll(.cutEntry)
+    properties[.homeEpoch] = Int64(home.epoch)
+    properties[.homeSinceMs] = home.sinceMs
     for (origin, position) in cuts {
-      properties[key(origin, "ledger")] = position.ledgerID
-      properties[key(origin, "entry")] = position.entryID
+      properties[.cutLedger, .cutEntry, for: part(origin)] = Position(
+        ledgerID: position.ledgerID, entryID: position.entryID)
     }
   }
 
   static func cut(of origin: OriginKey, in properties: [String: Int64]) -> Position? {
-    guard let ledger = properties[key(origin, "ledger")], let entry = properties[key(origin, "entry")] else {
-      return nil
-    }
-    return Position(ledgerID: ledger, entryID: entry)
+    properties[.cutLedger, .cutEntry, for: part(origin)]
   }
 
   /// The region whose entries after the last snapshot were mirrored. Entering an epoch takes a snapshot.
@@ -42,7 +38,5 @@ enum EpochEntry {
     return isSaved(for: home, in: properties) ? nil : home.previous
   }
 
-  private static func key(_ origin: OriginKey, _ part: String) -> String {
-    "\(prefix)\(origin.region)/\(origin.incarnation)/\(part)"
-  }
+  private static func part(_ origin: OriginKey) -> String { "\(origin.region)/\(origin.incarnation)" }
 }

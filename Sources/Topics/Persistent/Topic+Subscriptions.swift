@@ -213,7 +213,7 @@ extension Topic {
     let subscription = Subscription(
       topic: self.name, name: name, log: log, cursor: cursor,
       configuration: subscriptionLimits(), properties: SubscriptionProperties.decode(cursor.attachment ?? []),
-      isReplicated: cursor.properties[Subscription.replicatedProperty] == 1, wallClockMs: { WallClock.nowMs() })
+      isReplicated: cursor.properties[.replicated] == 1, wallClockMs: { WallClock.nowMs() })
     subscriptions[name] = subscription
     if lifecycle.isTerminated { subscription.topicTerminated() }
   }

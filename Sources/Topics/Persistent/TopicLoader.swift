@@ -198,8 +198,7 @@ package struct TopicLoader: Sendable {
           continue
         }
         if let cluster = Topic.cluster(ofCursor: name) {
-          if !topic.policies.plan.remoteClusters.contains(cluster), cursor.properties[ReplicatorProperty.settled] == nil
-          {
+          if !topic.policies.plan.remoteClusters.contains(cluster), cursor.properties[.settled] == nil {
             topic.logger.warning(
               """
               found a replication cursor for a cluster that is not in any replication policy; keeping the \

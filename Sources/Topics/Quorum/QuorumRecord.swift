@@ -3,8 +3,6 @@ import TopicLog
 
 /// What the next owner of a topic must know about its quorum. It is saved in the properties of the progress cursor.
 struct QuorumRecord: Equatable, Sendable {
-  private static let prefix: String = "meridian.quorum."
-
   /// The quorum that is in force.
   var quorum: ReplicationQuorum
   /// Every local entry up to here is safe, has failed, or is older than the quorum.
@@ -16,35 +14,31 @@ struct QuorumRecord: Equatable, Sendable {
 
   /// Replaces the record in a cursor's properties; nil removes it.
   static func write(_ record: QuorumRecord?, into properties: inout [String: Int64]) {
-    properties = properties.filter { !$0.key.hasPrefix(prefix) }
+    properties.removeAll(.quorumStartLedger)
+    properties.removeAll(.quorumStartEntry)
+    properties.removeAll(.quorumFailed)
+    properties[.quorumRegions] = record.map { Int64($0.quorum.regions) }
+    properties[.quorumMaxLagMs] = record?.quorum.maxLagMs
+    properties[.quorumLedger, .quorumEntry] = record?.settled
     guard let record else { return }
-    properties[prefix + "regions"] = Int64(record.quorum.regions)
-    properties[prefix + "maxLagMs"] = record.quorum.maxLagMs
-    properties[prefix + "ledger"] = record.settled.ledgerID
-    properties[prefix + "entry"] = record.settled.entryID
-    for (region, start) in record.starts {
-      properties[prefix + "startLedger." + region] = start.ledgerID
-      properties[prefix + "startEntry." + region] = start.entryID
-    }
-    for (bucket, sequence) in record.failures { properties[prefix + "failed.\(bucket)"] = sequence }
+    for (region, start) in record.starts { properties[.quorumStartLedger, .quorumStartEntry, for: region] = start }
+    for (bucket, sequence) in record.failures { properties[.quorumFailed, for: String(bucket)] = sequence }
   }
 }
 
 extension QuorumRecord {
   /// Nil if no quorum was in force.
   init?(properties: [String: Int64]) {
-    func value(_ name: String) -> Int64? { properties[Self.prefix + name] }
-    guard let regions = value("regions") else { return nil }
+    guard let regions = properties[.quorumRegions] else { return nil }
     self.init(
-      quorum: ReplicationQuorum(regions: max(2, Int(regions)), maxLagMs: value("maxLagMs") ?? 0),
-      settled: Position(ledgerID: value("ledger") ?? -1, entryID: value("entry") ?? -1))
-    for (key, number) in properties where key.hasPrefix(Self.prefix) {
-      let parts = key.dropFirst(Self.prefix.count).split(separator: ".", maxSplits: 1).map(String.init)
-      guard parts.count == 2 else { continue }
-      if parts[0] == "failed", let bucket = Int(parts[1]) { failures[bucket] = number }
-      if parts[0] == "startLedger" {
-        starts[parts[1]] = Position(ledgerID: number, entryID: value("startEntry." + parts[1]) ?? .max)
-      }
+      quorum: ReplicationQuorum(regions: max(2, Int(regions)), maxLagMs: properties[.quorumMaxLagMs] ?? 0),
+      settled: Position(ledgerID: properties[.quorumLedger] ?? -1, entryID: properties[.quorumEntry] ?? -1))
+    for part in properties.parts(of: .quorumFailed) {
+      if let bucket = Int(part) { failures[bucket] = properties[.quorumFailed, for: part] }
+    }
+    for region in properties.parts(of: .quorumStartLedger) {
+      let entry: Int64 = properties[.quorumStartEntry, for: region] ?? .max
+      starts[region] = properties[.quorumStartLedger, for: region].map { Position(ledgerID: $0, entryID: entry) }
     }
   }
 }

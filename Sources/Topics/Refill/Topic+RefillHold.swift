@@ -45,13 +45,10 @@ extension Topic {
   private func forgetGapsToBeRefilled(by order: RefillOrder) {
     for (region, gaps) in inboundGaps
     where order.sources.contains(region) && !watermarks.keys.contains(where: { $0.region == region }) {
-      var (old, kept): ([String: Int64], ReplicationGaps) = ([:], gaps)
-      gaps.write(into: &old, region: region)
+      var kept: ReplicationGaps = gaps
       kept.keepSkipped()
       kept.forgetDrops()
-      var properties: [String: Int64] = progressCursor.properties.filter { old[$0.key] == nil }
-      kept.write(into: &properties, region: region)
-      progressCursor.properties = properties
+      kept.write(into: &progressCursor.properties, region: region)
     }
   }
 

@@ -4,9 +4,6 @@ import TopicLog
 /// The history that a new region was never sent because it started at `latest` or at a time. It is saved with the replication
 /// cursor, so that `meridian verify` can distinguish it from a loss. Unlike a gap record, it does not keep the topic loaded.
 package struct LateStart: Sendable {
-  private static let ledgerKey: String = "meridian.start.ledger"
-  private static let entryKey: String = "meridian.start.entry"
-
   private let through: Position
 
   /// Nil if the cursor leaves nothing out.
@@ -16,8 +13,8 @@ package struct LateStart: Sendable {
   }
 
   package init?(properties: [String: Int64]) {
-    guard let ledger = properties[Self.ledgerKey], let entry = properties[Self.entryKey] else { return nil }
-    through = Position(ledgerID: ledger, entryID: entry)
+    guard let saved = properties[.startLedger, .startEntry] else { return nil }
+    through = saved
   }
 
   var gap: ReplicationGap {
@@ -27,7 +24,6 @@ package struct LateStart: Sendable {
   /// - Parameter cursor: a cursor that moves back sends the entries after it, so they are no longer left out.
   package func write(into properties: inout [String: Int64], cursor: Position = .latest) {
     let last: Position = min(through, cursor)
-    guard last > .earliest else { return }
-    (properties[Self.ledgerKey], properties[Self.entryKey]) = (last.ledgerID, last.entryID)
+    properties[.startLedger, .startEntry] = last > .earliest ? last : nil
   }
 }

@@ -40,8 +40,8 @@ extension IdleTopic {
     var replicas: [String: UInt64] = [:]
     for region in policies.plan.remoteClusters {
       guard let cursor = log.cursors[Topic.replicatorCursorName(region)], cursor.backlogEntries == 0,
-        cursor.properties[ReplicatorProperty.settled] == mark,
-        let incarnation = cursor.properties[ReplicatorProperty.incarnation]
+        cursor.properties[.settled] == mark,
+        let incarnation = cursor.properties[.incarnation]
       else { return nil }
       replicas[region] = UInt64(bitPattern: incarnation)
     }
@@ -69,7 +69,7 @@ extension IdleTopic {
   /// Whether a region was removed from the policy after it had received everything.
   func hasObsoleteCursor(_ policies: EffectivePolicies) -> Bool {
     log.cursors.contains { name, cursor in
-      cursor.properties[ReplicatorProperty.settled] != nil && cursor.backlogEntries == 0
+      cursor.properties[.settled] != nil && cursor.backlogEntries == 0
         && Topic.cluster(ofCursor: name).map(policies.plan.remoteClusters.contains) == false
     }
   }

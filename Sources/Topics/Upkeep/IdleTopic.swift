@@ -122,10 +122,10 @@ extension EffectivePolicies {
 
   /// Whether a subscription has been without a consumer for too long, or it is yet to be written down since when.
   func isExpired(_ cursor: StoredLog.Cursor, nowMs: Int64) -> Bool {
-    guard subscriptionExpirationMinutes > 0, cursor.properties[Subscription.replicatedProperty] != 1 else {
+    guard subscriptionExpirationMinutes > 0, cursor.properties[.replicated] != 1 else {
       return false
     }
-    guard let since = cursor.properties[Topic.idleSinceProperty] else { return true }
+    guard let since = cursor.properties[.idleSinceMs] else { return true }
     return nowMs - since >= Int64(subscriptionExpirationMinutes) * 60_000
   }
 

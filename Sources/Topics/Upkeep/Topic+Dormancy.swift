@@ -78,7 +78,7 @@ extension Topic {
     for region in sharedPolicies.value.plan.remoteClusters {
       guard let cursor = log.cursors[Self.replicatorCursorName(region)] else { continue }
       let mark: Int64? = isSettled && replicators.factory != nil ? settled : nil
-      if cursor.properties[ReplicatorProperty.settled] != mark { cursor.properties[ReplicatorProperty.settled] = mark }
+      if cursor.properties[.settled] != mark { cursor.properties[.settled] = mark }
     }
   }
 
@@ -90,7 +90,7 @@ extension Topic {
       guard topic.hasReplicatedCursors else { return [] }
       let marked: [TopicCursor] = topic.sharedPolicies.value.plan.remoteClusters.sorted()
         .compactMap { topic.log.cursors[Self.replicatorCursorName($0)] }
-        .filter { $0.properties[ReplicatorProperty.settled] != nil }
+        .filter { $0.properties[.settled] != nil }
       topic.markReplicatorCursors(isSettled: false)
       return marked
     }
@@ -111,7 +111,7 @@ extension Topic {
   func removeSettledCursors() async {
     let removed: [String] = await perform { topic in
       topic.log.cursors.compactMap { name, cursor in
-        guard let region = Self.cluster(ofCursor: name), cursor.properties[ReplicatorProperty.settled] != nil,
+        guard let region = Self.cluster(ofCursor: name), cursor.properties[.settled] != nil,
           cursor.backlogEntries == 0, !topic.sharedPolicies.value.plan.remoteClusters.contains(region)
         else { return nil }
         return region
@@ -124,7 +124,7 @@ extension Topic {
 extension EffectivePolicies {
   var failoverEpoch: Int64 { Int64(applied[PolicyTable.shared.home]?.epoch ?? 0) }
 
-  /// The value of ``ReplicatorProperty/settled``. It changes when a settled topic has new work. A failover counts only with
+  /// The value of `CursorKey.settled`. It changes when a settled topic has new work. A failover counts only with
   /// deduplication, where ``TopicFence`` must see every epoch to know whether the sequence IDs are still valid.
   func settledMark(hasReplicatedSubscriptions: Bool) -> Int64 {
     (isDeduplicationEnabled ? failoverEpoch : 0) &* 4 &+ (hasReplicatedSubscriptions ? 2 : 0)
@@ -133,8 +133,8 @@ extension EffectivePolicies {
 
   /// Whether the subscription with these cursor properties is replicated.
   func replicates(_ properties: [String: Int64]) -> Bool {
-    properties[Subscription.replicatedProperty] == 1
-      || applied.replicateSubscriptions && properties[Subscription.turnedOffProperty] == nil
+    properties[.replicated] == 1
+      || applied.replicateSubscriptions && properties[.replicationOff] == nil
   }
 
   /// Whether a replicated topic must be loaded, so that the regions can agree on deleting it together with its subscriptions.

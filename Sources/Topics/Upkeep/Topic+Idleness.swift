@@ -6,8 +6,6 @@ import TopicLog
 
 /// Subscriptions that nobody uses: they are deleted after a time, or go with their topic, where policies say so.
 extension Topic {
-  /// The property of a cursor that says since when its subscription has had no consumer, in milliseconds since 1970.
-  static let idleSinceProperty = "meridian.idle.since"
   static let idlenessCheckMs: Int64 = 30_000
 
   /// Deletes subscriptions that have had no consumer for as long as the policy allows. It is written down since when, so
@@ -25,13 +23,13 @@ extension Topic {
     guard limitMs > 0 else { return [] }
     var expired: [Subscription] = []
     for subscription in durableSubscriptions where !subscription.isReplicated && !subscription.isClosed {
-      let since = subscription.cursor.properties[Self.idleSinceProperty]
+      let since = subscription.cursor.properties[.idleSinceMs]
       if !subscription.consumers.isEmpty {
         subscription.noteUse()
       } else if let since, since <= nowMs {
         if nowMs - since >= limitMs { expired.append(subscription) }
       } else {
-        subscription.cursor.properties[Self.idleSinceProperty] = nowMs
+        subscription.cursor.properties[.idleSinceMs] = nowMs
       }
     }
     return expired
@@ -74,7 +72,7 @@ extension Topic {
 extension Subscription {
   /// There is a consumer: however short it stays, the time without one begins anew.
   func noteUse() {
-    guard cursor.properties[Topic.idleSinceProperty] != nil else { return }
-    cursor.properties[Topic.idleSinceProperty] = nil
+    guard cursor.properties[.idleSinceMs] != nil else { return }
+    cursor.properties[.idleSinceMs] = nil
   }
 }

@@ -20,8 +20,6 @@ package struct TopicUse: Codable, Hashable, Sendable {
 /// An answer depends only on this region's clients, subscriptions and data, never on another region's answer, and being asked
 /// is not a use. Regions therefore cannot keep each other's unused copies alive.
 extension Topic {
-  private static func releaseProperty(_ region: String) -> String { "meridian.released.\(region)" }
-
   /// The regions that must agree before the topic is deleted as inactive.
   package var regionsToAsk: [String] { policies.plan.remoteClusters.union(replicators.clusters).sorted() }
 
@@ -49,7 +47,7 @@ extension Topic {
         need: isRelaying ? "the topic has a replication backlog" : topic.need(nowMs: WallClock.nowMs()),
         wantsRelease: !topic.regionsToAsk.contains(region) && topic.sendingRegions.contains(region))
       if isRelease, use.need == nil, use.wantsRelease {
-        topic.progressCursor.properties[Self.releaseProperty(region)] = 1
+        topic.progressCursor.properties[.released, for: region] = 1
       }
       return use
     }
@@ -73,14 +71,14 @@ extension Topic {
 
   /// Whether a region that only sends to this one has deleted its copy, and has opened no stream since.
   func isReleased(by region: String) -> Bool {
-    progressCursor.properties[Self.releaseProperty(region)] != nil && !regionsToAsk.contains(region)
+    progressCursor.properties[.released, for: region] != nil && !regionsToAsk.contains(region)
   }
 
   /// A region opens a stream, so it has the topic again. Durable before the stream's first entry.
   func revokeRelease(by region: String) async throws {
     let wasReleased = try await onLoop { topic in
-      guard topic.progressCursor.properties[Self.releaseProperty(region)] != nil else { return false }
-      topic.progressCursor.properties[Self.releaseProperty(region)] = nil
+      guard topic.progressCursor.properties[.released, for: region] != nil else { return false }
+      topic.progressCursor.properties[.released, for: region] = nil
       return true
     }
     if wasReleased { try await progressCursor.flush() }

@@ -112,10 +112,10 @@ private typealias World = ReplicatorWorld
   /// An earlier version may have sent a Pulsar cluster something and ended before that was written down.
   @Test func onlyOfANewCursorIsItKnownThatNothingWasSent() {
     func mayHaveBegun(_ properties: [String: Int64]) -> Bool {
-      CursorProperty.remoteRecord(from: properties, region: "eu").hasBegun
+      ReplicatorRecord(properties: properties, region: "eu").remote.hasBegun
     }
     #expect(mayHaveBegun([:]))
-    #expect(!mayHaveBegun([CursorProperty.begun: 0]))
-    #expect(mayHaveBegun([CursorProperty.begun: 1]))
+    #expect(!mayHaveBegun(ReplicatorRecord.initialProperties))
+    #expect(mayHaveBegun(["meridian.begun": 1]))
   }
 }

@@ -1,0 +1,117 @@
+/// Every key of the properties that are saved with a cursor. `docs/internals/metadata.md` describes the values.
+///
+/// The raw value is the stored spelling, in which `*` stands for a variable part such as a region. A writer changes only the keys
+/// that it knows, so those of a later release survive a rollback.
+package enum CursorKey: String, CaseIterable, Sendable {
+  // MARK: A subscription's cursor
+
+  case replicated = "pulsar.replicated.subscription"
+  /// Exempts the subscription from the namespace policy and from other regions' reports.
+  case replicationOff = "meridian.replicated.off"
+  case idleSinceMs = "meridian.idle.since"
+  case compactedLedger = "meridian.compacted.ledger"
+  case compactedEntry = "meridian.compacted.entry"
+
+  // MARK: The compaction cursor
+
+  /// The compacted view's first ledger, under Pulsar's name. Absent while the view is empty.
+  case viewLedger = "CompactedTopicLedger"
+  case compactionUnfinished = "meridian.compaction.unfinished"
+
+  // MARK: A replicator's cursor
+
+  case storedLedger = "meridian.stored.ledger"
+  case storedEntry = "meridian.stored.entry"
+  case droppedLedger = "meridian.dropped.ledger"
+  case droppedEntry = "meridian.dropped.entry"
+  case incarnation = "meridian.incarnation"
+  case begun = "meridian.begun"
+  case rested = "meridian.rested"
+  /// Present if the topic was closed with nothing left to send. A replicator of any release drops it when it opens a stream.
+  case settled = "meridian.settled"
+  case startLedger = "meridian.start.ledger"
+  case startEntry = "meridian.start.entry"
+  case chainLedger = "meridian.chain.ledger"
+  case chainEntry = "meridian.chain.entry"
+  case missingLedger = "meridian.missing.*.ledger"
+  case missingEntry = "meridian.missing.*.entry"
+
+  // MARK: A replicator's cursor at the source, and the progress cursor at the destination
+
+  case gapCount = "meridian.gaps.*"
+  case gapFromLedger = "meridian.gap.*.fromLedger"
+  case gapFromEntry = "meridian.gap.*.fromEntry"
+  case gapThroughLedger = "meridian.gap.*.throughLedger"
+  case gapThroughEntry = "meridian.gap.*.throughEntry"
+  case gapRecordedAtMs = "meridian.gap.*.recordedAtMs"
+  case gapReason = "meridian.gap.*.reason"
+  case gapByBacklogLimit = "meridian.gap.*.byBacklogLimit"
+
+  // MARK: The progress cursor
+
+  case homeEpoch = "meridian.home/epoch"
+  case homeSinceMs = "meridian.home/since"
+  case cutLedger = "meridian.home/*/ledger"
+  case cutEntry = "meridian.home/*/entry"
+  case quorumRegions = "meridian.quorum.regions"
+  case quorumMaxLagMs = "meridian.quorum.maxLagMs"
+  case quorumLedger = "meridian.quorum.ledger"
+  case quorumEntry = "meridian.quorum.entry"
+  case quorumStartLedger = "meridian.quorum.startLedger.*"
+  case quorumStartEntry = "meridian.quorum.startEntry.*"
+  case quorumFailed = "meridian.quorum.failed.*"
+  case released = "meridian.released.*"
+
+  /// The text before and after the `*`.
+  fileprivate var affixes: (prefix: Substring.UTF8View, suffix: Substring.UTF8View) {
+    let bytes: String.UTF8View = rawValue.utf8
+    guard let star = bytes.firstIndex(of: UInt8(ascii: "*")) else {
+      preconditionFailure("\(rawValue) has no variable part")
+    }
+    return (bytes[..<star], bytes[bytes.index(after: star)...])
+  }
+
+  fileprivate func spelling(for part: String?) -> String {
+    assert(rawValue.utf8.contains(UInt8(ascii: "*")) == (part != nil), "a part is given exactly for a key with a *")
+    guard let part else { return rawValue }
+    let (prefix, suffix): (Substring.UTF8View, Substring.UTF8View) = affixes
+    return "\(Substring(prefix))\(part)\(Substring(suffix))"
+  }
+}
+
+/// Access to a cursor's properties by their declared keys. Assigning nil removes a value.
+extension [String: Int64] {
+  package subscript(key: CursorKey, for part: String? = nil) -> Int64? {
+    get { self[key.spelling(for: part)] }
+    set { self[key.spelling(for: part)] = newValue }
+  }
+
+  package subscript(ledger: CursorKey, entry: CursorKey, for part: String? = nil) -> Position? {
+    get {
+      guard let ledgerID = self[ledger, for: part], let entryID = self[entry, for: part] else { return nil }
+      return Position(ledgerID: ledgerID, entryID: entryID)
+    }
+    set {
+      self[ledger, for: part] = newValue?.ledgerID
+      self[entry, for: part] = newValue?.entryID
+    }
+  }
+
+  /// The variable parts for which `key` has a value, in no particular order.
+  package func parts(of key: CursorKey) -> [String] {
+    let (prefix, suffix): (Substring.UTF8View, Substring.UTF8View) = key.affixes
+    let fixed: Int = prefix.count + suffix.count
+    return keys.compactMap { name in
+      let bytes: String.UTF8View = name.utf8
+      guard bytes.count >= fixed, bytes.starts(with: prefix), bytes.suffix(suffix.count).elementsEqual(suffix) else {
+        return nil
+      }
+      return String(decoding: bytes.dropFirst(prefix.count).dropLast(suffix.count), as: UTF8.self)
+    }
+  }
+
+  /// Removes the values of `key` for all variable parts.
+  package mutating func removeAll(_ key: CursorKey) {
+    for part in parts(of: key) { self[key, for: part] = nil }
+  }
+}
