@@ -10,7 +10,7 @@ let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"]
 /// The modules that do work for each message.
 let dataPath: Set<String> = [
   "Bytes", "Queues", "EventLoops", "Protobuf", "Transport", "PulsarWire", "BookieWire", "Bookie", "Ledgers", "TopicLog",
-  "PulsarClient", "Subscriptions", "Topics", "Broker", "GeoReplication",
+  "PulsarClient", "Subscriptions", "Topics", "Broker", "GeoReplication", "LogModel",
 ]
 
 /// For upper floors: others may compile against the module before its own code is compiled. Its small functions are then
@@ -71,10 +71,13 @@ let targets: [Target] = [
   floor("Telemetry", ["Bytes"]),
   floor("Protobuf", ["Bytes"]),
   floor("Inputs", ["Bytes"], cold),
+  floor("LogModel", ["Bytes"]),
 
   // Floor 3
   floor("LinkWire", ["Bytes", "Protobuf"], exclude: ["Protos"], cold),
   floor("JSONCoding", ["Inputs"] + ground, cold),
+  floor("YAML", ["Bytes", "CYaml", "Inputs"], links: ["yaml"], cold),
+  floor("DataDirectories", ["Telemetry"], cold),
   floor("Commands", ["Bytes", "Inputs"], cold),
   floor("Transport", ["COpenSSL", "CLinux", "Inputs"] + ground),
   floor("HTTP", ["CNghttp2", "Transport"] + ground, links: ["nghttp2"], cold),
@@ -105,19 +108,19 @@ let targets: [Target] = [
   floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "Protobuf", "PulsarWire"] + ground, cold),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
   floor("AdminClient", ["AdminAPI", "Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
-  floor("TopicLog", ["Ledgers", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
+  floor("TopicLog", ["Ledgers", "LogModel", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
 
   // Floor 7
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),
   floor("Proxy", ["Catalog", "Console", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
   floor(
     "Compaction", ["Checksums", "Compression", "Ledgers", "Protobuf", "PulsarWire", "TopicLog"] + ground, early),
-  floor("Statistics", ["Catalog", "JSONCoding", "TopicLog"] + ground, cold),
+  floor("Statistics", ["Catalog", "JSONCoding", "LogModel", "Transport"] + ground, cold),
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
-  floor("Verification", ["COpenSSL", "Catalog", "PulsarWire", "Statistics", "TopicLog"] + ground, cold),
-  floor("Failover", ["Catalog", "Statistics", "TopicLog"] + ground, cold),
+  floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
+  floor("Failover", ["Catalog", "LogModel", "Statistics"] + ground, cold),
   floor(
     "Subscriptions", ["Access", "Catalog", "Compaction", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
     exclude: ["Protos"], early),
@@ -154,15 +157,15 @@ let targets: [Target] = [
   floor(
     "MeshHealth",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Credentials", "GeoReplication", "Inputs", "JSONCoding", "LinkWire",
-      "MetadataStore", "PulsarClient", "Statistics", "Transport",
+      "AdminAPI", "AdminClient", "Catalog", "Inputs", "JSONCoding", "LinkWire", "MetadataStore", "PulsarClient",
+      "Statistics", "Transport",
     ] + ground, cold),
 
   floor(
     "MeshOperations",
     [
-      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "GeoReplication", "HTTP", "Inputs",
-      "JSONCoding", "MeshHealth", "Statistics", "TopicLog", "Transport", "Verification",
+      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "HTTP", "Inputs", "JSONCoding",
+      "LogModel", "MeshHealth", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 12
@@ -181,18 +184,18 @@ let targets: [Target] = [
   floor(
     "Region",
     [
-      "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "CYaml", "Catalog", "Checksums", "Compaction",
-      "Console", "Credentials",
-      "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth", "MetadataStore", "Ownership", "Proxy",
-      "ObjectStore", "Offload", "Statistics", "TopicLog", "Topics", "Transport",
-    ] + ground, links: ["yaml"], cold),
+      "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
+      "Credentials", "DataDirectories", "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth",
+      "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics", "Transport",
+      "YAML",
+    ] + ground, cold),
 
   // Floor 14
   floor(
     "Mesh",
     [
-      "AdminClient", "Catalog", "Credentials", "GeoReplication", "Inputs", "JSONCoding", "MeshHealth", "MeshOperations",
-      "Region", "Transport",
+      "AdminClient", "Catalog", "Credentials", "DataDirectories", "Inputs", "JSONCoding", "MeshHealth",
+      "MeshOperations", "Statistics", "Transport", "YAML",
     ] + ground, cold),
 
   // Floor 15
@@ -201,9 +204,8 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
-        "Compression", "Console", "Credentials", "Failover", "GeoReplication", "Inputs", "JSONCoding", "Ledgers",
-        "Mesh", "MeshOperations",
-        "MeshHealth", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Topics", "Transport",
+        "Compression", "Console", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "Mesh", "MeshHealth",
+        "MeshOperations", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Transport",
         "Verification",
       ] + ground), swiftSettings: strict + cold),
 
@@ -219,6 +221,7 @@ let targets: [Target] = [
   tests("Telemetry", ["Bytes"]),
   tests("Protobuf", ["Bytes"]),
   tests("Inputs", []),
+  tests("YAML", []),
   tests("Commands", ["Inputs"]),
   tests("Transport", ["COpenSSL"] + ground),
   tests("HTTP", ["Transport"] + ground),
@@ -264,7 +267,7 @@ let targets: [Target] = [
       "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),
-  tests("MeshHealth", ["Catalog", "GeoReplication", "Inputs", "Statistics", "Transport"] + ground),
+  tests("MeshHealth", ["Catalog", "LinkWire", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",
     ["AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Statistics"] + ground),

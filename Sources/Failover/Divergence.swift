@@ -1,4 +1,4 @@
-import TopicLog
+import LogModel
 
 /// The last entry of a lost region that one topic of the active region had at a forced failover.
 package struct FailoverCut: Codable, Hashable, Sendable {

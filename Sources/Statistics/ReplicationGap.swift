@@ -1,4 +1,4 @@
-import TopicLog
+import LogModel
 
 /// Entries of one topic partition that a remote region lacks for good, and why. Both sides keep the record. Positions are
 /// the source's.

@@ -1,6 +1,6 @@
 import Catalog
 import EventLoops
-import TopicLog
+import LogModel
 
 /// Drives the verification of one topic partition: waits for messages in flight, scans each copy, and lists the buckets
 /// that differ.

@@ -1,6 +1,6 @@
 import Catalog
 import EventLoops
-import TopicLog
+import LogModel
 
 /// Compares topics between regions while they are in use.
 package struct Verifier: Sendable {

@@ -1,6 +1,6 @@
 import Catalog
 import EventLoops
-import TopicLog
+import LogModel
 
 /// One region, as a verification sees it.
 package protocol VerifySite: Sendable {

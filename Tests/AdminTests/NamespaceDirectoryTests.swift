@@ -1,5 +1,6 @@
 import Catalog
 import MeshHealth
+import Statistics
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import EventLoops
 import TestSupport
 import Testing
 
-@testable import GeoReplication
+@testable import Statistics
 @testable import MeshHealth
 
 @Suite(.oneCore) struct HistoryTests {

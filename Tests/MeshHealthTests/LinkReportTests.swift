@@ -2,7 +2,7 @@ import Catalog
 import TestSupport
 import Testing
 
-@testable import GeoReplication
+@testable import Statistics
 @testable import MeshHealth
 
 @Suite(.oneCore) struct LinkReportTests {

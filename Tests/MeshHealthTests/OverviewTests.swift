@@ -1,9 +1,8 @@
 import Catalog
-import Statistics
 import TestSupport
 import Testing
 
-@testable import GeoReplication
+@testable import Statistics
 @testable import MeshHealth
 
 @Suite(.oneCore) struct OverviewTests {

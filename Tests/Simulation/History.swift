@@ -1,3 +1,4 @@
+import Statistics
 import Topics
 import Access
 import Bytes

@@ -1,6 +1,7 @@
 import EventLoops
 import GeoReplication
 import Ownership
+import Statistics
 
 /// What only a broker itself knows of its row in the console.
 struct BrokerSelfReport: Codable, Sendable {

@@ -3,6 +3,7 @@ import Catalog
 import EventLoops
 import GeoReplication
 import Ownership
+import Statistics
 
 /// The console's list of the region's brokers.
 struct ConsoleBrokerRoutes: Sendable {

@@ -1,4 +1,5 @@
 import GeoReplication
+import Statistics
 
 /// The bytes that this broker has sent to other regions.
 package enum TrafficMetrics {

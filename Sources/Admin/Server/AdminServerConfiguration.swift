@@ -1,3 +1,4 @@
+import AdminAPI
 import HTTP
 import Ownership
 import Access
@@ -44,7 +45,7 @@ public struct AdminServerConfiguration: Sendable {
   /// Which life of the region this is.
   public var incarnation: UInt64 = 1
   /// Meridian's version, as reported by `/brokers/version`, the metrics and `meridian --version`.
-  public var version = "0.3.0"
+  public var version: String = Release.version
   /// Bookies that must take entries for the region to be healthy (`managedLedgerDefaultWriteQuorum`).
   public var writeQuorum = 1
   /// How long a health check waits for each part of the region.

@@ -5,6 +5,7 @@ import Catalog
 import EventLoops
 import MeshHealth
 import MetadataStore
+import Statistics
 
 /// Where an admin server gets what it shows beyond the broker: replication reports, figures of bookies, health.
 public struct AdminSources: Sendable {

@@ -44,7 +44,9 @@ extension Broker: VerifySite {
     guard let namespace = policies.cachedPolicies(for: name.namespace) else { return copy }
     var rules: TopicLogConfiguration = TopicLogConfiguration()
     TopicLoader.apply(try await effectivePolicies(name, namespace), to: &rules)
-    copy.retention = RetentionState(rules, size: 0, trimmedThrough: .earliest, nowMs: WallClock.nowMs())
+    copy.retention = RetentionState(
+      timeLimit: rules.retentionTime, sizeLimit: rules.retentionSize, size: 0, trimmedThrough: .earliest,
+      nowMs: WallClock.nowMs())
     return copy
   }
 

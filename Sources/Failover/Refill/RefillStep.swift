@@ -1,6 +1,6 @@
 import Bytes
 import Catalog
-import TopicLog
+import LogModel
 
 /// What a refill asks of the owner of one topic or partition. The names are on the wire: keep them.
 package struct RefillStep: Codable, Hashable, Sendable {

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Statistics
 import Topics
 
 /// Decides from successive measurements of one namespace and destination when to hold producers, and what to drop.

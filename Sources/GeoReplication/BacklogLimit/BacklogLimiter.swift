@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Statistics
 import Telemetry
 import Topics
 

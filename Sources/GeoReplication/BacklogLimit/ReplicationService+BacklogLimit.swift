@@ -1,4 +1,5 @@
 import EventLoops
+import Statistics
 import Topics
 
 extension ReplicationService: BacklogLimitEnforcer {

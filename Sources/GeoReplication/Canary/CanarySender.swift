@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Statistics
 import Telemetry
 import TopicLog
 import Topics

@@ -1,4 +1,5 @@
 import EventLoops
+import Statistics
 
 /// The results of one link's canary. It has no I/O or clock. An attempt that hangs counts as failed without any further event.
 struct CanaryState: Sendable {

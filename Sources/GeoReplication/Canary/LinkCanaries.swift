@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import LinkWire
+import Statistics
 import Topics
 
 /// Decides which links get a canary, and runs their senders while this broker is the region's leader. Thread-safe.

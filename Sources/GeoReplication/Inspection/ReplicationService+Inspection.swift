@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 
 extension ReplicationService {
   /// Each namespace costs a test one round trip.

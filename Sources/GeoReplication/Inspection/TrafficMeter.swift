@@ -1,29 +1,6 @@
 import Catalog
 import EventLoops
-
-/// The bytes that one broker's streams have sent to one region.
-package struct LinkTraffic: Codable, Sendable, Equatable {
-  package struct Count: Codable, Sendable, Equatable {
-    /// Before link compression.
-    package var bytes: UInt64 = 0
-    /// After link compression, without TLS and TCP overhead.
-    package var wireBytes: UInt64 = 0
-
-    package static let zero: Count = Count()
-
-    package static func + (a: Count, b: Count) -> Count {
-      Count(bytes: a.bytes &+ b.bytes, wireBytes: a.wireBytes &+ b.wireBytes)
-    }
-  }
-
-  /// The key of the sum of deleted namespaces that are no longer listed one by one.
-  package static let deleted: String = "(deleted)"
-
-  package var to: String
-  /// How long the broker has been counting.
-  package var seconds: Double
-  package var namespaces: [String: Count]
-}
+import Statistics
 
 /// Counts the bytes sent to one region. It outlives streams, connections and the ``Link`` itself. Thread-safe.
 final class TrafficMeter: Sendable {

@@ -1,3 +1,5 @@
+import Statistics
+
 /// Adds up the samples of replicators to what is reported of links and namespaces.
 enum LagAccount {
   /// What a link's report says, and its journal takes note of it.
@@ -125,5 +127,13 @@ enum LagAccount {
       case .dispatchRate: return "replicatorDispatchRate"
       }
     }
+  }
+}
+
+extension ReplicatorSample {
+  var rates: NamespaceRates {
+    NamespaceRates(
+      inMessages: enteredMessagesPerSecond, inBytes: enteredBytesPerSecond, outMessages: sentMessagesPerSecond,
+      outBytes: sentBytesPerSecond)
   }
 }

@@ -1,3 +1,5 @@
+import Statistics
+
 /// Says in one word how a link is doing, and why: down before blocked before behind before catching up before ok.
 ///
 /// It remembers the backlog of the last seconds, to tell whether it shrinks. No clock of its own.

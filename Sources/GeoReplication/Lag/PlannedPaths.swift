@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 
 /// The paths to one remote region in the namespaces whose relay topology has no direct link to it.
 ///
@@ -53,13 +54,6 @@ struct PlannedPaths {
     if lag.via == nil, !path.isEmpty { lag.via = path }
     if let problem = problems[lag.namespace] { lag.block(because: problem) }
     return lag
-  }
-}
-
-extension NamespaceLag {
-  /// Marks all topics as waiting for a path.
-  package mutating func block(because problem: String) {
-    (phase, reason, blockedTopics) = (.connecting, problem, topics)
   }
 }
 

@@ -1,3 +1,4 @@
+import Statistics
 import Topics
 
 /// The unloaded topics of one link. They have no backlog, unless the remote region has been rebuilt since they were closed.

@@ -4,6 +4,7 @@ import EventLoops
 import LinkWire
 import PulsarClient
 import PulsarWire
+import Statistics
 import Telemetry
 import Transport
 

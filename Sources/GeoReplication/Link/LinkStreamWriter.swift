@@ -4,6 +4,7 @@ import EventLoops
 import LinkWire
 import PulsarClient
 import PulsarWire
+import Statistics
 
 /// Writes all frames of one stream after its PRODUCER command: entries, and the command that closes it.
 ///

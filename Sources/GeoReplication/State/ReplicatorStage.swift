@@ -1,4 +1,5 @@
 import EventLoops
+import Statistics
 
 /// Where a replicator is in its life cycle. Each stage carries the data that exists only in it.
 public enum ReplicatorStage: Sendable, Equatable {

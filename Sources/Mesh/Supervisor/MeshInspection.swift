@@ -1,5 +1,5 @@
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// Finds out how the regions and links of a local mesh are. All regions are asked at once: several that are silent cost
 /// no more time than one.

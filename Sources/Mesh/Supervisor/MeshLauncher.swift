@@ -1,5 +1,5 @@
+import DataDirectories
 import MeshOperations
-import Region
 import EventLoops
 import FoundationEssentials
 import Glibc

@@ -1,9 +1,8 @@
 import MeshOperations
-import Region
 import EventLoops
 import FoundationEssentials
-import GeoReplication
 import Glibc
+import Statistics
 import Telemetry
 import Transport
 

@@ -1,7 +1,7 @@
 import AdminClient
 import EventLoops
 import FoundationEssentials
-import GeoReplication
+import Statistics
 
 /// Asks a region of a local mesh how it is.
 struct RegionProbe {

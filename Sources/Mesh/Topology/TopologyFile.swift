@@ -1,8 +1,8 @@
 import MeshOperations
-import Region
 import Catalog
 import EventLoops
 import Inputs
+import YAML
 
 /// Reads topology files (YAML) into a ``Topology``.
 ///

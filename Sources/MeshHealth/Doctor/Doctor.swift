@@ -1,7 +1,7 @@
 import AdminClient
 import Catalog
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// The checks of `meridian doctor`. They change nothing.
 package struct Doctor: Sendable {

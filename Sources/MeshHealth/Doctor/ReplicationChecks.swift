@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The checks that need only the regions' reports, whether direct or relayed. They are pure.
 struct ReplicationChecks {

@@ -1,5 +1,5 @@
 import Catalog
-import GeoReplication
+import Statistics
 
 /// A namespace that is approaching or has reached its replication backlog limit, as the lag of a mesh shows it.
 struct BacklogLimitFinding: Sendable {

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// Finds indirect destinations that no working path leads to. An origin sees only its own links, so without a backlog it cannot
 /// detect that a later hop has failed.

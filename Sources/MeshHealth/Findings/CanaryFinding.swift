@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The canary of one link, as commands present it.
 package struct CanaryFinding: Sendable {

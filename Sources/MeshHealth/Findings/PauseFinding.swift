@@ -1,5 +1,4 @@
 import Catalog
-import GeoReplication
 import Statistics
 
 /// A pause, and the region that has it.

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The last hour of each link of a mesh, in total and for each tenant. A value without a clock.
 ///

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The metrics of a link in one step of its history. NaN stands for an unknown value, which keeps a sample at 24 bytes.
 struct LinkSample: Sendable {

@@ -1,6 +1,6 @@
 import AdminClient
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// Asks the regions of a mesh for their reports in parallel, and remembers the last answer of each.
 package actor LagCollector {

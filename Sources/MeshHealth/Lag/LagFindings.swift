@@ -1,4 +1,3 @@
-import GeoReplication
 import Statistics
 
 /// The sentences of the lag screen. They contain text from other regions, so the screen escapes them.

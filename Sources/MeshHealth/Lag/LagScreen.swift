@@ -1,5 +1,5 @@
 import Bytes
-import GeoReplication
+import Statistics
 
 /// The lag of a mesh as lines of text: a headline, findings, a matrix of seconds behind, the links and the namespaces.
 ///

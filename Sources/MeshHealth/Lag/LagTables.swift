@@ -1,5 +1,4 @@
 import Bytes
-import GeoReplication
 import Statistics
 
 /// The tables of the lag screen. Each is empty if it would have no rows.

@@ -1,7 +1,7 @@
 import AdminClient
 import Catalog
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// Talks to the regions of a mesh, each with its own identity. Connections stay open between requests.
 package final class MeshClient: Sendable {

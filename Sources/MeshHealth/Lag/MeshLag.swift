@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 import Transport
 
 /// The lag of a whole mesh at one moment: what every region reports about its links, or last reported.

@@ -1,5 +1,5 @@
 import Bytes
-import GeoReplication
+import Statistics
 
 /// A mesh of any size in at most ten lines: the verdict, its causes, and a row for each region, the worst first.
 package struct MeshSummary {

@@ -1,6 +1,6 @@
 import AdminClient
-import GeoReplication
 import Inputs
+import Statistics
 
 /// The best known status of each region, from direct answers and from the reports that other regions relay. It is pure.
 package struct MeshView: Sendable {

@@ -1,7 +1,7 @@
 import AdminClient
 import Catalog
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// The outcome of `meridian links canary enable` or `disable`.
 package struct CanaryChange: Encodable, Sendable {

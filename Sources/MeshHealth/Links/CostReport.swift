@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The result of `meridian replication cost`.
 package struct CostReport: Encodable, Sendable {

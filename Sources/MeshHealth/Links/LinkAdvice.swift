@@ -1,5 +1,4 @@
 import Catalog
-import GeoReplication
 import Statistics
 import Transport
 

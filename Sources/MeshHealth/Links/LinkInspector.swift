@@ -1,8 +1,8 @@
 import AdminAPI
 import AdminClient
 import Catalog
-import GeoReplication
 import JSONCoding
+import Statistics
 
 /// Asks all regions about their links in parallel. A region that fails is reported, and does not hide the others.
 package struct LinkInspector: Sendable {

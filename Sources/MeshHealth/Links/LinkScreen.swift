@@ -1,5 +1,4 @@
 import Catalog
-import GeoReplication
 import Statistics
 
 /// The output of `meridian links list` and `meridian links show`.

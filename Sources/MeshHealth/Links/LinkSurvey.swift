@@ -1,5 +1,5 @@
 import EventLoops
-import GeoReplication
+import Statistics
 
 /// The links of all regions that were asked.
 package struct LinkSurvey: Encodable, Sendable {

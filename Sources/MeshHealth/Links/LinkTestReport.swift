@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The result of `meridian links test`.
 package struct LinkTestReport: Encodable, Sendable {

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// Says in one sentence which messages an unplanned failover would lose.
 struct FailoverRisk {

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The answer to `GET /meridian/v1/console/findings`.
 package struct MeshFindings: Encodable, Sendable {

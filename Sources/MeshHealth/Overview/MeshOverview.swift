@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The answer to `GET /meridian/v1/console/overview`. Its size does not depend on the number of namespaces.
 package struct MeshOverview: Encodable {

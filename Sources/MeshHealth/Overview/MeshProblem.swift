@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// A finding of `meridian lag` other than the state of a link or a region.
 struct MeshProblem: Encodable {

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 import Transport
 
 /// A region in the console's overview.

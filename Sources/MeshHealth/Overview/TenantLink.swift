@@ -1,5 +1,5 @@
 import Catalog
-import GeoReplication
+import Statistics
 
 /// A link as it concerns some namespaces. It is built field by field, so that nothing about other namespaces gets in.
 struct TenantLink {

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// The mesh as the admins of tenants in one region may see it.
 ///

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 
 /// A region's status as another region knows it.
 package struct RelayedStatus: Codable, Sendable, Equatable {

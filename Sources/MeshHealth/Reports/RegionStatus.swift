@@ -1,5 +1,5 @@
 import Catalog
-import GeoReplication
+import Statistics
 
 /// What a region reports about itself to the other regions of its mesh.
 package struct RegionStatus: Codable, Sendable, Equatable {

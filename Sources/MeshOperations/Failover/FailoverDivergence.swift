@@ -1,7 +1,7 @@
 import Catalog
 import EventLoops
 import Failover
-import TopicLog
+import LogModel
 
 /// What the last forced failover of a namespace left behind: what `meridian failover divergence --json` prints.
 package struct FailoverDivergence: Encodable, Sendable {

@@ -2,9 +2,9 @@ import Access
 import AdminClient
 import Catalog
 import Failover
-import GeoReplication
 import Inputs
 import MeshHealth
+import Statistics
 
 /// What a failover of one namespace would do and put at risk: what `meridian failover plan --json` prints.
 package struct FailoverPlan: Encodable, Sendable {

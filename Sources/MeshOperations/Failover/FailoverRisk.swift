@@ -1,5 +1,4 @@
 import Failover
-import GeoReplication
 import MeshHealth
 import Statistics
 

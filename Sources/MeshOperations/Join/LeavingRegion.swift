@@ -1,5 +1,5 @@
 import Catalog
-import GeoReplication
+import Statistics
 
 /// The state of a region before it stops replicating with some others.
 struct LeavingRegion: Sendable {

@@ -1,9 +1,9 @@
 import AdminClient
 import Catalog
 import EventLoops
-import GeoReplication
 import Inputs
 import MeshHealth
+import Statistics
 import Transport
 
 /// Reads the regions that are to be joined, and tests their links, through their admin APIs.

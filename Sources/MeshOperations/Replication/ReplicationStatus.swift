@@ -1,8 +1,8 @@
 import AdminAPI
 import Catalog
-import GeoReplication
 import JSONCoding
 import MeshHealth
+import Statistics
 
 /// How one namespace is replicated, in each of its regions: what `meridian replication status --json` prints.
 package struct ReplicationStatus: Encodable, Sendable {

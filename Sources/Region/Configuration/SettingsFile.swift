@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Inputs
+import YAML
 
 /// Reads configuration files of processes: `key=value` lines as BookKeeper and Pulsar have them, JSON, or one YAML mapping of
 /// plain values. What a file has is told by its content.

@@ -1,6 +1,7 @@
 import Admin
 import Catalog
 import GeoReplication
+import Statistics
 import Topics
 
 /// The replication backlog limits of a region. Every broker reports the region's totals.

@@ -1,5 +1,6 @@
 import Admin
 import GeoReplication
+import Statistics
 
 /// One broker's part of each link. A lag that is not known is NaN, so that a sum over brokers is not known either.
 enum LinkMetrics {

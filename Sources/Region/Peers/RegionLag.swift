@@ -3,6 +3,7 @@ import Catalog
 import EventLoops
 import GeoReplication
 import Ownership
+import Statistics
 
 /// Gathers the lag of a region from its brokers. It is known only if each hash of each replicated namespace was answered for.
 package final class RegionLag: Sendable {

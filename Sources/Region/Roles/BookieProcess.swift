@@ -1,6 +1,7 @@
 import Access
 import Admin
 import Bookie
+import DataDirectories
 import EventLoops
 import Ledgers
 import MetadataStore

@@ -1,5 +1,6 @@
 import Admin
 import Broker
+import DataDirectories
 import EventLoops
 import FoundationEssentials
 import Inputs

@@ -1,4 +1,5 @@
 import Catalog
+import DataDirectories
 import Transport
 import Admin
 import Bookie

@@ -55,6 +55,8 @@ extension Topic: DigestSource {
   }
 
   private var currentRetention: RetentionState {
-    RetentionState(log.configuration, size: log.totalSize, trimmedThrough: log.trimmedThrough, nowMs: WallClock.nowMs())
+    RetentionState(
+      timeLimit: log.configuration.retentionTime, sizeLimit: log.configuration.retentionSize, size: log.totalSize,
+      trimmedThrough: log.trimmedThrough, nowMs: WallClock.nowMs())
   }
 }

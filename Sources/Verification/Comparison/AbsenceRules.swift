@@ -1,5 +1,5 @@
+import LogModel
 import Statistics
-import TopicLog
 
 /// Decides what it means that one region lacks an entry of one origin.
 struct AbsenceRules: Sendable {

@@ -1,5 +1,5 @@
 import Catalog
-import TopicLog
+import LogModel
 
 /// Compares one origin's messages in all copies of a topic partition, bucket by bucket in the origin's order.
 struct OriginComparison: Sendable {

@@ -1,4 +1,4 @@
-import TopicLog
+import LogModel
 
 /// The digests of one region's log, collected from its pages.
 struct ScannedCopy: Sendable {

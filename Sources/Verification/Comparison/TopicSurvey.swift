@@ -1,5 +1,5 @@
+import LogModel
 import Statistics
-import TopicLog
 
 /// The copies of one topic partition, and which region should hold whose messages.
 struct TopicSurvey: Sendable {

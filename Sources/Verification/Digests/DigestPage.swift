@@ -1,5 +1,5 @@
 import Catalog
-import TopicLog
+import LogModel
 
 /// Asks for the digests of part of a log. It carries all state, so any owner of the topic can answer it, repeatedly.
 package struct DigestRequest: Codable, Sendable {
@@ -73,10 +73,11 @@ package struct RetentionState: Codable, Sendable {
 
   package init() {}
 
-  package init(_ rules: TopicLogConfiguration, size: Int64, trimmedThrough: Position, nowMs: Int64) {
+  /// A limit of nil keeps everything.
+  package init(timeLimit: Duration?, sizeLimit: Int64?, size: Int64, trimmedThrough: Position, nowMs: Int64) {
     self.trimmedThrough = trimmedThrough
-    isExhausted = rules.retentionTime == .zero || size >= rules.retentionSize ?? .max
-    guard let seconds = rules.retentionTime?.components.seconds, seconds > 0 else { return }
+    isExhausted = timeLimit == .zero || size >= sizeLimit ?? .max
+    guard let seconds = timeLimit?.components.seconds, seconds > 0 else { return }
     // The origin's clock may be ahead of this one.
     expiredThroughMs = nowMs - seconds * 1000 + min(60_000, seconds * 100)
   }

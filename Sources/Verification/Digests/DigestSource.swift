@@ -1,6 +1,6 @@
 import Bytes
 import EventLoops
-import TopicLog
+import LogModel
 
 /// A log that can be digested.
 package protocol DigestSource: Sendable {

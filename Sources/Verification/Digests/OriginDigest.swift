@@ -1,4 +1,4 @@
-import TopicLog
+import LogModel
 
 /// A region in one incarnation.
 package struct MessageOrigin: Codable, Hashable, Comparable, Sendable {

@@ -1,8 +1,8 @@
 import Bytes
 import Catalog
 import FoundationEssentials
+import LogModel
 import PulsarWire
-import TopicLog
 
 /// Builds one ``DigestPage`` from entries in log order. One thread uses it at a time.
 final class PageDigester: @unchecked Sendable {

@@ -1,6 +1,6 @@
 import Catalog
+import LogModel
 import Statistics
-import TopicLog
 
 /// The state of one topic partition in one region. A topic that does not exist there is an empty copy.
 package struct TopicCopy: Codable, Sendable {

@@ -1,4 +1,3 @@
-import Topics
 import Commands
 import EventLoops
 import Glibc

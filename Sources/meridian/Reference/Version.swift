@@ -1,4 +1,4 @@
-import Admin
+import AdminAPI
 import CBuildInfo
 
 /// The release and the commit of this binary.
@@ -6,6 +6,6 @@ enum Version {
   /// What `--version` prints. Packaging scripts take the second word as the version.
   static var line: String {
     let commit = String(cString: meridian_build_commit())
-    return "meridian \(AdminServerConfiguration().version) (commit \(commit.isEmpty ? "unknown" : commit))"
+    return "meridian \(Release.version) (commit \(commit.isEmpty ? "unknown" : commit))"
   }
 }

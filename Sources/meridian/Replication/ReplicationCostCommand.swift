@@ -1,6 +1,6 @@
 import Commands
-import GeoReplication
 import MeshHealth
+import Statistics
 
 /// `meridian replication cost`.
 struct ReplicationCostCommand: AsyncParsableCommand {

@@ -1,4 +1,5 @@
 import EventLoops
+import Statistics
 import TestSupport
 import Testing
 

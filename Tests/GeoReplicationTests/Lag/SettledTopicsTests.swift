@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 import TestSupport
 import Testing
 import Topics

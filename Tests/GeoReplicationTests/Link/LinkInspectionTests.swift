@@ -2,6 +2,7 @@ import Broker
 import Catalog
 import EventLoops
 import LinkWire
+import Statistics
 import TestSupport
 import Testing
 import Transport

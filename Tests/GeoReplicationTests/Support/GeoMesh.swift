@@ -1,6 +1,7 @@
 import EventLoops
 import Foundation
 import GeoReplication
+import Statistics
 import TestSupport
 import Topics
 import Transport

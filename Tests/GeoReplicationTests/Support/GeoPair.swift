@@ -4,6 +4,7 @@ import Bytes
 import EventLoops
 import GeoReplication
 import PulsarWire
+import Statistics
 import TestSupport
 import TopicLog
 import Transport

@@ -1,7 +1,6 @@
 import TestSupport
 @testable import Statistics
 import Foundation
-import GeoReplication
 import Testing
 import Transport
 

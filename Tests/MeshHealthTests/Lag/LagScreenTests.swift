@@ -1,6 +1,5 @@
 import TestSupport
 @testable import Statistics
-import GeoReplication
 import Testing
 
 @testable import MeshHealth

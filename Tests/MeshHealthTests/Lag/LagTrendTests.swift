@@ -1,4 +1,3 @@
-import GeoReplication
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
+import Statistics
 import TestSupport
-import GeoReplication
 import Testing
 import Transport
 

@@ -1,4 +1,4 @@
-import GeoReplication
+import Statistics
 import TestSupport
 import Testing
 

@@ -1,6 +1,7 @@
 import Broker
 import Ownership
 import Region
+import Statistics
 import Topics
 import Catalog
 import EventLoops

@@ -1,6 +1,7 @@
 import Catalog
 import GeoReplication
 import MeshHealth
+import Statistics
 
 /// The namespaces of the mesh, from this region's policies and the reports of all regions.
 struct NamespaceDirectory {

@@ -1,4 +1,5 @@
 import GeoReplication
+import Statistics
 
 /// The replication lag of a topic or a namespace, on one link or on several. Unknown figures are nil.
 struct RowLag: Codable, Equatable, Sendable {

@@ -1,5 +1,5 @@
 import TestSupport
-@testable import Region
+@testable import YAML
 import Testing
 
 @Suite(.oneCore) struct YAMLReaderTests {

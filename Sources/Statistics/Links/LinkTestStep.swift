@@ -28,7 +28,7 @@ package struct LinkTestStep: Codable, Sendable, Equatable {
   private static let accepted: LinkTestStep = LinkTestStep("tcp", .ok, "connection accepted")
 
   /// The steps of a connection that was established.
-  static func connecting(_ handshake: LinkHandshake) -> [LinkTestStep] {
+  package static func connecting(_ handshake: LinkHandshake) -> [LinkTestStep] {
     let tls: String? = handshake.tls.map { handshake.isVerified ? $0 : "\($0), certificate not verified" }
     return [
       resolved, accepted,
@@ -39,7 +39,7 @@ package struct LinkTestStep: Codable, Sendable, Equatable {
   }
 
   /// The step at which connecting failed, after those that are known to have succeeded.
-  static func connecting(_ fault: LinkFault) -> [LinkTestStep] {
+  package static func connecting(_ fault: LinkFault) -> [LinkTestStep] {
     switch fault.kind {
     case .configuration: [LinkTestStep("settings", fault)]
     case .dns: [LinkTestStep("dns", fault)]

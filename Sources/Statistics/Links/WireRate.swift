@@ -9,7 +9,7 @@ package struct WireRate: Codable, Sendable, Equatable {
   /// Nil without traffic.
   package var compressionRatio: Double? { bytesPerSecond >= 1 ? uncompressedBytesPerSecond / bytesPerSecond : nil }
 
-  static let zero: WireRate = WireRate(uncompressedBytesPerSecond: 0, bytesPerSecond: 0)
+  package static let zero: WireRate = WireRate(uncompressedBytesPerSecond: 0, bytesPerSecond: 0)
 
   static func + (a: WireRate, b: WireRate) -> WireRate {
     WireRate(
@@ -18,15 +18,15 @@ package struct WireRate: Codable, Sendable, Equatable {
   }
 
   /// Derives the rate from readings of a link's counters.
-  struct Window: Sendable {
+  package struct Window: Sendable {
     private static let length: TimeAmount = .seconds(5)
 
     /// At least a second apart, and never empty.
     private var readings: [(at: NIODeadline, total: LinkTraffic.Count)]
 
-    init(start: NIODeadline) { readings = [(start, .zero)] }
+    package init(start: NIODeadline) { readings = [(start, .zero)] }
 
-    mutating func rate(total: LinkTraffic.Count, now: NIODeadline) -> WireRate {
+    package mutating func rate(total: LinkTraffic.Count, now: NIODeadline) -> WireRate {
       while readings.count > 1, now - readings[1].at >= Self.length { readings.removeFirst() }
       if now - readings[readings.count - 1].at >= .seconds(1) { readings.append((now, total)) }
       let seconds: Double = max(1, Double((now - readings[0].at).nanoseconds) / 1e9)

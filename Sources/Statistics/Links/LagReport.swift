@@ -1,5 +1,4 @@
 import Catalog
-import Statistics
 import Transport
 
 /// What one region knows of its outgoing links: the answer to `GET /meridian/v1/lag`.
@@ -55,7 +54,7 @@ public struct LinkLag: Codable, Sendable, Equatable {
   }
 
   /// Records of gaps that a report holds at most.
-  static let maximumGapRecords = 100
+  package static let maximumGapRecords = 100
 
   /// One change of state.
   public struct Change: Codable, Sendable, Equatable {
@@ -211,6 +210,11 @@ public struct NamespaceLag: Codable, Sendable, Equatable {
     self.reason = reason
     self.topics = topics
     self.blockedTopics = blockedTopics
+  }
+
+  /// Marks all topics as waiting for a path.
+  package mutating func block(because problem: String) {
+    (phase, reason, blockedTopics) = (.connecting, problem, topics)
   }
 }
 

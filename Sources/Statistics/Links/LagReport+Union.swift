@@ -83,3 +83,11 @@ extension Array {
     return figures.count == count ? figures : nil
   }
 }
+
+extension Sequence {
+  /// The sum of a count that reports omit while it is zero.
+  package func sumUnlessZero(_ count: (Element) -> Int?) -> Int? {
+    let sum: Int = reduce(0) { $0 &+ (count($1) ?? 0) }
+    return sum == 0 ? nil : sum
+  }
+}

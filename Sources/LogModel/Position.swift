@@ -17,9 +17,20 @@ public struct Position: Codable, Hashable, Comparable, Sendable, BitwiseCopyable
   }
 
   /// Before every entry.
-  public static let earliest = Position(ledgerID: -1, entryID: -1)
+  @inlinable public static var earliest: Position { Position(ledgerID: -1, entryID: -1) }
   /// Behind every entry, also future ones.
-  public static let latest = Position(ledgerID: .max, entryID: .max)
+  @inlinable public static var latest: Position { Position(ledgerID: .max, entryID: .max) }
+
+  /// Written out, because other modules cannot count on inlining a synthesized operator.
+  @inlinable
+  public static func == (a: Position, b: Position) -> Bool { a.ledgerID == b.ledgerID && a.entryID == b.entryID }
+
+  /// Hashes both ids.
+  @inlinable
+  public func hash(into hasher: inout Hasher) {
+    hasher.combine(ledgerID)
+    hasher.combine(entryID)
+  }
 
   /// The order of the log.
   @inlinable

@@ -8,10 +8,10 @@
 package final class DataDirectoryLock: Sendable {
   private let descriptor: Int32
 
-  /// - Throws: ``RegionError`` if another process has the directory.
+  /// - Throws: ``DataDirectoryError`` if another process has the directory.
   package init(directory: String) throws {
     guard let descriptor = try Self.take(directory) else {
-      throw RegionError(
+      throw DataDirectoryError(
         "another process is using the data directory \(directory); stop it, or specify a different --data")
     }
     self.descriptor = descriptor
@@ -31,7 +31,7 @@ package final class DataDirectoryLock: Sendable {
     let path = directory + "/lock"
     let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
     guard descriptor >= 0 else {
-      throw RegionError("cannot open \(path): \(String(cString: strerror(errno)))")
+      throw DataDirectoryError("cannot open \(path): \(String(cString: strerror(errno)))")
     }
     guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
       close(descriptor)

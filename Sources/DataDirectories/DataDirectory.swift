@@ -5,10 +5,10 @@ import Telemetry
 /// The directory of a process's data.
 package enum DataDirectory {
   /// Gives only the owner access to the files and directories that this process creates. They hold messages and secrets.
-  static func makeNewFilesPrivate() { umask(umask(0o077) | 0o077) }
+  package static func makeNewFilesPrivate() { umask(umask(0o077) | 0o077) }
 
   /// Removes the access of other users to existing directories, which an earlier release may have created.
-  static func restrict(_ paths: [String], logger: Logger) {
+  package static func restrict(_ paths: [String], logger: Logger) {
     for path in paths {
       var status = stat()
       guard stat(path, &status) == 0, status.st_mode & 0o077 != 0, chmod(path, status.st_mode & 0o7700) != 0,
@@ -20,7 +20,7 @@ package enum DataDirectory {
   }
 
   /// Creates it for its owner only, and any missing parents. An existing directory keeps its mode.
-  package static func create(_ path: String) throws(RegionError) {
+  package static func create(_ path: String) throws(DataDirectoryError) {
     do {
       let isNew = !FileManager.default.fileExists(atPath: path)
       try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
@@ -28,7 +28,14 @@ package enum DataDirectory {
     } catch {
       let cause = (error as? CocoaError)?.underlying as? POSIXError
       let reason = cause.map { String(cString: strerror($0.code.rawValue)) } ?? "\(error)"
-      throw RegionError("cannot create the data directory \(path): \(reason)")
+      throw DataDirectoryError("cannot create the data directory \(path): \(reason)")
     }
   }
+}
+
+/// Why a data directory cannot be created or locked.
+package struct DataDirectoryError: Error, CustomStringConvertible {
+  package let description: String
+
+  init(_ description: String) { self.description = description }
 }

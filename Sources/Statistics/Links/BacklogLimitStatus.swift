@@ -14,4 +14,12 @@ public struct BacklogLimitStatus: Codable, Sendable, Equatable {
   public var isReached: Bool
   /// False if some topics or brokers could not be counted.
   public var isComplete: Bool
+
+  package init(
+    limit: ReplicationBacklogLimit, usedBytes: Int64, ageSeconds: Double, secondsLeft: Double? = nil, isReached: Bool,
+    isComplete: Bool
+  ) {
+    (self.limit, self.usedBytes, self.ageSeconds) = (limit, usedBytes, ageSeconds)
+    (self.secondsLeft, self.isReached, self.isComplete) = (secondsLeft, isReached, isComplete)
+  }
 }

@@ -1,7 +1,3 @@
-import EventLoops
-import LinkWire
-import PulsarClient
-import PulsarWire
 import Transport
 
 /// One broker's link to one region. Unlike ``LinkLag``, it is made only on request and never sent to other regions.
@@ -9,6 +5,8 @@ package struct LinkDetails: Codable, Sendable, Equatable {
   package struct Failure: Codable, Sendable, Equatable {
     package var atMs: Int64
     package var reason: String
+
+    package init(atMs: Int64, reason: String) { (self.atMs, self.reason) = (atMs, reason) }
   }
 
   package var lag: LinkLag
@@ -41,20 +39,8 @@ package struct LinkHandshake: Codable, Sendable, Equatable {
   package var remoteCertificate: CertificateSummary?
   package var isVerified: Bool
 
-  /// Call it on the connection's loop.
-  init(of connection: PulsarConnection) {
-    atMs = WallClock.nowMs()
-    address = "\(connection.address)"
-    serverVersion = String(decoding: connection.server.serverVersion.utf8.prefix(100), as: UTF8.self)
-    extensions = Self.names(of: connection.linkCapabilities)
-    tls = connection.tlsPeer.map { "\($0.protocolVersion) \($0.cipherSuite)" }
-    remoteCertificate = connection.peerCertificate
-    isVerified = connection.tlsPeer?.isVerified ?? false
-  }
-
-  static func names(of capabilities: LinkCapabilities) -> [String] {
-    let streams: [(LinkCapabilities, String)] = [(.runs, "runs"), (.compression, "compression"), (.canary, "canary")]
-    return streams.filter { capabilities.contains($0.0) }.map(\.1)
-      + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }
+  package init(atMs: Int64, address: String, serverVersion: String, extensions: [String], isVerified: Bool) {
+    (self.atMs, self.address, self.serverVersion) = (atMs, address, serverVersion)
+    (self.extensions, self.isVerified) = (extensions, isVerified)
   }
 }

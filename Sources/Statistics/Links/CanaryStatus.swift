@@ -20,7 +20,7 @@ public struct CanaryStatus: Codable, Sendable, Equatable {
   package var isUnknown: Bool { !hasResult && isSkipped != true }
 
   /// The region's status, from those of its brokers. Only the sender has a result.
-  static func uniting(_ parts: [CanaryStatus]) -> CanaryStatus? {
+  package static func uniting(_ parts: [CanaryStatus]) -> CanaryStatus? {
     parts.first(where: \.isFailing) ?? parts.first(where: \.hasResult) ?? parts.first { !$0.isUnknown } ?? parts.first
   }
 }

@@ -1,0 +1,2 @@
+// Every user of a log needs its positions and entries.
+@_exported import LogModel
