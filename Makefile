@@ -51,12 +51,10 @@ fuzz: setup ## Run libFuzzer on each parser, or on those in TARGETS, for SECONDS
 	Tools/fuzz/fuzz.py --seconds $(SECONDS_TO_FUZZ) $(TARGETS)
 
 simulate: setup ## Simulate SEEDS bookies, ledger clusters and meshes under faults, starting at seed MERIDIAN_SEED
-	MERIDIAN_SEEDS=$(SEEDS) swift test --filter 'SimulationTests.*/(storage|region)'
-	Tools/simulate/simulate.py --seeds $(SEEDS)
+	@scripts/simulate.sh --seeds $(SEEDS)
 
 replay: setup ## Print the log of the simulated mesh of SEED
-	swift build --product Simulator
-	Tools/simulate/simulate.py --replay $(SEED)
+	@scripts/simulate.sh --replay $(SEED)
 
 mutants: setup ## Check that the mesh simulation finds bugs injected into the real code
 	Tools/simulate/mutants.py

@@ -4,6 +4,9 @@ import PackageDescription
 // Warnings fail the build where it counts (CI), and only there: a newer compiler must not lock a user out.
 let strict: [SwiftSetting] = Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)]
 
+/// `make simulate` builds only the simulations: optimized, but with the checks of a debug build.
+let isSimulating: Bool = Context.environment["MERIDIAN_SIMULATING"] != nil
+
 /// Only for the data path, where checking each access for overlap is costly. Debug builds and the simulations still check it.
 let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
@@ -36,7 +39,7 @@ func floor(
 ) -> Target {
   .target(
     name: name, dependencies: named(dependencies), exclude: exclude,
-    swiftSettings: strict + (dataPath.contains(name) ? unchecked : []) + settings,
+    swiftSettings: strict + (dataPath.contains(name) && !isSimulating ? unchecked : []) + settings,
     linkerSettings: links.map { .linkedLibrary($0) }, plugins: plugins)
 }
 
@@ -288,7 +291,7 @@ let targets: [Target] = [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "LinkWire", "PulsarClient",
         "Failover", "PulsarWire", "Region", "Statistics", "TopicLog", "Topics", "Transport",
-      ] + ground), path: "Tests/Simulation", swiftSettings: strict),
+      ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),
   tests("Simulation", ["Bookie", "BookieWire", "Broker", "Catalog", "Ledgers", "MetadataStore"] + ground),
@@ -316,3 +319,15 @@ let package = Package(
   ],
   targets: targets + fuzzer
 )
+
+// SwiftPM cannot build a single test target, and optimizing all of them would take several times as long.
+if isSimulating {
+  var needed: Set<String> = ["EmbedAssets"]
+  var pending: [String] = ["Simulator", "SimulationTests"]
+  while let name = pending.popLast() {
+    guard needed.insert(name).inserted, let target = targets.first(where: { $0.name == name }) else { continue }
+    for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
+  }
+  package.products = []
+  package.targets = targets.filter { needed.contains($0.name) }
+}

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Builds .build/release/meridian: one file that needs nothing of the system but its C library and libcrypt.
+# `build.sh Simulator` links the mesh simulation against the same object files.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+product=${1:-meridian}
 
 # The linker takes the first library that it finds. One that the system has no archive of stays a shared one.
 archives=$PWD/.build/archives
@@ -24,9 +26,9 @@ export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcac
 # faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.
 # Lists of files would get another name in each plan, so that one new source file compiles everything again.
 # Generic types are made by code, not from their names: for a name the runtime searches all conformances of the program.
-swift build -c release --product meridian --use-integrated-swift-driver --static-swift-stdlib --disable-local-rpath \
+swift build -c release --product "$product" --use-integrated-swift-driver --static-swift-stdlib --disable-local-rpath \
   -Xswiftc -driver-filelist-threshold=1000000 -Xswiftc -Xfrontend -Xswiftc -disable-concrete-type-metadata-mangled-name-accessors \
   -Xswiftc -gline-tables-only -Xswiftc -Xfrontend -Xswiftc -function-sections "${flags[@]}"
 
 # A Docker build adds the script in a later layer, so that a new commit does not invalidate the compiled one.
-if [ -x Tools/package/stamp.sh ]; then Tools/package/stamp.sh .build/release/meridian; fi
+if [ "$product" = meridian ] && [ -x Tools/package/stamp.sh ]; then Tools/package/stamp.sh .build/release/meridian; fi

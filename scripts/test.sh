@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs every test: the Swift suites, then the suite that drives real processes with the real pulsar-client. Both run even
-# if the first fails; what failed is then said again at the very end, by name.
+# Runs every test: real processes of the release build with the real pulsar-client, then the Swift suites and the mesh
+# simulation. Later parts run even if one fails; the failed tests are listed again at the end.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
@@ -10,10 +10,11 @@ failed=()
 outcome=0
 
 run() { # name, command...: shows the command's output, and remembers whether it failed
-  local name=$1
+  local name=$1 start=$SECONDS
   shift
   "$@" 2>&1 | tee "$logs/$name"
   local status=${PIPESTATUS[0]}
+  echo "time: $name: $((SECONDS - start)) s"
   if [ "$status" -ne 0 ]; then
     failed+=("$name")
     outcome=1
@@ -32,27 +33,48 @@ finish() {
   exit "$outcome"
 }
 
-if [ -z "${1:-}" ]; then
-  run "swift build" swift build --build-tests || finish
-  run "swift test" swift test --skip-build
-  run "topic simulation" Tools/simulate/simulate.py --seeds "${MERIDIAN_SEEDS:-200}"
-elif [ "$1" = --interop-only ]; then
-  run "swift build" swift build --product meridian || finish
-fi
-
-venv=.build/interop-venv
+pytest=.build/interop-venv/bin/pytest
 run "installing pytest" scripts/venv.sh || finish
-if [ "${1:-}" = --release-only ]; then
-  export MERIDIAN_BIN=$PWD/.build/release/meridian PYTHONPATH=$PWD/Benchmarks:$PWD/Tests/Interop
-  run "release tests" "$venv/bin/pytest" Tests/Release
-  # The optimizer has broken these paths while the debug build worked.
-  run "release refill tests" "$venv/bin/pytest" Tests/Interop/test_refill.py
-  finish
-fi
-if [ -z "${MERIDIAN_BIN:-}" ]; then run "stamping the commit" Tools/package/stamp.sh .build/debug/meridian; fi
-export MERIDIAN_BIN="${MERIDIAN_BIN:-$PWD/.build/debug/meridian}"
-# These tests mostly wait, so the release binary can be compiled in their idle time. `make build` reports any error later.
-if [ -n "${MERIDIAN_PREBUILD_RELEASE:-}" ]; then chrt --idle 0 scripts/build.sh >/dev/null 2>&1 & fi
-run "interop tests" "$venv/bin/pytest" Tests/Interop
-wait
+
+interop() { # configuration
+  local workers=$((2 * $(nproc)))
+  MERIDIAN_BIN=${MERIDIAN_BIN:-$PWD/.build/$1/meridian} \
+    run "interop tests" "$pytest" -n "${MERIDIAN_TEST_WORKERS:-$((workers < 8 ? workers : 8))}" Tests/Interop
+}
+
+case "${1:-}" in
+  --release-only)
+    export MERIDIAN_BIN=$PWD/.build/release/meridian PYTHONPATH=$PWD/Benchmarks:$PWD/Tests/Interop
+    run "release tests" "$pytest" Tests/Release
+    ;;
+  --interop-only)
+    if [ -z "${MERIDIAN_BIN:-}" ]; then
+      run "debug build" swift build --product meridian || finish
+      run "stamping the commit" Tools/package/stamp.sh .build/debug/meridian
+    fi
+    interop debug
+    ;;
+  "")
+    debug=(swift build --build-tests)
+    if [ -n "${CI:-}" ]; then debug+=(--disable-index-store -debug-info-format none); fi
+    run "release build" scripts/build.sh || finish
+    # These tests mostly wait, so the rest is compiled in their idle time. Errors appear when the builds are repeated.
+    { chrt --idle 0 scripts/build.sh Simulator && chrt --idle 0 "${debug[@]}"; } >/dev/null 2>&1 &
+    interop release
+    start=$SECONDS
+    wait
+    echo "time: rest of the background builds: $((SECONDS - start)) s"
+    run "debug build" "${debug[@]}" || finish
+    run "swift test" swift test --skip-build
+    run "simulator build" scripts/build.sh Simulator || finish
+    seeds=${MERIDIAN_SEEDS:-500}
+    run "release simulation" Tools/simulate/simulate.py --binary .build/release/Simulator --seeds "$seeds"
+    # Only a debug build checks `assert`, overlapping accesses on the data path and leaked promises.
+    run "debug simulation" Tools/simulate/simulate.py --seeds $(((seeds + 9) / 10))
+    ;;
+  *)
+    echo "test.sh: invalid option \"$1\": expected --interop-only or --release-only" >&2
+    exit 2
+    ;;
+esac
 finish

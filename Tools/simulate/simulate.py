@@ -80,7 +80,9 @@ def simulate(binary: Path, seeds: range) -> bool:
         runs.append(run)
         counts.update(run.counts)
         if run.failure:
-            print(f"error: seed {run.seed}: {run.failure}; see it with `make replay SEED={run.seed}`", flush=True)
+            # The optimizer removes suspensions, so another build can order a seed's events differently.
+            replay: str = f"Tools/simulate/simulate.py --binary {os.path.relpath(binary)} --replay {run.seed}"
+            print(f"error: seed {run.seed}: {run.failure}; see it with `{replay}`", flush=True)
     # In another process and another order.
     last = runs[:-6:-1]
     again = run_process(binary, [run.seed for run in last], {})
