@@ -202,14 +202,20 @@ let targets: [Target] = [
     ] + ground, cold),
 
   // Floor 15
+  floor(
+    "ClientCommands",
+    [
+      "AdminAPI", "AdminClient", "CBuildInfo", "Catalog", "Commands", "Compression", "Console", "Credentials",
+      "Failover", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient", "PulsarWire",
+      "Statistics", "Transport", "Verification",
+    ] + ground, cold),
   .executableTarget(
     name: "meridian",
     dependencies: named(
       [
-        "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "CBuildInfo", "Catalog", "Checksums", "Commands",
-        "Compression", "Console", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "Mesh", "MeshHealth",
-        "MeshOperations", "MetadataStore", "PulsarClient", "PulsarWire", "Region", "Statistics", "Transport",
-        "Verification",
+        "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands",
+        "Commands", "Failover", "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MeshOperations", "MetadataStore",
+        "Region", "Statistics", "Transport", "Verification",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests

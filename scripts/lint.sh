@@ -28,7 +28,7 @@ fi
 
 scripts/awaited_tuples.py Sources Tests/Simulation
 
-if grep -rn --include='*.swift' --exclude=Output.swift 'Swift\.print' Sources/meridian; then
+if grep -rn --include='*.swift' --exclude=Output.swift 'Swift\.print' Sources/{ClientCommands,meridian}; then
   echo "lint: these lines print text without escaping it; use Output.line." >&2
   exit 1
 fi

@@ -1,8 +1,5 @@
-import AdminClient
+import ClientCommands
 import Commands
-import Glibc
-import MeshHealth
-import Transport
 
 /// The command line: every role and every tool is a subcommand.
 @main
@@ -20,66 +17,33 @@ struct Meridian: AsyncParsableCommand {
     version: Version.line,
     groups: [
       CommandGroup(
-        "Setup", [ContextCommand.self, MeshCommand.self, ConfigCommand.self, CertsCommand.self, TokensCommand.self]),
+        "Setup",
+        [ClientCommand.context, ClientCommand.mesh, ConfigCommand.self, ClientCommand.certs, ClientCommand.tokens]),
       CommandGroup(
         "Monitoring",
-        [LagCommand.self, LinksCommand.self, HealthCommand.self, DoctorCommand.self, DebugBundleCommand.self]),
+        [ClientCommand.lag, ClientCommand.links, ClientCommand.health, ClientCommand.doctor, ClientCommand.debugBundle]),
       CommandGroup(
         "Replication",
         [
-          JoinCommand.self, LeaveCommand.self, ReplicationCommand.self, FailoverCommand.self, VerifyCommand.self,
-          AcceptLossCommand.self, ClustersCommand.self,
+          ClientCommand.join, ClientCommand.leave, ClientCommand.replication, ClientCommand.failover,
+          ClientCommand.verify,
+          ClientCommand.acceptLoss, ClientCommand.clusters,
         ]),
       CommandGroup(
         "Messaging",
         [
-          TenantsCommand.self, NamespacesCommand.self, TopicsCommand.self, SubscriptionsCommand.self,
-          SchemasCommand.self, ProduceCommand.self, ConsumeCommand.self, PerfCommand.self,
+          ClientCommand.tenants, ClientCommand.namespaces, ClientCommand.topics, ClientCommand.subscriptions,
+          ClientCommand.schemas, ClientCommand.produce, ClientCommand.consume, PerfCommand.self,
         ]),
       CommandGroup(
         "Server",
         [
-          StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, BrokersCommand.self, BundlesCommand.self,
+          StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, ClientCommand.brokers, ClientCommand.bundles,
           DumpReferenceCommand.self,
         ]),
       CommandGroup(
-        "Storage", [BookieCommand.self, LedgersCommand.self, AutoRecoveryCommand.self, MetadataCommand.self]),
+        "Storage", [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self]),
     ])
 
-  static func main() async {
-    DescriptorLimit.raise()
-    let arguments = LagCommand.withInterval(Array(CommandLine.arguments.dropFirst()))
-    if arguments.isEmpty, Terminal.isOutputTerminal {
-      await StartScreen.print()
-      exit(withError: nil)
-    }
-    do {
-      // What is not UTF-8 has become U+FFFD before anybody could take it as it is.
-      if let damaged = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {
-        throw ValidationError("`\(damaged)` is not valid UTF-8; use a UTF-8 terminal or file")
-      }
-      var command = try parseAsRoot(Array(arguments))
-      do {
-        defer { ProgressLine.end() }
-        if var command = command as? any AsyncParsableCommand {
-          try await command.run()
-        } else {
-          try command.run()
-        }
-      } catch let error as AdminClientError where error.status == 401 {
-        throw CommandFailure(lines: ["\(error)", RegionFinder.credentialsHint])
-      } catch {
-        throw failure(of: command, error)
-      }
-    } catch {
-      guard arguments.first == "lag", exitCode(for: error) == .validationFailure else {
-        exit(withError: error)
-      }
-      // Who runs it as a check knows only 0 to 3.
-      for line in fullMessage(for: error).split(separator: "\n") { Output.note(line + "\n") }
-      exit(withError: ExitCode(Int32(MeshLag.Verdict.unknown.rawValue)))
-    }
-    // Returning would run exit handlers while the event loops are still running.
-    exit(withError: nil)
-  }
+  static func main() async { await runAsRoot() }
 }

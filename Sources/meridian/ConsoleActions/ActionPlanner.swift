@@ -1,5 +1,6 @@
 import Admin
 import AdminClient
+import ClientCommands
 import Commands
 import MeshOperations
 

@@ -2,11 +2,14 @@ import Admin
 import AdminAPI
 import AdminClient
 import Catalog
+import ClientCommands
 import MeshOperations
 import Statistics
 
 /// `meridian replication pause` and `resume` in the console.
 struct PauseAction: Sendable {
+  private static let route: String = "/meridian/v1/replication/pauses"
+
   private let scope: ReplicationPause.Scope
   private let region: String
   private let client: AdminClient
@@ -38,7 +41,7 @@ struct PauseAction: Sendable {
 
   func prepareResume(_ plan: inout ActionPlan) async throws {
     plan.steps = ["Remove the pause on replication \(scope) in \(region)", "Send the backlog"]
-    let all: ReplicationPauses = try await client.get(PauseTarget.route)
+    let all: ReplicationPauses = try await client.get(Self.route)
     if let pause = all.pauses.first(where: { $0.scope == scope }) {
       plan.add(.info, ["Now: \(pause.summary)."])
     } else {
@@ -59,7 +62,7 @@ struct PauseAction: Sendable {
     query["namespace"] = scope.namespace?.description
     query["topic"] = scope.topic?.description
     query["to"] = scope.to
-    let body: [UInt8] = try await client.send(method, PauseTarget.route + suffix, query: query).body
+    let body: [UInt8] = try await client.send(method, Self.route + suffix, query: query).body
     return try PolicyJSON.decode(PauseOutcome.self, from: body, what: "answer")
   }
 }

@@ -1,5 +1,6 @@
 import Admin
 import Catalog
+import ClientCommands
 import EventLoops
 import MeshOperations
 import Verification

@@ -1,3 +1,4 @@
+import ClientCommands
 import Commands
 
 /// `meridian perf`: measurements with a report.
@@ -18,9 +19,8 @@ struct PerfCommand: AsyncParsableCommand {
         meridian perf bookie adds latency reads --directory /data
         meridian perf journal --directory /data/journal --size 128K
       """,
-    subcommands: [
-      PerfProduceCommand.self, PerfConsumeCommand.self, PerfReplicateCommand.self, PerfLedgerCommand.self,
-      PerfBookieCommand.self,
-      PerfJournalCommand.self, BookieStartProbe.self, LedgerBookieProcess.self,
+    subcommands: ClientCommand.benchmarks + [
+      PerfLedgerCommand.self, PerfBookieCommand.self, PerfJournalCommand.self, BookieStartProbe.self,
+      LedgerBookieProcess.self,
     ])
 }

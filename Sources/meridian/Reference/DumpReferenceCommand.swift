@@ -1,6 +1,7 @@
 import Admin
 import AdminAPI
 import Catalog
+import ClientCommands
 import Commands
 import EventLoops
 import Region

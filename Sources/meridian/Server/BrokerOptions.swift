@@ -1,4 +1,5 @@
 import Catalog
+import ClientCommands
 import Region
 import Commands
 import Inputs

@@ -1,3 +1,4 @@
+import ClientCommands
 import Region
 import JSONCoding
 import Bytes

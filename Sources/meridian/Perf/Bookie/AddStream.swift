@@ -1,4 +1,5 @@
 import BookieWire
+import ClientCommands
 import Glibc
 import Queues
 

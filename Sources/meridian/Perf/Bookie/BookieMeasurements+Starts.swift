@@ -1,4 +1,5 @@
 import Bookie
+import ClientCommands
 import FoundationEssentials
 import Glibc
 

@@ -1,3 +1,4 @@
+import ClientCommands
 import Glibc
 
 /// Where a bookie listens.

@@ -1,4 +1,5 @@
 import Bookie
+import ClientCommands
 import Commands
 import EventLoops
 import FoundationEssentials

@@ -1,3 +1,4 @@
+import ClientCommands
 import EventLoops
 import FoundationEssentials
 import Glibc

@@ -1,6 +1,7 @@
 import BookieWire
 import Bytes
 import Checksums
+import ClientCommands
 
 /// One reader: a connection on which a ledger is read from its beginning in batches, some of them under way, on a thread of its
 /// own. Every entry's number and digest is verified.

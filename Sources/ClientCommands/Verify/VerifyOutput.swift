@@ -1,0 +1,103 @@
+import MeshHealth
+import Verification
+
+/// A ``VerifyReport`` as text. The verdict is the last line.
+package struct VerifyOutput {
+  private static let maximumFindings: Int = 20
+
+  let report: VerifyReport
+  var layout: TableLayout
+
+  package init(report: VerifyReport, layout: TableLayout = TableLayout()) {
+    (self.report, self.layout) = (report, layout)
+  }
+
+  package var lines: [String] {
+    let (serious, others): ([VerifyReport.Difference], [VerifyReport.Difference]) = (
+      report.differences.filter { $0.kind.verdict == .different },
+      report.differences.filter { $0.kind.verdict != .different }
+    )
+    let sections: [[String]] = [
+      origins, limited(serious + others, describe), limited(report.notCompared, describe), summary,
+    ]
+    return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
+  }
+
+  static func table(regions: [String]) -> Table {
+    Table([("ORIGIN", .left), ("COMPARED", .right)] + regions.map { ("IN \($0)", .right) })
+  }
+
+  private var origins: [String] {
+    guard !report.origins.isEmpty else { return [] }
+    var table: Table = Self.table(regions: report.regions)
+    for row in report.origins {
+      let name: String = row.origin.region + (row.isEarlierIncarnation ? " (earlier incarnation)" : "")
+      table.add([name, "\(row.comparedMessages)"] + report.regions.map { row.regions[$0]?.description ?? "-" })
+    }
+    return table.lines(layout)
+  }
+
+  private var summary: [String] {
+    let outside: VerifyReport.Outside = report.outside
+    let counts: [(Int, String, String)] = [
+      (outside.beyondRetention, "message", "beyond a region's retention"),
+      (outside.notReplicated, "message", "for only one of these regions"),
+      (outside.newer, "message", "published after the start"), (outside.fromPulsar, "message", "from Apache Pulsar"),
+      (outside.unreplicatedTopics, "topic", "without replication"), (outside.compactedTopics, "compacted view", ""),
+    ]
+    var parts: [String] = counts.filter { $0.0 > 0 }.map { counted($0, $1) + ($2.isEmpty ? "" : " \($2)") }
+    parts += report.excludedRegions.map { "region \($0) (excluded)" }
+    if !report.notCompared.isEmpty { parts.append("see \"Not compared\" above") }
+    let regions: String = report.regions.isEmpty ? "" : " in \(report.regions.joined(separator: ", "))"
+    var lines: [String] = [
+      "Compared \(counted(report.comparedMessages, "message")) (\(Humanize.bytes(Double(report.comparedBytes)))) "
+        + "of \(counted(report.topics, "topic"))\(regions).",
+      "Outside the comparison: \(parts.isEmpty ? "nothing" : parts.joined(separator: "; ")).",
+    ]
+    if let count = report.exportedMessages { lines.append("Exported \(counted(count, "message")).") }
+    let verdict: String =
+      switch report.verdict {
+      case .equal: "EQUAL"
+      case .different: "DIFFERENT"
+      case .explained: "EXPLAINED by recorded gaps"
+      case .notCompared: "NOT COMPARED" + (report.comparedMessages > 0 ? " in full" : "")
+      }
+    return lines + ["Verdict: \(verdict)"]
+  }
+
+  private func describe(_ difference: VerifyReport.Difference) -> [String] {
+    let messages: String = "\(counted(difference.messages, "message")) from \(difference.origin.region)"
+    let finding: String =
+      switch difference.kind {
+      case .missing: "lacks \(messages)"
+      case .changed: "stores \(messages) with different contents"
+      case .duplicated: "stores \(messages) more than once"
+      case .outOfOrder: "stores messages from \(difference.origin.region) out of order"
+      case .stalled: "lacks \(messages), and replication has stalled"
+      case .catchingUp: "still lacks \(messages), and is catching up"
+      case .gap: "lacks \(messages) in a recorded gap"
+      }
+    let first: VerifyReport.Difference.Message = difference.first
+    let details: [String?] = [
+      "\(first.messageId) in \(first.heldBy)", first.differingMessageId.map { "\($0) in \(difference.region)" },
+      first.storedAt.map { "stored at \($0)" },
+    ]
+    return [
+      "\(difference.topic): \(difference.region) \(finding)\(difference.reason.map { " (\($0))" } ?? "")",
+      "  first message: " + details.compactMap { $0 }.joined(separator: ", "),
+    ]
+  }
+
+  private func describe(_ omission: VerifyReport.Omission) -> [String] {
+    let parts: [String?] = ["Not compared", omission.topic?.description, omission.region, omission.reason]
+    return [parts.compactMap { $0 }.joined(separator: ": ")]
+  }
+
+  private func limited<Finding>(_ findings: [Finding], _ describe: (Finding) -> [String]) -> [String] {
+    let more: Int = findings.count - Self.maximumFindings
+    return findings.prefix(Self.maximumFindings).flatMap(describe)
+      + (more > 0 ? ["and \(more) more; --json lists all"] : [])
+  }
+
+  private func counted(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
+}

@@ -1,8 +1,0 @@
-import EventLoops
-
-/// Runs `body`, which blocks, on a thread of its own.
-func onThread<R: Sendable>(_ body: @escaping @Sendable () throws -> R) async throws -> R {
-  try await withCheckedThrowingContinuation { continuation in
-    SystemThread { continuation.resume(with: Result { try body() }) }
-  }
-}
