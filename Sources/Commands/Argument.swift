@@ -1,14 +1,13 @@
 /// An argument without a name: what it is follows from its place.
 @propertyWrapper
 public struct Argument<Value>: DeclaresArguments {
-  private let help: ArgumentHelp?
-  private let shape: ValueShape<Value>
-  private var cell: ArgumentCell<Value>
+  private(set) var cell: ArgumentCell<Value>
 
   private init(_ value: Value?, _ shape: ValueShape<Value>, _ help: ArgumentHelp?) {
-    self.help = help
-    self.shape = shape
-    cell = ArgumentCell(value)
+    cell = ArgumentCell(value) { cell, property, section, declarations in
+      declarations.arguments.append(
+        shape.definition(.positional, names: [], property: property, help: help, section: section, cell: cell))
+    }
   }
 
   /// One that must be given.
@@ -31,12 +30,7 @@ public struct Argument<Value>: DeclaresArguments {
   /// The value.
   public var wrappedValue: Value {
     get { cell.read() }
-    set { cell = ArgumentCell(newValue) }
-  }
-
-  func declare(property: String, section: String, in declarations: inout Declarations) {
-    declarations.arguments.append(
-      shape.definition(.positional, names: [], property: property, help: help, section: section, cell: cell))
+    set { cell = cell.holding(newValue) }
   }
 }
 

@@ -62,21 +62,36 @@ struct Declarations {
   }
 }
 
-/// A property wrapper that declares arguments.
+/// A property wrapper that declares arguments. It stores only one reference, because the code that copies and destroys its
+/// fields is generated again for every command.
 protocol DeclaresArguments {
-  func declare(property: String, section: String, in declarations: inout Declarations)
+  associatedtype Value
+  var cell: ArgumentCell<Value> { get }
+}
+
+extension DeclaresArguments {
+  fileprivate func declare(property: String, section: String, in declarations: inout Declarations) {
+    cell.declare(cell, property, section, &declarations)
+  }
 }
 
 /// The value of a property, between the parser, which fills it, and the command, which reads it: written only before
 /// the command runs.
 final class ArgumentCell<Value>: @unchecked Sendable {
+  typealias Declare = (ArgumentCell, _ property: String, _ section: String, inout Declarations) -> Void
+
+  fileprivate let declare: Declare
   var value: Value?
   /// Whether the command line had something for it; till then a list has its default.
   var isGiven = false
 
-  init(_ value: Value?) {
+  init(_ value: Value?, declare: @escaping Declare) {
     self.value = value
+    self.declare = declare
   }
+
+  /// A new cell for the same argument, so that an assignment does not change other copies of the command.
+  func holding(_ value: Value) -> ArgumentCell { ArgumentCell(value, declare: declare) }
 
   /// The value, for the wrapper of the property.
   func read() -> Value {

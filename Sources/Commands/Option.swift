@@ -9,21 +9,18 @@ public enum SingleValueParsingStrategy: Sendable {
 /// An argument with a name and a value: `--port 6650` or `--port=6650`.
 @propertyWrapper
 public struct Option<Value>: DeclaresArguments {
-  private let names: NameSpecification
-  private let parsing: SingleValueParsingStrategy
-  private let help: ArgumentHelp?
-  private let shape: ValueShape<Value>
-  private var cell: ArgumentCell<Value>
+  private(set) var cell: ArgumentCell<Value>
 
   private init(
     _ value: Value?, _ shape: ValueShape<Value>, _ names: NameSpecification, _ parsing: SingleValueParsingStrategy,
     _ help: ArgumentHelp?
   ) {
-    self.names = names
-    self.parsing = parsing
-    self.help = help
-    self.shape = shape
-    cell = ArgumentCell(value)
+    cell = ArgumentCell(value) { cell, property, section, declarations in
+      var definition: ArgumentDefinition = shape.definition(
+        .option, names: names.names(property: property), property: property, help: help, section: section, cell: cell)
+      definition.takesDashes = parsing == .unconditional
+      declarations.arguments.append(definition)
+    }
   }
 
   /// One that must be given.
@@ -59,14 +56,7 @@ public struct Option<Value>: DeclaresArguments {
   /// The value.
   public var wrappedValue: Value {
     get { cell.read() }
-    set { cell = ArgumentCell(newValue) }
-  }
-
-  func declare(property: String, section: String, in declarations: inout Declarations) {
-    var definition = shape.definition(
-      .option, names: names.names(property: property), property: property, help: help, section: section, cell: cell)
-    definition.takesDashes = parsing == .unconditional
-    declarations.arguments.append(definition)
+    set { cell = cell.holding(newValue) }
   }
 }
 

@@ -1,31 +1,25 @@
 /// Arguments that several commands share.
 @propertyWrapper
 public struct OptionGroup<Value: ParsableArguments>: DeclaresArguments {
-  private let title: String
-  private var cell: ArgumentCell<Value>
+  private(set) var cell: ArgumentCell<Value>
 
   /// A group; with a title it has a section of its own in the help.
   public init(title: String = "") {
-    self.title = title
-    cell = ArgumentCell(Value())
+    self.init(wrappedValue: Value(), title: title)
   }
 
   /// A group that the command configures, for example with the values that an option accepts.
   public init(wrappedValue: Value, title: String = "") {
-    self.title = title
-    cell = ArgumentCell(wrappedValue)
+    cell = ArgumentCell(wrappedValue) { cell, _, section, declarations in
+      declarations.add(cell.read(), section: section.isEmpty ? title : section)
+      declarations.validations.append { try cell.value?.validate() }
+    }
   }
 
   /// The arguments.
   public var wrappedValue: Value {
     get { cell.read() }
-    set { cell = ArgumentCell(newValue) }
-  }
-
-  func declare(property: String, section: String, in declarations: inout Declarations) {
-    declarations.add(cell.read(), section: section.isEmpty ? title : section)
-    let cell = cell
-    declarations.validations.append { try cell.value?.validate() }
+    set { cell = cell.holding(newValue) }
   }
 }
 

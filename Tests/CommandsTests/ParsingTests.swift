@@ -28,6 +28,24 @@ import Testing
     #expect(copy.shared.url == nil && !copy.shared.json)
   }
 
+  @Test func anAssignmentChangesOnlyOneCopyOfACommand() throws {
+    let parsed = try copy("x", "-c", "5")
+    var changed = parsed
+    changed.source = "y"
+    changed.count = 6
+    changed.autoRepair = true
+    changed.shared.json = true
+    #expect(parsed.source == "x" && parsed.count == 5)
+    #expect(parsed.autoRepair == nil && !parsed.shared.json)
+    #expect(changed.source == "y" && changed.count == 6)
+    #expect(changed.autoRepair == true && changed.shared.json)
+  }
+
+  @Test func aCommandStoresOneReferenceForEachArgument() {
+    let arguments = Mirror(reflecting: Tool.Copy()).children.count
+    #expect(MemoryLayout<Tool.Copy>.size == arguments * MemoryLayout<AnyObject>.size)
+  }
+
   @Test func takesValuesInEveryForm() throws {
     let copy = try copy(
       "--url=http://a=b", "x", "-fc", "5", "-lt", "-7", "--mode", "fast", "-p=1", "--property", "2", "--no-progress",

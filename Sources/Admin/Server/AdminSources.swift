@@ -55,17 +55,33 @@ public struct AdminSources: Sendable {
   public init() {}
 }
 
-/// All that the handlers of routes work with.
-struct AdminServices: Sendable {
-  var broker: any BrokerAdministration
-  var policies: PolicyStore
-  var metadata: any MetadataStore
-  var sources: AdminSources
-  var initialConfiguration: AdminServerConfiguration
-  var startedAtMs: Int64
-  var loop: any EventLoop
+/// All that the handlers of routes work with. It is a class because every group of routes and its closures store it,
+/// and copying all these fields would take kilobytes of code for each.
+final class AdminServices: Sendable {
+  let broker: any BrokerAdministration
+  let policies: PolicyStore
+  let metadata: any MetadataStore
+  let sources: AdminSources
+  let initialConfiguration: AdminServerConfiguration
+  let startedAtMs: Int64
+  let loop: any EventLoop
   /// Host and port of this broker's admin API.
-  var brokerID: @Sendable () -> String
+  let brokerID: @Sendable () -> String
+
+  init(
+    broker: any BrokerAdministration, policies: PolicyStore, metadata: any MetadataStore, sources: AdminSources,
+    initialConfiguration: AdminServerConfiguration, startedAtMs: Int64, loop: any EventLoop,
+    brokerID: @escaping @Sendable () -> String
+  ) {
+    self.broker = broker
+    self.policies = policies
+    self.metadata = metadata
+    self.sources = sources
+    self.initialConfiguration = initialConfiguration
+    self.startedAtMs = startedAtMs
+    self.loop = loop
+    self.brokerID = brokerID
+  }
 
   var localCluster: String { policies.localCluster }
 
