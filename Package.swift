@@ -209,6 +209,8 @@ let targets: [Target] = [
       "Failover", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient", "PulsarWire",
       "Statistics", "Transport", "Verification",
     ] + ground, cold),
+
+  // Floor 16
   .executableTarget(
     name: "meridian",
     dependencies: named(

@@ -45,6 +45,7 @@ if grep -rn --include='*.swift' '@Suite' Tests | grep -vE 'oneCore|allCores|\($'
   exit 1
 fi
 
+scripts/module_imports.py
 Tools/simulate/mutants.py --check
 
 venv=.build/lint-venv

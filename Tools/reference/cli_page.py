@@ -108,4 +108,4 @@ def render(root: Record) -> str:
     blocks.append(table(["option", "description"], (row(by_name[name]) for name in sorted(by_name))))
     for path, command in commands:
         blocks += describe(path, command, common)
-    return page("Command-line reference", "the command declarations in Sources/meridian", blocks)
+    return page("Command-line reference", "Sources/ClientCommands and Sources/meridian", blocks)
