@@ -176,11 +176,9 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
-      "Failover",
-      "GeoReplication",
-      "HTTP", "PulsarClient",
-      "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Ownership", "PulsarWire", "Schemas",
-      "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
+      "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MeshOperations",
+      "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
+      "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 13

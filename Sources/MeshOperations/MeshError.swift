@@ -1,10 +1,13 @@
-/// Why a mesh command cannot do what it was asked: one sentence for a person.
+/// Why a mesh command cannot do what it was asked: what, where, and what to do.
 public struct MeshError: Error, CustomStringConvertible, Sendable, Equatable {
-  /// The sentence: what, where, what to do.
-  public let description: String
+  /// The lines of the message, not yet escaped.
+  public let lines: [String]
+
+  /// The message on one line.
+  public var description: String { lines.joined(separator: " ") }
 
   /// An error with its sentence.
-  public init(_ description: String) {
-    self.description = description
-  }
+  public init(_ description: String) { lines = [description] }
+
+  package init(lines: [String]) { self.lines = lines }
 }

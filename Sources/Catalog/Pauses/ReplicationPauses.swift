@@ -4,6 +4,8 @@ package struct ReplicationPauses: Codable, Hashable, Sendable {
 
   /// They are stored as one record.
   package static let maximumCount: Int = 256
+  /// Their path in the admin API.
+  package static let route: String = "/meridian/v1/replication/pauses"
 
   package let region: String
   /// The oldest first.

@@ -1,5 +1,6 @@
 import AdminClient
 import Commands
+import EventLoops
 import MeshOperations
 
 /// How a command that spans regions finds them.
@@ -27,29 +28,22 @@ struct MeshOptions: ParsableArguments {
   var data: String { localMesh.data ?? RegionResolver.defaultData }
 
   /// The regions, each with its own identity; at least one.
-  /// - Parameters:
-  ///   - localMeshFirst: whether a running local mesh takes precedence over `MERIDIAN_ADMIN_URL`.
-  ///   - orLocalhost: whether to use the default admin URL, instead of failing, if nothing names a region.
-  func regions(localMeshFirst: Bool = false, orLocalhost: Bool = false) throws -> [RegionEndpoint] {
+  /// - Parameter orLocalhost: whether to use the default admin URL, instead of failing, if nothing names a region.
+  func regions(orLocalhost: Bool = false) throws -> [RegionEndpoint] {
     let resolver = RegionFinder.resolver(data: localMesh.data)
-    let regions = try resolver.regions(
-      urls: adminURLs, contexts: Arguments.items(contexts), localMeshFirst: localMeshFirst)
+    let regions = try resolver.regions(urls: adminURLs, contexts: Arguments.items(contexts))
     guard regions.isEmpty else { return regions }
     guard orLocalhost else { throw RegionResolver.noRegion(data: localMesh.data) }
     return [try resolver.region(at: RegionAddress.admin.defaultURL, .admin, preferring: nil)]
   }
 
-  /// A region that another one knows by this name and admin URL.
-  func peer(named name: String, at url: String?) throws -> RegionEndpoint? {
-    if let stored = try region(named: name) { return stored }
-    // Another region may be run by someone else, so it is not sent a credential that was not meant for it.
-    guard let url, let endpoint = try? RegionFinder.region(name: name, adminURL: url) else { return nil }
-    return endpoint.identity.credential == nil ? endpoint : nil
-  }
-
-  /// A stored context, or a region of the local mesh in `--data`.
-  func region(named name: String) throws -> RegionEndpoint? {
-    try RegionFinder.resolver(data: localMesh.data).region(named: name)
+  /// The same regions, and the way to their peers.
+  func regionSet(orLocalhost: Bool = true) throws -> RegionSet {
+    let (selected, data): ([RegionEndpoint], String?) = (try regions(orLocalhost: orLocalhost), localMesh.data)
+    return RegionSet(
+      selected, group: MultiThreadedEventLoopGroup.singleton,
+      configured: { try RegionFinder.resolver(data: data).peer(named: $0, of: selected) },
+      recorded: { try RegionFinder.region(name: $0, adminURL: $1) })
   }
 }
 

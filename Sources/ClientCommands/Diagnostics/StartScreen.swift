@@ -44,7 +44,7 @@ enum StartScreen {
   private static func printMesh() async -> [Suggestion] {
     let regions: [RegionEndpoint]
     do {
-      regions = try RegionFinder.resolver().regions(urls: [], contexts: [], localMeshFirst: true)
+      regions = try RegionFinder.resolver().regions(urls: [], contexts: [])
       for region in regions { _ = try RegionAddress.admin.normalized(region.adminURL) }
     } catch {
       Output.line("Failed to find the mesh: \(error)")

@@ -1,6 +1,5 @@
 import Catalog
 import Commands
-import Failover
 import MeshOperations
 
 /// `meridian failover`: moves the clients of a namespace between regions.
@@ -31,7 +30,7 @@ struct FailoverCommand: ParsableCommand {
     @OptionGroup var scope: FailoverScope
     @OptionGroup var options: FailoverOptions
 
-    func run() async throws { try await change(scope, options) { try await $0.cancel() } }
+    func run() async throws { try await change(.cancel, scope, options) }
   }
 
   struct Release: AsyncParsableCommand {
@@ -47,19 +46,18 @@ struct FailoverCommand: ParsableCommand {
     @OptionGroup var scope: FailoverScope
     @OptionGroup var options: FailoverOptions
 
-    func run() async throws { try await change(scope, options) { try await $0.release() } }
+    func run() async throws { try await change(.release, scope, options) }
   }
 
-  private static func change(
-    _ scope: FailoverScope, _ options: FailoverOptions,
-    _ action: @escaping @Sendable (FailoverCoordinator) async throws -> FailoverCoordinator.Outcome
-  ) async throws {
-    let mesh = try await options.connect()
-    let namespaces = try scope.namespaces(in: mesh)
-    let results = await namespaces.results { namespace in
-      _ = try await mesh.survey(of: namespace)
-      return FailoverResult(namespace, try await action(mesh.coordinator(of: namespace)))
+  private static func change(_ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions)
+    async throws
+  {
+    let mesh: FailoverMesh = try await options.connect()
+    let namespaces: [NamespaceName] = try scope.namespaces(in: mesh)
+    ChangedRegions.announce(namespaces.flatMap { mesh.clients(of: $0) })
+    let results: [Result<FailoverResult, any Error>] = await namespaces.results {
+      try await HomeOperation(change, of: $0, in: mesh).run { _ in }
     }
-    try FailoverResult.report(results, of: namespaces, scope, json: options.json)
+    try scope.report(results, of: namespaces, json: options.json)
   }
 }

@@ -48,12 +48,15 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       let count = try await write(all, to: export.path, mesh)
       say(["Exported \(count) message\(count == 1 ? "" : "s") to \(export.path)."])
     }
+    let ending: [Int] = all.indices.filter { (deliver || discard) && (!scope.all || all[$0].lateMessages == .hold) }
+    ChangedRegions.announce(ending.flatMap { mesh.clients(of: all[$0].namespace) })
     if discard, !yes, all.contains(where: { $0.lateMessages == .hold }) {
       try Confirmation.ask(for: "discard", "The held messages will never be replicated", or: "--yes")
     }
-    for index in all.indices where (deliver || discard) && (!scope.all || all[index].lateMessages == .hold) {
-      let outcome = try await mesh.coordinator(of: all[index].namespace).endHold(discarding: discard)
-      all[index].lateMessages = outcome.home.takeover?.lateMessages
+    for index in ending {
+      let operation: HomeOperation = HomeOperation(.endHold(discarding: discard), of: all[index].namespace, in: mesh)
+      let result: FailoverResult = try await operation.run { _ in }
+      all[index].lateMessages = result.home?.takeover?.lateMessages
       if let late = all[index].lateMessages { say(["\(all[index].namespace): the held messages \(late.fate)."]) }
     }
     if options.json { try scope.printJSON(all) }

@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import Commands
+import Glibc
 import Inputs
 import MeshOperations
 
@@ -12,8 +13,7 @@ struct FailoverOptions: ParsableArguments {
 
   func connect() async throws -> FailoverMesh {
     ProgressLine.begin("Asking the regions", json: json)
-    let endpoints = try mesh.regions(localMeshFirst: true, orLocalhost: true)
-    return try await FailoverMesh(endpoints, timeout: timeout.duration(), find: mesh.peer)
+    return try await FailoverMesh(mesh.regionSet(), timeout: timeout.duration())
   }
 }
 
@@ -30,6 +30,19 @@ struct FailoverScope: ParsableArguments {
     let names = try namespace.map { [try NamespaceName($0.name)] } ?? mesh.namespaces()
     guard !names.isEmpty else { throw CommandFailure("no namespace is replicated") }
     return names
+  }
+
+  /// Prints all results, and then throws if any is a failure.
+  func report(
+    _ results: [Result<FailoverResult, any Error>], of namespaces: [NamespaceName], json: Bool
+  ) throws {
+    let all: [FailoverResult] = zip(namespaces, results).map { namespace, result in
+      do { return try result.get() } catch { return FailoverResult(namespace, error: error) }
+    }
+    if json { try printJSON(all) } else { print(all.flatMap(\.lines)) }
+    fflush(nil)
+    let errors: [String] = all.compactMap { result in result.error.map { "\(result.namespace): \($0)" } }
+    guard errors.isEmpty else { throw CommandFailure(lines: errors) }
   }
 
   /// An array with `--all`, and otherwise its only element.
@@ -51,7 +64,9 @@ struct FailoverTarget: ParsableArguments {
       valueName: "url"))
   var serviceURLs: [String] = []
 
-  func plans(_ scope: FailoverScope, in mesh: FailoverMesh) async throws -> [FailoverPlan] {
+  func operations(
+    _ scope: FailoverScope, in mesh: FailoverMesh, configure: (inout FailoverOperation) -> Void = { _ in }
+  ) throws -> [FailoverOperation] {
     let target = try mesh.region(to)
     let namespaces = try scope.namespaces(in: mesh).filter { namespace in
       if !scope.all || mesh.members(of: namespace, around: target.name).count > 1 { return true }
@@ -59,9 +74,15 @@ struct FailoverTarget: ParsableArguments {
       return false
     }
     guard !namespaces.isEmpty else { throw CommandFailure("no namespace is replicated to \(target.name)") }
-    let plans = await namespaces.results { [force, serviceURLs] in
-      try await FailoverPlan($0, to: target, in: mesh, isForced: force, serviceURLs: serviceURLs)
+    return namespaces.map { namespace in
+      var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
+      (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
+      configure(&operation)
+      return operation
     }
-    return try plans.map { try $0.get() }
   }
+}
+
+extension [FailoverOperation] {
+  func plans() async throws -> [FailoverPlan] { try await results { try await $0.plan() }.map { try $0.get() } }
 }

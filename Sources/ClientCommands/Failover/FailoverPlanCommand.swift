@@ -19,32 +19,8 @@ struct FailoverPlanCommand: AsyncParsableCommand {
   @OptionGroup var options: FailoverOptions
 
   func run() async throws {
-    let plans = try await target.plans(scope, in: options.connect())
+    let plans: [FailoverPlan] = try await target.operations(scope, in: options.connect()).plans()
     if options.json { try scope.printJSON(plans) } else { print(Array(plans.map(\.lines).joined(separator: [""]))) }
     if plans.contains(where: { $0.refusal != nil || $0.hasProblems }) { throw ExitCode(1) }
-  }
-}
-
-extension FailoverPlan {
-  package var clientLines: [String] {
-    let urls = [address.serviceURL, address.serviceURLTLS].filter { !$0.isEmpty }.joined(separator: " or ")
-    return ["Clients are sent to \(urls)"]
-      + (needsCredentials ? ["  They keep their credentials and trusted CAs, which must work in \(to) too."] : [])
-  }
-
-  /// Why `--hold` cannot be used.
-  package var holdRefusal: String? {
-    guard home.region == to, let late = home.takeover?.lateMessages, late != .hold else { return nil }
-    return "--hold cannot be added after the failover: the messages \(late.fate)."
-  }
-
-  var lines: [String] {
-    var lines: [String] = ["Failover of \(namespace) to \(to)", "Now: \(home.summary)"]
-    lines += unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
-    lines += atRisk.flatMap { $0.lines("At risk in") }
-    lines += clientLines
-    if let refusal { lines.append("Problem: \(refusal)") }
-    lines += findings.flatMap(\.lines)
-    return lines + (refusal == nil && findings.isEmpty ? ["No problems found."] : [])
   }
 }

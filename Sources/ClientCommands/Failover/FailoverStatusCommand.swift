@@ -64,7 +64,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
       notes.append("To finish: meridian failover run \(status.namespace) --to \(target)")
       notes.append("To abandon: meridian failover cancel \(status.namespace)")
     }
-    return ["\(status.namespace): \(status.home.summary)"] + table.lines(tables.layout) + notes
+    return ["\(status.namespace): \(status.home.statusText)"] + table.lines(tables.layout) + notes
       + status.home.takeoverLines(status.namespace)
   }
 
@@ -73,35 +73,6 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     case .serve: "served"
     case .wait: "waiting"
     case .redirect(let region, _): "sent to \(region)"
-    }
-  }
-}
-
-extension NamespaceHome {
-  var summary: String {
-    func since(_ ms: Int64) -> String { ISO8601.string(ms: ms).map { " (since \($0))" } ?? "" }
-    let active = region.map { "\($0) is active\(since(sinceMs))" } ?? "all regions are active"
-    guard let transition else { return active }
-    let step = transition.step == .draining ? "draining" : "moving subscriptions"
-    return "\(active); a failover to \(transition.to) is in progress\(since(transition.sinceMs)): \(step)"
-  }
-
-  func takeoverLines(_ namespace: NamespaceName) -> [String] {
-    guard let takeover else { return [] }
-    let regions = takeover.regions.joined(separator: ", ")
-    return [
-      "The failover was forced. Messages that it left in \(regions) \(takeover.lateMessages.fate).",
-      "To list them: meridian failover divergence \(namespace)",
-    ]
-  }
-}
-
-extension NamespaceHome.LateMessages {
-  var fate: String {
-    switch self {
-    case .deliver: "are delivered late, once the link is up"
-    case .hold: "are held back"
-    case .discarded: "were discarded"
     }
   }
 }

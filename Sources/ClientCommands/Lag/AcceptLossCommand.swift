@@ -22,7 +22,7 @@ struct AcceptLossCommand: AsyncParsableCommand {
 
   func run() async throws {
     ProgressLine.begin("Asking the regions", json: false)
-    let mesh = MeshClient(try regions.regions(localMeshFirst: true), timeout: try timeout.duration())
+    let mesh = MeshClient(try regions.regions(), timeout: try timeout.duration())
     defer { mesh.close() }
     let view = await mesh.collector().view(nowMs: Clock.nowMs)
     let reached = view.members.filter { $0.region.answered && $0.answer != nil }

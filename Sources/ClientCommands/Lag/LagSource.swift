@@ -20,7 +20,7 @@ struct LagSource {
       return (from: ends[0], to: ends[1])
     }
     (self.namespace, self.withSubscriptions) = (namespace, withSubscriptions)
-    mesh = MeshClient(try options.regions(localMeshFirst: true), timeout: timeout)
+    mesh = MeshClient(try options.regions(), timeout: timeout)
     memory = LagMemoryFile(data: options.data, explicit: options.isExplicit)
     collector = mesh.collector(memory: memory.load())
   }

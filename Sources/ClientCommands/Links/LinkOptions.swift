@@ -10,7 +10,7 @@ struct LinkOptions: ParsableArguments {
   func inspect<Report>(_ body: (LinkInspector) async -> Report) async throws -> Report {
     ProgressLine.begin("Asking the regions", json: json)
     let client: MeshClient = MeshClient(
-      try mesh.regions(localMeshFirst: true, orLocalhost: true), timeout: try timeout.duration())
+      try mesh.regions(orLocalhost: true), timeout: try timeout.duration())
     defer { client.close() }
     return await body(LinkInspector(client))
   }

@@ -70,23 +70,20 @@ struct JoinCommand: AsyncParsableCommand {
       namespaces = [try NamespaceName(Self.demoNamespace)]
       note("No --namespace was given, so \(Self.demoNamespace) is created if it is missing, and replicated.")
     }
-    var admins: [RegionAdmin] = []
+    var admins: [RegionClient] = []
     for region in regions {
       guard let admin = try await region.connect() else { throw region.unknownContext }
       admins.append(admin)
     }
-    try RegionAdmin.requireDistinct(admins)
-    let joiner = RegionJoiner(regions: admins, namespaces: namespaces)
-    let plan = try await joiner.plan(listener: listener, linkURLs: linkURLsByCluster(admins))
-    for (region, authority) in plan.authorities {
-      print("CA of \(region): \(authority.subject.shown), SHA-256 \(authority.fingerprint)")
-    }
-    for text in plan.notes { note(text) }
+    var operation: JoinOperation = JoinOperation(admins, namespaces: namespaces)
+    (operation.listener, operation.linkURLs) = (listener, try linkURLsByCluster(admins))
+    let plan: JoinPlan = try await operation.plan()
+    for line in plan.authorityLines { print(line) }
+    for finding in plan.findings { note(finding.text) }
     guard !dryRun else { return plan.changes.showDryRun() }
 
-    try await admins.apply(plan.linkChanges, progress: plan.changes.show)
-    try require(await joiner.checkLinks(withNamespaces: false), "No namespace was changed.")
-    for text in await joiner.relayNotes() { note(text) }
+    ChangedRegions.announce(admins.affected(by: plan.changes))
+    let notes: [String] = try await operation.run(plan) { $0.show() }
     let names = admins.map(\.name)
     let state = "\(names.joined(separator: " and ")) \(plan.changes.isEmpty ? "were already joined" : "are joined")"
     guard !namespaces.isEmpty else {
@@ -95,15 +92,11 @@ struct JoinCommand: AsyncParsableCommand {
         "No --namespace was given. To replicate one: meridian replication enable TENANT/NAMESPACE --regions "
           + regions.map(\.name).joined(separator: ","))
     }
-    try await admins.apply(plan.namespaceChanges, progress: plan.changes.show)
-    try require(await joiner.checkLinks(withNamespaces: true), "The changes were kept.")
-    ProgressLine.step("Waiting for the links")
-    try require(await joiner.awaitLinks(), "The changes were kept.")
     print("\(state): \(namespaces.map(\.description).joined(separator: ", "))")
-    for notice in await joiner.retentionNotices() { note(notice.description) }
+    for text in notes { note(text) }
   }
 
-  private func linkURLsByCluster(_ admins: [RegionAdmin]) throws -> [String: String] {
+  private func linkURLsByCluster(_ admins: [RegionClient]) throws -> [String: String] {
     var urls: [String: String] = [:]
     for given in linkURLs.map(\.region) {
       let index = regions.firstIndex { $0.name == given.name } ?? admins.firstIndex { $0.name == given.name }
@@ -116,18 +109,19 @@ struct JoinCommand: AsyncParsableCommand {
     return urls
   }
 
-  private func require(_ faults: [String], _ state: String) throws {
-    guard !faults.isEmpty else { return }
-    fflush(nil)
-    let remedy = """
-      \(state) Fix the problem and run the command again. To connect to a region at a different address, use \
-      --link-url.
-      """
-    throw CommandFailure(lines: faults + [remedy])
-  }
+  private func note(_ text: String) { SetupProgress.note(text).show() }
+}
 
-  private func note(_ text: String) {
-    fflush(nil)
-    Output.note("Note: \(text)\n")
+extension SetupProgress {
+  func show() {
+    switch self {
+    case .applied(let step):
+      print(step)
+      fflush(nil)
+    case .note(let text):
+      fflush(nil)
+      Output.note("Note: \(text)\n")
+    case .awaitingLinks: ProgressLine.step("Waiting for the links")
+    }
   }
 }

@@ -15,11 +15,11 @@ struct JoinedRegion: InputArgument {
   var name: String { region.name }
 
   /// Nil if it has no URL and there is no context of its name.
-  func connect() async throws -> RegionAdmin? {
+  func connect() async throws -> RegionClient? {
     let endpoint =
       try region.url.map { try RegionFinder.region(name: name, adminURL: $0) } ?? RegionFinder.region(named: name)
     guard let endpoint else { return nil }
-    return try await RegionAdmin(
+    return try await RegionClient(
       endpoint, expecting: region.url == nil ? nil : name, group: MultiThreadedEventLoopGroup.singleton)
   }
 
@@ -48,7 +48,7 @@ extension [NamespaceArgument] {
 extension [RegionChange] {
   /// Prints one of these changes, unless it is a detail of others.
   func show(_ change: RegionChange) {
-    if shows(change) { print("\(change.region): \(change.summary)") }
+    if shows(change) { print(change.line) }
   }
 
   func showDryRun() {

@@ -43,7 +43,7 @@ struct LeaveCommand: AsyncParsableCommand {
   /// A region that takes part; without `admin` it is skipped.
   private struct Member {
     let name: String
-    let admin: RegionAdmin?
+    let admin: RegionClient?
   }
 
   func validate() throws {
@@ -62,7 +62,7 @@ struct LeaveCommand: AsyncParsableCommand {
     guard all.count > 1 else { return print("\(leaving[0].name) is not joined with any region.") }
     let admins = all.compactMap(\.admin)
     guard !admins.isEmpty else { throw CommandFailure("none of the regions can be reached; nothing was changed") }
-    try RegionAdmin.requireDistinct(admins)
+    try RegionClient.requireDistinct(admins)
     try await requireKnown(all.filter { $0.admin == nil }.map(\.name), to: admins)
 
     // With --from, the regions on each side remain joined with each other.
@@ -75,6 +75,7 @@ struct LeaveCommand: AsyncParsableCommand {
     for note in plan.notes { print("Note: \(note)") }
     guard !dryRun else { return plan.changes.showDryRun() }
     guard !plan.changes.isEmpty else { return print("There is nothing to change.") }
+    ChangedRegions.announce(admins.affected(by: plan.changes))
     try await admins.apply(plan.changes, progress: plan.changes.show)
     let scope = namespaces.isEmpty ? "" : " of \(namespaces.map(\.description).joined(separator: ", "))"
     let sides =
@@ -85,13 +86,13 @@ struct LeaveCommand: AsyncParsableCommand {
   private func members(_ arguments: [JoinedRegion]) async throws -> [Member] {
     var members: [Member] = []
     for argument in arguments {
-      var admin: RegionAdmin?
+      var admin: RegionClient?
       do {
         admin = try await argument.connect()
         guard admin != nil || force else {
           throw ValidationError("\(argument.unknownContext). If the region is gone, add --force")
         }
-      } catch let error as RegionAdmin.Unreachable {
+      } catch let error as RegionClient.Unreachable {
         guard force else {
           throw CommandFailure(
             lines: ["\(error)", "Nothing was changed. If the region is gone, add --force to change only the others."])
@@ -121,7 +122,7 @@ struct LeaveCommand: AsyncParsableCommand {
   }
 
   /// A skipped region cannot report its cluster name, so a mistyped or different name would silently change nothing.
-  private func requireKnown(_ skipped: [String], to admins: [RegionAdmin]) async throws {
+  private func requireKnown(_ skipped: [String], to admins: [RegionClient]) async throws {
     var known: Set<String> = []
     for admin in admins { known.formUnion(try await admin.otherClusters()) }
     known.subtract(admins.map(\.name))

@@ -30,8 +30,7 @@ struct RefillReport: Encodable {
   mutating func add(_ proposal: RefillRequest.Proposal) {
     let plan: RefillPlan = proposal.plan
     (order, topics, subscriptions, bytes) = (plan.order, plan.topics.count, plan.subscriptionCount, plan.bytes)
-    let all: [RegionChange] = proposal.setup.linkChanges + proposal.setup.namespaceChanges
-    (changes, warnings) = (all.filter(all.shows).map { "\($0.region): \($0.summary)" }, proposal.warnings)
+    (changes, warnings) = (proposal.changes.steps, proposal.findings.map(\.text))
   }
 
   func lines(of proposal: RefillRequest.Proposal) -> [String] {

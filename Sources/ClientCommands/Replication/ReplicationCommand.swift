@@ -1,9 +1,6 @@
 import Catalog
 import Commands
 import Inputs
-import JSONCoding
-import MeshHealth
-import MeshOperations
 
 /// `meridian replication`: one namespace in many regions.
 struct ReplicationCommand: ParsableCommand {
@@ -52,27 +49,4 @@ struct ReplicationCommand: ParsableCommand {
       return (onTopic ? facts?.topic : facts?.namespace)?.syncName ?? key
     }
   }
-}
-
-extension [PolicyComparison.Difference] {
-  static let table: Table = Table("KEY", "REGION", "VALUE")
-
-  /// A row for each key and region. Keys and values come from the regions, so control characters are written out.
-  func lines(_ layout: TableLayout) -> [String] {
-
-    var table = Self.table
-    for difference in prefix(Self.shownKeys) {
-      var label = [difference.topic, difference.key].compactMap { $0 }.joined(separator: " ")
-      for (region, value) in difference.values.sorted(by: { $0.key < $1.key }) {
-        let json = String(decoding: (try? PolicyJSON.encode(value)) ?? [], as: UTF8.self)
-        // Sorting can separate the rows of a key.
-        table.add(layout.sort == nil ? exchange(&label, with: "") : label, region, value == .null ? "(not set)" : json)
-      }
-    }
-    let rest = count - Self.shownKeys
-    return table.lines(layout)
-      + (rest > 0 ? ["and \(rest) more; run `meridian replication status --json` to list them all"] : [])
-  }
-
-  private static var shownKeys: Int { 30 }
 }

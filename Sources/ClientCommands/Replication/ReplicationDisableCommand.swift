@@ -50,7 +50,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
   func run() async throws {
     ProgressLine.begin("Disabling replication", json: false)
     let namespace = try NamespaceName(namespace.name)
-    var directory = try RegionDirectory(mesh)
+    var directory: RegionSet = try mesh.regionSet()
     let (admins, unavailable) = try await directory.regions(of: namespace)
     if let first = unavailable.first, !force {
       throw CommandFailure(lines: [first.reason, "Nothing was changed. If the region is gone, add --force."])
@@ -88,6 +88,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     }
     guard !dryRun else { return changes.showDryRun() }
     guard !changes.isEmpty else { return print("There is nothing to change.") }
+    ChangedRegions.announce(admins.affected(by: changes))
     try await admins.apply(changes, progress: changes.show)
     guard !relayOnly else { return print("Relays are off. \(namespace) is replicated over direct links only.") }
     guard !subscriptionsOnly else {

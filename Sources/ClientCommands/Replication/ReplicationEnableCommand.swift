@@ -1,6 +1,5 @@
 import Catalog
 import Commands
-import Glibc
 import Inputs
 import MeshHealth
 import MeshOperations
@@ -69,33 +68,31 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   func run() async throws {
     ProgressLine.begin("Enabling replication", json: false)
     let namespace = try NamespaceName(namespace.name)
-    var directory = try RegionDirectory(mesh)
-    var admins: [RegionAdmin] = []
+    var directory: RegionSet = try mesh.regionSet()
+    var admins: [RegionClient] = []
     for name in names { admins.append(try await directory.region(name)) }
-    try RegionAdmin.requireDistinct(admins)
-    let run: EnableRun = try await plan(namespace, admins)
-    print(run.notices)
-    guard !dryRun else { return run.plan.changes.showDryRun() }
+    var operation: EnableOperation = EnableOperation(namespace, in: admins)
+    (operation.chosen, operation.retention) = try (source(among: admins), wantedRetention())
+    (operation.subscriptions, operation.relays) = (subscriptions, relay)
+    (operation.startPoint, operation.layout) = (startAt?.point, tables.layout)
+    let plan: EnableOperation.Plan = try await operation.plan()
+    print(operation.notices(of: plan))
+    guard !dryRun else { return plan.changes.showDryRun() }
 
-    defer { fflush(nil) }
-    try await run.apply(progress: run.plan.changes.show)
-    ProgressLine.step("Waiting for the links")
-    print(try await run.awaitLinks())
-    fflush(nil)
-    for note in await run.retentionNotes() { Output.note(note + "\n") }
+    ChangedRegions.announce(admins.affected(by: plan.changes))
+    let outcome: EnableOperation.Outcome = try await operation.run(plan) { $0.show() }
+    print(outcome.lines)
+    for note in outcome.notes { SetupProgress.note(note).show() }
   }
 
-  private func plan(_ namespace: NamespaceName, _ admins: [RegionAdmin]) async throws -> EnableRun {
-    let source = try from.map { name in
+  private func source(among admins: [RegionClient]) throws -> String? {
+    try from.map { name in
       guard let admin = admins.first(where: { $0.name == name }) ?? names.firstIndex(of: name).map({ admins[$0] })
       else {
         throw ValidationError("--from \(name.shown) is not one of --regions")
       }
       return admin.name
     }
-    return try await EnableRun(
-      namespace, in: admins, from: source, retention: wantedRetention(), subscriptions: subscriptions, relays: relay,
-      startAt: startAt?.point, layout: tables.layout)
   }
 
   private func wantedRetention() throws -> (minutes: Int64, mebibytes: Int64?)? {

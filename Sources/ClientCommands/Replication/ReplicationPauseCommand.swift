@@ -5,8 +5,6 @@ import Statistics
 
 /// The link, namespace or topic that is paused or resumed.
 struct PauseTarget: AdminTarget {
-  static let route: String = "/meridian/v1/replication/pauses"
-
   /// A namespace or a topic. A topic's short name is refused, because it could be meant as a region.
   struct Name: InputArgument {
     let parameter: (String, String)
@@ -31,7 +29,7 @@ struct PauseTarget: AdminTarget {
   )
   var to: String?
 
-  var path: String { Self.route }
+  var path: String { ReplicationPauses.route }
 
   func send(_ method: AdminSession.Method, _ extra: [(String, String)] = [], in session: AdminSession) async throws
     -> PauseOutcome
@@ -103,28 +101,10 @@ struct ReplicationPausesCommand: AdminVerb {
   @OptionGroup var target: RegionTarget
 
   func run(_ session: AdminSession) async throws {
-    let body: [UInt8] = try await session.answer(.get(PauseTarget.route)).body
+    let body: [UInt8] = try await session.answer(.get(ReplicationPauses.route)).body
     let all: ReplicationPauses = try PolicyJSON.decode(ReplicationPauses.self, from: body, what: "answer")
     if target.options.json { return try JSONOutput.print(all) }
     if all.pauses.isEmpty { Output.line("No replication is paused in \(all.region).") }
     Output.lines(all.pauses.flatMap { ["PAUSED: \($0.summary).", $0.remedy(in: all.region)] })
-  }
-}
-
-extension PauseOutcome {
-  package static let nonPersistentNotice: String =
-    "Messages of non-persistent topics are not kept, and will not be replicated later."
-
-  package var pauseLines: [String] {
-    guard let pause else { return [] }
-    return [changed ? "Paused replication \(pause.scope) in \(region)." : "In \(region), \(pause.summary)."]
-      + (pause.scope.topic?.isPersistent == true ? [] : [Self.nonPersistentNotice]) + [pause.remedy(in: region)]
-  }
-
-  package var resumeLines: [String] {
-    let remaining: [String] = others.flatMap { ["Still paused: \($0.summary).", $0.remedy(in: region)] }
-    guard let pause else { return others.isEmpty ? ["Nothing to resume: \(region) has no such pause."] : remaining }
-    return ["\(others.isEmpty ? "Resumed" : "Removed the pause on") replication \(pause.scope) in \(region)."]
-      + remaining
   }
 }

@@ -4,6 +4,7 @@ import EventLoops
 import Failover
 import Glibc
 import Inputs
+import MeshHealth
 import MeshOperations
 
 /// `meridian replication refill`.
@@ -62,7 +63,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
     guard !cancel || !replace && !dryRun else {
       throw ValidationError("--cancel cannot be combined with --replace or --dry-run")
     }
-    let named: [String] = [region] + Arguments.items(from) + request.lost + request.omitted
+    let named: [String] = [region] + request.extraSources + request.lost + request.omitted
     guard Set(named).count == named.count else {
       throw ValidationError("a region may appear only once in --region, --from, --lost and --without")
     }
@@ -79,6 +80,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
     } else {
       request = RefillRequest(try NamespaceName(Arguments.read("<name>", name, NamespaceArgument.init(reading:)).name))
     }
+    request.extraSources = Arguments.items(from)
     (request.lost, request.omitted) = (Arguments.items(lost), Arguments.items(without))
     (request.bytesPerSecond, request.allowsProducers) = (rate.map { Int64($0.bytes) }, allowProducers)
     (request.options.replaces, request.options.copiesAllSubscriptions) = (replace, !replicatedSubscriptionsOnly)
@@ -88,64 +90,43 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   func run() async throws {
     ProgressLine.begin("Preparing the refill", json: json)
     let request: RefillRequest = try request()
-    var directory: RegionDirectory = try RegionDirectory(mesh)
-    var target: RegionAdmin?
-    // The sources must be able to stop although the target is lost again.
-    do { target = try await directory.region(region) } catch  where cancel { Output.note("Note: \(error)\n") }
-    var others: [RegionAdmin] = []
-    for name in Arguments.items(from) { others.append(try await directory.region(name)) }
-    let (admins, unanswered) = try await directory.regions(of: request.namespace)
-    var unavailable: [(name: String, reason: String)] = unanswered
-    var seen: Set<String> = [target?.name ?? region]
-    others = (others + admins).filter { seen.insert($0.name).inserted }
-    var report: RefillReport = RefillReport(request, region: target?.name ?? region)
-    // No region lists a source that an earlier run got from --from.
-    let listed: RefillCoordinator = request.coordinator(
-      target: report.region, regions: others + [target].compactMap { $0 })
-    seen.formUnion(unavailable.map(\.name))
-    for name in await listed.missingSources() where !seen.contains(name) {
-      do { others.append(try await directory.region(name)) } catch { unavailable.append((name, "\(error)")) }
-    }
-    if let target, !cancel {
-      let proposal: RefillRequest.Proposal = try await request.propose(
-        for: target, others: others, unavailable: unavailable)
-      report.add(proposal)
-      say(report.lines(of: proposal))
-      if !dryRun { try await carryOut(proposal, &report) }
-    } else {
-      let coordinator: RefillCoordinator = request.coordinator(
-        target: report.region, regions: others + [target].compactMap { $0 })
-      report.result = try await coordinator.cancel(topic: report.topic).isEmpty ? .notRunning : .cancelled
-      report.notes = unavailable.map {
-        "\($0.name) is unreachable. If it returns, repeat this command with --from \($0.name)."
-      }
-    }
+    let report: RefillReport = try await cancel ? cancelRefill(request) : refill(request)
     if json { try JSONOutput.print(report) } else { print(report.closingLines) }
   }
 
-  private func carryOut(_ proposal: RefillRequest.Proposal, _ report: inout RefillReport) async throws {
+  private func cancelRefill(_ request: RefillRequest) async throws -> RefillReport {
+    let operation: RefillCancellation = RefillCancellation(request, of: region, in: try mesh.regionSet())
+    let plan: RefillCancellation.Plan = try await operation.plan()
+    if let failure = plan.targetFailure { Output.note("Note: \(failure)\n") }
+    ChangedRegions.announce(plan.regions)
+    var report: RefillReport = RefillReport(request, region: plan.target)
+    report.result = try await operation.run(plan) { _ in } ? .cancelled : .notRunning
+    report.notes = plan.findings.map(\.text)
+    return report
+  }
+
+  private func refill(_ request: RefillRequest) async throws -> RefillReport {
+    var operation: RefillOperation = RefillOperation(request, of: region, in: try mesh.regionSet())
+    operation.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)
+    let proposal: RefillRequest.Proposal = try await operation.plan()
+    var report: RefillReport = RefillReport(request, region: proposal.plan.order.region)
+    report.add(proposal)
+    say(report.lines(of: proposal))
+    guard !dryRun else { return report }
+    ChangedRegions.announce(proposal.regions)
     if !yes {
       let action: String = proposal.plan.replaces ? "deleted and refilled" : "refilled"
       try Confirmation.ask(for: report.region, "\(report.subject) will be \(action) in \(report.region)", or: "--yes")
     }
-    let held: String = proposal.plan.order.holdsProducers ? " Once begun, it holds producers until it ends." : ""
-    let unfinished: String = "The refill is not finished.\(held) Repeat the command, or add --cancel."
-    let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. \(unfinished)" }
+    let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. \(proposal.unfinished)" }
     let meter: NIOLockedValueBox<RefillMeter> = NIOLockedValueBox(RefillMeter())
     defer {
       interrupt.leaveToCommand()
       ProgressLine.end()
     }
-    var coordinator: RefillCoordinator = proposal.coordinator
-    coordinator.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)
-    coordinator.onProgress = { progress in meter.withLockedValue { $0.show(progress) } }
-    do {
-      try await proposal.setup.apply()
-      report.notes = try await coordinator.run(proposal.plan)
-      report.result = .done
-    } catch {
-      throw CommandFailure(lines: ["\(error)"] + ((error as? FailoverError)?.kind == .superseded ? [] : [unfinished]))
-    }
+    report.notes = try await operation.run(proposal) { progress in meter.withLockedValue { $0.show(progress) } }
+    report.result = .done
+    return report
   }
 
   private func say(_ lines: [String]) {

@@ -29,7 +29,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
 
   func run() async throws {
     ProgressLine.begin("Asking the regions", json: json)
-    var directory = try RegionDirectory(mesh)
+    var directory: RegionSet = try mesh.regionSet()
     var namespaces = try namespace.map { [try NamespaceName($0.name)] }
     if namespaces == nil { namespaces = try await directory.first { _ in true }?.replicatedNamespaces() }
     var all: [ReplicationStatus] = []

@@ -1,4 +1,5 @@
 import Commands
+import MeshOperations
 
 /// Ends a command with an error message; the exit code is 1.
 package struct CommandFailure: MultilineError, CustomStringConvertible {
@@ -14,3 +15,5 @@ package struct CommandFailure: MultilineError, CustomStringConvertible {
     self.lines = lines
   }
 }
+
+extension MeshError: MultilineError {}

@@ -18,10 +18,6 @@ struct RelativeTime: InputArgument {
   let seconds: Int64
 
   init(reading argument: String) throws(InputError) {
-    let (seconds, rest) = try DurationText.read(argument).components
-    guard rest == 0 else {
-      throw InputError("\(argument.shown) is not a whole number of seconds", write: "30, 10m, 3h, 2d or 5w")
-    }
-    self.seconds = seconds
+    seconds = try DurationText.wholeSeconds(argument)
   }
 }

@@ -1,18 +1,13 @@
 import Catalog
 import Commands
 import Inputs
+import MeshOperations
 
 /// Limits of time and size as pulsar-admin takes them: a number with or without a unit, or -1 for no limit.
-package enum RetentionArgument {
+enum RetentionArgument {
   /// Whole minutes, no less than was asked for; a number without a unit is seconds.
-  package static func minutes(_ text: String) throws -> Int64 {
-    let seconds = try seconds(text)
-    // It would become 0, which keeps nothing.
-    guard seconds <= 0 || seconds >= 60 else {
-      throw ValidationError(
-        "`\(text)` is less than a minute, and retention is measured in minutes; use 1m, or 0 for none")
-    }
-    return seconds <= 0 ? seconds : RetentionPolicies.minutes(ofSeconds: seconds)
+  static func minutes(_ text: String) throws -> Int64 {
+    do { return try RetentionPolicies.minutes(reading: text) } catch { throw ValidationError(error.description) }
   }
 
   /// Seconds; a number without a unit is seconds.

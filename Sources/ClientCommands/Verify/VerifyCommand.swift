@@ -73,20 +73,21 @@ struct VerifyCommand: AsyncParsableCommand {
     let bytes: Int64 = try Arguments.read("--rate", rate) { text throws(InputError) in try SizeText.read(text) }
     guard bytes >= 1024 else { throw ValidationError("invalid --rate \(rate.shown): expected at least 1KiB") }
     let wait: Duration = try RegionTimeout.positive("--max-wait", maxWait)
-    let mesh: VerifyMesh = try await VerifyMesh(
-      regions.regions(localMeshFirst: true), requiresAll: regions.isExplicit, namespace: scope.namespace,
-      topic: scope.topic, excluding: Set(Arguments.items(exclude)), timeout: timeout.duration(), find: regions.peer)
+    var operation: VerifyOperation = VerifyOperation(
+      scope.namespace, topic: scope.topic, in: try regions.regionSet(orLocalhost: false))
+    (operation.requiresAll, operation.excluded) = (regions.isExplicit, Set(Arguments.items(exclude)))
+    (operation.timeout, operation.wait, operation.bytesPerSecond) = (try timeout.duration(), wait, Int(bytes))
+    let plan: VerifyOperation.Plan = try await operation.plan()
     let file: VerifyExport? = try export.map { try VerifyExport(path: $0.path) }
+    if let file { operation.export = { try file.write($0) } }
     let bar: NIOLockedValueBox<ProgressBar> = NIOLockedValueBox(ProgressBar(total: nil))
     let lastWord: LastWord = LastWord(grace: .zero) {
       file?.discard()
       return "interrupted before the comparison was complete"
     }
     do {
-      var report: VerifyReport = try await mesh.verify(bytesPerSecond: Int(bytes)) { verifier in
-        verifier.wait = TimeAmount(wait)
-        verifier.progress = { done, total in bar.withLockedValue { $0.update(done, of: total) } }
-        if let file { verifier.export = { try file.write($0) } }
+      var report: VerifyReport = try await operation.run(plan) { progress in
+        bar.withLockedValue { $0.update(progress.done, of: progress.total) }
       }
       report.exportedMessages = try file?.finish()
       lastWord.leaveToCommand()

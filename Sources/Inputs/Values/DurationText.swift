@@ -80,3 +80,14 @@ public enum DurationText {
       names.flatMap { unit, names in names.map { ($0, unit) } }, uniquingKeysWith: { first, _ in first })
   }()
 }
+
+extension DurationText {
+  /// Reads a duration that has no fraction of a second.
+  package static func wholeSeconds(_ text: String) throws(InputError) -> Int64 {
+    let (seconds, rest) = try read(text).components
+    guard rest == 0 else {
+      throw InputError("\(text.shown) is not a whole number of seconds", write: "30, 10m, 3h, 2d or 5w")
+    }
+    return seconds
+  }
+}

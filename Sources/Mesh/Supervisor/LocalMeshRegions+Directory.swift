@@ -14,6 +14,8 @@ extension LocalMeshRegions {
       RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, serviceURL: $0.pulsarUrl, identity: identity)
     }
     let state = try? MeshStateFile(directory: directory).load()
-    self.init(regions: regions, isRunning: state.map { $0.supervisor != nil || !$0.processes.isEmpty } ?? false)
+    self.init(
+      regions: regions, isRunning: state.map { $0.supervisor != nil || !$0.processes.isEmpty } ?? false,
+      directURLs: context.regions.compactMap(\.directAdminUrl))
   }
 }

@@ -29,12 +29,15 @@ public struct MeshContext: Codable, Sendable, Equatable {
     public var adminUrl: String
     /// Where its Pulsar clients connect.
     public var pulsarUrl: String
+    /// Its own admin URL, if `adminUrl` leads through an emulated WAN.
+    public var directAdminUrl: String?
 
     /// A region with its addresses.
-    public init(name: String, adminUrl: String, pulsarUrl: String) {
+    public init(name: String, adminUrl: String, pulsarUrl: String, directAdminUrl: String? = nil) {
       self.name = name
       self.adminUrl = adminUrl
       self.pulsarUrl = pulsarUrl
+      self.directAdminUrl = directAdminUrl
     }
   }
 

@@ -287,7 +287,8 @@ public actor MeshSupervisor {
     let context = MeshContext(
       regions: topology.regions.map {
         .init(
-          name: $0.name, adminUrl: adminWANURL($0) ?? $0.url("http", \.httpPort), pulsarUrl: $0.url("pulsar", \.port))
+          name: $0.name, adminUrl: adminWANURL($0) ?? $0.url("http", \.httpPort), pulsarUrl: $0.url("pulsar", \.port),
+          directAdminUrl: adminWANURL($0) == nil ? nil : $0.url("http", \.httpPort))
       })
     try JSONEncoder().encode(context).write(to: URL(fileURLWithPath: directory.contextFile), options: .atomic)
   }

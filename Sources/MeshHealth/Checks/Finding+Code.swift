@@ -12,5 +12,8 @@ extension Finding {
     // Before a failover.
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
+
+    // From the plan of another operation.
+    case operation
   }
 }

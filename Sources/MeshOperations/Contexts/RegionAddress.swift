@@ -30,7 +30,7 @@ package enum RegionAddress: Sendable {
     }
   }
 
-  private func parse(_ url: String) throws(InputError) -> ServiceURLText {
+  func parse(_ url: String) throws(InputError) -> ServiceURLText {
     try ServiceURLText.read(
       url,
       schemes: self == .admin

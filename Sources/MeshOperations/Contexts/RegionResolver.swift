@@ -104,8 +104,7 @@ package struct RegionResolver {
   // MARK: - Several regions
 
   /// The regions of a command that spans regions; empty if nothing names one.
-  /// - Parameter localMeshFirst: whether a local mesh takes precedence over `MERIDIAN_ADMIN_URL`, as it does for `lag`.
-  package func regions(urls: [String], contexts names: [String], localMeshFirst: Bool) throws -> [RegionEndpoint] {
+  package func regions(urls: [String], contexts names: [String]) throws -> [RegionEndpoint] {
     if !urls.isEmpty || !names.isEmpty {
       let named = try require(all: names)
       return try named
@@ -115,7 +114,10 @@ package struct RegionResolver {
     if data != nil { return try namedMesh().map(asMeshSuperuser) }
     let addresses = variables.adminURLs
     if !addresses.isEmpty {
-      if localMeshFirst, let local = try runningMesh() { return try local.map(asMeshSuperuser) }
+      // A command with an explicit address does not depend on the files of a local mesh.
+      if let local = try? mesh(), local.isRunning, addresses.allSatisfy(local.contains) {
+        return try local.regions.map(asMeshSuperuser)
+      }
       return try addresses.map { try region(at: $0, .admin, preferring: nil) }
     }
     if let names = variables.context { return try require(all: ListText.read(names)) }
@@ -131,6 +133,16 @@ package struct RegionResolver {
       }
       regions.append(try withVariables(context.endpoint()))
     }
+  }
+
+  /// A peer of the selected regions. The local mesh can have the same names as another mesh, so the two are not mixed.
+  package func peer(named name: String, of selected: [RegionEndpoint]) throws -> RegionEndpoint? {
+    guard data == nil else { return try region(named: name) }
+    let stored: RegionEndpoint? = try contexts()[name]?.endpoint()
+    guard let local = try? mesh(), local.isRunning, selected.contains(where: { local.contains($0.adminURL) }),
+      !local.contains(stored?.adminURL ?? "")
+    else { return try stored.map(withVariables) }
+    return try (local.regions.first { $0.name == name } ?? stored).map(withVariables)
   }
 
   // MARK: - Parts

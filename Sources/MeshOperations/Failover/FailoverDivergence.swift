@@ -27,12 +27,12 @@ package struct FailoverDivergence: Encodable, Sendable {
       regions = survey.unreachable.sorted { $0.key < $1.key }.map { Region(name: $0.key, problem: $0.value) }
       return
     }
-    let cuts: [FailoverCut] = try await mesh.region(active).get(FailoverRegion.path(namespace, "cuts"))
+    let cuts: [FailoverCut] = try await mesh.region(active).client.get(AdminPath.failover(namespace, "cuts"))
     for name in takeover.regions {
       do {
-        let region = try mesh.region(name)
+        let region = try mesh.region(name).client
         try await fence(region, home)
-        let topics: [TopicDivergence] = try await region.post(FailoverRegion.path(namespace, "divergence"), cuts)
+        let topics: [TopicDivergence] = try await region.post(AdminPath.failover(namespace, "divergence"), cuts)
         let listed = topics.filter { $0.messages > 0 || $0.isTrimmed }.sorted { $0.topic < $1.topic }
         regions.append(Region(name: name, topics: listed))
       } catch {
@@ -49,8 +49,8 @@ package struct FailoverDivergence: Encodable, Sendable {
       for topic in region.topics ?? [] {
         var next: Position? = topic.cut
         while let after = next {
-          let page: DivergencePage = try await mesh.region(region.name).get(
-            FailoverRegion.path(namespace, "divergence", "entries"), query: ["topic": topic.topic, "after": "\(after)"])
+          let page: DivergencePage = try await mesh.region(region.name).client.get(
+            AdminPath.failover(namespace, "divergence", "entries"), query: ["topic": topic.topic, "after": "\(after)"])
           try take(region.name, topic.topic, page.entries)
           next = page.next
           if let next, next <= after { throw MeshError("\(region.name) repeated a page of \(topic.topic)") }
@@ -60,7 +60,7 @@ package struct FailoverDivergence: Encodable, Sendable {
   }
 
   /// A region that is still cut off from the others has not heard of the failover, and its divergence would keep growing.
-  private func fence(_ region: FailoverRegion, _ home: NamespaceHome) async throws {
+  private func fence(_ region: RegionClient, _ home: NamespaceHome) async throws {
     let deadline = NIODeadline.now() + .seconds(10)
     while let reason = try await region.settle(home, of: namespace).pending.first {
       guard .now() < deadline else { throw MeshError("\(region.name) is not fenced yet: \(reason)") }

@@ -4,39 +4,27 @@ import Failover
 import Inputs
 import MeshHealth
 
-/// The regions that a failover command can talk to, each with its own credentials.
+/// Which regions share which namespaces, as they reported it when a failover command started.
 package struct FailoverMesh: Sendable {
-  private(set) var regions: [FailoverRegion] = []
-  /// Why a region did not answer, by its name or else its address.
-  private var failures: [String: String] = [:]
+  private let answers: RegionAnswers<FailoverRegion>
 
-  /// Asks the endpoints in parallel, and then the regions that they replicate with.
-  /// - Parameter find: the endpoint of such a region, given its name and the admin URL that its peers have for it.
-  package init(
-    _ endpoints: [RegionEndpoint], timeout: Duration, find: (String, String?) throws -> RegionEndpoint?
-  ) async throws {
-    var (next, sought) = (endpoints, Set<String>())
-    while !next.isEmpty {
-      try await connect(next, timeout: timeout)
-      next = []
-      for region in regions {
-        var peers: [String] = region.contacts.map(\.origin.region)
-        for state in region.listed { peers += Self.peers(in: state) + (state.home.takeover?.regions ?? []) }
-        for name in peers where self[name] == nil && failures[name] == nil && sought.insert(name).inserted {
-          if let endpoint = try find(name, region.reports.adminUrls[name]?.first) { next.append(endpoint) }
-        }
-      }
+  private var regions: [FailoverRegion] { answers.all }
+
+  /// - Parameter timeout: for the first answers only. Later calls load topics and wait for brokers.
+  package init(_ set: RegionSet, timeout: Duration) async throws {
+    answers = try await RegionAnswers(set, for: .failover, timeout: timeout) {
+      try await FailoverRegion(asking: $0, $1)
     }
     guard !regions.isEmpty else {
-      throw MeshError("no region responded: " + failures.map { "\($0): \($1)" }.sorted().joined(separator: " "))
+      throw MeshError("no region responded: " + answers.failures.map { "\($0): \($1)" }.sorted().joined(separator: " "))
     }
   }
 
-  subscript(name: String) -> FailoverRegion? { regions.first { $0.name == name } }
+  subscript(name: String) -> FailoverRegion? { answers[name] }
 
   /// The region with this cluster name or context name.
   package func region(_ name: String) throws(MeshError) -> FailoverRegion {
-    if let region = self[name] ?? regions.first(where: { $0.endpoint.name == name }) { return region }
+    if let region = self[name] ?? regions.first(where: { $0.client.endpoint.name == name }) { return region }
     throw MeshError("region \(name.shown) is unreachable: \(failure(of: name))")
   }
 
@@ -62,7 +50,7 @@ package struct FailoverMesh: Sendable {
       // The destination of one-way replication does not list its source, which may be down.
       let sources = region.contacts.filter { self[$0.origin.region] == nil && $0.completeThroughMs[name] != nil }
       guard state != nil || !sources.isEmpty else { return nil }
-      let peers: [String] = state.map(Self.peers) ?? []
+      let peers: [String] = state?.peers ?? []
       return [region.name] + peers + sources.map(\.origin.region)
     }
     var members: Set<String> = [start ?? groups.first?.first ?? regions[0].name]
@@ -72,11 +60,16 @@ package struct FailoverMesh: Sendable {
     return members
   }
 
-  package func coordinator(of namespace: NamespaceName, around start: String? = nil) -> FailoverCoordinator {
+  /// The members that have answered.
+  package func clients(of namespace: NamespaceName, around start: String? = nil) -> [RegionClient] {
+    members(of: namespace, around: start).sorted().compactMap { self[$0]?.client }
+  }
+
+  func coordinator(of namespace: NamespaceName, around start: String? = nil) -> FailoverCoordinator {
     var sites: [String: any FailoverSite] = [:]
     for name in members(of: namespace, around: start) {
       sites[name] = AbsentRegion(error: MeshError(failure(of: name)))
-      if let region = self[name] { sites[name] = region }
+      if let region = self[name] { sites[name] = region.client }
     }
     return FailoverCoordinator(namespace, sites: sites)
   }
@@ -89,31 +82,11 @@ package struct FailoverMesh: Sendable {
   }
 
   private func failure(of name: String) -> String {
-    let urls: [String] = regions.flatMap { $0.reports.adminUrls[name] ?? [] }
-    if let known = ([name] + urls).compactMap({ failures[$0] }).first { return known }
+    if let known = answers.failure(of: name) { return known }
     let remedy = "no context or address with that name answered; add one with `meridian context add` or --admin-url."
-    return ([remedy] + failures.values.sorted()).joined(separator: " ")
+    return ([remedy] + answers.failures.values.sorted()).joined(separator: " ")
   }
 
-  private static func peers(in state: FailoverState) -> [String] {
-    let named: [String?] = [state.home.region, state.home.transition?.to]
-    return state.destinations.filter { !state.pulsarClusters.contains($0) } + named.compactMap { $0 }
-  }
-
-  private mutating func connect(_ endpoints: [RegionEndpoint], timeout: Duration) async throws {
-    let answers = await endpoints.results(atOnce: endpoints.count) { try await FailoverRegion($0, timeout: timeout) }
-    for (endpoint, answer) in zip(endpoints, answers) {
-      switch answer {
-      case .failure(let error): failures[endpoint.name ?? endpoint.adminURL] = "\(error)"
-      case .success(let region):
-        if self[region.name] == nil { regions.append(region) }
-        guard let twin = self[region.name], twin.reports.local.origin != region.reports.local.origin else { continue }
-        throw MeshError(
-          "\(twin.endpoint.adminURL) and \(endpoint.adminURL) are different regions named \(region.name): "
-            + "select the regions with --context")
-      }
-    }
-  }
 }
 
 extension Array where Element: Sendable {

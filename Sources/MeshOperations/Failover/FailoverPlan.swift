@@ -35,12 +35,12 @@ package struct FailoverPlan: Encodable, Sendable {
     }
     (self.namespace, to, home, unreachable) = (namespace, target.name, survey.home, survey.unreachable)
     let current = survey.home.region == target.name ? survey.home.address : nil
-    address = try (current ?? state.address.seen(from: target.endpoint)).replacing(serviceURLs)
+    address = try (current ?? state.address.seen(from: target.client.endpoint)).replacing(serviceURLs)
     do { try survey.check(to: to, isForced: isForced) } catch { refusal = Self.explain(error, namespace) }
 
-    let settings: [String: String] = try await target.get(AdminPath.pulsar(["brokers", "configuration", "runtime"]))
-    let tenant: TenantInfo = try await target.get(AdminPath.pulsar(["tenants", namespace.tenant]))
-    let policies: NamespacePolicies = try await target.get(AdminPath.namespace(namespace))
+    let settings: [String: String] = try await target.client.settings()
+    let tenant: TenantInfo = try await target.client.get(AdminPath.pulsar(["tenants", namespace.tenant]))
+    let policies: NamespacePolicies = try await target.client.get(AdminPath.namespace(namespace))
     let access = AccessConfiguration(runtime: settings)
     needsCredentials = settings["authenticationEnabled"] == "true"
 
@@ -57,7 +57,7 @@ package struct FailoverPlan: Encodable, Sendable {
         facts = try await source.facts(of: namespace, to: to)
         guard let facts, home.isActive(name), survey.states[name]?.destinations.isEmpty == false else { continue }
         checks.checkSubscriptions(facts, in: name, isForced: isForced)
-        let own: NamespacePolicies = try await source.get(AdminPath.namespace(namespace))
+        let own: NamespacePolicies = try await source.client.get(AdminPath.namespace(namespace))
         checks.checkGrants(own.authPolicies ?? AuthPolicies(), facts, in: name, regions: members) {
           access.wouldAllow($0, $1, tenant: tenant, namespace: policies)
         }

@@ -3,82 +3,68 @@ import Catalog
 import Failover
 import MeshHealth
 
-/// The failover routes of one region that has answered.
-package struct FailoverRegion: FailoverSite {
-  let endpoint: RegionEndpoint
-  /// What the region knew about the mesh when the command started.
+/// What one region reported when a failover command started.
+package struct FailoverRegion: RegionAnswer {
+  let client: RegionClient
+  /// What the region knew about the mesh.
   let reports: MeshReports
-  /// Its namespaces that are replicated or have failed over, when the command started.
+  /// Its namespaces that are replicated or have failed over.
   let listed: [FailoverState]
-  private let client: AdminClient
 
-  package var name: String { reports.local.region }
-  package var refill: (any RefillSite)? { RefillRegion(name: name, client: client) }
+  package var name: String { client.name }
+  var incarnation: OriginID { reports.local.origin }
+  var adminURLs: [String: [String]] { reports.adminUrls }
+  var peers: [String] {
+    contacts.map(\.origin.region) + listed.flatMap { $0.peers + ($0.home.takeover?.regions ?? []) }
+  }
 
-  /// - Parameter timeout: for the first answers only. Later calls load topics and wait for brokers.
-  init(_ endpoint: RegionEndpoint, timeout: Duration) async throws {
-    let probe = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: timeout)
-    defer { probe.close() }
+  /// The last contact with each region that is still joined, sorted by region.
+  var contacts: [SourceContact] {
+    Dictionary(grouping: reports.local.contacts, by: \.origin.region).filter { reports.adminUrls[$0.key] != nil }
+      .sorted { $0.key < $1.key }.compactMap { _, all in all.max { $0.heardAtMs < $1.heardAtMs } }
+  }
+
+  init(asking probe: AdminClient, _ connect: (String) throws -> RegionClient) async throws {
     do throws(AdminClientError) {
       listed = try await probe.get(AdminPath.meridian(["failover"]))
       reports = try await probe.get(AdminPath.meridian(["mesh", "reports"]))
     } catch {
-      guard error.status == 404 else { throw MeshError(Self.describe(error)) }
-      throw MeshError("\(endpoint.adminURL) does not support failover: upgrade its brokers")
+      guard error.status == 404 else { throw RegionClient.Purpose.failover.failure(error) }
+      throw MeshError("\(probe.url) does not support failover: upgrade its brokers")
     }
-    self.endpoint = endpoint
-    client = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: max(timeout, .seconds(30)))
-  }
-
-  package func state(of namespace: NamespaceName) async throws -> FailoverState { try await get(Self.path(namespace)) }
-
-  package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
-    try await post(Self.path(namespace, "decide"), decision)
-  }
-
-  package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
-    try await post(Self.path(namespace, "settle"), home)
-  }
-
-  package func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {
-    try await call("POST", Self.path(namespace, "discard"), query: [:], body: nil)
+    client = try connect(reports.local.region)
   }
 
   func facts(of namespace: NamespaceName, to target: String) async throws -> FailoverFacts {
-    try await get(Self.path(namespace, "facts"), query: ["to": target])
+    try await client.get(AdminPath.failover(namespace, "facts"), query: ["to": target])
+  }
+}
+
+extension FailoverState {
+  /// The Meridian regions that it replicates to, or that its record mentions.
+  var peers: [String] {
+    let named: [String?] = [home.region, home.transition?.to]
+    return destinations.filter { !pulsarClusters.contains($0) } + named.compactMap { $0 }
+  }
+}
+
+extension RegionClient: FailoverSite {
+  package var refill: (any RefillSite)? { self }
+
+  package func state(of namespace: NamespaceName) async throws -> FailoverState {
+    try await get(AdminPath.failover(namespace))
   }
 
-  /// The last contact with each region that is still joined.
-  var contacts: [SourceContact] {
-    Dictionary(grouping: reports.local.contacts, by: \.origin.region).filter { reports.adminUrls[$0.key] != nil }
-      .values.compactMap { all in all.max { $0.heardAtMs < $1.heardAtMs } }
+  package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
+    try await post(AdminPath.failover(namespace, "decide"), decision)
   }
 
-  static func path(_ namespace: NamespaceName, _ rest: String...) -> String {
-    AdminPath.meridian(["namespaces", namespace.tenant, namespace.localName, "failover"] + rest)
+  package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
+    try await post(AdminPath.failover(namespace, "settle"), home)
   }
 
-  func get<Value: Decodable>(_ path: String, query: [String: String] = [:]) async throws -> Value {
-    try await call("GET", path, query: query, body: nil)
-  }
-
-  func post<Value: Decodable>(_ path: String, _ body: some Encodable) async throws -> Value {
-    try await call("POST", path, query: [:], body: try PolicyJSON.encode(body))
-  }
-
-  private func call<Value: Decodable>(
-    _ method: String, _ path: String, query: [String: String], body: [UInt8]?
-  ) async throws -> Value {
-    let answer: AdminClient.Response
-    do { answer = try await client.send(method, path, query: query, body: body) } catch {
-      throw MeshError("\(name): \(Self.describe(error))")
-    }
-    return try PolicyJSON.decode(Value.self, from: answer.body, what: "answer of region \(name)")
-  }
-
-  private static func describe(_ error: AdminClientError) -> String {
-    guard error.status == 401 || error.status == 403 else { return "\(error)" }
-    return "\(error). Store a superuser credential for each region with `meridian context add`."
+  package func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {
+    try await post(AdminPath.failover(namespace, "discard"))
   }
 }
 

@@ -9,7 +9,7 @@ package struct FailoverSourceView: Sendable {
 
   package init(_ namespace: NamespaceName, from source: FailoverRegion, to target: String, isForced: Bool) async throws
   {
-    let state: FailoverState = try await source.state(of: namespace)
+    let state: FailoverState = try await source.client.state(of: namespace)
     // Without a link there is no backlog, which would read as nothing at risk.
     guard state.destinations.contains(target) else {
       throw MeshError("region \(source.name) does not replicate \(namespace) to \(target)")

@@ -1,8 +1,9 @@
 import Catalog
 import Inputs
+import MeshHealth
 
 /// The changes that make regions replicate namespaces to each other. Planning again afterwards yields no changes.
-package struct JoinPlan: Sendable {
+package struct JoinPlan: OperationPlan {
   /// Cluster records and CAs. The links are tested after these, before any namespace depends on them.
   package private(set) var linkChanges: [RegionChange] = []
   /// Tenants, namespaces and grants.
@@ -15,6 +16,13 @@ package struct JoinPlan: Sendable {
   private let relay: RelayTopology?
 
   package var changes: [RegionChange] { linkChanges + namespaceChanges }
+  package var steps: [String] { changes.steps }
+  package var findings: [Finding] { notes.map { Finding(.operation, .notice, $0) } }
+
+  /// The fingerprints for the operator to compare.
+  package var authorityLines: [String] {
+    authorities.map { "CA of \($0.region): \($0.authority.subject.shown), SHA-256 \($0.authority.fingerprint)" }
+  }
 
   /// The body for a namespace that no region has yet.
   private struct NewNamespace: Encodable {

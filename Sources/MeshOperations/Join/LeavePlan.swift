@@ -23,7 +23,8 @@ package struct LeavePlan: Sendable {
   /// - Parameters:
   ///   - others: the regions that a region separates from.
   ///   - namespaces: those to stop replicating; empty to separate the regions entirely.
-  package init(reading regions: [RegionAdmin], others: (String) -> [String], namespaces: [NamespaceName]) async throws {
+  package init(reading regions: [RegionClient], others: (String) -> [String], namespaces: [NamespaceName]) async throws
+  {
     var read: [LeavingRegion] = []
     for region in regions {
       read.append(try await LeavingRegion(reading: region, others: others(region.name), only: namespaces))

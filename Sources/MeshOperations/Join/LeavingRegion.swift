@@ -20,7 +20,7 @@ struct LeavingRegion: Sendable {
 
 extension LeavingRegion {
   /// - Parameter only: the namespaces to leave; empty for all.
-  init(reading region: RegionAdmin, others: [String], only: [NamespaceName]) async throws {
+  init(reading region: RegionClient, others: [String], only: [NamespaceName]) async throws {
     struct Sync: Decodable { var regions: [String]? }
     self.init(name: region.name, others: others)
     clusters = try await region.otherClusters()

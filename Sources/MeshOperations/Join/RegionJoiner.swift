@@ -7,24 +7,24 @@ import Statistics
 import Transport
 
 /// Reads the regions that are to be joined, and tests their links, through their admin APIs.
-package struct RegionJoiner: Sendable {
+struct RegionJoiner: Sendable {
   /// Time for a change to reach all brokers of a region.
   private static let propagationTime: Duration = .seconds(3)
   /// Time for a link to connect once nothing prevents it.
   private static let connectionTime: Duration = .seconds(10)
 
-  private let regions: [RegionAdmin]
+  private let regions: [RegionClient]
   private let namespaces: [NamespaceName]
   private let relay: RelayTopology?
 
   /// - Parameter relay: the namespaces' relay topology. Pairs that it does not link are neither joined nor tested.
-  package init(regions: [RegionAdmin], namespaces: [NamespaceName], relay: RelayTopology? = nil) {
+  init(regions: [RegionClient], namespaces: [NamespaceName], relay: RelayTopology? = nil) {
     (self.regions, self.namespaces, self.relay) = (regions, namespaces, relay)
   }
 
   /// Changes nothing.
   /// - Parameter linkURLs: by cluster name, the addresses at which other regions reach these regions.
-  package func plan(listener: String?, linkURLs: [String: String]) async throws -> JoinPlan {
+  func plan(listener: String?, linkURLs: [String: String]) async throws -> JoinPlan {
     var known: [JoiningRegion] = []
     for region in regions {
       known.append(try await read(region, listener: listener))
@@ -35,10 +35,11 @@ package struct RegionJoiner: Sendable {
 
   /// Plans only what two regions lack, because the flags that they were joined with are unknown. An existing address changes
   /// only if its link fails and its record specifies a listener.
-  static func planRepair(between first: RegionAdmin, and second: RegionAdmin, for namespace: NamespaceName) async throws
+  static func planRepair(between first: RegionClient, and second: RegionClient, for namespace: NamespaceName)
+    async throws
     -> JoinPlan
   {
-    let pair: [RegionAdmin] = [first, second]
+    let pair: [RegionClient] = [first, second]
     // Each region's record of the other one, and whether it can connect with it.
     var (records, works): ([ClusterData?], [Bool]) = ([nil, nil], [false, false])
     for (own, other) in [(0, 1), (1, 0)] {
@@ -47,10 +48,12 @@ package struct RegionJoiner: Sendable {
       records[own] = record
       works[own] = try await faults(from: pair[own], to: pair[other].name, namespaces: []).isEmpty
     }
+    var advertised: [String] = []
+    for region in pair { advertised.append(try await region.settings()["advertisedListeners"] ?? "") }
     // `join --listener` applies to both directions, so the remaining record stands in for a lost one.
     func listener(of index: Int) -> String? {
       guard let name = (records[1 - index] ?? records[index])?.listenerName else { return nil }
-      return ListText.read(pair[index].settings["advertisedListeners"] ?? "").contains { $0.hasPrefix("\(name):") }
+      return ListText.read(advertised[index]).contains { $0.hasPrefix("\(name):") }
         ? name : nil
     }
     var known: [JoiningRegion] = []
@@ -66,14 +69,14 @@ package struct RegionJoiner: Sendable {
   /// Has each region connect to each other one. Regions of an earlier release cannot do that and are skipped.
   /// - Parameter withNamespaces: whether access to the namespaces is tested too.
   /// - Returns: one line for each failure.
-  package func checkLinks(withNamespaces: Bool) async throws -> [String] {
+  func checkLinks(withNamespaces: Bool) async throws -> [String] {
     let names = withNamespaces ? namespaces.map(\.description) : []
     return try await untilNone(within: Self.propagationTime) { region, other in
       try await Self.faults(from: region, to: other, namespaces: names)
     }
   }
 
-  private static func faults(from region: RegionAdmin, to other: String, namespaces: [String]) async throws -> [String]
+  private static func faults(from region: RegionClient, to other: String, namespaces: [String]) async throws -> [String]
   {
     let peers: [String: PeerRegion]? = try await region.find(AdminPath.meridian(["peers"]))
     guard peers != nil else { return [] }
@@ -84,7 +87,7 @@ package struct RegionJoiner: Sendable {
 
   /// Waits until the links that the namespaces need are connected.
   /// - Returns: one line for each link that is not.
-  package func awaitLinks() async throws -> [String] {
+  func awaitLinks() async throws -> [String] {
     try await untilNone(within: Self.connectionTime) { region, other in
       // Apache Pulsar does not report its links.
       guard let report: LagReport = try await region.find(AdminPath.meridian(["lag"])) else { return [] }
@@ -95,7 +98,7 @@ package struct RegionJoiner: Sendable {
   }
 
   /// A sentence for each namespace whose relay topology does not use a link between these regions.
-  package func relayNotes() async -> [String] {
+  func relayNotes() async -> [String] {
     var notes: Set<String> = []
     for region in regions {
       for state in (try? await region.ownStatus())?.namespaces ?? [] {
@@ -109,7 +112,7 @@ package struct RegionJoiner: Sendable {
   }
 
   /// The regions that keep nothing of a namespace.
-  package func retentionNotices() async -> [RetentionNotice] {
+  func retentionNotices() async -> [RetentionNotice] {
     var notices: [RetentionNotice] = []
     for namespace in namespaces {
       for region in regions {
@@ -122,15 +125,15 @@ package struct RegionJoiner: Sendable {
 
   /// Asks for the faults of all directions in parallel, until there are none or the time is over.
   private func untilNone(
-    within time: Duration, _ faults: @escaping @Sendable (RegionAdmin, String) async throws -> [String]
+    within time: Duration, _ faults: @escaping @Sendable (RegionClient, String) async throws -> [String]
   ) async throws -> [String] {
-    let deadline = ContinuousClock.now + time
+    let deadline: NIODeadline = .now() + TimeAmount(time)
     return try await withThrowingTaskGroup(of: [String].self) { group in
       for region in regions {
         for other in regions.map(\.name) where other != region.name && relay?.separates(region.name, other) != true {
           group.addTask {
             var found = try await faults(region, other)
-            while !found.isEmpty, ContinuousClock.now < deadline {
+            while !found.isEmpty, .now() < deadline {
               try await pause(for: .milliseconds(250))
               found = try await faults(region, other)
             }
@@ -142,8 +145,8 @@ package struct RegionJoiner: Sendable {
     }
   }
 
-  private func read(_ region: RegionAdmin, listener: String?) async throws -> JoiningRegion {
-    let settings = region.settings
+  private func read(_ region: RegionClient, listener: String?) async throws -> JoiningRegion {
+    let settings: [String: String] = try await region.settings()
     var found = JoiningRegion(
       name: region.name,
       adminURL: try ServiceURLText.read(

@@ -9,7 +9,7 @@ package struct RelayRemoval: Sendable {
   private(set) var notes: [String] = []
 
   /// Plans `meridian replication disable --relay-only`. Reads the regions and changes nothing.
-  package init(turningOff namespace: NamespaceName, in admins: [RegionAdmin]) async throws {
+  package init(turningOff namespace: NamespaceName, in admins: [RegionClient]) async throws {
     for admin in admins {
       let region: LeavingRegion = try await LeavingRegion(reading: admin, others: [], only: [namespace])
       guard let topology = region.namespaces[namespace]?.relay else { continue }

@@ -1,14 +1,29 @@
 import Catalog
 import EventLoops
 import Failover
+import MeshHealth
 
 /// What an operator asks of `meridian replication refill`. It decides the part of each region, and checks that it can play it.
 package struct RefillRequest: Sendable {
-  package struct Proposal: Sendable {
+  package struct Proposal: OperationPlan {
     package let plan: RefillPlan
     package let setup: RefillSetup
-    package let coordinator: RefillCoordinator
-    package let warnings: [String]
+    /// The target, and the regions that send to it.
+    package let regions: [RegionClient]
+    package let findings: [Finding]
+
+    package var changes: [RegionChange] { setup.linkChanges + setup.namespaceChanges }
+
+    package var steps: [String] {
+      changes.steps + (plan.replaces ? ["Delete the copy in \(plan.order.region)"] : [])
+        + ["Send the messages from \(plan.order.sources.joined(separator: ", ")) to \(plan.order.region)"]
+    }
+
+    /// What to tell the operator if the run stops early.
+    package var unfinished: String {
+      let held: String = plan.order.holdsProducers ? " Once begun, it holds producers until it ends." : ""
+      return "The refill is not finished.\(held) Repeat the command, or add --cancel."
+    }
   }
 
   /// Leaves most of a 1 Gbit/s link to live replication.
@@ -16,6 +31,8 @@ package struct RefillRequest: Sendable {
 
   package let namespace: NamespaceName
   package var topic: TopicName?
+  /// Sources in addition to the namespace's regions. The policies come from the first.
+  package var extraSources: [String] = []
   package var lost: [String] = []
   /// The regions that neither send nor count as lost.
   package var omitted: [String] {
@@ -31,11 +48,11 @@ package struct RefillRequest: Sendable {
 
   /// Changes nothing.
   /// - Parameter others: the other regions of the namespace. The policies come from the first one that is a source.
-  package func propose(for target: RegionAdmin, others: [RegionAdmin], unavailable: [(name: String, reason: String)])
+  func propose(for target: RegionClient, others: [RegionClient], unavailable: [(name: String, reason: String)])
     async throws -> Proposal
   {
     let stored: RefillOrder? = try await state(in: target, target.name).order
-    var senders: [RegionAdmin] = []
+    var senders: [RegionClient] = []
     for region in others where !omitted.contains(region.name) {
       let state: RefillState = try await state(in: region, target.name)
       guard state.hasNamespace else { continue }
@@ -50,7 +67,7 @@ package struct RefillRequest: Sendable {
         "\(reason) If \(name) is permanently lost, add --lost \(name). To refill without it, add --without \(name). "
           + "Either way, messages that only \(name) has may become gaps.")
     }
-    let sources: [RegionAdmin] = try await sources(among: senders, of: target.name)
+    let sources: [RegionClient] = try await sources(among: senders, of: target.name)
     let order: RefillOrder = RefillOrder(
       id: stored?.id ?? WallClock.nowMs(), region: target.name, sources: sources.map(\.name).sorted(),
       lostRegions: gone.sorted(), topic: topic?.description,
@@ -69,18 +86,19 @@ package struct RefillRequest: Sendable {
       "The sources have messages from \($0), which are not included. Add --from \($0), or --lost \($0) if it is gone"
     }
     return Proposal(
-      plan: plan, setup: setup, coordinator: coordinator, warnings: plan.warnings + setup.warnings + strangers)
+      plan: plan, setup: setup, regions: senders + [target],
+      findings: (plan.warnings + setup.warnings + strangers).map { Finding(.operation, .warning, $0) })
   }
 
-  package func coordinator(target: String, regions: [RegionAdmin]) -> RefillCoordinator {
+  func coordinator(target: String, regions: [RegionClient]) -> RefillCoordinator {
     var sites: [String: any RefillSite] = [:]
-    for region in regions where !omitted.contains(region.name) { sites[region.name] = region.refill }
+    for region in regions where !omitted.contains(region.name) { sites[region.name] = region }
     return RefillCoordinator(namespace, target: target, sites: sites)
   }
 
-  private func state(in region: RegionAdmin, _ target: String) async throws -> RefillState {
+  private func state(in region: RegionClient, _ target: String) async throws -> RefillState {
     let state: RefillState
-    do { state = try await region.refill.refillState(of: namespace, to: region.name) } catch
+    do { state = try await region.refillState(of: namespace, to: region.name) } catch
       where region.name != target
     {
       throw MeshError("\(error). To refill without it, add --without \(region.name).")
@@ -93,8 +111,8 @@ package struct RefillRequest: Sendable {
     return state
   }
 
-  private func sources(among senders: [RegionAdmin], of target: String) async throws -> [RegionAdmin] {
-    var sources: [RegionAdmin] = []
+  private func sources(among senders: [RegionClient], of target: String) async throws -> [RegionClient] {
+    var sources: [RegionClient] = []
     for region in senders {
       let policies: NamespacePolicies = try await region.get(AdminPath.namespace(namespace))
       let tenant: TenantInfo = try await region.get(AdminPath.pulsar(["tenants", namespace.tenant]))

@@ -15,11 +15,11 @@ package struct RefillSetup: Sendable {
   package private(set) var warnings: [String] = []
 
   private let namespace: NamespaceName
-  private let target: RegionAdmin
-  private let sources: [RegionAdmin]
+  private let target: RegionClient
+  private let sources: [RegionClient]
 
   /// - Parameter sources: the policies come from the first one.
-  init(_ plan: RefillPlan, of namespace: NamespaceName, target: RegionAdmin, sources: [RegionAdmin]) async throws {
+  init(_ plan: RefillPlan, of namespace: NamespaceName, target: RegionClient, sources: [RegionClient]) async throws {
     (self.namespace, self.target, self.sources) = (namespace, target, sources)
     let grants: [RegionChange] = try await planLinks()
     if plan.needsPreparation, let source = sources.first {
@@ -50,7 +50,7 @@ package struct RefillSetup: Sendable {
   }
 
   /// Tests the links before the namespace depends on them.
-  package func apply() async throws {
+  func apply() async throws {
     try await (sources + [target]).apply(linkChanges) { _ in }
     for source in sources {
       let faults: [String] = try await joiner(source).checkLinks(withNamespaces: false)
@@ -63,7 +63,7 @@ package struct RefillSetup: Sendable {
     try await (sources + [target]).apply(namespaceChanges) { _ in }
   }
 
-  private func joiner(_ source: RegionAdmin) -> RegionJoiner {
+  private func joiner(_ source: RegionClient) -> RegionJoiner {
     RegionJoiner(regions: [source, target], namespaces: [namespace])
   }
 
@@ -87,7 +87,7 @@ package struct RefillSetup: Sendable {
   }
 
   private mutating func planNamespace(
-    _ order: RefillOrder, like source: RegionAdmin, _ shared: PolicySyncReport, exists: Bool
+    _ order: RefillOrder, like source: RegionClient, _ shared: PolicySyncReport, exists: Bool
   )
     async throws
   {
@@ -120,10 +120,10 @@ package struct RefillSetup: Sendable {
         "new namespace \(namespace) in \(regions), with the policies and grants of \(source.name)", "PUT",
         AdminPath.namespace(namespace), policies)
     }
-    let state: FailoverState = try await source.get(FailoverRegion.path(namespace))
+    let state: FailoverState = try await source.get(AdminPath.failover(namespace))
     if state.home != NamespaceHome() {
       try add(
-        "failover state: \(state.home.summary)", "POST", FailoverRegion.path(namespace, "decide"),
+        "failover state: \(state.home.summary)", "POST", AdminPath.failover(namespace, "decide"),
         FailoverDecision(state.home, basedOn: state.home))
     }
     try await planTopicPolicies(of: source, shared, destinations: policies.replicationClusters) { _ in true }
@@ -136,7 +136,7 @@ package struct RefillSetup: Sendable {
     }
   }
 
-  private mutating func planTenant(like source: RegionAdmin, regions: [String], known: Set<String>) async throws {
+  private mutating func planTenant(like source: RegionClient, regions: [String], known: Set<String>) async throws {
     let path: String = AdminPath.pulsar(["tenants", namespace.tenant])
     let model: TenantInfo = try await source.get(path)
     let present: TenantInfo? = try await target.find(path)
@@ -155,7 +155,7 @@ package struct RefillSetup: Sendable {
 
   /// - Parameter shared: nil if policy sync has kept the shared values in the target.
   private mutating func planTopicPolicies(
-    of source: RegionAdmin, _ shared: PolicySyncReport?, destinations: [String], where isWanted: (String) -> Bool
+    of source: RegionClient, _ shared: PolicySyncReport?, destinations: [String], where isWanted: (String) -> Bool
   )
     async throws
   {
@@ -199,7 +199,7 @@ package struct RefillSetup: Sendable {
   }
 }
 
-extension RegionAdmin {
+extension RegionClient {
   /// The regions that a rule keeps the namespace out of, with the causes.
   func withheldRegions(of namespace: NamespaceName) async throws -> [String: String] {
     try await find(AdminPath.meridian(["namespaces", namespace.tenant, namespace.localName, "withheld"])) ?? [:]

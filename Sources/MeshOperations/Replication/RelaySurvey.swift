@@ -52,7 +52,7 @@ struct RelaySurvey: Sendable {
 
 extension RelaySurvey {
   /// Nil if relays are neither requested nor in use in any of the regions.
-  init?(of namespace: NamespaceName, in admins: [RegionAdmin], isRequested: Bool) async throws {
+  init?(of namespace: NamespaceName, in admins: [RegionClient], isRequested: Bool) async throws {
     var present: [String: RelayTopology] = [:]
     for admin in admins {
       let policies: NamespacePolicies? = try await admin.find(AdminPath.namespace(namespace))
@@ -71,7 +71,7 @@ extension RelaySurvey {
   }
 }
 
-extension RegionAdmin {
+extension RegionClient {
   /// The other clusters whose broker address this region has.
   func joinedClusters() async throws -> Set<String> {
     var joined: Set<String> = []

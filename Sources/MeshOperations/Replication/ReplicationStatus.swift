@@ -39,7 +39,7 @@ package struct ReplicationStatus: Encodable, Sendable {
 
   /// - Parameter unavailable: the other regions of the namespace, each with the reason why it cannot be asked.
   package init(
-    of namespace: NamespaceName, in admins: [RegionAdmin], unavailable: [(name: String, reason: String)]
+    of namespace: NamespaceName, in admins: [RegionClient], unavailable: [(name: String, reason: String)]
   ) async throws {
     self.namespace = namespace.description
     var reports: [(region: String, report: PolicySyncReport)] = []
@@ -146,7 +146,7 @@ package struct ReplicationStatus: Encodable, Sendable {
   }
 }
 
-extension RegionAdmin {
+extension RegionClient {
   /// The regions that this region replicates or syncs a namespace with, and itself; nil if it lacks the namespace.
   package func regions(of namespace: NamespaceName) async throws -> [String]? {
     guard let policies: NamespacePolicies = try await find(AdminPath.namespace(namespace)) else { return nil }

@@ -16,7 +16,7 @@ struct StartPointChange: Sendable {
   }
 
   /// Throws if a region that already has the namespace would ignore the start.
-  func requireEffect(in regions: [RegionAdmin], _ reports: [(region: String, report: PolicySyncReport)]) async throws {
+  func requireEffect(in regions: [RegionClient], _ reports: [(region: String, report: PolicySyncReport)]) async throws {
     for region in regions {
       guard let report = reports.first(where: { $0.region == region.name })?.report else { continue }
       if let key = [positionKey, timeKey].first(where: report.overrides.contains) {

@@ -5,38 +5,37 @@ import EventLoops
 import MeshHealth
 import Verification
 
-/// The verification routes of one region that has answered.
-final class VerifyRegion: VerifySite {
+/// One region in a verification: the topics that it listed, and reads that are retried while a topic moves.
+final class VerifyRegion: RegionAnswer, VerifySite {
   /// Long enough for a topic to move to another broker.
   private static let retryTime: TimeAmount = .seconds(30)
 
-  let endpoint: RegionEndpoint
+  let client: RegionClient
   /// With the topics of all pages.
   let listing: VerifyListing
-  /// The admin URLs that it knows for other regions.
   let adminURLs: [String: [String]]
   /// The joined regions that report replicating the namespace to it.
   let sources: [String]
-  private let client: AdminClient
   /// Set when retries did not help, so that the remaining topics do not each wait for a region that is down.
   private let outage: NIOLockedValueBox<AdminClientError?> = NIOLockedValueBox(nil)
 
-  /// - Parameter timeout: for the first answers only. Later calls load topics and read from storage.
-  init(_ endpoint: RegionEndpoint, _ namespace: NamespaceName, topic: TopicName?, maximumTopics: Int, timeout: Duration)
-    async throws
-  {
-    let probe: AdminClient = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: timeout)
-    defer { probe.close() }
+  var incarnation: MessageOrigin { listing.origin }
+  var peers: [String] { listing.clusters.sorted() }
+
+  init(
+    asking probe: AdminClient, _ connect: (String) throws -> RegionClient, about namespace: NamespaceName,
+    topic: TopicName?, maximumTopics: Int
+  ) async throws {
     var listing: VerifyListing
     do {
       listing = try await probe.get(Self.path(namespace), query: topic.map { ["topic": $0.localName] } ?? [:])
     } catch {
-      guard error.status == 404 else { throw Self.failure(error) }
-      throw MeshError("\(endpoint.adminURL) does not support verify: it runs Apache Pulsar or an earlier release")
+      guard error.status == 404 else { throw RegionClient.Purpose.verify.failure(error) }
+      throw MeshError("\(probe.url) does not support verify: it runs Apache Pulsar or an earlier release")
     }
     while let after = listing.next, listing.topics.count <= maximumTopics {
       let page: VerifyListing = try await probe.get(Self.path(namespace), query: ["after": after.localName])
-      guard page.next != after else { throw MeshError("\(endpoint.adminURL) repeated a page of topics") }
+      guard page.next != after else { throw MeshError("\(probe.url) repeated a page of topics") }
       listing.topics += page.topics
       listing.next = page.next
     }
@@ -45,10 +44,10 @@ final class VerifyRegion: VerifySite {
     }
     // A tenant admin may not read the reports, and finds the other regions through contexts.
     let reports: MeshReports? = try? await probe.get(AdminPath.meridian(["mesh", "reports"]), as: MeshReports.self)
-    (self.endpoint, self.listing, adminURLs) = (endpoint, listing, reports?.adminUrls ?? [:])
+    (self.listing, adminURLs) = (listing, reports?.adminUrls ?? [:])
     sources = (reports?.local.contacts ?? []).filter { topic == nil && $0.completeThroughMs["\(namespace)"] != nil }
       .map(\.origin.region).filter(listing.clusters.contains)
-    client = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: max(timeout, .seconds(30)))
+    client = try connect(listing.origin.region)
   }
 
   func copy(of topic: TopicName) async throws -> TopicCopy {
@@ -63,13 +62,13 @@ final class VerifyRegion: VerifySite {
     var deadline: NIODeadline?
     while true {
       let earlier: AdminClientError? = outage.withLockedValue { $0 }
-      if let earlier, earlier.status == nil { throw Self.failure(earlier) }
+      if let earlier, earlier.status == nil { throw client.failure(earlier) }
       do {
-        let answer: AdminClient.Response = try await client.send(method, path, body: body)
+        let answer: AdminClient.Response = try await client.client.send(method, path, body: body)
         if body != nil { outage.withLockedValue { $0 = nil } }
-        return try PolicyJSON.decode(Value.self, from: answer.body, what: "answer of \(endpoint.adminURL)")
+        return try client.decode(answer.body)
       } catch let error as AdminClientError {
-        guard earlier == nil, error.status.map({ $0 >= 500 || $0 == 429 }) ?? true else { throw Self.failure(error) }
+        guard earlier == nil, error.status.map({ $0 >= 500 || $0 == 429 }) ?? true else { throw client.failure(error) }
         if let deadline, .now() >= deadline { outage.withLockedValue { $0 = error } }
         deadline = deadline ?? .now() + Self.retryTime
         try await pause(for: TimeAmount.milliseconds(500))
@@ -79,10 +78,5 @@ final class VerifyRegion: VerifySite {
 
   private static func path(_ namespace: NamespaceName, _ rest: String...) -> String {
     AdminPath.meridian(["namespaces", namespace.tenant, namespace.localName, "verify"] + rest)
-  }
-
-  private static func failure(_ error: AdminClientError) -> MeshError {
-    guard error.status == 401 || error.status == 403 else { return MeshError("\(error)") }
-    return MeshError("\(error). Store a tenant admin or superuser credential with `meridian context add`.")
   }
 }

@@ -113,12 +113,10 @@ struct BrokerRole: Sendable {
     }
     sources.settings = dynamic
     sources.requestShutdown = configuration.requestShutdown
-    sources.consoleActions = configuration.actionPlanner.map {
-      ActionSources(
-        planner: $0, sharedTokenClusters: configuration.consoleSharedTokenClusters,
-        trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
-        rules: configuration.clientTLSRules, peerAuthorities: peerTrust.brokerTLS.peerAuthorities)
-    }
+    sources.consoleActions = ActionSources(
+      sharedTokenClusters: configuration.consoleSharedTokenClusters,
+      trustRootsFile: links.tls?.trustRootsFile ?? configuration.tlsTrustCertsFilePath,
+      rules: configuration.clientTLSRules, peerAuthorities: peerTrust.brokerTLS.peerAuthorities)
     sources.load = LoadMeter().measure
     if let storage = core.tieredStorage {
       sources.offload = storage

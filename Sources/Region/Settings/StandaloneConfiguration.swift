@@ -103,8 +103,6 @@ public struct StandaloneConfiguration: Sendable {
   package var consoleEnabled: Bool = true
   /// The regions that console actions send the user's token to.
   var consoleSharedTokenClusters: [String] = []
-  /// Plans the console's actions; nil refuses them.
-  package var actionPlanner: ActionPlan.Planner?
   /// How long the region keeps a broker's session after the broker died.
   public var metadataStoreSessionTimeout = Duration.seconds(10)
 

@@ -31,7 +31,6 @@ struct BrokerCommand: AsyncParsableCommand {
     var settings = try options.settings(.broker)
     if let metadataStoreURL { settings.metadataStoreUrl = metadataStoreURL }
     settings.requestShutdown = { interrupt.set() }
-    settings.actionPlanner = ActionPlanner.plan
     let logger = try ServerLog.start(settings.clusterName, level: settings.logLevel)
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let broker: BrokerProcess

@@ -25,7 +25,6 @@ struct StandaloneCommand: AsyncParsableCommand {
     defer { warming.join() }
     var settings = try options.settings(.standalone)
     settings.requestShutdown = { interrupt.set() }
-    settings.actionPlanner = ActionPlanner.plan
     let logger = try ServerLog.start(settings.clusterName, level: settings.logLevel)
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let region: Standalone

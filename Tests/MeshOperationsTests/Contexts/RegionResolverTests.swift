@@ -50,8 +50,8 @@ import Testing
       try resolver.region(.admin, url: url, context: context)
     }
 
-    func all(_ urls: [String] = [], contexts: [String] = [], meshFirst: Bool = false) throws -> [String] {
-      try resolver.regions(urls: urls, contexts: contexts, localMeshFirst: meshFirst).map(\.adminURL)
+    func all(_ urls: [String] = [], contexts: [String] = []) throws -> [String] {
+      try resolver.regions(urls: urls, contexts: contexts).map(\.adminURL)
     }
   }
 
@@ -121,9 +121,37 @@ import Testing
     #expect(try Setup().all(["https://eu1:8443", "http://x"], contexts: ["eu", "eu"]) == [eu, "http://x"])
     let listed = Setup(variables: ["MERIDIAN_ADMIN_URL": "http://a:1,b:1,http://c:1"], isMeshRunning: true)
     #expect(try listed.all() == ["http://a:1,b:1", "http://c:1"])
-    #expect(try listed.all(meshFirst: true) == ["http://mesh:1", "http://mesh:2"])
     #expect(throws: InputError.self) { try Setup().all(contexts: ["sa"]) }
     #expect(throws: MeshError.self) { try Setup(data: "dir").all() }
+  }
+
+  @Test func anAddressSelectsTheLocalMeshOnlyIfItBelongsToIt() throws {
+    func all(_ url: String, isRunning: Bool = true) throws -> [String] {
+      try Setup(variables: ["MERIDIAN_ADMIN_URL": url], isMeshRunning: isRunning).all()
+    }
+    #expect(try all("http://MESH:2/") == ["http://mesh:1", "http://mesh:2"])
+    #expect(try all("http://mesh:2", isRunning: false) == ["http://mesh:2"])
+    #expect(try all("http://mesh:3") == ["http://mesh:3"])
+    #expect(try all("http://mesh:2,http://c:1") == ["http://mesh:2", "http://c:1"])
+    #expect(try Setup(isMeshRunning: true).all(["http://mesh:2"]) == ["http://mesh:2"])
+  }
+
+  @Test func theLocalMeshKnowsItsOtherAddresses() {
+    let mesh = LocalMeshRegions(
+      regions: [RegionEndpoint(adminURL: "http://127.0.0.1:1,127.0.0.1:2")], isRunning: true,
+      directURLs: ["http://127.0.0.1:3"])
+    for url in ["http://localhost:2", "http://127.0.0.1:3"] { #expect(mesh.contains(url)) }
+    for url in ["", "https://localhost:2", "http://localhost:1,other:2"] { #expect(!mesh.contains(url)) }
+  }
+
+  @Test func peersComeFromTheSelectedMesh() throws {
+    func peer(_ name: String, of url: String) throws -> String? {
+      try Setup(isMeshRunning: true).resolver.peer(named: name, of: [RegionEndpoint(adminURL: url)])?.adminURL
+    }
+    #expect(try peer("ap", of: eu) == nil)
+    #expect(try peer("us", of: eu) == us)
+    #expect(try peer("us", of: "http://mesh:2") == "http://mesh:1")
+    #expect(try peer("eu", of: "http://mesh:2") == eu)
   }
 }
 

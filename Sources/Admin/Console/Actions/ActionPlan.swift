@@ -1,9 +1,8 @@
+import MeshOperations
 import Transport
 
 /// What an action would do, and the work that does it.
 package struct ActionPlan: Sendable {
-  /// Changes nothing. The binary supplies it, so that the console runs the code of the command line.
-  package typealias Planner = @Sendable (ConsoleAction, ActionRegions) async -> ActionPlan
   package typealias Work = @Sendable (_ progress: @escaping @Sendable ([String]) -> Void) async -> Outcome
 
   package enum Outcome: Sendable {
@@ -25,6 +24,25 @@ package struct ActionPlan: Sendable {
 
   package init() {}
 
+  /// Changes nothing.
+  init(_ action: ConsoleAction, in regions: ActionRegions) async {
+    do {
+      switch action {
+      case .enable(let enable): try await EnableAction(request: enable, regions: regions).prepare(&self)
+      case .pause(let scope, let from, let reason, let isForced):
+        try await PauseAction(scope, in: from, regions).preparePause(&self, reason: reason, isForced: isForced)
+      case .resume(let scope, let from): try await PauseAction(scope, in: from, regions).prepareResume(&self)
+      case .verify(let namespace, let topic):
+        try await VerifyAction(namespace: namespace, topic: topic, regions: regions).prepare(&self)
+      case .failover(let move): try await FailoverAction(move.namespace, regions).prepare(&self, move)
+      case .cancel(let namespace): try await FailoverAction(namespace, regions).prepareCancel(&self)
+      case .release(let namespace): try await FailoverAction(namespace, regions).prepareRelease(&self)
+      }
+    } catch {
+      add(.blocker, Self.lines(of: error))
+    }
+  }
+
   /// The most serious first.
   var findings: [Finding] { Level.allCases.flatMap { level in added.filter { $0.level == level } } }
 
@@ -35,21 +53,29 @@ package struct ActionPlan: Sendable {
   package mutating func add(_ level: Level, _ lines: [String]) {
     if !lines.isEmpty { added.append(Finding(level: level, text: ActionRecord.text(lines))) }
   }
+
+  /// Sets the work, which returns its result or throws.
+  mutating func perform(_ body: @escaping @Sendable (@escaping @Sendable ([String]) -> Void) async throws -> [String]) {
+    work = { progress in
+      do { return .succeeded(try await body(progress)) } catch { return .failed(Self.lines(of: error)) }
+    }
+  }
+
+  private static func lines(of error: any Error) -> [String] { (error as? MeshError)?.lines ?? ["\(error)"] }
 }
 
 /// What a broker needs to run the console's actions.
 package struct ActionSources: Sendable {
-  let planner: ActionPlan.Planner
   /// The regions that are sent the user's token.
   let sharedTokenClusters: [String]
   /// The CAs for the admin ports of other regions. It has no certificate, which would be the broker's credential.
   private(set) var trust: TLSConfiguration
 
   package init(
-    planner: @escaping ActionPlan.Planner, sharedTokenClusters: [String], trustRootsFile: String?, rules: TLSRules,
+    sharedTokenClusters: [String], trustRootsFile: String?, rules: TLSRules,
     peerAuthorities: PeerAuthorities?
   ) {
-    (self.planner, self.sharedTokenClusters) = (planner, sharedTokenClusters)
+    self.sharedTokenClusters = sharedTokenClusters
     trust = TLSConfiguration(trustRootsFile: trustRootsFile)
     trust.rules = rules
     trust.peerAuthorities = peerAuthorities

@@ -7,11 +7,12 @@ import GeoReplication
 import HTTP
 import Inputs
 import MeshHealth
+import MeshOperations
 import Transport
 
 /// The regions as one action reaches them: this one as the user, and the others without credentials unless
 /// `consoleSharedTokenClusters` lists them. Addresses come only from cluster records. Thread-safe.
-package final class ActionRegions: Sendable {
+final class ActionRegions: Sendable {
   /// Stands in for an admin URL that is unknown or that the user may not see. Nothing connects to it.
   private static let placeholderURL: String = "http://region.invalid"
 
@@ -36,24 +37,38 @@ package final class ActionRegions: Sendable {
     own = LocalTransport(respond: request.callAsSender, loop: services.loop)
   }
 
-  package var localName: String { services.localCluster }
-  package var local: RegionEndpoint { endpoint(localName, over: own) }
-  package var loop: any EventLoop { services.loop }
+  var localName: String { services.localCluster }
+  var set: RegionSet { RegionSet([local], group: loop, configured: { self.endpoint($0) }) }
+  private var local: RegionEndpoint { endpoint(localName, over: own) }
+  private var loop: any EventLoop { services.loop }
 
   /// Nil for a region that this one has no record of.
-  package func endpoint(_ name: String) -> RegionEndpoint? {
+  private func endpoint(_ name: String) -> RegionEndpoint? {
     name == localName ? local : remote(name).map { endpoint(name, over: $0) }
   }
 
+  /// Why an action cannot run without a region, whether or not that region is lost.
+  func absence(of name: String, reason: String = "") async -> String {
+    await obstacle(in: name, reason: reason) ?? "Region \(name) does not answer."
+  }
+
+  /// Also checks that the region's address does not lead to another region.
+  func admin(of name: String) async throws -> RegionClient {
+    guard let endpoint = endpoint(name) else { throw MeshError(await absence(of: name)) }
+    do { return try await RegionClient(endpoint, expecting: name, group: loop) } catch {
+      throw MeshError(await absence(of: name, reason: "\(error)."))
+    }
+  }
+
   /// Whether the region has answered and admitted every call so far.
-  package func isUsable(_ name: String) async -> Bool {
+  func isUsable(_ name: String) async -> Bool {
     guard let remote = remote(name) else { return name == localName }
     return await remote.fault == nil
   }
 
   /// Why a region that an action failed to use must not be treated as lost; nil if it is lost.
   /// - Parameter reason: the action's own error.
-  package func obstacle(in name: String, reason: String = "") async -> String? {
+  func obstacle(in name: String, reason: String = "") async -> String? {
     guard name != localName else { return "Region \(name) failed: \(reason)" }
     guard let remote = remote(name) else {
       return "Region \(name) is not joined with \(localName)\(scope.operates ? "" : " for this tenant"). "

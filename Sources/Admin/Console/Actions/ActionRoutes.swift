@@ -78,7 +78,7 @@ struct ActionRoutes: Sendable {
     guard let sources = services.sources.consoleActions else {
       throw AdminFailure(503, "This server does not run console actions. Run: \(action.command)")
     }
-    var plan: ActionPlan = await sources.planner(action, ActionRegions(for: action, request, services, sources))
+    var plan: ActionPlan = await ActionPlan(action, in: ActionRegions(for: action, request, services, sources))
     if let endMs = request.principal.endMs, endMs < WallClock.nowMs() + Self.expiryNoticeMs {
       plan.add(.warning, ["Your credentials expire within two minutes. An action that is unfinished then will fail."])
     }

@@ -1,6 +1,4 @@
-import Admin
 import Catalog
-import ClientCommands
 import MeshHealth
 import MeshOperations
 
@@ -10,8 +8,8 @@ struct EnableAction: Sendable {
   let regions: ActionRegions
 
   func prepare(_ plan: inout ActionPlan) async throws {
-    let minutes: Int64? = try request.retention.map { try RetentionArgument.minutes($0) }
-    var admins: [RegionAdmin] = []
+    let minutes: Int64? = try request.retention.map { try RetentionPolicies.minutes(reading: $0) }
+    var admins: [RegionClient] = []
     for answer in await request.regions.results({ try await regions.admin(of: $0) }) {
       do { admins.append(try answer.get()) } catch { plan.add(.blocker, ["\(error)"]) }
     }
@@ -19,25 +17,27 @@ struct EnableAction: Sendable {
       plan.add(.info, ["Now: \(request.namespace) is in \(present.joined(separator: ", "))."])
     }
     guard plan.whyNot == nil else { return }
-    let run: EnableRun = try await EnableRun(
-      request.namespace, in: admins, from: request.from, retention: minutes.map { ($0, nil) },
-      subscriptions: request.subscriptions)
-    let changes: [RegionChange] = run.plan.changes
+    var operation: EnableOperation = EnableOperation(request.namespace, in: admins)
+    (operation.chosen, operation.subscriptions) = (request.from, request.subscriptions)
+    operation.retention = minutes.map { ($0, nil) }
+    let enabling: EnableOperation.Plan = try await operation.plan()
     // These addresses depend on where each region is reached from, and a broker sees other ones than its operator.
-    let joining: [String] = Set(changes.filter(\.writesClusterRecord).map(\.region)).sorted()
+    let joining: [String] = Set(enabling.changes.filter(\.writesClusterRecord).map(\.region)).sorted()
     guard joining.isEmpty else {
-      throw CommandFailure(
+      throw MeshError(
         "This would add or change links in \(joining.joined(separator: ", ")), which the console does not do. "
           + "Run the command instead.")
     }
-    plan.steps = changes.filter(changes.shows).map { "\($0.region): \($0.summary)" } + ["Wait until the links are up"]
-    plan.add(.warning, run.notices)
-    plan.perform { progress in
-      try await run.apply { change in
-        if changes.shows(change) { progress(["\(change.region): \(change.summary)"]) }
+    plan.steps = enabling.steps
+    plan.add(.warning, operation.notices(of: enabling))
+    plan.perform { [operation] progress in
+      let outcome: EnableOperation.Outcome = try await operation.run(enabling) { event in
+        switch event {
+        case .applied(let line), .note(let line): progress([line])
+        case .awaitingLinks: progress(["Waiting for the links"])
+        }
       }
-      progress(["Waiting for the links"])
-      return try await run.awaitLinks() + run.retentionNotes()
+      return outcome.lines + outcome.notes.map { "Note: \($0)" }
     }
   }
 }

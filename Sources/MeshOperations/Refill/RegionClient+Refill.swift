@@ -3,31 +3,29 @@ import Catalog
 import Failover
 
 /// The refill routes of one region.
-struct RefillRegion: RefillSite {
+extension RegionClient: RefillSite {
   /// Half of what the admin server accepts.
   private static let requestBytes: Int = 1 << 20
 
-  let name: String
-  let client: AdminClient
-
-  func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
+  package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
     try await call("GET", namespace, query: ["to": target])
   }
 
-  func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
+  package func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
     try await call("POST", namespace, body: PolicyJSON.encode(order))
   }
 
-  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws -> RefillState
+  package func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws
+    -> RefillState
   {
     try await call("DELETE", namespace, query: ["id": "\(id)", "restored": incarnation].compactMapValues { $0 })
   }
 
-  func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
+  package func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
     try await call("GET", namespace, ["topics"], query: after.map { ["after": $0.description] } ?? [:])
   }
 
-  func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
+  package func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
     let body: [UInt8] = try PolicyJSON.encode(steps)
     if body.count > Self.requestBytes, steps.count > 1 {
       let first: [RefillAnswer] = try await perform(Array(steps[..<(steps.count / 2)]), in: namespace)
@@ -46,14 +44,10 @@ struct RefillRegion: RefillSite {
     let answer: AdminClient.Response
     do { answer = try await client.send(method, path, query: query, body: body) } catch {
       guard error.status == 404, error.code != .namespaceNotFound, rest.isEmpty else {
-        throw RegionAdmin.failure(error, in: name)
+        throw Purpose.setup.failure(error, in: name)
       }
       throw MeshError("region \(name) runs an earlier release or Apache Pulsar, and cannot forward messages")
     }
-    return try PolicyJSON.decode(Value.self, from: answer.body, what: "answer of region \(name)")
+    return try decode(answer.body)
   }
-}
-
-extension RegionAdmin {
-  package var refill: any RefillSite { RefillRegion(name: name, client: client) }
 }

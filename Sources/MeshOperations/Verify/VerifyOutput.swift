@@ -5,8 +5,8 @@ import Verification
 package struct VerifyOutput {
   private static let maximumFindings: Int = 20
 
-  let report: VerifyReport
-  var layout: TableLayout
+  private let report: VerifyReport
+  private let layout: TableLayout
 
   package init(report: VerifyReport, layout: TableLayout = TableLayout()) {
     (self.report, self.layout) = (report, layout)
@@ -23,16 +23,17 @@ package struct VerifyOutput {
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
 
-  static func table(regions: [String]) -> Table {
-    Table([("ORIGIN", .left), ("COMPARED", .right)] + regions.map { ("IN \($0)", .right) })
+  package static func table(regions: [String]) -> FittingTable {
+    let counts: [String] = ["COMPARED"] + regions.map { "IN \($0)" }
+    return FittingTable(columns: [.init(title: "ORIGIN")] + counts.map { .init(title: $0, isRight: true) })
   }
 
   private var origins: [String] {
     guard !report.origins.isEmpty else { return [] }
-    var table: Table = Self.table(regions: report.regions)
+    var table: FittingTable = Self.table(regions: report.regions)
     for row in report.origins {
       let name: String = row.origin.region + (row.isEarlierIncarnation ? " (earlier incarnation)" : "")
-      table.add([name, "\(row.comparedMessages)"] + report.regions.map { row.regions[$0]?.description ?? "-" })
+      table.rows.append([name, "\(row.comparedMessages)"] + report.regions.map { row.regions[$0]?.description ?? "-" })
     }
     return table.lines(layout)
   }

@@ -1,23 +1,18 @@
-import Admin
 import AdminAPI
 import AdminClient
 import Catalog
-import ClientCommands
 import MeshOperations
 import Statistics
 
 /// `meridian replication pause` and `resume` in the console.
 struct PauseAction: Sendable {
-  private static let route: String = "/meridian/v1/replication/pauses"
-
   private let scope: ReplicationPause.Scope
   private let region: String
   private let client: AdminClient
 
   init(_ scope: ReplicationPause.Scope, in region: String, _ regions: ActionRegions) async throws {
-    let endpoint: RegionEndpoint = try await regions.admin(of: region).endpoint
     (self.scope, self.region) = (scope, region)
-    client = try AdminClient(url: endpoint.adminURL, as: endpoint.identity, timeout: .seconds(30))
+    client = try await regions.admin(of: region).client
   }
 
   func preparePause(_ plan: inout ActionPlan, reason: String?, isForced: Bool) async throws {
@@ -41,7 +36,7 @@ struct PauseAction: Sendable {
 
   func prepareResume(_ plan: inout ActionPlan) async throws {
     plan.steps = ["Remove the pause on replication \(scope) in \(region)", "Send the backlog"]
-    let all: ReplicationPauses = try await client.get(Self.route)
+    let all: ReplicationPauses = try await client.get(ReplicationPauses.route)
     if let pause = all.pauses.first(where: { $0.scope == scope }) {
       plan.add(.info, ["Now: \(pause.summary)."])
     } else {
@@ -52,7 +47,7 @@ struct PauseAction: Sendable {
     }
     plan.perform { _ in
       let outcome: PauseOutcome = try await send("DELETE", "", [:])
-      guard outcome.changed || outcome.others.isEmpty else { throw CommandFailure(lines: outcome.resumeLines) }
+      guard outcome.changed || outcome.others.isEmpty else { throw MeshError(lines: outcome.resumeLines) }
       return outcome.resumeLines
     }
   }
@@ -62,7 +57,7 @@ struct PauseAction: Sendable {
     query["namespace"] = scope.namespace?.description
     query["topic"] = scope.topic?.description
     query["to"] = scope.to
-    let body: [UInt8] = try await client.send(method, Self.route + suffix, query: query).body
+    let body: [UInt8] = try await client.send(method, ReplicationPauses.route + suffix, query: query).body
     return try PolicyJSON.decode(PauseOutcome.self, from: body, what: "answer")
   }
 }

@@ -4,14 +4,9 @@ import Catalog
 import JSONCoding
 import MeshHealth
 
-/// Plans `meridian replication enable`: what `join` does for the namespace, with policy sync from one region's values.
-package struct ReplicationEnabler: Sendable {
-  /// The regions have different values, and the operator has not said whose to use.
-  package struct Conflict: Error {
-    package let differences: [PolicyComparison.Difference]
-  }
-
-  package struct Plan: Sendable {
+/// Replicates a namespace: what joining does for it, with policy sync from one region's values.
+package struct EnableOperation: MeshOperation {
+  package struct Plan: OperationPlan {
     /// The region whose policies all get; nil if the namespace is new everywhere.
     package let source: String?
     /// The keys that get another value in some region.
@@ -20,7 +15,14 @@ package struct ReplicationEnabler: Sendable {
     package let changes: [RegionChange]
     /// Nil without relays.
     package let relay: RelayTopology?
-    /// Sentences for the operator.
+    package let findings: [Finding]
+
+    package var steps: [String] { changes.steps + ["Wait until the links are up"] }
+  }
+
+  package struct Outcome: Sendable {
+    package let lines: [String]
+    /// One for each region that retains nothing of the namespace.
     package let notes: [String]
   }
 
@@ -29,30 +31,29 @@ package struct ReplicationEnabler: Sendable {
   private static let subscriptionsKey: String =
     PolicyTable.shared.replicateSubscriptions.facts.namespace?.syncName ?? ""
 
-  private let regions: [RegionAdmin]
-  private let namespace: NamespaceName
-  private let startAt: StartPointChange?
+  /// The cluster name of the region whose values win. Without it, the regions must agree.
+  package var chosen: String?
+  /// The retention for all regions. Without a size, the source's limit stays, or there is none.
+  package var retention: (minutes: Int64, mebibytes: Int64?)?
+  /// Whether to turn on `replicateSubscriptions`. False keeps the source's value.
+  package var subscriptions: Bool = false
+  /// Whether to turn on relays. False keeps them if they are on.
+  package var relays: Bool = false
+  /// Where new regions start; nil keeps the source's policies.
+  package var startPoint: ReplicationStartPoint?
+  /// For the table of policies that differ.
+  package var layout: TableLayout = TableLayout()
 
-  /// - Parameter startAt: where new regions start; nil keeps the source's policies.
-  package init(regions: [RegionAdmin], namespace: NamespaceName, startAt: ReplicationStartPoint? = nil) {
-    (self.regions, self.namespace) = (regions, namespace)
-    self.startAt = startAt.map { StartPointChange(point: $0, namespace: namespace) }
+  private let regions: [RegionClient]
+  private let namespace: NamespaceName
+
+  package init(_ namespace: NamespaceName, in regions: [RegionClient]) {
+    (self.namespace, self.regions) = (namespace, regions)
   }
 
-  /// Reads the regions and changes nothing.
-  ///
-  /// - Parameters:
-  ///   - chosen: the cluster name of the region whose values win.
-  ///   - retention: the retention for all regions. Without a size, the source's limit stays, or there is none.
-  ///   - subscriptions: whether to turn on `replicateSubscriptions`. False keeps the source's value.
-  ///   - relays: whether to turn on relays. False keeps them if they are on.
-  /// - Throws: ``Conflict`` or ``MeshError``.
-  package func plan(
-    from chosen: String?, retention: (minutes: Int64, mebibytes: Int64?)?, subscriptions: Bool = false,
-    relays: Bool = false
-  )
-    async throws -> Plan
-  {
+  package func plan() async throws -> Plan {
+    try RegionClient.requireDistinct(regions)
+    let startAt: StartPointChange? = startPoint.map { StartPointChange(point: $0, namespace: namespace) }
     let relay: RelayTopology? = try await RelaySurvey(of: namespace, in: regions, isRequested: relays)?.topology()
     var (unsynced, notes): (Set<String>, [String]) = ([], [])
     for region in regions where relay?.contains(region.name) == false {
@@ -82,7 +83,11 @@ package struct ReplicationEnabler: Sendable {
     let comparison = PolicyComparison(
       reports, ignoring: retention == nil ? nil : Self.retentionKey, subscriptions ? Self.subscriptionsKey : nil,
       startAt?.positionKey, startAt?.timeKey)
-    guard chosen != nil || comparison.conflicts.isEmpty else { throw Conflict(differences: comparison.conflicts) }
+    guard chosen != nil || comparison.conflicts.isEmpty else {
+      let remedy: String = "Nothing was changed. Add --from REGION to give all regions the values of that region."
+      throw MeshError(
+        lines: ["the regions have different policies for \(namespace)"] + comparison.conflicts.lines(layout) + [remedy])
+    }
     let source = chosen ?? comparison.naturalSource
     let start = reports.first { $0.region == source }?.report
     var values = start?.values ?? [:]
@@ -107,7 +112,40 @@ package struct ReplicationEnabler: Sendable {
     let startsSending = { (change: RegionChange) in change.path == AdminPath.namespace(namespace, "replication") }
     let changes = join.changes.filter { !startsSending($0) } + sync + join.changes.filter(startsSending)
     return Plan(
-      source: source, differences: comparison.differences, join: join, changes: changes, relay: relay, notes: notes)
+      source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
+      findings: notes.map { Finding(.operation, .notice, $0) })
+  }
+
+  /// What the operator should read before the changes.
+  package func notices(of plan: Plan) -> [String] {
+    var lines: [String] = plan.join.linkChanges.contains(where: plan.changes.shows) ? plan.join.authorityLines : []
+    if let source = plan.source, !plan.differences.isEmpty {
+      lines.append("All regions get the values of \(source):")
+      lines += plan.differences.lines(layout.indented(by: 2)).map { "  \($0)" }
+    }
+    return lines + plan.findings.map { "Note: \($0.text)" }
+  }
+
+  package func run(_ plan: Plan, progress: @escaping @Sendable (SetupProgress) -> Void) async throws -> Outcome {
+    try await regions.apply(plan.changes) { if plan.changes.shows($0) { progress(.applied($0.line)) } }
+    progress(.awaitingLinks)
+    let joiner: RegionJoiner = RegionJoiner(regions: regions, namespaces: [namespace], relay: plan.relay)
+    var faults: [String] = try await joiner.checkLinks(withNamespaces: true)
+    if faults.isEmpty { faults = try await joiner.awaitLinks() }
+    guard faults.isEmpty else {
+      let remedy: String =
+        "The changes were kept. Replication starts when the links are up; `meridian join` sets their addresses."
+      throw MeshError(lines: faults + [remedy])
+    }
+    var lines: [String] = [
+      "\(namespace) is replicated between \(regions.map(\.name).joined(separator: ", ")), with policy sync."
+    ]
+    if let relay = plan.relay { lines.append("Relays are on, over these links: \(relay.linkList).") }
+    if subscriptions {
+      lines.append("All of its durable subscriptions are replicated; `meridian lag --subs` shows their state.")
+    }
+    let notes: [String] = await joiner.retentionNotices().map(\.description)
+    return Outcome(lines: lines, notes: notes)
   }
 
   private func read(without unsynced: Set<String>) async throws -> [(region: String, report: PolicySyncReport)] {
@@ -149,7 +187,7 @@ package struct ReplicationEnabler: Sendable {
   }
 }
 
-extension RegionAdmin {
+extension RegionClient {
   /// Policy sync came with the same release as this route.
   func supportsPolicySync() async throws -> Bool {
     let peers: JSONValue? = try await find(AdminPath.meridian(["peers"]))

@@ -1,7 +1,6 @@
-import Admin
 import Catalog
-import ClientCommands
 import Failover
+import MeshHealth
 import MeshOperations
 
 /// `meridian failover run`, `cancel` and `release` in the console.
@@ -15,65 +14,54 @@ struct FailoverAction: Sendable {
 
   init(_ namespace: NamespaceName, _ regions: ActionRegions) async throws {
     (self.namespace, self.regions) = (namespace, regions)
-    mesh = try await FailoverMesh([regions.local], timeout: ActionPlanner.timeout) { name, _ in regions.endpoint(name) }
+    mesh = try await FailoverMesh(regions.set, timeout: .seconds(10))
   }
 
   func prepare(_ plan: inout ActionPlan, _ move: ConsoleAction.Failover) async throws {
-    let target: FailoverRegion
-    do { target = try mesh.region(move.to) } catch {
+    do { _ = try mesh.region(move.to) } catch {
       plan.add(.blocker, [await regions.absence(of: move.to, reason: "\(error)")])
       let known: FailoverSourceView = try await FailoverSourceView(
         namespace, from: mesh.region(regions.localName), to: move.to, isForced: move.isForced)
-      plan.steps = Self.steps(from: known.home, to: move.to)
-      plan.add(.info, ["Now: \(known.home.summary)"])
+      plan.steps = FailoverPlan.steps(from: known.home, to: move.to)
+      plan.add(.info, ["Now: \(known.home.statusText)"])
       return describe([known.risk], known.findings, move, in: &plan)
     }
-    let failover: FailoverPlan = try await FailoverPlan(
-      namespace, to: target, in: mesh, isForced: move.isForced, serviceURLs: [])
+    var operation: FailoverOperation = FailoverOperation(namespace, to: move.to, in: mesh)
+    (operation.isForced, operation.holds, operation.ignoresProblems) = (move.isForced, move.holds, move.ignoresProblems)
+    let failover: FailoverPlan = try await operation.plan()
     let lost: Set<String> = await check(failover.unreachable, &plan)
     // Otherwise the refusal would recommend --force for a region that is running.
     if plan.whyNot == nil, let refusal = failover.refusal { plan.add(.blocker, [refusal]) }
     if move.holds, let refusal = failover.holdRefusal { plan.add(.blocker, [refusal]) }
-    plan.steps = Self.steps(from: failover.home, to: move.to)
-    plan.add(.info, ["Now: \(failover.home.summary)"])
+    plan.steps = failover.steps
+    plan.add(.info, ["Now: \(failover.home.statusText)"])
     describe(failover.atRisk, failover.findings.filter { $0.code != .otherSurvivor || !lost.isEmpty }, move, in: &plan)
     plan.add(.info, failover.clientLines)
-    plan.perform { progress in
-      var run: FailoverRun = FailoverRun(
-        stepTimeout: .seconds(30), mesh: mesh, isForced: move.isForced, holds: move.holds,
-        ignoresProblems: move.ignoresProblems, say: progress)
-      if move.isForced { run.beforeActivation = { try await requireUsableOrLost(failover.atRisk.map(\.region)) } }
-      return try await run.carryOut(failover).lines
-    }
+    if move.isForced { operation.beforeActivation = { try await requireUsableOrLost(failover.atRisk.map(\.region)) } }
+    plan.perform { [operation] progress in try await operation.run(failover) { progress($0.lines) }.lines }
   }
 
   func prepareCancel(_ plan: inout ActionPlan) async throws {
-    let survey: FailoverSurvey = try await prepareChange(&plan) { try await $0.cancel() }
-    plan.steps = ["Cancel the failover in progress", "Serve clients in the regions that were active before"]
-    guard let target = survey.home.transition?.to else {
-      return plan.add(.blocker, ["No failover of \(namespace) is in progress."])
-    }
-    if plan.whyNot == nil, survey.states[target] == nil {
-      plan.add(.blocker, ["The target \(target) must be reachable. Force a failover to a surviving region instead."])
-    }
+    let change: HomeOperation.Plan = try await prepare(.cancel, &plan)
+    if change.survey.home.transition == nil { plan.add(.blocker, ["No failover of \(namespace) is in progress."]) }
+    // Otherwise the finding would recommend a forced failover although the target is running.
+    if plan.whyNot == nil { plan.add(.blocker, change.findings.map(\.text)) }
   }
 
   func prepareRelease(_ plan: inout ActionPlan) async throws {
-    let survey: FailoverSurvey = try await prepareChange(&plan) { try await $0.release() }
-    plan.steps = ["Accept producers and consumers in every region"]
+    let change: HomeOperation.Plan = try await prepare(.release, &plan)
     plan.add(.info, ["Clients stay in the region that they are connected to."])
-    do { try survey.requireNoHold() } catch { plan.add(.blocker, [FailoverPlan.explain(error, namespace)]) }
+    plan.add(.blocker, change.findings.map(\.text))
   }
 
-  private func prepareChange(
-    _ plan: inout ActionPlan,
-    _ change: @escaping @Sendable (FailoverCoordinator) async throws -> FailoverCoordinator.Outcome
-  ) async throws -> FailoverSurvey {
-    let survey: FailoverSurvey = try await mesh.survey(of: namespace)
-    _ = await check(survey.unreachable, &plan)
-    plan.add(.info, ["Now: \(survey.home.summary)"])
-    plan.perform { _ in FailoverResult(namespace, try await change(mesh.coordinator(of: namespace))).lines }
-    return survey
+  private func prepare(_ change: HomeOperation.Change, _ plan: inout ActionPlan) async throws -> HomeOperation.Plan {
+    let operation: HomeOperation = HomeOperation(change, of: namespace, in: mesh)
+    let planned: HomeOperation.Plan = try await operation.plan()
+    _ = await check(planned.survey.unreachable, &plan)
+    plan.steps = planned.steps
+    plan.add(.info, ["Now: \(planned.survey.home.statusText)"])
+    plan.perform { _ in try await operation.run(planned) { _ in }.lines }
+    return planned
   }
 
   /// Returns the regions that are lost, and adds a blocker for each of the others.
@@ -99,7 +87,7 @@ struct FailoverAction: Sendable {
   private func requireUsableOrLost(_ names: [String]) async throws {
     for name in names where await !regions.isUsable(name) {
       guard await regions.obstacle(in: name) != nil else { continue }
-      throw CommandFailure("region \(name) may be running, but this broker failed to use its admin API")
+      throw MeshError("region \(name) may be running, but this broker failed to use its admin API")
     }
   }
 
@@ -109,13 +97,6 @@ struct FailoverAction: Sendable {
     for risk in risks { plan.add(move.isForced ? .warning : .info, risk.lines("At risk in")) }
     for finding in findings {
       plan.add(finding.severity == .problem && !move.ignoresProblems ? .blocker : .warning, finding.lines(after: ""))
-    }
-  }
-
-  private static func steps(from home: NamespaceHome, to target: String) -> [String] {
-    FailoverRun.events(from: home, to: target).map { event in
-      let text: String = FailoverRun.action(of: event, to: target)
-      return text.prefix(1).uppercased() + text.dropFirst()
     }
   }
 }

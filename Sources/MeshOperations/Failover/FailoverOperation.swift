@@ -1,0 +1,107 @@
+import Catalog
+import EventLoops
+import Failover
+import MeshHealth
+
+/// What a failover is about to do, or has found.
+package struct FailoverProgress: Sendable {
+  /// Nil for findings.
+  package let event: FailoverCoordinator.Event?
+  package let lines: [String]
+}
+
+/// Makes one region the active region of a namespace. A run that fails cancels the failover, so that clients do not wait.
+package struct FailoverOperation: MeshOperation {
+  package static let unfinished: String =
+    "Clients wait while a failover is in progress: repeat the command, or run `meridian failover cancel`."
+
+  /// Whether to continue without the regions that cannot be reached or drained.
+  package var isForced: Bool = false
+  /// Whether to hold back the messages that those regions have not delivered.
+  package var holds: Bool = false
+  /// Whether to run although the namespace has already failed over without a hold, as one of many can have.
+  package var toleratesMissedHold: Bool = false
+  package var ignoresProblems: Bool = false
+  /// Where clients reach the target, if the operator says so.
+  package var serviceURLs: [String] = []
+  package var stepTimeout: Duration = .seconds(30)
+  /// An error that it throws cancels the failover.
+  package var beforeActivation: @Sendable () async throws -> Void = {}
+
+  private let namespace: NamespaceName
+  private let target: String
+  private let mesh: FailoverMesh
+
+  package init(_ namespace: NamespaceName, to target: String, in mesh: FailoverMesh) {
+    (self.namespace, self.target, self.mesh) = (namespace, target, mesh)
+  }
+
+  package func plan() async throws -> FailoverPlan {
+    try await FailoverPlan(namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs)
+  }
+
+  /// Why a run would refuse the plan; empty if it would start.
+  package func obstacles(to plan: FailoverPlan) -> [String] {
+    var reason: String? = plan.refusal
+    if reason == nil, plan.hasProblems, !ignoresProblems {
+      reason = "the plan reports problems. Correct them, or add --ignore-problems."
+    }
+    if holds, !toleratesMissedHold, let refusal = plan.holdRefusal { reason = refusal }
+    guard let reason else { return [] }
+    return ["\(plan.namespace): \(reason)"] + (plan.home.transition == nil ? [] : [Self.unfinished])
+  }
+
+  package func run(_ plan: FailoverPlan, progress: @escaping @Sendable (FailoverProgress) -> Void) async throws
+    -> FailoverResult
+  {
+    let obstacles: [String] = obstacles(to: plan)
+    guard obstacles.isEmpty else { throw MeshError(lines: obstacles) }
+    let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
+    var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
+    (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
+    let outcome: FailoverCoordinator.Outcome
+    do {
+      outcome = try await coordinator.run(to: plan.to, options)
+    } catch let error as FailoverError where [.refused, .held, .superseded].contains(error.kind) {
+      throw MeshError(FailoverPlan.explain(error, plan.namespace))
+    } catch {
+      guard let restored = try? await coordinator.cancel() else { throw MeshError("\(error). \(Self.unfinished)") }
+      // The activation can have been stored although its answer was lost.
+      guard restored.home.region == plan.to, restored.home.epoch > plan.home.epoch else {
+        throw MeshError("\(error). The failover was cancelled, and \(restored.home.statusText).")
+      }
+      outcome = restored
+    }
+    var result: FailoverResult = FailoverResult(plan.namespace, outcome)
+    result.loss = try await plan.loss(after: outcome, in: mesh)
+    result.findings = plan.findings
+    return result
+  }
+
+  private func coordinator(of plan: FailoverPlan, progress: @escaping @Sendable (FailoverProgress) -> Void)
+    -> FailoverCoordinator
+  {
+    var coordinator: FailoverCoordinator = mesh.coordinator(of: plan.namespace, around: plan.to)
+    coordinator.stepTimeout = stepTimeout
+    let lastLine: NIOLockedValueBox<NIODeadline> = NIOLockedValueBox(.now())
+    coordinator.onEvent = { event in
+      if case .waiting = event, NIODeadline.now() < lastLine.withLockedValue({ $0 }) + .seconds(1) { return }
+      lastLine.withLockedValue { $0 = .now() }
+      if event == .activating {
+        try await recheck(plan, progress: progress)
+        try await beforeActivation()
+      }
+      progress(FailoverProgress(event: event, lines: [plan.text(of: event)]))
+    }
+    return coordinator
+  }
+
+  /// Whether a copy would skip messages is known only once the target has confirmed it.
+  private func recheck(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
+    guard !isForced, !ignoresProblems, plan.findings.contains(where: { $0.code == .staleSubscription }) else { return }
+    let skipping: [FailoverFinding] = try await plan.skippingSubscriptions(in: mesh)
+    guard !skipping.isEmpty else { return }
+    progress(FailoverProgress(event: nil, lines: skipping.flatMap(\.lines)))
+    throw MeshError("consumers would skip messages")
+  }
+}

@@ -1,0 +1,64 @@
+import Catalog
+import Failover
+import MeshHealth
+
+extension FailoverPlan: OperationPlan {
+  private static let numbered: [FailoverCoordinator.Event] = [
+    .draining, .movingSubscriptions, .activating, .redirecting,
+  ]
+
+  package var steps: [String] { Self.steps(from: home, to: to) }
+
+  /// The steps as a run reports them.
+  package var progressLines: [String] { Self.events(from: home, to: to).map(text) }
+
+  package var clientLines: [String] {
+    let urls = [address.serviceURL, address.serviceURLTLS].filter { !$0.isEmpty }.joined(separator: " or ")
+    return ["Clients are sent to \(urls)"]
+      + (needsCredentials ? ["  They keep their credentials and trusted CAs, which must work in \(to) too."] : [])
+  }
+
+  /// Why `--hold` cannot be used.
+  package var holdRefusal: String? {
+    guard home.region == to, let late = home.takeover?.lateMessages, late != .hold else { return nil }
+    return "--hold cannot be added after the failover: the messages \(late.fate)."
+  }
+
+  package var lines: [String] {
+    var lines: [String] = ["Failover of \(namespace) to \(to)", "Now: \(home.statusText)"]
+    lines += unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
+    lines += atRisk.flatMap { $0.lines("At risk in") }
+    lines += clientLines
+    if let refusal { lines.append("Problem: \(refusal)") }
+    lines += findings.flatMap(\.lines)
+    return lines + (refusal == nil && findings.isEmpty ? ["No problems found."] : [])
+  }
+
+  package static func steps(from home: NamespaceHome, to target: String) -> [String] {
+    events(from: home, to: target).map { event in
+      let text: String = action(of: event, to: target)
+      return text.prefix(1).uppercased() + text.dropFirst()
+    }
+  }
+
+  func text(of event: FailoverCoordinator.Event) -> String {
+    let step: String = Self.numbered.firstIndex(of: event).map { "step \($0 + 1) of \(Self.numbered.count): " } ?? ""
+    return "\(namespace): \(step)\(Self.action(of: event, to: to))"
+  }
+
+  private static func events(from home: NamespaceHome, to target: String) -> [FailoverCoordinator.Event] {
+    home.region != target ? numbered : home.transition == nil ? [] : [.cancelling]
+  }
+
+  private static func action(of event: FailoverCoordinator.Event, to target: String) -> String {
+    switch event {
+    case .draining: "fence producers and drain the replication backlog"
+    case .collecting: "collect the lost regions' messages from the other survivors"
+    case .movingSubscriptions: "close consumers and move subscriptions"
+    case .activating: "activate \(target)"
+    case .redirecting: "send clients to \(target)"
+    case .cancelling: "cancel the failover in progress"
+    case .waiting(let region, let reason): "waiting for \(region): \(reason)"
+    }
+  }
+}

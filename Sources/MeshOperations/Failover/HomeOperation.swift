@@ -1,0 +1,64 @@
+import Catalog
+import Failover
+import MeshHealth
+
+/// A change to the failover state of a namespace that needs no draining.
+package struct HomeOperation: MeshOperation {
+  package enum Change: Sendable {
+    /// Abandons the failover in progress.
+    case cancel
+    /// Makes all regions active.
+    case release
+    /// Ends the hold of a forced failover.
+    case endHold(discarding: Bool)
+  }
+
+  package struct Plan: OperationPlan {
+    package let survey: FailoverSurvey
+    package let steps: [String]
+    package let findings: [Finding]
+  }
+
+  private let change: Change
+  private let namespace: NamespaceName
+  private let mesh: FailoverMesh
+
+  package init(_ change: Change, of namespace: NamespaceName, in mesh: FailoverMesh) {
+    (self.change, self.namespace, self.mesh) = (change, namespace, mesh)
+  }
+
+  package func plan() async throws -> Plan {
+    let survey: FailoverSurvey = try await mesh.survey(of: namespace)
+    let steps: [String]
+    var refusals: [String] = []
+    switch change {
+    case .cancel:
+      steps = ["Cancel the failover in progress", "Serve clients in the regions that were active before"]
+      if let target = survey.home.transition?.to, survey.states[target] == nil {
+        refusals = ["The target \(target) must be reachable. Force a failover to a surviving region instead."]
+      }
+    case .release:
+      steps = ["Accept producers and consumers in every region"]
+      do { try survey.requireNoHold() } catch { refusals = [FailoverPlan.explain(error, namespace)] }
+    case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
+    }
+    let subject: Finding.Subject = Finding.Subject(namespace: "\(namespace)")
+    return Plan(
+      survey: survey, steps: steps, findings: refusals.map { Finding(.operation, .critical, of: subject, $0) })
+  }
+
+  /// The coordinator asks the regions again, and refuses a change that does not fit their state by then.
+  package func run(_ plan: Plan, progress: @escaping @Sendable (FailoverCoordinator.Event) -> Void) async throws
+    -> FailoverResult
+  {
+    var coordinator: FailoverCoordinator = mesh.coordinator(of: namespace)
+    coordinator.onEvent = { progress($0) }
+    let outcome: FailoverCoordinator.Outcome =
+      switch change {
+      case .cancel: try await coordinator.cancel()
+      case .release: try await coordinator.release()
+      case .endHold(let discarding): try await coordinator.endHold(discarding: discarding)
+      }
+    return FailoverResult(namespace, outcome)
+  }
+}

@@ -1,0 +1,31 @@
+import Catalog
+import Statistics
+
+extension NamespaceHome {
+  package var statusText: String {
+    func since(_ ms: Int64) -> String { ISO8601.string(ms: ms).map { " (since \($0))" } ?? "" }
+    let active = region.map { "\($0) is active\(since(sinceMs))" } ?? "all regions are active"
+    guard let transition else { return active }
+    let step = transition.step == .draining ? "draining" : "moving subscriptions"
+    return "\(active); a failover to \(transition.to) is in progress\(since(transition.sinceMs)): \(step)"
+  }
+
+  package func takeoverLines(_ namespace: NamespaceName) -> [String] {
+    guard let takeover else { return [] }
+    let regions = takeover.regions.joined(separator: ", ")
+    return [
+      "The failover was forced. Messages that it left in \(regions) \(takeover.lateMessages.fate).",
+      "To list them: meridian failover divergence \(namespace)",
+    ]
+  }
+}
+
+extension NamespaceHome.LateMessages {
+  package var fate: String {
+    switch self {
+    case .deliver: "are delivered late, once the link is up"
+    case .hold: "are held back"
+    case .discarded: "were discarded"
+    }
+  }
+}

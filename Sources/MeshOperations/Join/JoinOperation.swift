@@ -1,0 +1,55 @@
+import Catalog
+import MeshHealth
+
+/// The progress of joining regions, or of enabling replication.
+package enum SetupProgress: Sendable {
+  /// A step of the plan is done.
+  case applied(String)
+  case note(String)
+  case awaitingLinks
+}
+
+/// Connects regions, tests their links, and then replicates namespaces between them.
+package struct JoinOperation: MeshOperation {
+  /// The advertised listener that other regions connect to.
+  package var listener: String?
+  /// By cluster name, the addresses at which other regions reach these regions.
+  package var linkURLs: [String: String] = [:]
+
+  private let regions: [RegionClient]
+  private let namespaces: [NamespaceName]
+
+  private var joiner: RegionJoiner { RegionJoiner(regions: regions, namespaces: namespaces) }
+
+  package init(_ regions: [RegionClient], namespaces: [NamespaceName]) {
+    (self.regions, self.namespaces) = (regions, namespaces)
+  }
+
+  package func plan() async throws -> JoinPlan {
+    try RegionClient.requireDistinct(regions)
+    return try await joiner.plan(listener: listener, linkURLs: linkURLs)
+  }
+
+  /// Returns a note for each region that retains nothing of a namespace.
+  package func run(_ plan: JoinPlan, progress: @escaping @Sendable (SetupProgress) -> Void) async throws -> [String] {
+    func report(_ change: RegionChange) { if plan.changes.shows(change) { progress(.applied(change.line)) } }
+    try await regions.apply(plan.linkChanges, progress: report)
+    try require(await joiner.checkLinks(withNamespaces: false), "No namespace was changed.")
+    for text in await joiner.relayNotes() { progress(.note(text)) }
+    guard !namespaces.isEmpty else { return [] }
+    try await regions.apply(plan.namespaceChanges, progress: report)
+    try require(await joiner.checkLinks(withNamespaces: true), "The changes were kept.")
+    progress(.awaitingLinks)
+    try require(await joiner.awaitLinks(), "The changes were kept.")
+    return await joiner.retentionNotices().map(\.description)
+  }
+
+  private func require(_ faults: [String], _ state: String) throws(MeshError) {
+    guard !faults.isEmpty else { return }
+    let remedy: String = """
+      \(state) Fix the problem and run the command again. To connect to a region at a different address, use \
+      --link-url.
+      """
+    throw MeshError(lines: faults + [remedy])
+  }
+}
