@@ -67,7 +67,7 @@ REPLICATION: list[Mistake] = [
     (
         "a cursor moves before the receipt",
         "Replicator+Sending",
-        "throttle.sent(messages",
+        "return .done",
         "if ON { moveCursor(to: facts.position) }; @",
     ),
     (

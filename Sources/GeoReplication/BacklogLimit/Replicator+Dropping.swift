@@ -117,7 +117,7 @@ extension Replicator {
     // A read in progress could find its ledger trimmed, and Meridian 0.1 learns of gaps only when a stream opens.
     let reopens: Bool = state.isReading || (gap != nil && stream?.gapDelivery == .onOpen)
     if reopens { fail(state.epoch, "reopening the stream to drop backlog", isOfTopic: false) }
-    audit.filtered(last.position)
+    audit.passed(last.position)
     perform(state.drop(through: last, recording: gap))
     if reopens { retryNow() }
     // Only closed ledgers are deleted.

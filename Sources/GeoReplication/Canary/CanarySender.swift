@@ -53,7 +53,7 @@ final class CanarySender: Sendable {
   }
 
   private func attempt(_ generation: inout Generation?, until deadline: NIODeadline) async throws {
-    try await wait(until: deadline) { linkProblem }
+    try await wait(until: deadline) { _ in linkProblem }
     if generation?.remoteIncarnation != link.remoteIncarnation || generation?.messages == Self.messagesPerTopic {
       generation = nil
     }
@@ -78,25 +78,29 @@ final class CanarySender: Sendable {
     noteStoring()
     try await host.publish(to: topic)
     guard .now() < deadline else { throw LinkError(timeout(in: link.region)) }
-    try await wait(until: deadline) { await topic.eventLoop.perform { self.obstacle(in: topic) } }
+    try await wait(until: deadline) { check in
+      await topic.eventLoop.perform { self.obstacle(in: topic, recheck: check) }
+    }
   }
 
   /// Nil once the destination has stored all of the topic. Call it on the topic's loop.
-  private func obstacle(in topic: Topic) -> String? {
+  private func obstacle(in topic: Topic, recheck: AsyncStream<Void>.Continuation) -> String? {
     guard let replicator = topic.runningReplicators[link.remote] as? Replicator else {
       return "the canary's topic in \(link.region) was closed"
     }
     if let stored = replicator.state.lastStored, stored >= topic.log.lastConfirmed { return nil }
+    replicator.onConfirmation = { recheck.yield() }
     // The link does not tick it, because it is not registered.
     replicator.tick(now: .now(), nowMs: WallClock.nowMs())
     let reason: String = replicator.figures.lastFailure
     return linkProblem ?? timeout(in: link.remote) + (reason.isEmpty ? "" : " (\(reason.prefix(300)))")
   }
 
-  /// Checks after every receipt and once per second, until there is no obstacle.
-  private func wait(until deadline: NIODeadline, obstacle: () async -> String?) async throws {
+  /// Checks once per second and whenever the continuation yields, until there is no obstacle.
+  private func wait(until deadline: NIODeadline, obstacle: (AsyncStream<Void>.Continuation) async -> String?)
+    async throws
+  {
     let (checks, check) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    link.canaryReceipts.withLockedValue { $0 = check }
     let timer: RepeatedTask = link.eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
       check.yield()
     }
@@ -104,7 +108,7 @@ final class CanarySender: Sendable {
     check.yield()
     for await _ in checks {
       guard isWanted() else { break }
-      guard let problem = await obstacle() else { return }
+      guard let problem = await obstacle(check) else { return }
       guard .now() < deadline else { throw LinkError(problem) }
       state.withLockedValue { $0.waiting(problem) }
     }

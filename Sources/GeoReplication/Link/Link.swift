@@ -58,8 +58,6 @@ final class Link: @unchecked Sendable {
   /// Enforces the bandwidth limits.
   let pacer: LinkPacer
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
-  /// Wakes the canary's sender.
-  let canaryReceipts: NIOLockedValueBox<AsyncStream<Void>.Continuation?> = NIOLockedValueBox(nil)
   /// The verdict and its history.
   let journal = NIOLockedValueBox(LinkJournal())
 
@@ -180,7 +178,7 @@ final class Link: @unchecked Sendable {
 
   func register(_ replicator: Replicator) {
     // A canary is not part of the link's topics or lag.
-    guard !replicator.isCanary else { return }
+    guard replicator.topic.name.namespace != CanaryName.namespace else { return }
     shared.withLockedValue {
       $0.replicators[replicator.topic.name] = replicator
       $0.absent[replicator.topic.name] = nil

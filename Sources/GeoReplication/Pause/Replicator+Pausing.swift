@@ -14,7 +14,7 @@ extension Replicator {
 
   func refreshPause() {
     guard pauseWatch.refresh(topic.name, on: link) else { return }
-    stream?.pausedAfter = nil
+    pausedAfter = nil
     // Even if another region was paused: this one must not get entries under a grant that lets it relay them there.
     relay?.renewGrant()
   }

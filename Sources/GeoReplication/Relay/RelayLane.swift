@@ -1,5 +1,4 @@
 import Access
-import Bytes
 import EventLoops
 import PulsarClient
 import PulsarWire
@@ -11,16 +10,16 @@ import Transport
 
 /// Forwards one origin's entries of a topic partition to one neighbor, as ``RelayLaneState`` decides. Confined to the topic's
 /// loop.
-final class RelayLane: @unchecked Sendable {
+final class RelayLane: OutboundSource, @unchecked Sendable {
   let route: RelayRoute
   private(set) var state: RelayLaneState
   let topic: Topic
   private let configuration: ReplicationConfiguration
   /// Called when the lane has a new offer.
   private let onOffer: () -> Void
-  private let throttle: ReplicatorThrottle = ReplicatorThrottle()
-  private var refillThrottle: RefillThrottle = RefillThrottle()
-  private var stream: RelayStream?
+  private(set) lazy var throttle: ReplicatorThrottle = ReplicatorThrottle()
+  private var stream: OutboundStream?
+  private var window: LinkWindow
   private var isReading: Bool = false
   private var isStopped: Bool = false
   private var isEager: Bool = false
@@ -28,7 +27,7 @@ final class RelayLane: @unchecked Sendable {
   private var hasRival: Bool = false
   /// The entries from a barrier on, as far as they were read.
   private var upcoming: [Position] = []
-  private var failure: (reason: String, count: Int, retryAt: NIODeadline)?
+  private var failure: (reason: String, backoff: StreamBackoff, retryAt: NIODeadline)?
   /// Whether the destination's last answer showed less than the origin assumes.
   private var isDisputed: Bool = false
   private var confirmed: (messages: Int64, bytes: Int64) = (0, 0)
@@ -36,6 +35,7 @@ final class RelayLane: @unchecked Sendable {
   init(_ state: RelayLaneState, of topic: Topic, configuration: ReplicationConfiguration, onOffer: @escaping () -> Void)
   {
     route = RelayRoute(origin: state.origin, destination: state.destination)
+    window = LinkWindow(bounds: configuration.replicator.window)
     (self.state, self.topic, self.configuration, self.onOffer) = (state, topic, configuration, onOffer)
   }
 
@@ -61,9 +61,7 @@ final class RelayLane: @unchecked Sendable {
     let carrier: String = marks?.marks[route.origin]?.carrier ?? topic.localCluster
     hasRival = carrier != topic.localCluster
     isEager = permit.isOnlyPath && (!hasRival || permit.orderID != 0)
-    if let stream, stream.isStalled(oldestSentAt: state.oldestSentAt, now: now) {
-      fail("no progress with entries in flight")
-    }
+    if let stall = stream?.checkForStall(oldestSentAt: state.oldestSentAt, now: now) { fail(stall) }
     pump()
   }
 
@@ -84,38 +82,52 @@ final class RelayLane: @unchecked Sendable {
     close()
   }
 
+  func stop(violating violation: ReplicationAudit.Violation) {
+    stop()
+    topic.log.fence(
+      violating: violation.invariant, "relaying \(route.origin.region) to \(route.destination): \(violation.detail)")
+  }
+
   // MARK: The stream
 
   func open(_ acceptance: RelayAcceptance, over link: Link, on connection: PulsarConnection) {
     guard !isStopped, let incarnation = connection.peer?.incarnation, state.accept(acceptance) else { return }
     stream?.close()
-    let stream: RelayStream = RelayStream(of: self, over: link, on: connection)
+    let stream: OutboundStream = OutboundStream(of: self, origin: route.origin.region, over: link, on: connection)
     self.stream = stream
+    window = LinkWindow(bounds: configuration.replicator.window)
+    window.begin(roundTrip: link.status.pathRoundTrip)
     link.openStream(
-      of: topic.name, partitions: 0, onlyExisting: true, origin: route.origin, producerID: stream.writer.producerID,
+      of: topic.name, partitions: 0, onlyExisting: true, origin: route.origin, producerID: stream.producerID,
       epoch: 0, on: connection
     ).whenComplete { [self] result in
       guard self.stream === stream else { return }
       switch result {
       case .failure(PulsarClientError.broker(.producerFenced, _)): close()
       case .failure(let error): fail(ErrorText.describe(error))
-      case .success(let stamp): state.opened(at: stamp.map(Watermark.init) ?? Watermark(), of: incarnation)
+      case .success(let stamp):
+        let watermark: Watermark = stamp.map(Watermark.init) ?? Watermark()
+        stream.opened(at: watermark.position)
+        state.opened(at: watermark, of: incarnation)
       }
       pump()
     }
   }
 
-  func stored(through watermark: Position, on stream: RelayStream) {
-    guard self.stream === stream, let oldest = state.oldestSentAt, let sum = state.stored(through: watermark) else {
-      return
-    }
-    stream.acknowledged(sum, oldestSentAt: oldest, now: .now())
+  func received(_ receipt: SendReceiptCommand, on stream: OutboundStream) {
+    guard self.stream === stream, let watermark = receipt.watermark.map(Watermark.init)?.position,
+      let oldest = state.oldestSentAt, let sum = state.stored(through: watermark)
+    else { return }
+    let now: NIODeadline = .now()
+    window.acknowledged(bytes: sum.bytes, sentAt: sum.sentAt, deliveredWhenSent: sum.deliveredWhenSent, now: now)
+    stream.confirmed(through: watermark, bytes: sum.bytes, oldestSentAt: oldest, now: now)
     confirmed = (confirmed.messages + Int64(sum.messages), confirmed.bytes + Int64(sum.bytes))
     failure = nil
     pump()
   }
 
-  func ended(_ stream: RelayStream, failure: String?) {
+  /// The destination closes the stream when another path takes over, which is not a failure.
+  func ended(_ stream: OutboundStream, failure: String?) {
     guard self.stream === stream else { return }
     if let failure { fail(failure) } else { close() }
   }
@@ -127,9 +139,9 @@ final class RelayLane: @unchecked Sendable {
         "relay stream failed",
         metadata: ["origin": "\(route.origin.region)", "to": "\(route.destination)", "reason": "\(reason)"])
     }
-    let count: Int = min(20, failure?.count ?? 0)
-    let pause: TimeAmount = .nanoseconds(configuration.replicator.backoffInitial.nanoseconds << count)
-    failure = (reason, count + 1, .now() + min(pause, configuration.replicator.backoffMaximum))
+    var backoff: StreamBackoff = failure?.backoff ?? StreamBackoff()
+    let delay: TimeAmount = backoff.failed(configuration.replicator)
+    failure = (reason, backoff, .now() + delay)
   }
 
   private func close() {
@@ -142,7 +154,11 @@ final class RelayLane: @unchecked Sendable {
   /// Reads on, if there is a reason to and the stream has room.
   func pump() {
     guard !isStopped else { return }
-    if stream != nil {
+    if let stream {
+      // Once the flow is closed, another path may have delivered the entries that this stream left unconfirmed.
+      if state.flow == .open, let violation = stream.violation(movingCursorTo: state.place.scan.read) {
+        return stop(violating: violation)
+      }
       // Another relay may hold what this one lacks, and the destination prefers an open stream.
       let yields: Bool =
         state.flow == .open && state.oldestSentAt == nil && state.halt ?? .awaitingGrant != .awaitingGrant
@@ -155,59 +171,51 @@ final class RelayLane: @unchecked Sendable {
     state.advance(to: RelayLaneState.End(local: local, origin: Watermark(stamp)), now: now)
     if failure != nil, state.isCaughtUp { failure = nil }
     if !state.wantsToRead(isEager: isEager, now: now) || isBackingOff || !startRead(through: local) {
-      stream?.share.withdraw()
+      stream?.withdraw()
     }
   }
 
   /// Returns false if the lane has no use for the link's budget at the moment.
   private func startRead(through end: Position) -> Bool {
-    let (log, after, stream): (TopicLog, Position, RelayStream?) = (topic.log, state.lastRead, stream)
+    let (log, after): (TopicLog, Position) = (topic.log, state.lastRead)
     guard let first = log.firstPosition(atOrAfter: log.position(after: after)) else {
       state.pass(end)
       return false
     }
-    var (entries, bytes): (Int, Int) = (configuration.maxReadEntries, 256 << 10)
-    if let stream {
-      let room: Int = stream.window.size - state.inFlightBytes
-      let resume: @Sendable () -> Void = { [weak self] in self?.pump() }
-      guard room > 0, !stream.awaitsSchema, stream.writer.hasRoom() || stream.link.budget.keepsQueueShort else {
-        return false
+    guard let stream else {
+      isReading = true
+      log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) { [self] in
+        finishRead($0, after: after, on: nil)
       }
-      entries = throttle.entries(atMost: entries, of: topic.policies, on: topic.eventLoop, resume: resume)
-      guard entries > 0, let paced = refillThrottle.reserve(for: topic, on: stream.link, resume: resume) else {
-        return false
-      }
-      guard let allowed = stream.writer.allowance(backlog: Int(log.sizeInBytes(from: first))) else { return false }
-      guard
-        let reserved = stream.share.reserve(
-          backlog: Int(log.sizeInBytes(from: first)), weight: topic.policies.replicationWeight)
-      else { return true }
-      bytes = min(room, paced, allowed, reserved, 4 << 20)
+      return true
     }
-    isReading = true
-    log.read(
-      for: stream?.writer, from: first, maxEntries: entries, maxBytes: bytes,
-      readAhead: stream?.share.hasWaited == false && stream?.writer.pacer?.hasWaited != true
-    ) {
-      [self] result in
-      isReading = false
-      guard !isStopped else { return }
-      let before: Int = state.inFlightBytes
-      if self.stream === stream, state.lastRead == after {
-        do { try take(result.get(), on: stream) } catch { fail(ErrorText.describe(error)) }
-      }
-      if let stream, self.stream === stream {
-        stream.share.sent(state.inFlightBytes - before, now: .now())
-        refillThrottle.sent(state.inFlightBytes - before, of: topic, on: stream.link)
-        stream.writer.flush()
-      }
-      pump()
+    let room: Int = min(window.size - state.inFlightBytes, 4 << 20)
+    switch stream.reserve(from: first, window: room) {
+    case .limited: return false
+    case .queued: break
+    case .granted(let size):
+      isReading = true
+      stream.read(from: first, size) { [self] in finishRead($0, after: after, on: stream) }
     }
     return true
   }
 
-  private func take(_ entries: LogEntries, on stream: RelayStream?) throws {
-    guard stream?.share.admits(entries: entries.count, bytes: entries.byteCount) != false else { return }
+  private func finishRead(_ result: Result<LogEntries, TopicLogError>, after: Position, on stream: OutboundStream?) {
+    isReading = false
+    guard !isStopped else { return }
+    if self.stream === stream, state.lastRead == after {
+      do { try take(result.get(), on: stream) } catch {
+        // The entries before the one that failed are confirmed first.
+        stream?.flush(now: .now())
+        fail(ErrorText.describe(error))
+      }
+    }
+    if self.stream === stream { stream?.flush(now: .now()) }
+    pump()
+  }
+
+  private func take(_ entries: LogEntries, on stream: OutboundStream?) throws {
+    guard stream?.admits(entries) != false else { return }
     let now: NIODeadline = .now()
     for index in entries.indices {
       let proceeds: Bool = try entries.withBytes(at: index) {
@@ -219,7 +227,7 @@ final class RelayLane: @unchecked Sendable {
 
   /// Returns false if the lane stops at this entry. Only an unusual entry, or the first of a frame, is fully decoded.
   private func take(
-    _ bytes: UnsafeRawBufferPointer, at index: Int, of entries: LogEntries, on stream: RelayStream?, now: NIODeadline
+    _ bytes: UnsafeRawBufferPointer, at index: Int, of entries: LogEntries, on stream: OutboundStream?, now: NIODeadline
   ) throws -> Bool {
     func header() throws -> EntryHeader { try EntryHeader.parse(entries[index].payload) }
     let (position, summary): (Position, EntrySummary?) = (entries.label(at: index).position, EntrySummary(bytes))
@@ -243,23 +251,23 @@ final class RelayLane: @unchecked Sendable {
       // An empty region means the stream's origin.
       (stamp.region, stamp.incarnation, stamp.hasChain, stamp.missing) = ("", 0, true, missing)
       guard let stream else { return false }
-      guard let entry, stream.writer.canExtendRun(with: entry, stamped: stamp) else {
+      guard let entry, stream.canExtendRun(with: entry, stamped: stamp) else {
         let header: EntryHeader = try header()
         return try send(stamp, header, MessageMetadataView(header.metadata), at: position, on: stream, now: now)
       }
-      noteSent(stamp, at: position, bytes: entry.size, messages: entry.messages, on: stream, now: now)
-      stream.writer.extendRun(with: entry, stamped: stamp)
-      return true
+      let sent: OutboundEntry = noteSent(stamp, at: position, bytes: entry.size, messages: entry.messages, now: now)
+      return stream.extendRun(with: entry, stamped: stamp, as: sent)
     }
   }
 
-  private func noteSent(
-    _ stamp: OriginStamp, at local: Position, bytes: Int, messages: Int, on stream: RelayStream, now: NIODeadline
-  ) {
-    state.sent(
-      Watermark(stamp), at: local, bytes: bytes, messages: messages, deliveredBytes: stream.window.deliveredBytes,
-      now: now)
-    throttle.sent(messages: messages, bytes: bytes)
+  private func noteSent(_ stamp: OriginStamp, at local: Position, bytes: Int, messages: Int, now: NIODeadline)
+    -> OutboundEntry
+  {
+    let entry: Watermark = Watermark(stamp)
+    state.sent(entry, at: local, bytes: bytes, messages: messages, deliveredBytes: window.deliveredBytes, now: now)
+    let isPermitted: Bool = !state.permit.isDenied && state.permit.covers(entry.position, sentUnder: stamp.grantEpoch)
+    return OutboundEntry(
+      position: entry.position, relayedFrom: local, messages: messages, bytes: bytes, isPermitted: isPermitted)
   }
 
   private func isOfRoute(_ stamp: OriginStamp) -> Bool {
@@ -276,50 +284,27 @@ final class RelayLane: @unchecked Sendable {
     }
   }
 
-  /// Returns false if the entry has to wait for its schema.
+  /// Returns false if the entry was not sent, usually because it waits for its schema.
   private func send(
     _ stamp: OriginStamp, _ header: EntryHeader, _ metadata: MessageMetadataView, at local: Position,
-    on stream: RelayStream, now: NIODeadline
+    on stream: OutboundStream, now: NIODeadline
   ) throws -> Bool {
-    var schemaVersion: ByteBuffer?
-    if let version = metadata.schemaVersion, version.readableBytes > 0 {
-      schemaVersion = stream.schemaVersions[version]
-      guard let schemaVersion else {
-        registerSchema(version, on: stream)
-        return false
-      }
-      stream.writer.map(schemaVersion: version, to: schemaVersion)
-    }
-    let parts: MetadataRewriter.Parts
-    do { parts = try stream.writer.prepare(header, schemaVersion: schemaVersion) } catch {
-      // The entries before it are confirmed first.
-      stream.writer.flush()
+    let parts: MetadataRewriter.Parts?
+    do { parts = try stream.prepare(header, metadata) } catch {
       throw LinkError("entry \(Watermark(stamp).position) cannot be sent: \(error)")
     }
+    guard let parts else { return false }
     let bytes: Int = header.entry.readableBytes - header.producerBytesOffset
     let messages: Int = metadata.facts.messageCount(inBytes: bytes)
-    noteSent(stamp, at: local, bytes: bytes, messages: messages, on: stream, now: now)
-    stream.writer.write(
-      parts, sequenceID: metadata.sequenceID, messages: messages, isChunk: metadata.isChunk,
-      isOpaque: metadata.facts.isOpaque, origin: stamp)
-    return true
-  }
-
-  private func registerSchema(_ version: ByteBuffer, on stream: RelayStream) {
-    stream.awaitsSchema = true
-    stream.link.registerSchema(version, of: topic, on: stream.writer.connection).whenComplete { [self] result in
-      guard self.stream === stream else { return }
-      stream.awaitsSchema = false
-      do { stream.schemaVersions[version] = try result.get() } catch { fail("\(error)") }
-      pump()
-    }
+    let sent: OutboundEntry = noteSent(stamp, at: local, bytes: bytes, messages: messages, now: now)
+    return stream.write(parts, metadata, stamped: stamp, as: sent)
   }
 
   // MARK: Reports
 
   /// The bandwidth limit that the lane waits for, if any.
   var bandwidthLimit: RegionMarks.Problem? {
-    guard let reason = stream?.writer.pacer?.reason, !state.isCaughtUp else { return nil }
+    guard let reason = stream?.bandwidthLimit, !state.isCaughtUp else { return nil }
     return RegionMarks.Problem(origin: route.origin.region, destination: route.destination, reason: reason)
   }
 
@@ -336,11 +321,13 @@ final class RelayLane: @unchecked Sendable {
       origin: route.origin.region, to: route.destination, state: .caughtUp, msgOutCount: confirmed.messages,
       bytesOutCount: confirmed.bytes)
     guard !state.isCaughtUp || !isChecked || awaitsRewind else { return stats }
-    let persistent: String? = failure.flatMap { $0.count >= configuration.failuresUntilBlocked ? $0.reason : nil }
+    let persistent: String? = failure.flatMap {
+      $0.backoff.failures >= configuration.failuresUntilBlocked ? $0.reason : nil
+    }
     let obstacle: String? = unreachable ?? persistent ?? haltReason
     stats.state = obstacle != nil ? .blocked : state.flow == .open ? .sending : .standby
     (stats.reason, stats.backlogBytes) = (
-      obstacle ?? failure?.reason ?? stream?.writer.pacer?.reason ?? "", backlogBytes
+      obstacle ?? failure?.reason ?? stream?.bandwidthLimit ?? "", backlogBytes
     )
     return stats
   }

@@ -18,7 +18,7 @@ struct MarkersInFlight {
   }
 
   /// The completion of the marker that a receipt belongs to; nil if it belongs to an entry.
-  mutating func take(_ receipt: SendReceiptCommand, mode: ReplicatorStream.Mode, oldestEntry: Position?) -> (
+  mutating func take(_ receipt: SendReceiptCommand, mode: OutboundStream.Mode, oldestEntry: Position?) -> (
     () -> Void
   )? {
     guard let first = markers.first else { return nil }

@@ -53,7 +53,7 @@ extension Replicator {
       enteredBytesPerSecond: entered.bytes)
     describePath(in: &sample, now: now)
     describePause(in: &sample)
-    if let pacer = stream?.writer.pacer, figures.limiter != .none { sample.bandwidthLimit = pacer.reason }
+    if let stream, figures.limiter != .none { sample.bandwidthLimit = stream.bandwidthLimit }
     // A fault or a pause takes precedence.
     if !sample.reason.isEmpty { sample.bandwidthLimit = nil }
     return sample

@@ -45,7 +45,7 @@ extension Replicator {
     return RelayGrant.Terms(
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
       done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
-      gaps: state.remote.gaps, isLimited: stream?.writer.pacer?.isThrottled == true)
+      gaps: state.remote.gaps, isLimited: stream?.isBandwidthLimited == true)
   }
 
   private func save(_ skips: [ReplicationGap]) {
@@ -175,7 +175,7 @@ extension Replicator {
       let own: Watermark = Watermark(position: facts.position, storedAtMs: facts.storedAtMs)
       following.contradicted = own.position != watermark.position || own.contradicts(watermark) ? watermark : nil
       guard following.contradicted == nil else { return }
-      audit.opened(watermark: watermark.position)
+      audit.passed(watermark.position)
       state.follow(watermark.position, incarnation: state.remote.incarnation)
       _ = state.skip(facts)
       following.lastProgress = .now()
@@ -191,7 +191,7 @@ extension Replicator {
         following.owed = entry.position
         break
       }
-      audit.filtered(facts.position)
+      audit.passed(facts.position)
       noteSkipped(entry, facts)
       _ = state.skip(facts)
     }
@@ -232,7 +232,7 @@ extension Replicator {
     guard let first = path.first, let hop = topic.runningReplicators[first] as? Replicator, hop.link.status.isUp,
       table.problem(of: link.region, on: path) == nil
     else { return nil }
-    let own: String? = hop.stream?.writer.pacer?.reason
+    let own: String? = hop.stream?.bandwidthLimit
     return own.map { "\($0) to \(first)" } ?? table.problem(of: link.region, on: path, among: \.limits)
   }
 

@@ -48,11 +48,11 @@ extension Replicator: MarkerCarrier {
 
   func send(_ marker: SubscriptionMarker, onStored: @escaping () -> Void) {
     guard let stream, stream.mode != .watermark else { return }
-    guard stream.markers.add(after: state.lastSent, onStored: onStored) else {
+    guard markers.add(after: state.lastSent, onStored: onStored) else {
       return fail(stream.epoch, "the remote cluster does not acknowledge markers")
     }
     do {
-      stream.writer.write(marker: try marker.entry(from: link.region, nowMs: WallClock.nowMs()))
+      stream.write(marker: try marker.entry(from: link.region, nowMs: WallClock.nowMs()))
     } catch {
       fail(stream.epoch, "failed to encode a marker: \(error)")
     }
@@ -66,8 +66,8 @@ extension Replicator: MarkerCarrier {
   }
 
   /// Returns whether the receipt is a marker's. Such a receipt must not confirm an entry.
-  func takeMarkerReceipt(_ receipt: SendReceiptCommand, on stream: ReplicatorStream) -> Bool {
-    guard let onStored = stream.markers.take(receipt, mode: stream.mode, oldestEntry: state.oldestInFlight) else {
+  func takeMarkerReceipt(_ receipt: SendReceiptCommand, on stream: OutboundStream) -> Bool {
+    guard let onStored = markers.take(receipt, mode: stream.mode, oldestEntry: state.oldestInFlight) else {
       return false
     }
     onStored()

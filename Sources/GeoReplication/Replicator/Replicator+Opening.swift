@@ -9,14 +9,14 @@ import TopicLog
 extension Replicator {
   /// Looks whether the last entry that the remote has is the one with its position here, before all up to there is taken
   /// for stored: in a region that was restored from an older copy, positions are given again.
-  func verify(_ stamp: OriginStamp?, of stream: ReplicatorStream) {
+  func verify(_ stamp: OriginStamp?, of stream: OutboundStream) {
     guard let stamp else { return fill(stream) }
     let watermark = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
     guard stamp.storedAtMs != 0, watermark > state.acknowledged, topic.log.contains(watermark) else {
       return opened(stream, at: watermark)
     }
     topic.log.read(from: watermark, maxEntries: 1, maxBytes: 1) { [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
       switch result {
       case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
       case .success(let entries):
@@ -30,10 +30,10 @@ extension Replicator {
   }
 
   /// The remote has nothing. If it had something in an earlier life, it gets all that is still here.
-  private func fill(_ stream: ReplicatorStream) {
+  private func fill(_ stream: OutboundStream) {
     guard stream.mode == .watermark else { return begin(stream) }
     findOwed(by: stream.connection.peer?.incarnation, hasEntries: false).whenComplete { [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
       switch result {
       case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
       case .success(let owed): opened(stream, at: nil, owed: owed)
@@ -93,12 +93,12 @@ extension Replicator {
 
   /// Before a Pulsar cluster is sent its first entry, that is written down. So what it drops as a duplicate, because it
   /// remembers an earlier life of this region, is not taken for something that an earlier process sent.
-  private func begin(_ stream: ReplicatorStream) {
+  private func begin(_ stream: OutboundStream) {
     guard !state.remote.hasBegun, state.lastStored == nil else { return opened(stream, at: nil) }
     state.begin()
     saveProperties()
     flushProperties().whenComplete { [weak self] result in
-      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.writer.close() }
+      guard let self, isOpening(stream.epoch), self.stream === stream else { return stream.close() }
       switch result {
       case .failure(let error):
         state.beginWasNotSaved()
@@ -109,12 +109,12 @@ extension Replicator {
   }
 
   private func opened(
-    _ stream: ReplicatorStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
+    _ stream: OutboundStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
   ) {
-    schemaVersions = [:]
     prepareResuming(at: watermark, owed: owed)
     if let watermark { state.noteSent(through: min(watermark, lastSentAnywhere)) }
-    audit.opened(watermark: watermark)
+    stream.opened(at: watermark)
+    audit.passed(watermark ?? .earliest)
     link.budget.observe(roundTrip: link.status.pathRoundTrip)
     logger.debug("replication stream opened", metadata: ["watermark": "\(watermark.map(\.description) ?? "none")"])
     perform(
@@ -124,8 +124,9 @@ extension Replicator {
         keepsWatermark: stream.mode == .watermark,
         owed: owed ?? .backlog(.deleted), roundTrip: link.status.pathRoundTrip,
         incarnation: stream.connection.peer?.incarnation,
-        gapDelivery: stream.gapDelivery, now: .now(), nowMs: WallClock.nowMs()))
+        gapDelivery: stream.gapDelivery, nowMs: WallClock.nowMs()))
     saveProperties()
+    onConfirmation?()
     relay?.renewGrant()
     if state.stage.flow != nil { topic.replicationStreamOpened(to: link.remote) }
     if state.isStuck {

@@ -78,10 +78,11 @@ extension Replicator {
   }
 
   func moveCursor(to position: Position) {
-    guard upholds(audit.movingCursor(to: position)) else { return }
+    if let violation = stream?.violation(movingCursorTo: position) ?? audit.movingCursor(to: position) {
+      return stop(violating: violation)
+    }
     cursor.editProperties { write(into: &$0) }
     cursor.acknowledgeCumulative(position)
-    if isCanary { link.canaryReceipts.withLockedValue { $0 }?.yield() }
     cursor.readPosition = max(cursor.readPosition, position)
     if position >= topic.log.lastConfirmed {
       state.noteCaughtUp(head: topic.log.lastConfirmed, now: .now())

@@ -39,7 +39,7 @@ extension Replicator {
     // The topic's maintenance lets the replicator rest again.
     topic.wakeMaintenance()
     if cursor.properties[.settled] != nil { saveProperties() }
-    perform(state.wake(now: .now()))
+    perform(state.wake())
   }
 
   /// The remote region trusts the report that no more entries will come only while its connection lasts. The report matters
@@ -51,7 +51,7 @@ extension Replicator {
       return
     }
     topic.wakeMaintenance()
-    perform(state.reportIdle(now: .now()))
+    perform(state.reportIdle())
   }
 
   func repeatIdleReport(now: NIODeadline) {

@@ -1,5 +1,4 @@
 import Topics
-import Bytes
 import EventLoops
 import PulsarWire
 import Telemetry
@@ -21,7 +20,7 @@ extension Replicator {
     eventLoop.assertInEventLoop()
     refreshPause()
     guard let stream else { return }
-    if !startRead(on: stream) { stream.share.withdraw() }
+    if !startRead(on: stream) { stream.withdraw() }
     if stream.mode != .watermark { topic.advanceMarkers(stored: state.acknowledged, in: link.remote) }
   }
 
@@ -32,7 +31,7 @@ extension Replicator {
   private var grantEpoch: Int64? { relay.map { $0.epoch(for: link.remote) } ?? 0 }
 
   /// Returns false if the stream has no use for the link's budget at the moment.
-  private func startRead(on stream: ReplicatorStream) -> Bool {
+  private func startRead(on stream: OutboundStream) -> Bool {
     guard state.stage.flow == .sending else { return false }
     let log = topic.log
     guard state.lastRead < log.lastConfirmed,
@@ -48,70 +47,49 @@ extension Replicator {
       perform(contradiction)
       return false
     }
-    guard stream.pausedAfter != state.lastRead else { return false }
-    guard stream.writer.hasRoom() || link.budget.keepsQueueShort else {
-      figures.limiter = .connection
-      return false
-    }
-    guard !state.isReading, isPermitted, grantEpoch != nil else { return false }
-    let entries = throttle.entries(
-      atMost: configuration.maxReadEntries, of: topic.policies, on: eventLoop
-    ) { [weak self] in self?.pump() }
-    let paced: Int? =
-      relay == nil ? .max : refillThrottle.reserve(for: topic, on: link) { [weak self] in self?.pump() }
-    guard entries > 0, let paced else {
-      figures.limiter = entries > 0 ? .refillRate : .dispatchRate
-      return false
-    }
-    figures.limiter = .window
-    guard let next = state.nextRead(firstUnread: first, head: log.lastConfirmed) else { return false }
-    guard let allowed = stream.writer.allowance(backlog: unsentBytes(from: first)) else {
+    guard pausedAfter != state.lastRead, !state.isReading, isPermitted, grantEpoch != nil else { return false }
+    let window: Int = state.nextRead(firstUnread: first, head: log.lastConfirmed)?.maxBytes ?? 0
+    switch stream.reserve(from: first, window: window, unsentBytes: unsentBytes) {
+    case .limited(let limiter):
+      figures.limiter = limiter
       state.readEnded()
       return false
-    }
-    guard
-      let reserved = stream.share.reserve(
-        backlog: Int(log.sizeInBytes(from: first)), weight: topic.policies.replicationWeight)
-    else {
+    case .queued:
+      figures.limiter = .window
       state.readEnded()
-      return true
+    case .granted(let size):
+      figures.limiter = .source
+      read(from: first, size, on: stream)
     }
-    figures.limiter = .source
-    // Entries that are read ahead would leave the cache before a waiting stream's next turn.
-    let readAhead = entries > 1 && !stream.share.hasWaited && stream.writer.pacer?.hasWaited != true
-    log.read(
-      for: stream.writer, from: next.from, maxEntries: entries, maxBytes: min(next.maxBytes, reserved, paced, allowed),
-      readAhead: readAhead
-    ) {
-      [weak self] result in
+    return true
+  }
+
+  private func read(from first: Position, _ size: OutboundStream.Reservation, on stream: OutboundStream) {
+    stream.read(from: first, size) { [weak self] result in
       guard let self, self.stream === stream, state.epoch == stream.epoch else { return }
       state.readEnded()
       switch result {
       case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
       case .success(let entries):
-        guard upholds(audit.read(after: state.lastRead, requested: first, first: entries.first?.position)) else {
-          return
+        if let violation = audit.read(after: state.lastRead, requested: first, first: entries.first?.position) {
+          return stop(violating: violation)
         }
-        if stream.share.admits(entries: entries.count, bytes: entries.byteCount) { send(entries, on: stream) }
+        if stream.admits(entries) { send(entries, on: stream) }
         pump()
       }
     }
-    return true
   }
 
   /// An estimate that leaves out the entries of other regions, which use no bandwidth.
-  private func unsentBytes(from first: Position) -> Int {
-    guard let lag = state.figures(head: head, now: .now()) else { return Int(topic.log.sizeInBytes(from: first)) }
-    return max(0, Int(clamping: lag.bytes) - state.inFlightBytes)
+  private var unsentBytes: Int? {
+    state.figures(head: head, now: .now()).map { max(0, Int(clamping: $0.bytes) - state.inFlightBytes) }
   }
 
   /// Sends or skips entries in order; one flush for all. Stops at one that has to wait or cannot be sent: what is behind
   /// it is read again.
-  private func send(_ entries: LogEntries, on stream: ReplicatorStream) {
+  private func send(_ entries: LogEntries, on stream: OutboundStream) {
     let now = NIODeadline.now()
-    guard state.stage.flow == .sending, isPermitted, let grantEpoch else { return stream.share.sent(0, now: now) }
-    stream.grantEpoch = grantEpoch
-    let inFlightBefore = state.inFlightBytes
+    guard state.stage.flow == .sending, isPermitted, let grantEpoch else { return stream.flush(now: now) }
     var outcome = Outcome.done
     // The cursor moves once over all of them, not at every one.
     var skipped: Position?
@@ -122,21 +100,20 @@ extension Replicator {
       index += 1
       switch decide(filter.judge(entry), entry) {
       case .skip(let facts):
-        audit.filtered(facts.position)
+        audit.passed(facts.position)
         noteSkipped(entry, facts)
         if state.skip(facts) { skipped = facts.position }
       case .blocked(let reason): outcome = .blocked(reason)
-      case .send where pauseWatch.isPaused: (stream.pausedAfter, outcome) = (state.lastRead, .waiting)
-      case .send(let facts, let header, let metadata): outcome = send(facts, header, metadata, on: stream, now: now)
+      case .send where pauseWatch.isPaused: (pausedAfter, outcome) = (state.lastRead, .waiting)
+      case .send(let facts, let header, let metadata):
+        outcome = send(facts, header, metadata, on: stream, under: grantEpoch, now: now)
       }
       guard case .done = outcome, state.skipOrder?.left != 0 else { break }
       if state.skipOrder == nil, !pauseWatch.isPaused {
-        index = extendRun(with: entries, from: index, on: stream, &skipped, now: now)
+        index = extendRun(with: entries, from: index, on: stream, under: grantEpoch, &skipped, now: now)
       }
     }
-    stream.share.sent(state.inFlightBytes - inFlightBefore, now: now)
-    refillThrottle.sent(state.inFlightBytes - inFlightBefore, of: topic, on: link)
-    stream.writer.flush()
+    stream.flush(now: now)
     // The gap of skipped entries is saved in the same record as the cursor that moves over them.
     if let skipped { moveCursor(to: skipped) }
     if let last = entries.last { cursor.readPosition = max(cursor.readPosition, last.position) }
@@ -148,13 +125,12 @@ extension Replicator {
   /// Handles the usual entries without decoding their headers: skips those of other regions, and adds local ones to the
   /// open frame. Returns the index of the first entry that needs more than that.
   private func extendRun(
-    with entries: LogEntries, from start: Int, on stream: ReplicatorStream, _ skipped: inout Position?, now: NIODeadline
+    with entries: LogEntries, from start: Int, on stream: OutboundStream, under grantEpoch: Int64,
+    _ skipped: inout Position?, now: NIODeadline
   ) -> Int {
-    let (writer, hasGaps): (LinkStreamWriter, Bool) = (stream.writer, state.remote.gaps.count > 0)
-    var sent: (messages: Int, bytes: Int) = (0, 0)
-    defer { throttle.sent(messages: sent.messages, bytes: sent.bytes) }
+    let hasGaps: Bool = state.remote.gaps.count > 0
     var stamp: OriginStamp = OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
-    (stamp.hasChain, stamp.grantEpoch) = (true, stream.grantEpoch)
+    (stamp.hasChain, stamp.grantEpoch) = (true, grantEpoch)
     var foreign: ReplicatorState.EntryFacts?
     defer { skipForeign(through: foreign, &skipped) }
     for index in start..<entries.count {
@@ -172,16 +148,17 @@ extension Replicator {
         let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
-        guard let entry = OrdinaryEntry(bytes, summary), writer.canExtendRun(with: entry, stamped: stamp),
+        guard let entry = OrdinaryEntry(bytes, summary), stream.canExtendRun(with: entry, stamped: stamp),
           !hasGaps || !state.remote.gaps.isSkipped(position),
           previous == position.predecessor
             || chain.missing(between: previous, and: position, gaps: state.remote.gaps) == nil
         else { return false }
         (facts.bytes, facts.messages) = (entry.size, entry.messages)
-        guard state.send(facts, now: now) != nil, upholds(audit.sending(position, isLocal: true)) else { return false }
-        writer.extendRun(with: entry, stamped: stamp)
-        sent = (sent.messages + facts.messages, sent.bytes + facts.bytes)
-        return true
+        guard state.send(facts, now: now) != nil else { return false }
+        audit.passed(position)
+        let sent: OutboundEntry = OutboundEntry(
+          position: position, messages: facts.messages, bytes: facts.bytes, isPermitted: true)
+        return stream.extendRun(with: entry, stamped: stamp, as: sent)
       }
       // A violation has stopped the stream.
       if !isDone { return state.stage.flow == .sending ? index : entries.count }
@@ -192,38 +169,27 @@ extension Replicator {
   /// Skips consecutive entries of other regions in one step.
   private func skipForeign(through last: ReplicatorState.EntryFacts?, _ skipped: inout Position?) {
     guard let last else { return }
-    audit.filtered(last.position)
+    audit.passed(last.position)
     chain.skip(last, lastSent: state.lastSent) { [] }
     if state.skip(last) { skipped = last.position }
   }
 
   private func send(
     _ facts: ReplicatorState.EntryFacts, _ header: EntryHeader, _ metadata: MessageMetadataView,
-    on stream: ReplicatorStream, now: NIODeadline
+    on stream: OutboundStream, under grantEpoch: Int64, now: NIODeadline
   ) -> Outcome {
-    var schemaVersion: ByteBuffer?
-    if let version = metadata.schemaVersion, version.readableBytes > 0 {
-      guard let mapped = schemaVersions[version] else {
-        state.waitForSchema(now: now)
-        registerSchema(version, on: stream)
-        return .waiting
-      }
-      schemaVersion = mapped
-      stream.writer.map(schemaVersion: version, to: mapped)
-    }
     let position = facts.position
     let property =
       stream.mode == .watermark ? nil : (SourcePositions.property, "\(position.ledgerID):\(position.entryID)")
-    let parts: MetadataRewriter.Parts
+    let parts: MetadataRewriter.Parts?
     do {
-      parts = try stream.writer.prepare(header, schemaVersion: schemaVersion, property: property)
+      parts = try stream.prepare(header, metadata, property: property)
     } catch {
       return .blocked("entry \(position) cannot be sent: \(error)")
     }
-    guard let previous = state.send(facts, now: now) else { return .waiting }
+    guard let parts, let previous = state.send(facts, now: now) else { return .waiting }
     let isLocal = header.brokerEntryMetadata?.origin == nil && !metadata.isReplicated
-    guard upholds(audit.sending(position, isLocal: isLocal)) else { return .waiting }
-    throttle.sent(messages: facts.messages, bytes: facts.bytes)
+    audit.passed(position)
     var origin: OriginStamp?
     if stream.mode == .watermark {
       // An empty region means the stream's own region.
@@ -231,26 +197,13 @@ extension Replicator {
         region: "", incarnation: 0, ledgerID: position.ledgerID, entryID: position.entryID,
         previousLedgerID: previous.ledgerID, previousEntryID: previous.entryID, storedAtMs: facts.storedAtMs)
       origin?.hasChain = true
-      origin?.grantEpoch = stream.grantEpoch
+      origin?.grantEpoch = grantEpoch
       origin?.missing = chain.missing(
         between: previous, and: position, gaps: state.remote.gaps, isFirst: facts.localMessages == facts.messages)
     }
-    stream.writer.write(
-      parts, sequenceID: metadata.sequenceID, messages: facts.messages, isChunk: metadata.isChunk,
-      isOpaque: metadata.facts.isOpaque, origin: origin)
+    let sent: OutboundEntry = OutboundEntry(
+      position: position, messages: facts.messages, bytes: facts.bytes, isPermitted: isLocal)
+    guard stream.write(parts, metadata, stamped: origin, as: sent) else { return .waiting }
     return .done
-  }
-
-  /// Asks the remote for its version of a schema; nothing is sent before it has answered.
-  private func registerSchema(_ version: ByteBuffer, on stream: ReplicatorStream) {
-    link.registerSchema(version, of: topic, on: stream.connection).whenComplete { [weak self] result in
-      guard let self, self.stream === stream else { return }
-      switch result {
-      case .success(let mapped):
-        schemaVersions[version] = mapped
-        perform(state.schemaReady(epoch: stream.epoch, now: .now()))
-      case .failure(let error): fail(stream.epoch, "\(error)")
-      }
-    }
   }
 }

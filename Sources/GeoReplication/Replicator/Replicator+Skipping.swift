@@ -48,7 +48,7 @@ extension Replicator {
       chain.reading(from: first)
       for entry in entries {
         guard case .skip(let facts) = decide(filter.judge(entry), entry) else { break }
-        audit.filtered(facts.position)
+        audit.passed(facts.position)
         noteSkipped(entry, facts)
         _ = state.skip(facts)
       }

@@ -14,7 +14,7 @@ import Transport
 ///
 /// Confined to `eventLoop`, the topic's. It reacts to appends and receipts at once; the only timers are the pause after
 /// a failure and the watchdog that the service calls once a second.
-final class Replicator: TopicReplicator, @unchecked Sendable {
+final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   let topic: Topic
   let link: Link
   let cursor: TopicCursor
@@ -24,16 +24,18 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   var logger: Logger
 
   var state: ReplicatorState
-  var audit: ReplicationAudit
+  var audit: CursorAudit
   var chain: ChainNotes
   /// The gaps that this replicator last wrote to the cursor's properties.
   var gapsInCursor: ReplicationGaps?
-  var stream: ReplicatorStream?
-  /// What the remote calls the versions of the topic's schemas.
-  var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
+  private(set) var stream: OutboundStream?
+  var markers: MarkersInFlight = MarkersInFlight()
+  /// The stream's entry after this position is held back by a pause, so reading it again is of no use.
+  var pausedAfter: Position?
   var figures = ReplicatorFigures()
-  let throttle = ReplicatorThrottle()
-  var refillThrottle: RefillThrottle = RefillThrottle()
+  private(set) lazy var throttle: ReplicatorThrottle = ReplicatorThrottle()
+  /// Called when the remote has reported which entries it stores.
+  var onConfirmation: (() -> Void)?
   /// The topic's relay, which is looked at for every read.
   var relay: RelayHost?
   var following: Following = Following()
@@ -44,7 +46,6 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   private var retryTimer: Scheduled<Void>?
   private var peekedAt: Position?
   private var isPeeking = false
-  let isCanary: Bool
   var pauseWatch: PauseWatch = PauseWatch()
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
@@ -54,14 +55,13 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     self.configuration = configuration
     self.eventLoop = topic.eventLoop
     self.filter = EntryFilter(remote: link.remote)
-    isCanary = topic.name.namespace == CanaryName.namespace
     var logger = logger
     // The sender logs a canary's failures, once per outage.
-    if isCanary { logger.logLevel = .critical }
+    if topic.name.namespace == CanaryName.namespace { logger.logLevel = .critical }
     logger[metadataKey: "topic"] = "\(topic.name)"
     logger[metadataKey: "to"] = "\(link.remote)"
     self.logger = logger
-    audit = ReplicationAudit(cursor: cursor.markDelete)
+    audit = CursorAudit(cursor: cursor.markDelete)
     let saved: ReplicatorRecord = ReplicatorRecord(properties: cursor.properties, region: link.remote)
     chain = ChainNotes(properties: cursor.properties)
     let nowMs = WallClock.nowMs()
@@ -89,7 +89,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
       return reportIdle()
     }
     noteClock()
-    perform(state.start(now: .now()))
+    perform(state.start())
     lookAtOldest()
   }
 
@@ -130,7 +130,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     if state.remote.isNew(link.remoteIncarnation) { wake() }
     reportIdle()
     if state.stage.isBackingOff { retryTimer?.cancel() }
-    perform(state.linkIsUp(now: .now()))
+    perform(state.linkIsUp())
   }
 
   /// Looks after the stream; called every second.
@@ -140,11 +140,8 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     state.noteClock(now: now, nowMs: nowMs, head: topic.log.lastConfirmed)
     state.noteCaughtUp(head: topic.log.lastConfirmed, now: now)
     state.noteNoLocalBacklog(head: head, now: now)
-    let queueProgress = stream.flatMap {
-      $0.share.review(
-        oldestSentAt: state.firstInFlight?.sentAt, connectionProgress: $0.connection.lastProgress, now: now)
-    }
-    perform(state.tick(now: now, queueProgress: queueProgress))
+    let stall: String? = stream?.checkForStall(oldestSentAt: state.firstInFlight?.sentAt, now: now)
+    perform(stall.map { state.stalled(reason: $0) } ?? [])
     repeatIdleReport(now: now)
     if isToPulsar { topic.tickMarkers() }
     lookAtOldest()
@@ -182,7 +179,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     retryTimer?.cancel()
     retryTimer = eventLoop.scheduleTask(in: .nanoseconds(nanoseconds)) { [weak self] in
       guard let self, !isStopped else { return }
-      perform(state.retry(now: .now()))
+      perform(state.retry())
     }
   }
 
@@ -190,16 +187,13 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   func retryNow() {
     guard state.stage.isBackingOff else { return }
     retryTimer?.cancel()
-    perform(state.retry(now: .now()))
+    perform(state.retry())
   }
 
-  /// Returns true if there is no violation. Otherwise stops replicating, and fences the topic so that it is reloaded.
-  func upholds(_ violation: ReplicationAudit.Violation?) -> Bool {
-    guard let violation else { return true }
-    guard !isStopped else { return false }
+  func stop(violating violation: ReplicationAudit.Violation) {
+    guard !isStopped else { return }
     perform(state.stop(reason: "internal error: \(violation.detail)"))
     topic.log.fence(violating: violation.invariant, "replication to \(link.remote): \(violation.detail)")
-    return false
   }
 
   // MARK: The stream
@@ -222,14 +216,14 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
         if link.status.isUp { owner = nil }
         fail(epoch, ErrorText.describe(error))
       case .success(let connection):
-        let stream = ReplicatorStream(epoch: epoch, connection: connection, replicator: self)
+        let stream = OutboundStream(of: self, origin: link.region, over: link, on: connection, epoch: epoch)
         self.stream = stream
         state.connected(to: connection.peer?.incarnation)
         link.openStream(
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
-          onlyExisting: state.stage.isReportingIdle, producerID: stream.writer.producerID, epoch: epoch, on: connection
+          onlyExisting: state.stage.isReportingIdle, producerID: stream.producerID, epoch: epoch, on: connection
         ).whenComplete { [weak self] result in
-          guard let self, isOpening(epoch), self.stream === stream else { return stream.writer.close() }
+          guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }
           switch result {
           case .failure(let error):
             owner = nil
@@ -256,17 +250,19 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
   }
 
   private func endStream() {
-    let stream = stream
-    self.stream = nil
-    audit.streamEnded()
-    stream?.share.close()
-    stream?.writer.close(isComplete: state.stage.isIdle)
+    guard let stream = stream.take() else { return }
+    if let first = stream.firstUnconfirmed { audit.rewound(to: first.predecessor) }
+    (markers, pausedAfter) = (MarkersInFlight(), nil)
+    stream.close(isComplete: state.stage.isIdle)
   }
 
-  /// The remote, or the connection, ended the stream.
-  func streamEnded(_ stream: ReplicatorStream, _ reason: String) {
+  func ended(_ stream: OutboundStream, failure: String?) {
     guard self.stream === stream else { return }
-    fail(stream.epoch, reason)
+    fail(stream.epoch, failure ?? "the remote region closed the stream")
+  }
+
+  func schemaWaitChanged(isWaiting: Bool) {
+    if isWaiting { state.waitForSchema() } else { state.schemaReady() }
   }
 
   /// Gives the stream up and tries again later.
@@ -287,7 +283,7 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     figures.lastFailure = reason
   }
 
-  func received(_ receipt: SendReceiptCommand, on stream: ReplicatorStream) {
+  func received(_ receipt: SendReceiptCommand, on stream: OutboundStream) {
     guard self.stream === stream, !takeMarkerReceipt(receipt, on: stream) else { return }
     let position: Position
     switch stream.mode {
@@ -313,7 +309,6 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
     let now = NIODeadline.now()
     let dropped = state.dropped
     let sentAt = state.firstInFlight?.sentAt
-    audit.confirmed(through: position)
     let isRepeated = stream.mode == .position && receipt.messageID?.ledgerID == -1 && receipt.messageID?.entryID == -1
     let actions =
       isRepeated
@@ -325,9 +320,10 @@ final class Replicator: TopicReplicator, @unchecked Sendable {
       flushProperties()
     }
     let bytes = Int(state.storedBytes - before.bytes)
-    if let sentAt, bytes > 0 { stream.share.acknowledged(bytes, sentAt: sentAt, now: now) }
+    stream.confirmed(through: position, bytes: bytes, oldestSentAt: sentAt, now: now)
     figures.sent.record(messages: Int(state.storedMessages - before.messages), bytes: bytes, now: now)
     perform(actions)
+    onConfirmation?()
   }
 
   // MARK: What waits

@@ -38,7 +38,7 @@ public struct ReplicatorState: Sendable {
   public private(set) var isReading = false
   /// Of the stream that is open or being opened.
   public private(set) var epoch: UInt64
-  private var lastProgress: NIODeadline
+  private var backoff: StreamBackoff = StreamBackoff()
   /// What is behind.
   public internal(set) var lag: LagState
   /// Entries that were sent again because a stream had ended before their acknowledgement.
@@ -51,7 +51,7 @@ public struct ReplicatorState: Sendable {
   /// Bytes that it acknowledged.
   public private(set) var storedBytes: UInt64 = 0
   /// Attempts that failed since the remote last acknowledged something.
-  public private(set) var failures = 0
+  public var failures: Int { backoff.failures }
   /// Of these, the ones that failed while the link stood: the topic itself cannot go on.
   public private(set) var refusals = 0
   /// Whether nothing but an operator can help: what the remote says cannot be true of this log.
@@ -77,7 +77,6 @@ public struct ReplicatorState: Sendable {
     self.lastSent = .earliest
     self.sent = SentEntries(head: head, dropped: dropped)
     self.epoch = epoch
-    self.lastProgress = now
     self.window = LinkWindow(bounds: configuration.window)
     self.lag = LagState(now: now, nowMs: nowMs)
   }
@@ -98,19 +97,19 @@ public struct ReplicatorState: Sendable {
   // MARK: - Life of the stream
 
   /// Opens the first stream.
-  public mutating func start(now: NIODeadline) -> [Action] {
+  public mutating func start() -> [Action] {
     guard stage == .notStarted else { return [] }
-    return open(.replicate, now: now)
+    return open(.replicate)
   }
 
   /// The link is up again: failures while it was down say nothing about the topic.
-  public mutating func linkIsUp(now: NIODeadline) -> [Action] {
+  public mutating func linkIsUp() -> [Action] {
     guard let purpose = stage.purpose else { return [] }
     refusals = 0
-    failures = 0
+    backoff.reset()
     isStuck = false
     reason = ""
-    return stage.isBackingOff ? open(purpose, now: now) : []
+    return stage.isBackingOff ? open(purpose) : []
   }
 
   /// Stops permanently.
@@ -124,9 +123,9 @@ public struct ReplicatorState: Sendable {
   }
 
   /// The pause after a failure is over.
-  public mutating func retry(now: NIODeadline) -> [Action] {
+  public mutating func retry() -> [Action] {
     guard case .backingOff(let purpose) = stage else { return [] }
-    return open(purpose, now: now)
+    return open(purpose)
   }
 
   /// The stream is being opened to this incarnation. The gaps of an earlier incarnation do not apply to it.
@@ -149,7 +148,7 @@ public struct ReplicatorState: Sendable {
   public mutating func opened(
     epoch: UInt64, watermark: Position?, firstAvailable: Position?, trimmed: Position = .earliest, head: Position,
     keepsWatermark: Bool = true, owed: Owed = .backlog(.deleted), roundTrip: TimeAmount = .zero,
-    incarnation: UInt64? = nil, gapDelivery: ReplicatorStage.GapDelivery = .unsupported, now: NIODeadline,
+    incarnation: UInt64? = nil, gapDelivery: ReplicatorStage.GapDelivery = .unsupported,
     nowMs: Int64 = 0
   ) -> [Action] {
     guard case .connecting(let purpose) = stage, epoch == self.epoch else { return [] }
@@ -163,7 +162,6 @@ public struct ReplicatorState: Sendable {
     stage = .open(.sending, gapDelivery)
     reason = ""
     isStuck = false
-    lastProgress = now
     rewind()
     window.begin(roundTrip: roundTrip)
     lastSent = watermark ?? .earliest
@@ -279,7 +277,7 @@ public struct ReplicatorState: Sendable {
 
   private mutating func contradicted(_ here: String, _ watermark: Position) -> [Action] {
     isStuck = true
-    failures = max(failures, 20)
+    backoff.skipToMaximum()
     return [.closeStream(epoch: epoch)] + backOff(reason: Reason.restored(watermark, here))
   }
 
@@ -288,15 +286,10 @@ public struct ReplicatorState: Sendable {
     return [.closeStream(epoch: epoch)] + backOff(reason: Reason.neverSent(watermark, last: sent.last))
   }
 
-  /// Looks whether the stream stalls. To be called every second or so.
-  /// - Parameter queueProgress: when the connection last made progress, if the oldest entry in flight is still queued on it.
-  public mutating func tick(now: NIODeadline, queueProgress: NIODeadline? = nil) -> [Action] {
-    guard let flow = stage.flow, !inFlight.isEmpty || flow == .waitingForSchema else { return [] }
-    lastProgress = max(lastProgress, queueProgress ?? lastProgress)
-    guard now - lastProgress >= configuration.stallTimeout else { return [] }
-    let seconds = configuration.stallTimeout.nanoseconds / 1_000_000_000
-    return [.closeStream(epoch: epoch)]
-      + backOff(reason: "no progress for \(seconds) s with entries in flight; reopening the stream")
+  /// The open stream has made no progress for too long.
+  public mutating func stalled(reason: String) -> [Action] {
+    guard stage.flow != nil else { return [] }
+    return [.closeStream(epoch: epoch)] + backOff(reason: reason)
   }
 
   // MARK: - Entries
@@ -335,7 +328,6 @@ public struct ReplicatorState: Sendable {
   /// - Returns: the position that the entry follows, for the receiver's check; `nil` if it must not be sent.
   public mutating func send(_ facts: EntryFacts, now: NIODeadline) -> Position? {
     guard stage.flow == .sending, facts.position > lastRead else { return nil }
-    if inFlight.isEmpty { lastProgress = now }
     let previous = lastSent
     lastRead = facts.position
     lastSent = facts.position
@@ -348,19 +340,15 @@ public struct ReplicatorState: Sendable {
     return previous
   }
 
-  /// An entry needs a schema that the remote does not have yet: nothing is sent until ``schemaReady(epoch:now:)``.
-  public mutating func waitForSchema(now: NIODeadline) {
+  /// An entry needs a schema that the remote does not have yet: nothing is sent until ``schemaReady()``.
+  public mutating func waitForSchema() {
     guard case .open(.sending, let gapDelivery) = stage else { return IllegalEvent.note(in: stage) }
     stage = .open(.waitingForSchema, gapDelivery)
-    lastProgress = now
   }
 
   /// The remote registered the schema.
-  public mutating func schemaReady(epoch: UInt64, now: NIODeadline) -> [Action] {
-    guard case .open(.waitingForSchema, let gapDelivery) = stage, epoch == self.epoch else { return [] }
-    stage = .open(.sending, gapDelivery)
-    lastProgress = now
-    return [.read]
+  public mutating func schemaReady() {
+    if case .open(.waitingForSchema, let gapDelivery) = stage { stage = .open(.sending, gapDelivery) }
   }
 
   /// The remote stored everything up to `watermark`. A stream whose remote claims more than it was ever sent is given up.
@@ -378,9 +366,8 @@ public struct ReplicatorState: Sendable {
     storedBytes += UInt64(bytes)
     lastStored = newest.facts.position
     sent.stored(newest.facts.position)
-    failures = 0
+    backoff.reset()
     refusals = 0
-    lastProgress = now
     window.acknowledged(
       bytes: bytes, sentAt: newest.sentAt, deliveredWhenSent: newest.deliveredWhenSent, now: now)
     acknowledged = newest.skippedFacts?.position ?? newest.facts.position
@@ -429,19 +416,19 @@ public struct ReplicatorState: Sendable {
   public mutating func expectCopy(_ isExpected: Bool) { remote.expectsCopy = isExpected }
 
   /// The topic has clients or new entries, or the remote was rebuilt.
-  public mutating func wake(now: NIODeadline) -> [Action] {
-    if stage.isIdle { return leaveIdle(.replicate, now: now) }
+  public mutating func wake() -> [Action] {
+    if stage.isIdle { return leaveIdle(.replicate) }
     stage.cancelIdleReport()
     return []
   }
 
   /// Opens a stream only to tell the remote again that no more entries will come.
-  public mutating func reportIdle(now: NIODeadline) -> [Action] {
+  public mutating func reportIdle() -> [Action] {
     guard case .idle(let schedule) = stage else { return [] }
-    return leaveIdle(.reportIdle(schedule), now: now)
+    return leaveIdle(.reportIdle(schedule))
   }
 
-  /// Whether it is time for ``reportIdle(now:)``. To be called every second or so.
+  /// Whether it is time for ``reportIdle()``. To be called every second or so.
   public mutating func isIdleReportDue(now: NIODeadline, firstPause: TimeAmount?) -> Bool {
     stage.advanceIdleReports(now: now, firstPause: firstPause)
   }
@@ -463,10 +450,10 @@ public struct ReplicatorState: Sendable {
     return [.closeStream(epoch: epoch)]
   }
 
-  private mutating func leaveIdle(_ purpose: ReplicatorStage.Purpose, now: NIODeadline) -> [Action] {
-    failures = 0
+  private mutating func leaveIdle(_ purpose: ReplicatorStage.Purpose) -> [Action] {
+    backoff.reset()
     refusals = 0
-    return open(purpose, now: now)
+    return open(purpose)
   }
 
   // MARK: - Gaps and skipped entries
@@ -523,10 +510,9 @@ public struct ReplicatorState: Sendable {
 
   private var hasStream: Bool { stage.isConnecting || stage.flow != nil }
 
-  private mutating func open(_ purpose: ReplicatorStage.Purpose, now: NIODeadline) -> [Action] {
+  private mutating func open(_ purpose: ReplicatorStage.Purpose) -> [Action] {
     epoch += 1
     stage = .connecting(purpose)
-    lastProgress = now
     return [.openStream(epoch: epoch)]
   }
 
@@ -534,11 +520,7 @@ public struct ReplicatorState: Sendable {
     stage = .backingOff(stage.purpose ?? .replicate)
     self.reason = reason
     rewind()
-    let exponent = min(failures, 20)
-    failures = exponent + 1
-    let pause = min(
-      configuration.backoffInitial.nanoseconds << exponent, configuration.backoffMaximum.nanoseconds)
-    return [.retry(after: .nanoseconds(max(pause, 1)))]
+    return [.retry(after: backoff.failed(configuration))]
   }
 
   /// Forgets what is under way: it is read again after the next opening, from where the remote then stands.

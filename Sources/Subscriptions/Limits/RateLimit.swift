@@ -62,5 +62,5 @@ extension PublishRate {
 
 extension DispatchRate {
   /// Whether it limits anything.
-  var isLimit: Bool { dispatchThrottlingRateInMsg > 0 || dispatchThrottlingRateInByte > 0 }
+  package var isLimit: Bool { dispatchThrottlingRateInMsg > 0 || dispatchThrottlingRateInByte > 0 }
 }

@@ -117,15 +117,14 @@ import Topics
   @Test func droppingEntriesWhoseReceiptsWereLostIsNotALossInTheRemote() {
     var state = ReplicatorState(
       markDelete: .earliest, head: entry(99), epoch: 0, configuration: .init(), now: at(0), nowMs: 0)
-    _ = state.start(now: at(0))
+    _ = state.start()
     var gap = ReplicationGap(from: .earliest, through: entry(50), recordedAtMs: 0, reason: .skipped)
     gap.byBacklogLimit = true
     let last = ReplicatorState.EntryFacts(
       position: entry(50), bytes: 0, messages: 0, storedAtMs: 1, localMessages: 51, localBytes: 51)
     _ = state.drop(through: last, recording: gap)
     _ = state.opened(
-      epoch: state.epoch, watermark: entry(3), firstAvailable: entry(41), trimmed: entry(40), head: entry(99),
-      now: at(1))
+      epoch: state.epoch, watermark: entry(3), firstAvailable: entry(41), trimmed: entry(40), head: entry(99))
     #expect(state.remote.gaps.records == [gap] && state.acknowledged == entry(50))
   }
 }

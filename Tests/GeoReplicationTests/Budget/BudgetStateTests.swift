@@ -160,15 +160,4 @@ private struct BudgetWorld {
     #expect(order.queueProgress(sentAt: sentAt, horizon: horizon) == nil)
     #expect(order.isOverdue(sentAt: sentAt, horizon: horizon, now: now))
   }
-
-  @Test func aStreamStallsOnlyAfterItsQueueHasStopped() {
-    var world = ReplicatorWorld()
-    world.append()
-    world.perform(world.state.start(now: world.now))
-    world.open()
-    world.advance(60_000)
-    #expect(world.state.tick(now: world.now, queueProgress: world.now).isEmpty)
-    world.advance(30_000)
-    #expect(world.state.tick(now: world.now).count == 2)
-  }
 }

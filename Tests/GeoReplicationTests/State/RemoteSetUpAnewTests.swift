@@ -14,7 +14,7 @@ private typealias World = ReplicatorWorld
   private func emptied() -> World {
     var world = World()
     for _ in 0..<4 { world.append() }
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     while !world.wire.isEmpty { world.arrive() }
     world.hear()
@@ -22,7 +22,7 @@ private typealias World = ReplicatorWorld
     world.lose()
     world.perform(world.state.failed(epoch: world.epoch, reason: "gone", now: world.now))
     world.append()
-    world.perform(world.state.retry(now: world.now))
+    world.perform(world.state.retry())
     return world
   }
 

@@ -23,10 +23,10 @@ import TopicLog
     _ delivery: ReplicatorStage.GapDelivery = .message, owed: ReplicatorState.Owed = .backlog(.deleted),
     first: Position? = Position(ledgerID: 1, entryID: 0)
   ) -> [ReplicatorState.Action] {
-    _ = state.start(now: now)
+    _ = state.start()
     return state.opened(
       epoch: state.epoch, watermark: watermark, firstAvailable: first, head: head, owed: owed, incarnation: incarnation,
-      gapDelivery: delivery, now: now, nowMs: 9)
+      gapDelivery: delivery, nowMs: 9)
   }
 
   private func entry(_ id: Int64) -> ReplicatorState.EntryFacts {
@@ -41,7 +41,7 @@ import TopicLog
     #expect(state.rest(head: entry(5).position).isEmpty)
     #expect(state.rest(head: head) == [.closeStream(epoch: 1)])
     #expect(state.stage.isIdle && state.remote.wasIdle)
-    #expect(state.wake(now: now) == [.openStream(epoch: 2)])
+    #expect(state.wake() == [.openStream(epoch: 2)])
     #expect(state.stage == .connecting(.replicate) && state.remote.wasIdle)
     _ = open(&state, watermark: head)
     #expect(!state.remote.wasIdle)
@@ -61,17 +61,17 @@ import TopicLog
   @Test func anIdleReportSurvivesAFailureAndEndsIdle() {
     var state = caughtUp(RemoteRecord(incarnation: 7, wasIdle: true))
     _ = state.startIdle(head: head, incarnation: 7)
-    _ = state.reportIdle(now: now)
+    _ = state.reportIdle()
     _ = state.failed(epoch: state.epoch, reason: "reset", now: now)
-    _ = state.retry(now: now)
+    _ = state.retry()
     #expect(state.stage.isReportingIdle)
     #expect(open(&state, watermark: head) == [.closeStream(epoch: 2)])
     #expect(state.stage.isIdle)
 
-    _ = state.reportIdle(now: now)
+    _ = state.reportIdle()
     #expect(state.topicIsMissing(epoch: 3, head: head) == [.closeStream(epoch: 3)])
-    _ = state.reportIdle(now: now)
-    _ = state.wake(now: now)
+    _ = state.reportIdle()
+    _ = state.wake()
     #expect(state.topicIsMissing(epoch: 4, head: head) == nil, "a woken replicator creates the topic")
   }
 
@@ -91,7 +91,7 @@ import TopicLog
 
     // The report is repeated on the next stream, because it may have been lost.
     _ = state.failed(epoch: 1, reason: "reset", now: now)
-    _ = state.retry(now: now)
+    _ = state.retry()
     #expect(open(&state, watermark: nil) == [.reportGaps(epoch: 2)])
     #expect(state.gapsReported(epoch: 2) == [.read])
     #expect(state.send(entry(5), now: now) == .earliest)
@@ -102,7 +102,7 @@ import TopicLog
     let actions = open(&state, watermark: nil, .onOpen)
     #expect(actions.contains(.closeStream(epoch: 1)) && !actions.contains(.read))
     #expect(state.stage.isBackingOff && state.refusals == 0)
-    _ = state.retry(now: now)
+    _ = state.retry()
     #expect(open(&state, watermark: nil, .onOpen) == [.read])
   }
 
@@ -125,7 +125,7 @@ import TopicLog
     let log = LagState.Head(position: head, localMessages: 5, localBytes: 5)
     #expect(state.figures(head: log, incarnation: 7, now: now) == LagState.Figures.none)
     #expect(state.figures(head: log, incarnation: 8, now: now) == nil)
-    _ = isIdle ? state.wake(now: now) : state.retry(now: now)
+    _ = isIdle ? state.wake() : state.retry()
     #expect(state.figures(head: log, incarnation: 8, now: now) == nil)
     _ = open(&state, watermark: nil, incarnation: 8, owed: .history(isWhole: true))
     #expect(state.figures(head: log, incarnation: 8, now: now) == nil)
@@ -145,7 +145,7 @@ import TopicLog
     var state = caughtUp()
     _ = open(&state, watermark: head)
     #expect(state.stop(reason: "closed") == [.closeStream(epoch: 1)])
-    let actions = state.start(now: now) + state.wake(now: now) + state.retry(now: now) + state.linkIsUp(now: now)
+    let actions = state.start() + state.wake() + state.retry() + state.linkIsUp()
     #expect(actions.isEmpty && state.stage == .stopped)
   }
 }

@@ -11,7 +11,7 @@ private typealias World = ReplicatorWorld
     var world = World()
     world.append()
     world.append()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     #expect(world.wire.map(\.position.entryID) == [0, 1])
     #expect(world.wire.map(\.previous) == [.earliest, Position(ledgerID: 1, entryID: 0)])
@@ -27,14 +27,14 @@ private typealias World = ReplicatorWorld
   @Test func resumesAfterTheRemotesWatermarkNotAfterTheCursor() {
     var world = World()
     for _ in 0..<5 { world.append() }
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     for _ in 0..<3 { world.arrive() }  // stored, but the word is lost
     world.lose()
     world.perform(world.state.failed(epoch: world.epoch, reason: "connection lost", now: world.now))
     #expect(world.state.stage.isBackingOff)
     #expect(world.state.reason == "connection lost")
-    world.perform(world.state.retry(now: world.now))
+    world.perform(world.state.retry())
     world.open()
     #expect(world.cursor == Position(ledgerID: 1, entryID: 2))
     #expect(world.wire.map(\.position.entryID) == [3, 4])
@@ -45,7 +45,7 @@ private typealias World = ReplicatorWorld
     world.append(local: false)
     world.append()
     world.append(local: false)
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     #expect(world.cursor.entryID == 0)
     world.arrive()
@@ -56,7 +56,7 @@ private typealias World = ReplicatorWorld
   @Test func aRemoteThatLostDataGetsItAgainOrTheGapIsRecorded() {
     var world = World()
     for _ in 0..<4 { world.append() }
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     while !world.wire.isEmpty { world.arrive() }
     world.hear()
@@ -64,7 +64,7 @@ private typealias World = ReplicatorWorld
     world.remote.removeLast(2)
     world.lose()
     world.perform(world.state.failed(epoch: world.epoch, reason: "restart", now: world.now))
-    world.perform(world.state.retry(now: world.now))
+    world.perform(world.state.retry())
     world.open()
     #expect(world.wire.map(\.position.entryID) == [2, 3])
     #expect(world.gaps.isEmpty)
@@ -74,7 +74,7 @@ private typealias World = ReplicatorWorld
     var world = World()
     world.append()
     for _ in 0..<50 { world.append(local: false) }
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     world.arrive()
     world.hear()
@@ -88,7 +88,7 @@ private typealias World = ReplicatorWorld
     world.log.removeFirst(51)
     world.append()
     world.log[0].position = Position(ledgerID: 2, entryID: 0)
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
     #expect(world.gaps.isEmpty)
     #expect(world.state.acknowledged.entryID == 50)
@@ -98,15 +98,15 @@ private typealias World = ReplicatorWorld
   @Test func anOldStreamsWordCountsForNothing() {
     var world = World()
     world.append()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     let old = world.epoch
     world.open()
     world.perform(world.state.failed(epoch: old, reason: "closed", now: world.now))
-    world.perform(world.state.retry(now: world.now))
+    world.perform(world.state.retry())
     #expect(world.state.stored(through: Position(ledgerID: 1, entryID: 0), epoch: old, now: world.now).isEmpty)
     #expect(world.state.failed(epoch: old, reason: "late", now: world.now).isEmpty)
     #expect(
-      world.state.opened(epoch: old, watermark: nil, firstAvailable: nil, head: .earliest, now: world.now).isEmpty)
+      world.state.opened(epoch: old, watermark: nil, firstAvailable: nil, head: .earliest).isEmpty)
     #expect(world.cursor == .earliest)
   }
 
@@ -116,25 +116,24 @@ private typealias World = ReplicatorWorld
       configuration: .init(backoffInitial: .milliseconds(100), backoffMaximum: .seconds(2)), now: .now(), nowMs: 0)
     var pauses: [Int64] = []
     var epoch: UInt64 = 0
-    for action in state.start(now: .now()) { if case .openStream(let e) = action { epoch = e } }
+    for action in state.start() { if case .openStream(let e) = action { epoch = e } }
     for _ in 0..<8 {
       for action in state.failed(epoch: epoch, reason: "refused", now: .now()) {
         if case .retry(let after) = action { pauses.append(after.nanoseconds / 1_000_000) }
       }
-      for action in state.retry(now: .now()) { if case .openStream(let e) = action { epoch = e } }
+      for action in state.retry() { if case .openStream(let e) = action { epoch = e } }
     }
     #expect(pauses == [100, 200, 400, 800, 1600, 2000, 2000, 2000])
   }
 
   @Test func aStalledStreamIsOpenedAnew() {
-    var world = World(configuration: .init(stallTimeout: .seconds(30)))
+    var world = World()
     world.append()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.open()
-    world.advance(29_999)
-    #expect(world.state.tick(now: world.now).isEmpty)
-    world.advance(1)
-    #expect(world.state.tick(now: world.now).count == 2)
+    #expect(world.state.stalled(reason: "no progress for 30 s").count == 2)
+    #expect(world.state.stalled(reason: "without a stream").isEmpty)
+    #expect(world.state.inFlightCount == 0 && world.state.refusals == 0)
     #expect(world.state.stage.isBackingOff)
     #expect(world.state.reason.contains("no progress for 30 s"))
   }
@@ -143,7 +142,7 @@ private typealias World = ReplicatorWorld
     var world = World()
     world.append()
     world.append(local: false)
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     #expect(world.state.figures(head: world.head, now: world.now) == nil)
     world.state.noteOldest(
       position: world.log[0].position, storedAtMs: world.log[0].storedAtMs, before: (0, 0), now: world.now)
@@ -159,15 +158,15 @@ private typealias World = ReplicatorWorld
 
   @Test func whatFailsWhileTheLinkIsDownSaysNothingOfTheTopic() {
     var world = World()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     for _ in 0..<5 {
       world.perform(world.state.failed(epoch: world.epoch, reason: "no answer", isOfTopic: false, now: world.now))
-      world.perform(world.state.retry(now: world.now))
+      world.perform(world.state.retry())
     }
     #expect(world.state.failures == 5 && world.state.refusals == 0)
     world.perform(world.state.failed(epoch: world.epoch, reason: "refused", now: world.now))
     #expect(world.state.refusals == 1)
-    world.perform(world.state.linkIsUp(now: world.now))
+    world.perform(world.state.linkIsUp())
     #expect(world.state.stage.isConnecting && world.state.reason.isEmpty && world.state.refusals == 0)
   }
 
@@ -175,7 +174,7 @@ private typealias World = ReplicatorWorld
     var world = World()
     world.append()
     world.append()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.state.noteClock(now: world.now, nowMs: world.nowMs, head: world.head.position)
     world.state.noteOldest(
       position: world.log[0].position, storedAtMs: world.log[0].storedAtMs, before: (0, 0), now: world.now)
@@ -203,7 +202,7 @@ private typealias World = ReplicatorWorld
   @Test(arguments: [Int64(-3_600_000), 3_600_000], [false, true])
   func settingTheWallClockMakesNothingOlder(by step: Int64, isSetFirst: Bool) {
     var world = World()
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     world.append()
     world.state.noteClock(now: world.now, nowMs: world.nowMs, head: world.head.position)
     world.advance(500)
@@ -223,7 +222,7 @@ private typealias World = ReplicatorWorld
   func everyEntryArrivesOnceInOrderThroughAnyFaults(seed: Int) {
     var random = SeededGenerator(seed: UInt64(seed))
     var world = World(configuration: .init(window: .init(minimum: 300, maximum: 1000)))
-    world.perform(world.state.start(now: world.now))
+    world.perform(world.state.start())
     for _ in 0..<400 {
       world.advance(Int64.random(in: 0...40, using: &random))
       switch Int.random(in: 0..<12, using: &random) {
@@ -234,7 +233,7 @@ private typealias World = ReplicatorWorld
       case 8:
         world.lose()
         world.perform(world.state.failed(epoch: world.epoch, reason: "fault", now: world.now))
-      case 9: world.perform(world.state.retry(now: world.now))
+      case 9: world.perform(world.state.retry())
       case 10: if world.state.stage.isConnecting { world.open() }
       default:
         // The process dies: the machine is new, its cursor may be older than what it knew.
@@ -243,7 +242,7 @@ private typealias World = ReplicatorWorld
         world.state = ReplicatorState(
           markDelete: world.cursor, head: world.head.position, epoch: world.epoch + 10, configuration: .init(),
           now: world.now, nowMs: world.nowMs)
-        world.perform(world.state.start(now: world.now))
+        world.perform(world.state.start())
       }
       // Never less than the truth: the age of the oldest local entry that the remote has not.
       let missing = world.log.first { $0.isLocal && $0.position > (world.remote.last ?? .earliest) }
@@ -256,7 +255,7 @@ private typealias World = ReplicatorWorld
     // Faults stop: everything must arrive.
     for _ in 0..<2_000 where world.remote.count < world.log.filter(\.isLocal).count || !world.receipts.isEmpty {
       world.advance(1)
-      if world.state.stage.isBackingOff { world.perform(world.state.retry(now: world.now)) }
+      if world.state.stage.isBackingOff { world.perform(world.state.retry()) }
       if world.state.stage.isConnecting { world.open() }
       world.read()
       world.arrive()

@@ -61,8 +61,7 @@ struct ReplicatorWorld {
     isOpen = true
     perform(
       state.opened(
-        epoch: epoch, watermark: remote.last, firstAvailable: log.first?.position, head: head.position, owed: owed,
-        now: now))
+        epoch: epoch, watermark: remote.last, firstAvailable: log.first?.position, head: head.position, owed: owed))
   }
 
   mutating func lose() {

@@ -1,0 +1,23 @@
+import EventLoops
+
+/// Decides when a stream has waited too long for its destination.
+struct StallWatch: Sendable {
+  private var lastProgress: NIODeadline = .distantPast
+  private(set) var awaitsSchema: Bool = false
+
+  mutating func progressed(now: NIODeadline) { lastProgress = now }
+
+  mutating func setAwaitsSchema(_ isWaiting: Bool, now: NIODeadline) { (awaitsSchema, lastProgress) = (isWaiting, now) }
+
+  /// The reason to give the stream up, or nil.
+  ///
+  /// - Parameter queueProgress: when the connection last made progress, if the oldest entry in flight is still queued on it.
+  mutating func check(oldestSentAt: NIODeadline?, queueProgress: NIODeadline?, timeout: TimeAmount, now: NIODeadline)
+    -> String?
+  {
+    guard oldestSentAt != nil || awaitsSchema else { return nil }
+    lastProgress = max(lastProgress, oldestSentAt ?? lastProgress, queueProgress ?? lastProgress)
+    guard now - lastProgress >= timeout else { return nil }
+    return "no progress for \(timeout.nanoseconds / 1_000_000_000) s with entries in flight; reopening the stream"
+  }
+}
