@@ -63,10 +63,10 @@ struct Demo {
     ProgressLine.begin("Verifying", json: false)
     let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     let run: Task<VerifyReport, any Error> = Task(on: loop) { [endpoints] in
-      let mesh: VerifyMesh = try await VerifyMesh(
-        endpoints, requiresAll: false, namespace: topic.namespace, topic: topic, timeout: .seconds(5)
-      ) { _, _ in nil }
-      return try await mesh.verify { $0.wait = .seconds(5) }
+      var operation: VerifyOperation = VerifyOperation(
+        topic.namespace, topic: topic, in: RegionSet(endpoints, group: MultiThreadedEventLoopGroup.singleton))
+      (operation.requiresAll, operation.timeout, operation.wait) = (false, .seconds(5), .seconds(5))
+      return try await operation.run { _ in }
     }
     Signals.listen(to: [SIGINT, SIGTERM]) { _ in run.cancel() }
     do { Output.lines(VerifyOutput(report: try await run.value, layout: .standard).lines) } catch is CancellationError {
