@@ -101,7 +101,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   ///   - unsentBytes: the part of the backlog that needs bandwidth; nil if unknown.
   func reserve(from first: Position, window: Int, unsentBytes: @autoclosure () -> Int? = nil) -> Turn {
     guard !stall.awaitsSchema, writer.hasRoom() || link.budget.keepsQueueShort else { return .limited(.connection) }
-    if throttle == nil, topic.policies.replicatorDispatchRate?.isLimit == true { throttle = source?.throttle }
+    if throttle == nil, ReplicatorThrottle.isNeeded(under: topic.policies) { throttle = source?.throttle }
     let most: Int = link.configuration.maxReadEntries
     let entries: Int = throttle?.entries(atMost: most, of: topic.policies, on: topic.eventLoop, resume: resume) ?? most
     guard entries > 0 else { return .limited(.dispatchRate) }

@@ -10,6 +10,10 @@ public final class ReplicatorThrottle: @unchecked Sendable {
   /// No limit, until ``entries(atMost:of:on:resume:)`` has seen one.
   public init() {}
 
+  package static func isNeeded(under policies: EffectivePolicies) -> Bool {
+    policies.replicatorDispatchRate?.isLimit == true
+  }
+
   /// How many entries may be read now; 0 if none: then `resume` is called when some may be.
   public func entries(
     atMost count: Int, of policies: EffectivePolicies, on loop: any EventLoop, resume: @escaping @Sendable () -> Void
