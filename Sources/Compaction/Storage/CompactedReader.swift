@@ -4,7 +4,7 @@ import TopicLog
 /// A topic as one `readCompacted` subscription sees it: the current view up to its horizon, then the log.
 ///
 /// Confined to the log's loop.
-package final class CompactedReader: TopicReader, @unchecked Sendable {
+package final class CompactedReader: @unchecked Sendable {
   package typealias Completion = (Result<LogEntries, TopicLogError>) -> Void
 
   private let compaction: TopicCompaction
