@@ -26,7 +26,7 @@ package enum LoadedTopic: Sendable {
 
   private var publishThrottle: PublishThrottle? {
     switch self {
-    case .persistent(let topic): topic.publishThrottle
+    case .persistent(let topic): topic.producers.throttle
     case .nonPersistent(let topic): topic.publishThrottle
     }
   }
@@ -39,7 +39,7 @@ package enum LoadedTopic: Sendable {
   /// Tells the producer's client to reconnect. On the topic's loop.
   func disconnect(_ producer: TopicProducer) {
     switch self {
-    case .persistent(let topic): topic.disconnect(producer)
+    case .persistent(let topic): topic.producers.disconnect(producer)
     case .nonPersistent(let topic): topic.disconnect(producer)
     }
   }
@@ -47,7 +47,7 @@ package enum LoadedTopic: Sendable {
   /// Publishes entries that the publish rate has admitted. On the topic's loop.
   func store(_ run: PublishRun, from producer: TopicProducer, nowMs: Int64) {
     switch self {
-    case .persistent(let topic): topic.publish(producer, run, nowMs: nowMs)
+    case .persistent(let topic): topic.writer.publish(producer, run, nowMs: nowMs)
     case .nonPersistent(let topic): topic.publish(producer, run, nowMs: nowMs)
     }
   }
@@ -56,14 +56,14 @@ package enum LoadedTopic: Sendable {
   package func close(_ producer: TopicProducer, requestID: UInt64?) {
     if let requestID, publishThrottle?.deferClose(of: producer, requestID: requestID) == true { return }
     switch self {
-    case .persistent(let topic): topic.close(producer, requestID: requestID)
+    case .persistent(let topic): topic.producers.close(producer, requestID: requestID)
     case .nonPersistent(let topic): topic.close(producer, requestID: requestID)
     }
   }
 
   package func addProducer(_ spec: ProducerSpec, port: SessionPort) async throws -> ProducerGrant {
     switch self {
-    case .persistent(let topic): try await topic.addProducer(spec, port: port)
+    case .persistent(let topic): try await topic.producers.add(spec, port: port)
     case .nonPersistent(let topic): try await topic.addProducer(spec, port: port)
     }
   }
@@ -71,14 +71,14 @@ package enum LoadedTopic: Sendable {
   package func subscribe(_ spec: SubscribeSpec, sink: any ConsumerSink & Sendable) async throws -> SubscriptionConsumer
   {
     switch self {
-    case .persistent(let topic): try await topic.subscribe(spec, sink: sink)
+    case .persistent(let topic): try await topic.subscriptions.subscribe(spec, sink: sink)
     case .nonPersistent(let topic): try await topic.subscribe(spec, sink: sink)
     }
   }
 
   package func unsubscribe(_ consumer: SubscriptionConsumer, from subscription: String, force: Bool) async throws {
     switch self {
-    case .persistent(let topic): try await topic.unsubscribe(consumer, from: subscription, force: force)
+    case .persistent(let topic): try await topic.subscriptions.unsubscribe(consumer, from: subscription, force: force)
     case .nonPersistent(let topic): try await topic.unsubscribe(consumer, from: subscription, force: force)
     }
   }

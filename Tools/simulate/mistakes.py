@@ -173,7 +173,7 @@ QUORUM: list[Mistake] = [
         "@ || ON",
     ),
     ("a new owner takes all entries for safe", "ReceiptGate", "if settled < head", "@, !ON"),
-    ("a held receipt blocks its connection", "Topic+Publish", ".silent, count: part.count, bytes:", "@ ON ? 0 :"),
+    ("a held receipt blocks its connection", "TopicWriter", ".silent, count: part.count, bytes:", "@ ON ? 0 :"),
     ("held receipts have no limit", "TopicQuorum", "gate.heldCount >= limit", "@, !ON"),
     (
         "a new quorum holds receipts over a backlog",
@@ -199,7 +199,12 @@ FAILOVER: list[Mistake] = [
         "if !ON { @ }",
     ),
     ("a restarted region does not ask its peers", "Broker+Home", "guard access == .serve,", "@ !ON,"),
-    ("a failover leaves producers connected", "Topic+Producers", "where producer.kind == .client", "@ && !ON"),
+    (
+        "a failover leaves producers connected",
+        "ProducerRegistry",
+        "} disconnectClients()",
+        "}; if !ON { disconnectClients() }",
+    ),
     (
         "a failover does not drain",
         "Topic+Failover",

@@ -13,6 +13,7 @@ package final class CompactedReader: @unchecked Sendable {
 
   package init(_ compaction: TopicCompaction) { self.compaction = compaction }
 
+  /// Reads entries at or after `from`; none at the end. `completion` is called after this has returned.
   package func read(from: Position, maxEntries: Int, maxBytes: Int, completion: @escaping Completion) {
     let log: TopicLog = compaction.log
     guard from > compaction.view.horizon, compaction.damage == nil else {

@@ -41,15 +41,15 @@ extension Topic {
       try await pause(for: .milliseconds(15))
     }
     guard let target, home.transition?.step == .movingSubscriptions, home.isActive(localCluster) else { return }
-    await perform { for subscription in $0.durableSubscriptions { subscription.disconnectConsumers() } }
-    try await flushSubscriptions(to: target)
+    await perform { for subscription in $0.subscriptions.durable { subscription.disconnectConsumers() } }
+    try await subscriptionSync.flush(to: target)
   }
 
   private func obstacle(to home: NamespaceHome, drainingTo target: String?) throws -> String? {
     try requireOpen()
     guard fence?.home ?? NamespaceHome() >= home else { return "the step has not reached the topic" }
     guard home.access(for: .producer, in: localCluster) != .serve else { return nil }
-    guard progress.pushedCounters.localMessages == progress.counters.localMessages else {
+    guard writer.pushedCounters.localMessages == writer.counters.localMessages else {
       return "messages are being stored"
     }
     guard let target, sharedPolicies.value.plan.remoteClusters.contains(target) else { return nil }
@@ -69,8 +69,8 @@ extension Topic {
     facts.isReplicated = sharedPolicies.value.plan.remoteClusters.contains(target)
     facts.backlog = drainable(to: target)?.unconfirmedBacklog
     facts.hasRetention = sharedPolicies.value.retentionTimeMinutes != 0
-    let copies = facts.isReplicated ? subscriptionCopies(in: target) : []
-    facts.subscriptions = durableSubscriptions.sorted { $0.name < $1.name }.map { subscription in
+    let copies = facts.isReplicated ? subscriptionSync.copies(in: target) : []
+    facts.subscriptions = subscriptions.durable.sorted { $0.name < $1.name }.map { subscription in
       FailoverFacts.Subscription(
         name: subscription.name, isReplicated: subscription.isReplicated,
         copy: copies.first { $0.subscription.utf8.elementsEqual(subscription.name.utf8) })

@@ -14,14 +14,7 @@ final class TopicFence: @unchecked Sendable {
   /// The regions whose entries are rejected: while they are held, and until their cut is durable.
   private var rejected: [String] = []
 
-  /// Follows the topic's policies.
-  static func update(_ topic: Topic) {
-    guard let home = topic.sharedPolicies.value.applied[PolicyTable.shared.home] else { return }
-    if topic.fence == nil { topic.fence = TopicFence() }
-    topic.fence?.apply(home, to: topic)
-  }
-
-  private func apply(_ next: NamespaceHome, to topic: Topic) {
+  func apply(_ next: NamespaceHome, to topic: Topic) {
     // Two changes of policies can overtake each other, and the older one must not lift the fence.
     guard next >= home else { return }
     if (next.epoch, next.sinceMs) != (home.epoch, home.sinceMs) {
@@ -30,10 +23,10 @@ final class TopicFence: @unchecked Sendable {
     let isNew = next != home
     home = next
     let local = topic.localCluster
-    topic.progress.judge.mirror.source = home.region == local ? nil : home.region
+    topic.writer.mirrorSequenceIDs(of: home.region == local ? nil : home.region)
     updateRejected(local)
     if home.access(for: .producer, in: local) != .serve {
-      topic.disconnectClientProducers(reason: "The namespace is failing over")
+      topic.producers.disconnectClients(reason: "The namespace is failing over")
     }
     if isNew { for case let replicator as any DrainableReplicator in topic.replicators.all { replicator.retryNow() } }
     _ = entry(of: topic)
@@ -84,10 +77,10 @@ final class TopicFence: @unchecked Sendable {
 
   private func enter(_ topic: Topic) async throws {
     topic.eventLoop.assertInEventLoop()
-    let (entered, pushed, local) = (home, topic.progress.pushedCounters.nextIndex, topic.localCluster)
+    let (entered, pushed, local) = (home, topic.writer.pushedCounters.nextIndex, topic.localCluster)
     // The entries in flight belong to the epoch before.
-    while topic.progress.isSavingSnapshot
-      || topic.lifecycle.pendingAppends > 0 && topic.progress.counters.nextIndex < pushed
+    while topic.writer.isSavingSnapshot
+      || topic.lifecycle.pendingAppends > 0 && topic.writer.counters.nextIndex < pushed
     {
       try topic.requireOpen()
       try await pause(for: .milliseconds(5))
@@ -95,19 +88,18 @@ final class TopicFence: @unchecked Sendable {
     try topic.requireOpen()
     guard entered == home else { return }
     let lost = home.takeover?.regions ?? []
-    topic.progress.judge.mirror.forgetEarlierSources()
+    topic.writer.forgetEarlierMirrors()
     let wasAway = EpochEntry.hasMissedEpoch(before: home, local: local, in: topic.progressCursor.properties)
     if wasAway || lost.contains(local) {
       // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
-      let limit = topic.progress.judge.deduplication.maximumProducers
-      topic.progress.judge.deduplication = ProducerDeduplication(maximumProducers: limit)
+      topic.writer.forgetSequenceIDs()
     }
     let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
     EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
-    topic.progress.beginSnapshot()
-    defer { topic.progress.endSnapshot() }
-    if topic.progress.position > .earliest {
-      try await topic.progressCursor.setMarkDelete(topic.progress.position, attachment: topic.progress.encode())
+    let snapshot: [UInt8] = topic.writer.beginSnapshot()
+    defer { topic.writer.endSnapshot() }
+    if topic.writer.position > .earliest {
+      try await topic.progressCursor.setMarkDelete(topic.writer.position, attachment: snapshot)
     } else {
       try await topic.progressCursor.flush()
     }

@@ -21,7 +21,7 @@ extension Topic {
 
   private func collectStats(_ options: StatsOptions) -> TopicStats {
     var stats = TopicStats()
-    traffic.write(to: &stats)
+    writer.write(to: &stats)
     stats.storageSize = log.totalSize
     stats.offloadedStorageSize = log.offloadedSize
     stats.lastOffloadLedgerId = log.offloadHistory.ledgerID
@@ -29,7 +29,7 @@ extension Topic {
     stats.lastOffloadFailureTimeStamp = log.offloadHistory.failureMs
     if options.includesActivity { stats.activity = log.activity.lastMinute(now: .now()) }
     stats.storageFailure = log.ledgerFailure
-    stats.backlogSize = backlogSize
+    stats.backlogSize = backlog.size
     if let quota = policies.backlogQuotas[BacklogQuota.destinationStorage] {
       stats.backlogQuotaLimitSize = quota.limitSize
     }
@@ -39,11 +39,11 @@ extension Topic {
     if options.includesActivity, !policies.backlogQuotas.isEmpty {
       stats.backlogQuotaHoldsProducers = backlog.blockingPolicy != nil
     }
-    if let oldestBacklog {
-      stats.oldestBacklogMessageAgeSeconds = oldestBacklog.ageSeconds
-      stats.oldestBacklogMessageSubscriptionName = oldestBacklog.cursor
+    if let oldest = backlog.oldest {
+      stats.oldestBacklogMessageAgeSeconds = oldest.ageSeconds
+      stats.oldestBacklogMessageSubscriptionName = oldest.cursor
     }
-    stats.publishRateLimitedTimes = publishThrottle?.times ?? 0
+    stats.publishRateLimitedTimes = producers.throttle?.times ?? 0
     stats.waitingPublishers = admission.waitingCount
     stats.deduplicationStatus = policies.isDeduplicationEnabled ? "Enabled" : "Disabled"
     stats.topicEpoch = admission.topicEpoch
@@ -52,11 +52,11 @@ extension Topic {
       stats.publishers = producers.values.filter { !$0.kind.isReplicator && !$0.isWaiting }
         .sorted { $0.id < $1.id }.map(\.publisherStats)
     }
-    for (name, subscription) in subscriptions {
+    for (name, subscription) in subscriptions.byName {
       let of = subscription.stats(
         backlogSize: options.subscriptionBacklogSize, excludeConsumers: options.excludeConsumers)
       stats.subscriptions[name] = of
-      stats.subscriptions[name]?.copies = copies(of: subscription)
+      stats.subscriptions[name]?.copies = subscriptionSync.copies(of: subscription)
       stats.msgRateOut += of.msgRateOut
       stats.msgThroughputOut += of.msgThroughputOut
       stats.bytesOutCounter += of.bytesOutCounter
@@ -64,7 +64,7 @@ extension Topic {
       stats.delayedMessageIndexSizeInBytes += of.delayedMessageIndexSizeInBytes
       stats.nonContiguousDeletedMessagesRanges += of.nonContiguousDeletedMessagesRanges
     }
-    addCompaction(to: &stats, options)
+    compactor.write(to: &stats, options)
     stats.replication = replicationStats()
     stats.replicationQuorum = quorumStats
     stats.relays = relay?.stats
@@ -75,7 +75,7 @@ extension Topic {
   private func addOldest(to stats: inout TopicStats) async {
     let waiting =
       (try? await onLoop { topic in
-        topic.subscriptions.mapValues { subscription -> Position? in
+        topic.subscriptions.byName.mapValues { subscription -> Position? in
           let next = topic.log.position(after: subscription.markDelete)
           return next <= topic.log.lastConfirmed ? next : nil
         }
@@ -102,7 +102,7 @@ extension Topic {
     var all = runningReplicators.mapValues { $0.stats() }
     inbound.write(to: &all)
     for (cluster, gaps) in inboundGaps { all[cluster, default: .withoutReplicator].inboundGaps = gaps.records }
-    traffic.write(to: &all)
+    writer.write(to: &all)
     return all
   }
 
@@ -129,7 +129,7 @@ extension Topic {
       }
       stats.cursors = log.cursors.mapValues { CursorInternalStats($0) }
       stats.properties = log.properties
-      stats.compactedLedger = topic.compactedLedger
+      stats.compactedLedger = topic.compactor.ledger
       return stats
     }
   }

@@ -3,7 +3,6 @@ import Schemas
 import Access
 import Catalog
 import Bytes
-import Compaction
 import EventLoops
 import MetadataStore
 import PulsarWire
@@ -14,7 +13,7 @@ import TopicLog
 ///
 /// Confined to `eventLoop`. `async` members hop there and can be called from anywhere; the others assert that they are
 /// on it. What decides correctness is in ``PublishJudge``, ``TopicLifecycle`` and ``TopicAdmission``: the
-/// topic carries out what they say and keeps the order of its log the order of everything.
+/// topic's parts carry out what they say. The topic itself starts the parts, passes policies to them, and ends them.
 public final class Topic: @unchecked Sendable {
 
   /// The cursor that holds the snapshot of ``TopicProgress``.
@@ -29,111 +28,99 @@ public final class Topic: @unchecked Sendable {
   /// The stored messages. Owned by the topic; replicators read it.
   public let log: TopicLog
   /// The region this broker serves.
-  public var localCluster: String { liveConfiguration.initial.clusterName }
+  public var localCluster: String { services.configuration.initial.clusterName }
   /// Which life of the region it is.
-  public var incarnation: UInt64 { liveConfiguration.initial.incarnation }
+  public var incarnation: UInt64 { services.configuration.initial.incarnation }
   /// What the namespace and the topic set.
-  public internal(set) var policies: EffectivePolicies {
-    get { sharedPolicies.value }
-    set { sharedPolicies = Boxed(newValue) }
-  }
+  public var policies: EffectivePolicies { sharedPolicies.value }
   /// Policies and configuration are large, and most topics have the same: they are kept once. What runs for each message looks into the
   /// box, since `policies` may copy them.
   private(set) var sharedPolicies: Boxed<EffectivePolicies>
 
-  package var configuration: BrokerConfiguration { liveConfiguration.current.value }
-  let liveConfiguration: LiveConfiguration
-  let schemas: SchemaRegistry
-  /// The topic as the registry names it.
-  lazy var schemaPrefix = schemas.prefix(name)
+  let services: TopicServices
+  package var configuration: BrokerConfiguration { services.configuration.current.value }
   package var logger: Logger {
     var logger = log.logger
     logger[metadataKey: "topic"] = "\(name)"
     return logger
   }
   let createdAtMs: Int64
-  package var metadata: (any MetadataStore)?
-
-  package var lifecycle = TopicLifecycle()
-  package var state: TopicLifecycle.State { lifecycle.state }
-  /// Rebuilt from the log, saved at `progressCursor`.
-  var progress: ProgressTracker
+  /// Holds the snapshot of ``TopicProgress``, and in its properties the topic's other records.
   let progressCursor: TopicCursor
 
-  var producers: [ProducerAdmission.ID: TopicProducer] = [:] { didSet { wakeMaintenance() } }
+  package var lifecycle: TopicLifecycle = TopicLifecycle()
+  package var state: TopicLifecycle.State { lifecycle.state }
   var admission: TopicAdmission
-  var inbound: InboundRegions = InboundRegions()
-
-  package var subscriptions: NameMap<Subscription> = [:] { didSet { wakeMaintenance() } }
-  var openingSubscriptions: NameMap<EventLoopFuture<Subscription>> = [:]
-  var replicatedSubscriptions: ReplicatedSubscriptions?
+  let replicators: ReplicatorHost = ReplicatorHost()
+  let policyApplier: TopicPolicyApplier = TopicPolicyApplier()
   /// Nil unless the namespace has a failover record.
-  var fence: TopicFence?
-  var markers: MarkerExchange?
-  let replicators = ReplicatorHost()
-  /// See ``useCompaction()``.
-  var compaction: TopicCompaction?
-  let compactionSlots: ConcurrencyLimit
-  let policyApplier = TopicPolicyApplier()
+  private(set) var fence: TopicFence?
   /// Present while the namespace has a replication quorum.
-  var quorum: TopicQuorum?
-
-  var traffic: TopicTraffic
-  package var lastUseMs: Int64
-  package var dormancy: Dormancy = Dormancy()
-  var backlog: BacklogState = BacklogState()
-  // Both are made when the topic gets such a rate.
-  var publishThrottle: PublishThrottle?
-  var dispatchLimiter: DispatchLimiter?
-  package var maintenance = MaintenanceSchedule()
-  var listener: TopicLog.ListenerID?
+  private(set) var quorum: TopicQuorum?
+  private var listener: TopicLog.ListenerID?
   /// Set by the service: the topic cannot go on by itself and must be closed, and loaded again when it is asked for.
   package var onUnusable: ((Topic, BrokerError) -> Void)?
   /// Set by the service: nobody has used the topic for long and nothing keeps it.
   package var onInactive: ((Topic) -> Void)?
 
+  // Each part is a reference to the topic, and has a `State` whose fields only the part can see. The topic stores these
+  // inline, so a part costs no memory. Holding a part keeps the topic alive, so timers capture `[weak topic]` instead.
+  // The publish path uses single fields of a `State`, because a copy would retain all of them.
+  var writer: TopicWriter { TopicWriter(self) }
+  var entryCheck: EntryCheck { EntryCheck(self) }
+  var producers: ProducerRegistry { ProducerRegistry(self) }
+  var inbound: InboundStreams { InboundStreams(self) }
+  package var subscriptions: SubscriptionRegistry { SubscriptionRegistry(self) }
+  var subscriptionSync: SubscriptionSync { SubscriptionSync(self) }
+  var compactor: TopicCompactor { TopicCompactor(self) }
+  var backlog: BacklogMonitor { BacklogMonitor(self) }
+  package var maintenance: TopicMaintenance { TopicMaintenance(self) }
+  var usage: TopicUsage { TopicUsage(self) }
+
+  var writerState: TopicWriter.State
+  var entryCheckState: EntryCheck.State = EntryCheck.State()
+  var producerState: ProducerRegistry.State = ProducerRegistry.State()
+  var inboundState: InboundStreams.State = InboundStreams.State()
+  var subscriptionState: SubscriptionRegistry.State = SubscriptionRegistry.State()
+  var syncState: SubscriptionSync.State = SubscriptionSync.State()
+  var compactorState: TopicCompactor.State = TopicCompactor.State()
+  var backlogState: BacklogMonitor.State = BacklogMonitor.State()
+  var maintenanceState: TopicMaintenance.State = TopicMaintenance.State()
+  var usageState: TopicUsage.State
+
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
-    policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, configuration: LiveConfiguration,
-    schemas: SchemaRegistry, publishTimes: NIOLockedValueBox<LatencyHistogram>, compactionSlots: ConcurrencyLimit,
-    createdAtMs: Int64
+    policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, services: TopicServices, createdAtMs: Int64
   ) {
-    self.compactionSlots = compactionSlots
     self.name = name
     self.eventLoop = log.eventLoop
     self.log = log
     self.progressCursor = progressCursor
-    self.progress = progress
-    self.traffic = TopicTraffic(publishTimes: publishTimes)
     self.sharedPolicies = policies
-    self.liveConfiguration = configuration
-    self.schemas = schemas
+    self.services = services
     self.createdAtMs = createdAtMs
-    self.lastUseMs = createdAtMs
+    writerState = TopicWriter.State(progress)
+    usageState = TopicUsage.State(loadedAtMs: createdAtMs)
     admission = TopicAdmission(policies.value, topicEpoch: topicEpoch)
   }
-
-  /// Those that promise to keep their place. A reader's is its own business: whatever acts on subscriptions by itself, or
-  /// counts what they hold back, looks at these.
-  package var durableSubscriptions: [Subscription] { subscriptions.values.filter(\.isDurable) }
 
   /// Messages and bytes first published in this region, up to the last entry confirmed; of which a replicator subtracts
   /// what it has sent.
   public var localCounters: (messages: UInt64, bytes: UInt64) {
     eventLoop.assertInEventLoop()
-    return (progress.counters.localMessages, progress.counters.localBytes)
+    return (writer.counters.localMessages, writer.counters.localBytes)
   }
 
   /// How far each origin's entries are stored here.
   public var watermarks: [OriginKey: OriginPosition] {
     eventLoop.assertInEventLoop()
-    return progress.judge.origins.persisted
+    return writer.origins.persisted
   }
 
   /// The schema that messages with `version` were written with; nil if it was deleted or never existed.
   public func schema(version: [UInt8]) async throws -> SchemaDefinition? {
     guard let number = SchemaRecord.version(of: version) else { return nil }
-    return try await schemas.get(name, version: number)?.schema
+    return try await services.schemas.get(name, version: number)?.schema
   }
 
   /// Begins to serve: called once, when everything that the log holds is known.
@@ -145,17 +132,13 @@ public final class Topic: @unchecked Sendable {
       guard let self, state != .closed else { return }
       onUnusable?(self, BrokerError(.notReady, "\(error)"))
     }
-    applyLimits()
-    TopicFence.update(self)
-    applyRefillHold()
-    applyRelayPolicies()
-    // Subscriptions alone must not wake the replicators: each region would load the topic again in the other.
-    if !subscriptions.isEmpty { dormancy.sinceMs = lastUseMs }
-    startMaintenance()
+    enforcePolicies()
+    usage.start()
+    maintenance.start()
   }
 
   private func entriesAppended() {
-    replicatedSubscriptions?.entriesAppended()
+    subscriptionSync.entriesAppended()
     replicators.relay?.entriesAppended()
     for replicator in replicators.all {
       replicator.wake()
@@ -178,7 +161,7 @@ public final class Topic: @unchecked Sendable {
   /// Runs `body` on the topic's loop. The topic then looks whether that has made something due.
   package func onLoop<T: Sendable>(_ body: @escaping @Sendable (Topic) throws -> T) async throws -> T {
     try await eventLoop.submit {
-      self.wakeMaintenance()
+      self.maintenance.wake()
       return try body(self)
     }.get()
   }
@@ -187,8 +170,154 @@ public final class Topic: @unchecked Sendable {
   @discardableResult
   package func perform<T: Sendable>(_ body: @escaping @Sendable (Topic) -> T) async -> T {
     await eventLoop.perform {
-      self.wakeMaintenance()
+      self.maintenance.wake()
       return body(self)
     }
+  }
+
+  /// Runs `body` in a task on the topic's loop, so that it can use the topic between its suspensions.
+  func inTask<Value: Sendable>(_ body: @escaping @Sendable (Topic) async throws -> Value) async throws -> Value {
+    try await Task(on: eventLoop) { try await body(self) }.value
+  }
+
+  /// When the topic was created in this region; nil if it does not exist. The topic need not be loaded.
+  package static func creationTime(of name: TopicName, in metadata: any MetadataStore) async throws -> Int64? {
+    try await StoredLog.creationTime(ofCursor: progressCursorName, name: name.storagePath, metadata: metadata)
+  }
+
+  // MARK: Policies
+
+  /// One turn of ``TopicPolicyApplier``. Returns the regions that the topic is no longer sent to.
+  func change(to new: EffectivePolicies) -> Set<String> {
+    guard state != .closed, policies != new else { return [] }
+    let removed: Set<String> = policies.plan.remoteClusters.subtracting(new.plan.remoteClusters)
+    maintenance.hurry(from: policies, to: new)
+    sharedPolicies = Boxed(new)
+    if !new.isDeduplicationEnabled { writer.forgetPulsarClusters() }
+    admission.apply(new)
+    enforcePolicies()
+    applyQuorum()
+    TopicLoader.apply(new, to: &log.configuration)
+    log.offloadSoon()
+    for replicator in replicators.all { replicator.policyChanged() }
+    inbound.closeUnaccepted()
+    return removed
+  }
+
+  private func enforcePolicies() {
+    producers.apply(policies.applied.publishRate)
+    subscriptions.applyLimits()
+    if let home = sharedPolicies.value.applied[PolicyTable.shared.home] {
+      if fence == nil { fence = TopicFence() }
+      fence?.apply(home, to: self)
+    }
+    applyRefillHold()
+    replicators.applyRelayPolicies(of: self)
+    inbound.closeUnacceptedRelays()
+  }
+
+  /// Starts, changes or ends the quorum as the policies say.
+  func applyQuorum() {
+    guard let wanted = policies.replicationQuorum else {
+      quorum.take()?.remove()
+      if QuorumRecord(properties: progressCursor.properties) != nil {
+        QuorumRecord.write(nil, into: &progressCursor.properties)
+      }
+      return
+    }
+    if quorum == nil { quorum = TopicQuorum(wanted, of: self) }
+    quorum?.apply(wanted)
+  }
+
+  // MARK: Ending
+
+  /// Where the epoch of exclusive producers is kept.
+  static func epochKey(_ name: TopicName) -> String { "/topic-epochs/\(name.storagePath)" }
+
+  /// Stops serving: clients are told, replicators stopped, everything that is known saved. The log is closed when it
+  /// returns. May be called twice.
+  /// - Parameter leave: gets what is stored, as soon as that is certain; nil if it is not known.
+  package func close(_ leave: @Sendable (StoredLog?) -> Void = { _ in }) async {
+    let (isSettled, isFirst) = await perform { ($0.usage.isSettled, $0.beginClosing(.topicClosed)) }
+    guard isFirst else { return }
+    await closeQuorum()
+    await replicators.stopAll(of: self)
+    await perform { $0.replicators.markCursors(of: $0, isSettled: isSettled) }
+    await drain()
+    do {
+      try await writer.saveSnapshot()
+    } catch {
+      logger.debug("failed to save deduplication snapshot", metadata: ["reason": "\(error)"])
+    }
+    leave(await perform { $0.log.stored })
+    await logger.attempt("close the topic log", level: .info) { try await log.close() }
+  }
+
+  /// Deletes the topic with everything stored. Throws ``BrokerError``.
+  package func delete() async throws {
+    _ = try await onLoop { topic in
+      topic.lifecycle.isDeleted = true
+      topic.beginClosing(.subscriptionDeleted)
+      topic.quorum?.close()
+    }
+    await replicators.stopAll(of: self)
+    await drain()
+    do {
+      try await log.delete()
+    } catch {
+      throw BrokerError(.persistence, "Topic \(name) could not be deleted: \(error)")
+    }
+    await logger.attempt("delete the topic epoch") { try await services.metadata.delete(Self.epochKey(name)) }
+  }
+
+  /// Sends every client away and takes no new one. Returns false if that was done before.
+  @discardableResult
+  package func beginClosing(_ reason: ConsumerCloseReason) -> Bool {
+    guard lifecycle.close() else { return false }
+    maintenance.stop()
+    if let listener { log.removeAppendListener(listener) }
+    listener = nil
+    onInactive = nil
+    onUnusable = nil
+    compactor.current?.stop()
+    producers.disconnectAll()
+    subscriptions.closeAll(reason)
+    return true
+  }
+
+  /// Waits until what was sent to the log has come back, for a moment at most.
+  private func drain() async {
+    for _ in 0..<200 {
+      let pending = await perform { $0.lifecycle.pendingAppends }
+      if pending == 0 { return }
+      await pauseUnlessCancelled(for: .milliseconds(10))
+    }
+  }
+
+  /// Ends the topic for good: it takes no more messages. Returns the last position. Throws ``BrokerError``.
+  package func terminate() async throws -> Position {
+    try await onLoop { topic in
+      try topic.requireOpen()
+      topic.lifecycle.isReserved = true
+      topic.producers.disconnectAll()
+    }
+    let position: Position
+    do {
+      position = try await log.terminate()
+    } catch {
+      let failure = BrokerError(.persistence, "Topic \(name) could not be terminated: \(error)")
+      try await onLoop { topic in
+        topic.lifecycle.isReserved = false
+        // Its log takes nothing any more until it is opened again.
+        topic.onUnusable?(topic, failure)
+      }
+      throw failure
+    }
+    try await onLoop { topic in
+      topic.lifecycle.isReserved = false
+      topic.lifecycle.isTerminated = true
+      for subscription in topic.subscriptions.values { subscription.topicTerminated() }
+    }
+    return position
   }
 }

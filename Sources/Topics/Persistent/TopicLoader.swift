@@ -15,35 +15,30 @@ package struct TopicLoader: Sendable {
   private static let replayBatch = 1000
 
   package var configuration: BrokerConfiguration { liveConfiguration.current.value }
-  package let liveConfiguration: LiveConfiguration
+  package var liveConfiguration: LiveConfiguration { services.configuration }
   /// Those of the topic that was loaded last: most have the same.
   private let lastPolicies = LastBox<EffectivePolicies>()
   private let policyCache: EffectivePolicyCache = EffectivePolicyCache()
-  package let metadata: any MetadataStore
+  package var metadata: any MetadataStore { services.metadata }
   package let ledgers: LedgerClient
   /// Nil if the broker has no tiered storage.
   package let archives: (any LedgerArchives)?
   package let cache: EntryCacheBudget
   /// How long the entries of all its topics took to be stored.
-  package let publishTimes = NIOLockedValueBox(LatencyHistogram())
+  package var publishTimes: NIOLockedValueBox<LatencyHistogram> { services.publishTimes }
   /// The deletions of topics in all regions.
-  package let deletions: GlobalDeletionStore
-  let schemas: SchemaRegistry
-  private let compactionSlots: ConcurrencyLimit
+  package var deletions: GlobalDeletionStore { services.deletions }
+  private let services: TopicServices
   package let logger: Logger
 
   package init(
     configuration: BrokerConfiguration, metadata: any MetadataStore, ledgers: LedgerClient, cache: EntryCacheBudget,
     schemas: SchemaRegistry, archives: (any LedgerArchives)? = nil, logger: Logger
   ) {
-    self.liveConfiguration = LiveConfiguration(configuration)
-    self.metadata = metadata
+    services = TopicServices(configuration: configuration, metadata: metadata, schemas: schemas, logger: logger)
     self.ledgers = ledgers
     self.archives = archives
     self.cache = cache
-    self.deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
-    self.schemas = schemas
-    compactionSlots = ConcurrencyLimit(configuration.compaction.maxConcurrentRuns)
     self.logger = logger
   }
 
@@ -97,7 +92,7 @@ package struct TopicLoader: Sendable {
 
   /// Reads one entry of a topic that is not loaded; nil if it does not exist.
   package func readStored(_ position: Position, of name: TopicName, on loop: any EventLoop) async throws -> LogEntry? {
-    try await withTimeout(.seconds(Topic.maintenanceReadSeconds), on: loop) { [metadata, ledgers, archives] in
+    try await withTimeout(.seconds(TopicMaintenance.readSeconds), on: loop) { [metadata, ledgers, archives] in
       try await TopicLog.readStored(
         position, of: name.storagePath, metadata: metadata, ledgers: ledgers, archives: archives, on: loop)
     }
@@ -137,11 +132,8 @@ package struct TopicLoader: Sendable {
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
-        policies: lastPolicies.box(policies), topicEpoch: epoch, configuration: liveConfiguration, schemas: schemas,
-        publishTimes: publishTimes, compactionSlots: compactionSlots, createdAtMs: WallClock.nowMs())
+        policies: lastPolicies.box(policies), topicEpoch: epoch, services: services, createdAtMs: WallClock.nowMs())
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
-      topic.metadata = metadata
-      topic.replicators.deletions = deletions
       // Nobody reads through it: the tail cache need not wait.
       cursor.isActive = false
       log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }
@@ -194,7 +186,7 @@ package struct TopicLoader: Sendable {
         if name == Topic.progressCursorName { continue }
         if name == CompactionCursor.name {
           cursor.isActive = false
-          _ = topic.useCompaction()
+          _ = topic.compactor.use()
           continue
         }
         if let cluster = Topic.cluster(ofCursor: name) {
@@ -208,7 +200,7 @@ package struct TopicLoader: Sendable {
           }
           continue
         }
-        topic.restoreSubscription(name, cursor)
+        topic.subscriptions.restore(name, cursor)
       }
     }
   }

@@ -1,6 +1,4 @@
-import EventLoops
 import Statistics
-import Telemetry
 
 /// The statistics of what was published to a topic since it was loaded.
 struct TopicTraffic {
@@ -10,10 +8,6 @@ struct TopicTraffic {
   /// Messages that residency kept out of each region.
   private var withheld: [String: Int64] = [:]
   private var hasChunks: Bool = false
-  /// The broker's histogram, which all of its topics share.
-  private let publishTimes: NIOLockedValueBox<LatencyHistogram>
-
-  init(publishTimes: NIOLockedValueBox<LatencyHistogram>) { self.publishTimes = publishTimes }
 
   /// Entries were handed to the log.
   mutating func accepted(_ sum: PublishCounters, nowMs: Int64) {
@@ -24,10 +18,6 @@ struct TopicTraffic {
   mutating func stored(_ sum: PublishCounters) { counters.add(sum) }
 
   mutating func withhold(messages: Int64, from region: String) { withheld[region, default: 0] += messages }
-
-  func recordLatency(_ latency: TimeAmount, entries: Int) {
-    publishTimes.withLockedValue { $0.record(nanoseconds: latency.nanoseconds, times: entries) }
-  }
 
   mutating func sampleRates(nowMs: Int64) { rates.sample(counters, nowMs: nowMs) }
 

@@ -9,7 +9,7 @@ final class TopicPolicyApplier: @unchecked Sendable {
 
   func apply(_ new: EffectivePolicies, to topic: Topic) async {
     let failure = await inTurn(topic) {
-      for cluster in await topic.perform({ Self.change($0, to: new) }) {
+      for cluster in await topic.perform({ $0.change(to: new) }) {
         await topic.replicators.remove(cluster, of: topic)
       }
       return await topic.replicators.startMissing(of: topic)
@@ -42,33 +42,5 @@ final class TopicPolicyApplier: @unchecked Sendable {
     // A finished task keeps its memory, and a broker has thousands of topics.
     topic.eventLoop.execute { [self] in if turn == own { turn = nil } }
     return failure
-  }
-
-  /// Returns the regions that the topic is no longer sent to.
-  private static func change(_ topic: Topic, to new: EffectivePolicies) -> Set<String> {
-    guard topic.state != .closed, topic.policies != new else { return [] }
-    let removed = topic.policies.plan.remoteClusters.subtracting(new.plan.remoteClusters)
-    topic.maintenance.hurry(from: topic.policies, to: new)
-    topic.policies = new
-    if !new.isDeduplicationEnabled { topic.progress.judge.origins.forgetPulsarClusters() }
-    topic.admission.apply(new)
-    topic.applyLimits()
-    TopicFence.update(topic)
-    topic.applyRefillHold()
-    topic.applyRelayPolicies()
-    topic.applyQuorum()
-    TopicLoader.apply(new, to: &topic.log.configuration)
-    topic.log.offloadSoon()
-    for replicator in topic.replicators.all { replicator.policyChanged() }
-    for producer in topic.producers.values {
-      guard let region = producer.spec.sendingRegion else { continue }
-      do {
-        try new.plan.requireAccepted(region, topic.name)
-      } catch {
-        topic.logger.warning("closed replication stream from another region", metadata: ["reason": "\(error)"])
-        topic.disconnect(producer)
-      }
-    }
-    return removed
   }
 }

@@ -85,19 +85,19 @@ final class MarkerExchange: @unchecked Sendable {
       // The topic's previous owner may have answered it, and with a second round Pulsar would count both responses.
       let isOld = run.metadata(of: send).publishTimeMs < topic.createdAtMs
       if isOld, topic.policies.plan.remoteClusters.count > 1 { return }
-      topic.wakeMaintenance()
-      topic.markerCarrier(cluster)?.wake()
+      topic.maintenance.wake()
+      topic.subscriptionSync.markerCarrier(cluster)?.wake()
     }
     if arrivals.count >= Self.mostArrivals { arrivals.removeFirst() }
     arrivals.append(
       Arrival(
         marker: marker, fingerprint: run.fingerprint(of: send), cluster: cluster, producer: producer,
-        index: topic.progress.pushedCounters.nextIndex))
+        index: topic.writer.pushedCounters.nextIndex))
     takeArrivals(topic)
   }
 
   private func takeArrivals(_ topic: Topic) {
-    while let next = arrivals.first, next.producer.isClosed || next.index <= topic.progress.counters.nextIndex {
+    while let next = arrivals.first, next.producer.isClosed || next.index <= topic.writer.counters.nextIndex {
       arrivals.removeFirst()
       // A failed append closes the producer, and other entries take its indexes.
       guard !next.producer.isClosed else { continue }
@@ -118,7 +118,7 @@ final class MarkerExchange: @unchecked Sendable {
     // Pulsar may hold entries of any of these regions.
     for region in plan.remoteClusters.union(plan.withheldClusters).union(senders) {
       var peer =
-        topic.markerCarrier(region)?.markerPeer
+        topic.subscriptionSync.markerCarrier(region)?.markerPeer
         ?? MarkerPeer(
           isPulsar: false, stream: nil, stored: .earliest, obstacle: "the topic is not replicated to \(region)")
       // Pulsar reads markers only in its replicator towards their sender.
@@ -134,11 +134,11 @@ final class MarkerExchange: @unchecked Sendable {
     for action in actions {
       switch action {
       case .send(let marker, let region):
-        topic.markerCarrier(region)?.send(marker) { [weak self] in
+        topic.subscriptionSync.markerCarrier(region)?.send(marker) { [weak self] in
           if case .update(let subscription, _) = marker { self?.rounds.updateStored(of: subscription, in: region) }
         }
       case .barrier(let id, let region):
-        topic.markerCarrier(region)?.requestBarrier().whenComplete { [self] result in
+        topic.subscriptionSync.markerCarrier(region)?.requestBarrier().whenComplete { [self] result in
           if case .failure(let error) = result { return rounds.barrierFailed(id: id, reason: "\(region): \(error)") }
           observePeers(of: topic)
           perform(rounds.responded(id: id, end: nil, by: region, head: topic.log.lastConfirmed), topic)
@@ -150,7 +150,8 @@ final class MarkerExchange: @unchecked Sendable {
   // MARK: Pulsar's acknowledgements
 
   private func enqueue(_ name: String, _ positions: [String: Position], from cluster: String, _ topic: Topic) {
-    guard let through = positions[topic.localCluster], let carrier = topic.markerCarrier(cluster) else { return }
+    guard let through = positions[topic.localCluster], let carrier = topic.subscriptionSync.markerCarrier(cluster)
+    else { return }
     guard updates.count < Self.mostUpdates else { return warn("too many updates are waiting", cluster, topic) }
     observePeers(of: topic)
     let head = topic.log.lastConfirmed
@@ -169,7 +170,7 @@ final class MarkerExchange: @unchecked Sendable {
     Task(on: topic.eventLoop) { [self] in
       for update in batch {
         do {
-          try await topic.acknowledge(
+          try await topic.subscriptionSync.acknowledge(
             subscription: update.subscription, through: update.through, reportedBy: update.cluster,
             origins: update.origins, unsent: update.unsent)
         } catch {

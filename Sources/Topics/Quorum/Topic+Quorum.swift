@@ -10,19 +10,6 @@ extension Topic {
   /// A replicator's ``TopicReplicator/progress`` may have changed. On the topic's loop.
   package func replicatorAdvanced() { quorum?.advance() }
 
-  /// Starts, changes or ends the quorum as the policies say.
-  func applyQuorum() {
-    guard let wanted = policies.replicationQuorum else {
-      quorum.take()?.remove()
-      if QuorumRecord(properties: progressCursor.properties) != nil {
-        QuorumRecord.write(nil, into: &progressCursor.properties)
-      }
-      return
-    }
-    if quorum == nil { quorum = TopicQuorum(wanted, of: self) }
-    quorum?.apply(wanted)
-  }
-
   /// Saves that the quorum is in force before the first message, which the next owner would otherwise take for an old
   /// backlog. Throws ``BrokerError``.
   func startQuorum() async throws {

@@ -37,13 +37,13 @@ final class TopicQuorum: @unchecked Sendable {
     let saved = QuorumRecord(properties: topic.progressCursor.properties)
     (written, durable) = (saved, saved?.quorum)
     gate = ReceiptGate(
-      quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.progress.position,
-      hasLocalEntries: topic.progress.counters.localMessages > 0, now: .now())
+      quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.writer.position,
+      hasLocalEntries: topic.writer.counters.localMessages > 0, now: .now())
   }
 
   func apply(_ quorum: ReplicationQuorum) {
     guard let topic else { return }
-    gate.apply(quorum, regions: topic.policies.plan.remoteClusters, head: topic.progress.position, now: .now())
+    gate.apply(quorum, regions: topic.policies.plan.remoteClusters, head: topic.writer.position, now: .now())
     advance()
   }
 
@@ -52,7 +52,7 @@ final class TopicQuorum: @unchecked Sendable {
     guard let topic, !isEnded else { return }
     let now = NIODeadline.now()
     for replicator in topic.replicators.all {
-      if let progress = replicator.progress { gate.update(progress, head: topic.progress.position, now: now) }
+      if let progress = replicator.progress { gate.update(progress, head: topic.writer.position, now: now) }
     }
     release()
     inherit(from: topic)
@@ -146,7 +146,7 @@ final class TopicQuorum: @unchecked Sendable {
     batch.answers.release(
       .closedAndFailed(sequenceID: reply.sequenceID, reply.code, text), answers: 1, to: batch.producer)
     batch.answers.abandon(batch.producer)
-    topic?.disconnect(batch.producer)
+    topic?.producers.disconnect(batch.producer)
   }
 
   // MARK: Producers
@@ -154,7 +154,7 @@ final class TopicQuorum: @unchecked Sendable {
   /// Why the topic takes no messages from clients; nil if it does.
   var refusal: String? {
     if gate.hasTooFewRegions { return gate.activation.wanted.refusal(destinations: gate.copies.count) }
-    guard gate.heldCount > 0, let limit = topic?.liveConfiguration.initial.maxHeldReceiptsPerTopic,
+    guard gate.heldCount > 0, let limit = topic?.services.configuration.initial.maxHeldReceiptsPerTopic,
       gate.heldCount >= limit
     else {
       return nil
@@ -169,7 +169,7 @@ final class TopicQuorum: @unchecked Sendable {
     }
     // The last sequence ID in PRODUCER_SUCCESS confirms messages as a receipt does. Reporting a lower one would make
     // the client reuse IDs, and its new messages would be dropped as duplicates.
-    guard topic.policies.isDeduplicationEnabled, topic.progress.judge.deduplication.lastPersisted(name) >= 0,
+    guard topic.policies.isDeduplicationEnabled, topic.writer.lastSequenceID(of: name) >= 0,
       gate.holdsMessages(of: ReceiptGate.Sender(name))
     else { return }
     // Clients retry this error. For ServiceNotReady, some also close the connection that their other topics share.

@@ -30,13 +30,13 @@ extension Topic {
   /// Follows the topic's policies.
   func applyRefillHold() {
     guard let order = inboundRefill else { return }
-    if order.holdsProducers { disconnectClientProducers(reason: refusal(of: "producers", by: order).message) }
+    if order.holdsProducers { producers.disconnectClients(reason: refusal(of: "producers", by: order).message) }
     guard order.isPreparing else { return }
     forgetGapsToBeRefilled(by: order)
     // The first entry of such a stream would set a watermark, and no history can be inserted before that.
     for producer in producers.values {
-      if case .stream(let origin, _) = producer.kind, progress.judge.origins.watermark(origin) == .none {
-        disconnect(producer)
+      if case .stream(let origin, _) = producer.kind, writer.origins.watermark(origin) == .none {
+        producers.disconnect(producer)
       }
     }
   }

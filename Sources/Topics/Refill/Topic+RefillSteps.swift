@@ -12,7 +12,7 @@ import TopicLog
 extension Topic {
   /// The last entry of this region that a refill has returned, at its old position. No replicator sends such entries.
   package var restoredThrough: Position? {
-    let last: OriginPosition = progress.judge.origins.watermark(
+    let last: OriginPosition = writer.origins.watermark(
       OriginKey(region: localCluster, incarnation: incarnation))
     return last > .none ? Position(ledgerID: last.ledgerID, entryID: last.entryID) : nil
   }
@@ -27,7 +27,7 @@ extension Topic {
         let position: Position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
         copy.oldest = .init(region: stamp.region, incarnation: stamp.incarnation, position: position)
       }
-      for subscription in topic.durableSubscriptions.sorted(by: { $0.name < $1.name }) {
+      for subscription in topic.subscriptions.durable.sorted(by: { $0.name < $1.name }) {
         // A standby that sends to no region has replicas too.
         let report: SubscriptionReport? = subscription.isReplicated ? try await subscription.replica?.snapshot() : nil
         copy.subscriptions.append(
@@ -44,7 +44,7 @@ extension Topic {
     var copy: RefillTopic = RefillTopic()
     (copy.entries, copy.bytes) = (Int64(log.totalEntries), log.sizeInBytes(from: .earliest))
     (copy.start, copy.end) = (log.trimmedThrough > .earliest ? nil : log.firstPosition, log.lastConfirmed)
-    copy.localMessages = progress.pushedCounters.localMessages
+    copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
     for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
       guard last > OriginPosition.none else { continue }
@@ -75,8 +75,8 @@ extension Topic {
       topic.addBacklog(to: order.region, through: end, &answer)
       guard answer.isDone else { return answer }
       // The target may have dropped acknowledgements of messages that it did not expect to get.
-      topic.replicationStreamOpened(to: order.region)
-      do { try await topic.flushSubscriptions(to: order.region) } catch {
+      topic.subscriptionSync.streamOpened(to: order.region)
+      do { try await topic.subscriptionSync.flush(to: order.region) } catch {
         try topic.requireOpen()
         answer.note = BrokerError.wrap(error).message
       }
@@ -110,7 +110,7 @@ extension Topic {
         throw BrokerError(.preconditionFailed, "The copy has local messages and is not replicated to any source")
       }
       var answer: RefillAnswer = RefillAnswer(
-        isDone: topic.progress.pushedCounters.localMessages == topic.localCounters.messages)
+        isDone: topic.writer.pushedCounters.localMessages == topic.localCounters.messages)
       for region in regions where topic.localCounters.messages > 0 {
         topic.addBacklog(to: region, through: .latest, &answer)
       }
@@ -125,16 +125,16 @@ extension Topic {
       guard let bytes = Data(base64Encoded: text) else { throw BrokerError.badRequest("Invalid subscription report") }
       let report: SubscriptionReport = try SubscriptionReport(decoding: bytes)
       let reply: SubscriptionReply = try await inTask { topic in
-        if case .progress(let progress) = report.content, topic.progress.pushedCounters.nextIndex == 0 {
+        if case .progress(let progress) = report.content, topic.writer.pushedCounters.nextIndex == 0 {
           try topic.subscriptions[report.subscription]?.replica?.adoptStart(of: progress)
         }
-        return try await topic.requireReplicatedSubscriptions().inbox.receive(report, from: region, in: topic).get()
+        return try await topic.subscriptionSync.requireHost().inbox.receive(report, from: region, in: topic).get()
       }
       if case .busy = reply { throw BrokerError.notReady("Subscription \(subscription.name) is busy") }
       guard case .refused(let reason) = reply else { return nil }
       note = "the position of subscription \(subscription.name) was not restored: \(reason)"
     } else {
-      _ = try await openSubscription(subscription.name, initial: .earliest, properties: subscription.properties)
+      _ = try await subscriptions.open(subscription.name, initial: .earliest, properties: subscription.properties)
     }
     return note
   }
@@ -144,7 +144,7 @@ extension Topic {
     guard let order = refillOrder, order.id == id else {
       throw .notReady("the topic does not have refill order \(id)")
     }
-    lastUseMs = WallClock.nowMs()
+    usage.noteUse()
     return order
   }
 }

@@ -1,5 +1,4 @@
 import Catalog
-import EventLoops
 import FoundationEssentials
 
 /// Encoded subscription reports, or the replies to them, that travel through relays.
@@ -38,50 +37,4 @@ package protocol RelayedTransport: Sendable {
   func needsRelays(to region: String, in namespace: NamespaceName) -> Bool
   /// Returns the replies.
   func send(_ reports: RelayedReports, of topic: TopicName, to region: String) async throws -> RelayedReports
-}
-
-/// Chooses between a region's stream and the relays. Either way the destination itself confirms each report.
-extension Topic {
-  private static let relayedReportBytes: Int = 256 << 10
-
-  func reportRoute(to region: String) -> ReportRoute? {
-    guard relays(to: region) != nil else { return subscriptionTransport(to: region)?.reportRoute }
-    if awaitsDeletion(in: region) { return .closed(reason: "waiting for \(region) to delete its copy of the topic") }
-    return .open(maxBytes: min(Self.relayedReportBytes, sharedPolicies.value.maxMessageSize))
-  }
-
-  func send(reports: [[UInt8]], to region: String) -> EventLoopFuture<[[UInt8]]> {
-    guard let relays = relays(to: region) else {
-      replicatedSubscriptions?.sendsDirectly(to: region)
-      return subscriptionTransport(to: region)?.send(reports: reports)
-        ?? eventLoop.makeFailedFuture(BrokerError.notReady("Topic \(name) is not replicated to \(region)"))
-    }
-    let host: ReplicatedSubscriptions = requireReplicatedSubscriptions()
-    let promise: EventLoopPromise<[[UInt8]]> = eventLoop.makePromise()
-    Task(on: eventLoop) { [name] in
-      do {
-        let replies: RelayedReports = try await relays.send(
-          RelayedReports(items: reports.map { Data($0) }, loadID: host.loadID), of: name, to: region)
-        host.heard(loadID: replies.loadID, from: region)
-        promise.succeed(replies.items.map { Array($0) })
-      } catch {
-        promise.fail(error)
-      }
-    }
-    return promise.futureResult
-  }
-
-  /// Takes the load ID of a region's relayed reports, and returns this topic's. On the loop.
-  package func exchange(loadID: Int64, with region: String) -> Int64 {
-    let host: ReplicatedSubscriptions = requireReplicatedSubscriptions()
-    host.heard(loadID: loadID, from: region)
-    return host.loadID
-  }
-
-  private func relays(to region: String) -> (any RelayedTransport)? {
-    guard sharedPolicies.value.plan.relay != nil, sharedPolicies.value.plan.remoteClusters.contains(region),
-      let relays = replicators.factory as? any RelayedTransport, relays.needsRelays(to: region, in: name.namespace)
-    else { return nil }
-    return relays
-  }
 }

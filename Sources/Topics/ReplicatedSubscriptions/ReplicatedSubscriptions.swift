@@ -32,11 +32,11 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
     self.topic = topic
     index = OriginIndex(log: topic.log, local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation)) {
       [weak topic] in
-      guard let progress = topic?.progress else { return ([:], 0, false) }
+      guard let writer = topic?.writer else { return ([:], 0, false) }
       return (
-        progress.judge.origins.persisted.mapValues { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) },
-        Int64(bitPattern: progress.counters.nextIndex &- progress.counters.localMessages),
-        progress.counters.localMessages == 0 && topic?.inboundRefill != nil
+        writer.origins.persisted.mapValues { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) },
+        Int64(bitPattern: writer.counters.nextIndex &- writer.counters.localMessages),
+        writer.counters.localMessages == 0 && topic?.inboundRefill != nil
       )
     }
     do {
@@ -119,7 +119,7 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
   func updateTombstones(_ change: (inout SubscriptionTombstones) -> Void) {
     guard let topic else { return }
     change(&tombstones)
-    tombstones.prune(regions: topic.reportRegions, nowMs: WallClock.nowMs())
+    tombstones.prune(regions: topic.subscriptionSync.reportRegions, nowMs: WallClock.nowMs())
     topic.progressCursor.replication = tombstones.isEmpty ? nil : CursorReplication(record: tombstones.encoded)
   }
 
@@ -129,7 +129,7 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
   var isQuiet: Bool {
     guard let topic, timer == nil, changed.isEmpty, maintained.isEmpty else { return false }
     let all = replicas
-    return topic.reportRegions.allSatisfy { region in
+    return topic.subscriptionSync.reportRegions.allSatisfy { region in
       tombstones.unconfirmed(by: region).isEmpty
         && all.allSatisfy { $0.replica.reporter.isSettled($0.subscription, in: region) }
     }

@@ -52,7 +52,7 @@ final class ReportInbox: @unchecked Sendable {
   private static func apply(
     _ progress: SubscriptionReport.Progress, to name: String, from region: String, in topic: Topic
   ) async throws -> SubscriptionReply {
-    let (host, here) = (topic.requireReplicatedSubscriptions(), topic.localCluster)
+    let (host, here) = (topic.subscriptionSync.requireHost(), topic.localCluster)
     if let deletion = host.tombstones[name], progress.generation.isDeleted(by: deletion) {
       return .refused("the subscription was deleted in \(here)")
     }
@@ -65,17 +65,17 @@ final class ReportInbox: @unchecked Sendable {
       subscription = existing
     } else {
       let (initial, replication) = try await SubscriptionReplica.initial(for: progress, in: host.index)
-      subscription = try await topic.openSubscription(
+      subscription = try await topic.subscriptions.open(
         name, initial: initial, properties: SubscriptionProperties.decode(progress.properties),
         isReplicated: progress.isFlagged, replication: replication)
     }
-    let replica = try topic.replica(of: subscription, flags: progress.isFlagged)
+    let replica = try topic.subscriptionSync.replica(of: subscription, flags: progress.isFlagged)
     let reply = try await replica.receive(progress, from: region)
     return existing == nil && !progress.isResync ? .resync : reply
   }
 
   private static func delete(_ name: String, epoch: Int64, from region: String, in topic: Topic) async throws {
-    let host = topic.requireReplicatedSubscriptions()
+    let host = topic.subscriptionSync.requireHost()
     guard let subscription = topic.subscriptions[name], !subscription.isClosed, subscription.isReplicated,
       let replica = subscription.replica
     else {
@@ -92,7 +92,7 @@ final class ReportInbox: @unchecked Sendable {
     // The cursor goes first: the sender repeats its report until the tombstone is saved too.
     try await subscription.delete(force: false)
     try await host.recordDeletion(of: name, epoch: epoch, knownBy: region)
-    try await topic.forgetSubscription(subscription)
+    try await topic.subscriptions.forget(subscription)
     topic.logger.info(
       "deleted a subscription that was deleted in another region",
       metadata: ["subscription": "\(name)", "region": "\(region)"])

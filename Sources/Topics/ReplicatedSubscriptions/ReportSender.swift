@@ -29,11 +29,11 @@ final class ReportSender: @unchecked Sendable {
     let due = all.filter { $0.replica.reporter.dueAt(for: region) != nil }
     let deletions = host.tombstones.unconfirmed(by: region)
     guard !due.isEmpty || !deletions.isEmpty else { return }
-    let route: ReportRoute? = topic.reportRoute(to: region)
+    let route: ReportRoute? = topic.subscriptionSync.reportRoute(to: region)
     guard case .open(let maxBytes) = route else {
       for (_, replica) in due { replica.reporter.suspend(region) }
       guard case .closed = route else { return }
-      topic.subscriptionTransport(to: region)?.wake()
+      topic.subscriptionSync.transport(to: region)?.wake()
       // No event announces that relays can take over from the stream.
       if topic.policies.plan.relay != nil { host.schedule(in: .seconds(1)) }
       return
@@ -95,7 +95,7 @@ final class ReportSender: @unchecked Sendable {
 
   private func flush(_ topic: Topic) {
     while !waiting.isEmpty {
-      guard case .open(let maxBytes) = topic.reportRoute(to: region) else {
+      guard case .open(let maxBytes) = topic.subscriptionSync.reportRoute(to: region) else {
         waiting.removeLast().reply.resume(returning: .resync)
         continue
       }
@@ -110,7 +110,7 @@ final class ReportSender: @unchecked Sendable {
         continue
       }
       waiting.removeFirst(batch.count)
-      topic.send(reports: batch.map(\.report), to: region).whenComplete { result in
+      topic.subscriptionSync.send(reports: batch.map(\.report), to: region).whenComplete { result in
         for (index, item) in batch.enumerated() { item.reply.resume(returning: Self.reply(index, of: result)) }
       }
     }

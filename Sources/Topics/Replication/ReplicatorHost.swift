@@ -14,11 +14,9 @@ final class ReplicatorHost: @unchecked Sendable {
 
   /// Without one nothing is replicated.
   var factory: (any TopicReplicatorFactory)?
-  /// Deletions in all regions, which hold streams back.
-  var deletions: GlobalDeletionStore?
   /// See ``Topic/relay``.
-  var relay: (any TopicRelay)?
-  @Rare var refillOrder: RefillOrder?
+  private(set) var relay: (any TopicRelay)?
+  @Rare private(set) var refillOrder: RefillOrder?
   private var slots: [String: Slot] = [:] {
     didSet { all = slots.values.compactMap(\.replicator) }
   }
@@ -135,5 +133,70 @@ final class ReplicatorHost: @unchecked Sendable {
   private func stopped(_ cluster: String) {
     let slot = slots.removeValue(forKey: cluster)
     slot?.end?.succeed()
+  }
+
+  /// Starts, updates or ends the relay as the policies say.
+  func applyRelayPolicies(of topic: Topic) {
+    let order: RefillOrder? = topic.sharedPolicies.value.applied[PolicyTable.shared.refill]
+    refillOrder = order?.covers(topic.name) == true ? order : nil
+    if topic.sharedPolicies.value.plan.relay != nil || refillOrder != nil {
+      relay = relay ?? (factory as? any TopicRelayFactory)?.makeRelay(topic: topic)
+      relay?.policyChanged()
+    } else {
+      relay.take()?.stop()
+      let cursor: TopicCursor = topic.progressCursor
+      if cursor.relay != nil { (cursor.relay, cursor.isActive) = (nil, false) }
+    }
+  }
+
+  // MARK: Settled marks
+
+  /// Records in the cursors of the stopped replicators whether the topic may stay unloaded.
+  func markCursors(of topic: Topic, isSettled: Bool) {
+    let settled: Int64 = topic.sharedPolicies.value.settledMark(
+      hasReplicatedSubscriptions: Self.hasReplicatedCursors(topic))
+    for region in topic.sharedPolicies.value.plan.remoteClusters {
+      guard let cursor = topic.log.cursors[Topic.replicatorCursorName(region)] else { continue }
+      let mark: Int64? = isSettled && factory != nil ? settled : nil
+      if cursor.properties[.settled] != mark { cursor.properties[.settled] = mark }
+    }
+  }
+
+  /// Durably removes the settled marks of a topic with replicated subscriptions, before it serves. After a crash, nothing else
+  /// would show that a subscription has changed. Other topics need no write: a new entry or a first replicated subscription
+  /// invalidates their marks.
+  func clearSettledMarks(of topic: Topic) async throws {
+    let cleared: [TopicCursor] = await topic.perform { topic in
+      guard Self.hasReplicatedCursors(topic) else { return [] }
+      let marked: [TopicCursor] = topic.sharedPolicies.value.plan.remoteClusters.sorted()
+        .compactMap { topic.log.cursors[Topic.replicatorCursorName($0)] }
+        .filter { $0.properties[.settled] != nil }
+      self.markCursors(of: topic, isSettled: false)
+      return marked
+    }
+    do {
+      for cursor in cleared { try await cursor.flush() }
+    } catch {
+      throw BrokerError.notReady("Failed to save a replication cursor of topic \(topic.name): \(error)")
+    }
+  }
+
+  private static func hasReplicatedCursors(_ topic: Topic) -> Bool {
+    topic.log.cursors.contains { name, cursor in
+      cursor.isDurable && IdleTopic.isSubscription(name) && topic.sharedPolicies.value.replicates(cursor.properties)
+    }
+  }
+
+  /// Deletes the cursors of the regions that were removed from the policy while the topic was unloaded. They have no backlog.
+  func removeSettledCursors(of topic: Topic) async {
+    let removed: [String] = await topic.perform { topic in
+      topic.log.cursors.compactMap { name, cursor in
+        guard let region = Topic.cluster(ofCursor: name), cursor.properties[.settled] != nil,
+          cursor.backlogEntries == 0, !topic.sharedPolicies.value.plan.remoteClusters.contains(region)
+        else { return nil }
+        return region
+      }
+    }
+    for region in removed { await remove(region, of: topic) }
   }
 }

@@ -60,11 +60,11 @@ extension Topic {
   /// Call it on the topic's loop. It does not count as a use of the topic.
   package var inventory: TopicInventory {
     eventLoop.assertInEventLoop()
-    let watermarks = progress.judge.origins
+    let watermarks = writer.origins
     var inventory = TopicInventory(
       name: name,
       keepsMessages: sharedPolicies.value.retentionTimeMinutes != 0
-        || subscriptions.values.contains(where: \.isDurable) || hasCompactionCursor,
+        || subscriptions.values.contains(where: \.isDurable) || compactor.hasCursor,
       unservedCursors: log.cursors.values.compactMap { Self.cluster(ofCursor: $0.name) }.filter {
         !sharedPolicies.value.plan.remoteClusters.contains($0) && !replicators.clusters.contains($0)
       },
@@ -78,7 +78,7 @@ extension Topic {
     inventory.relays = relayStats
     let durable = subscriptions.values.count { $0.isDurable }
     for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {
-      let copies = subscriptionCopies(in: region)
+      let copies = subscriptionSync.copies(in: region)
       inventory.copies += copies
       if copies.count < durable { inventory.uncopied.append((region, durable - copies.count)) }
     }

@@ -27,11 +27,11 @@ extension Topic {
   /// Throws ``BrokerError`` if one cannot be started: who loads the topic must not let it serve then, as messages that are
   /// published before the cursor exists might never be sent.
   package func startReplicators() async throws {
-    await removeSettledCursors()
-    try await clearSettledMarks()
+    await replicators.removeSettledCursors(of: self)
+    try await replicators.clearSettledMarks(of: self)
     if let failure = await policyApplier.startReplicators(of: self) { throw failure }
     // Reports that were due before the replicators existed could not open a stream.
-    await perform { $0.replicatedSubscriptions?.schedule(in: .zero) }
+    await perform { $0.subscriptionSync.reportNow() }
     try await startQuorum()
   }
 
@@ -58,7 +58,7 @@ extension Topic {
   }
 
   /// Whether the topic was deleted in all regions, and `region` has not confirmed that its copy is gone.
-  package func awaitsDeletion(in region: String) -> Bool { replicators.deletions?.cached(name)?.awaits(region) == true }
+  package func awaitsDeletion(in region: String) -> Bool { services.deletions.cached(name)?.awaits(region) == true }
 
   // MARK: Inbound
 

@@ -3,7 +3,7 @@ import EventLoops
 import PulsarWire
 import TopicLog
 
-/// The subscription verbs that also apply to a replication cursor.
+/// The entries that another region has not received yet.
 extension Topic {
   /// The position of the `number`th entry, from 1, after the cursor of `cluster`; nil if there are fewer.
   /// Throws `subscriptionNotFound`.
@@ -25,5 +25,23 @@ extension Topic {
       return topic.log.position(before: end)
     }
     try await skipReplication(last == nil ? 0 : .max, through: last, to: cluster)
+  }
+
+  package var replicationBacklogLimit: ReplicationBacklogLimit? {
+    sharedPolicies.value.applied[PolicyTable.shared.replicationBacklogLimit]
+  }
+
+  /// Returns when `region` has stored the entries that this region has for it now. Throws ``BrokerError``.
+  package func awaitReplication(to region: String) async throws {
+    let head = await perform { $0.log.lastConfirmed }
+    // About four seconds in all, which is less than the sender's timeout.
+    for attempt in Int64(1)...40 {
+      guard let stored = await perform({ $0.subscriptionSync.markerCarrier(region)?.markerPeer.stored }) else {
+        throw BrokerError(.preconditionFailed, "Topic \(name) is not replicated to \(region)")
+      }
+      if stored >= head { return }
+      try await pause(for: TimeAmount.milliseconds(5 * attempt))
+    }
+    throw BrokerError.notReady("Topic \(name) has a replication backlog for \(region)")
   }
 }

@@ -15,7 +15,7 @@ extension Topic: DigestSource {
     var copy: TopicCopy = TopicCopy(origin: localOrigin, plan: policies.plan)
     (copy.exists, copy.end, copy.entries) = (true, log.lastConfirmed, Int(log.totalEntries))
     (copy.retention, copy.inboundGaps) = (currentRetention, inboundGaps.mapValues(\.records))
-    copy.hasCompactedHistory = hasCompactionCursor && log.trimmedThrough > .earliest
+    copy.hasCompactedHistory = compactor.hasCursor && log.trimmedThrough > .earliest
     copy.watermarks = watermarks.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, mark in
       TopicCopy.Watermark(
         MessageOrigin(region: key.region, incarnation: key.incarnation),

@@ -79,3 +79,18 @@ extension TopicReplicator {
     promise.fail(BrokerError(.unsupported, "This replicator does not support skipping messages"))
   }
 }
+
+extension TopicReplicator {
+  /// A replicator may be one that never rests: its topic stays.
+  public func rest() {}
+  /// Does nothing.
+  public func wake() {}
+  /// Does nothing.
+  public func settle() {}
+  /// Does nothing.
+  public func allowDeletion() {}
+  /// Always false, so the topic stays loaded.
+  public var isSettled: Bool { false }
+  /// Always false.
+  public var isResting: Bool { false }
+}

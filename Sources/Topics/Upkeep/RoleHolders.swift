@@ -56,38 +56,3 @@ extension [ProducerAdmission.ID: TopicProducer] {
     }
   }
 }
-
-extension Topic {
-  /// How often holders are asked while somebody waits for their role.
-  private static let checkIntervalMs: Int64 = 2000
-
-  /// Whether somebody waits for a role that another has.
-  var isRoleContested: Bool {
-    admission.waitingCount > 0 || subscriptions.values.contains { $0.type == .failover && $0.consumers.count > 1 }
-  }
-
-  /// Asks the holders of roles for which others wait. A dead one's session ends, and with it the role.
-  func checkHolders(nowMs: Int64) {
-    guard maintenance.takeTurn(.roleHolders, everyMs: Self.checkIntervalMs, nowMs: nowMs) else { return }
-    var probes: [@Sendable () async -> Bool] = []
-    if admission.waitingCount > 0 {
-      for producer in producers.values where producer.kind == .client && !producer.isWaiting {
-        probes.append(producer.port.probe)
-      }
-    }
-    for subscription in subscriptions.values where subscription.type == .failover && subscription.consumers.count > 1 {
-      if let active = subscription.activeConsumer { probes.append(active.sink.probe) }
-    }
-    guard !probes.isEmpty else { return }
-    maintenance.begin(.roleHolders)
-    let all = probes
-    Task(on: eventLoop) { [self] in
-      await withTaskGroup(of: Void.self) { group in
-        for probe in all {
-          group.addTask { _ = await probe() }
-        }
-      }
-      await perform { $0.maintenance.end(.roleHolders) }
-    }
-  }
-}

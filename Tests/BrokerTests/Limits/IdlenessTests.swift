@@ -26,9 +26,9 @@ import Testing
       try await set(region) { $0.subscriptionExpirationTimeMinutes = 1 }
       let loaded = try #require(region.broker.loadedTopic(name))
       let nowMs = WallClock.nowMs()
-      try await loaded.onLoop { $0.checkIdleSubscriptions(nowMs: nowMs + 40_000) }
+      try await loaded.onLoop { $0.maintenance.checkIdleSubscriptions(nowMs: nowMs + 40_000) }
       #expect(try await region.broker.subscriptions(of: name) == ["idle", "used"])
-      try await loaded.onLoop { $0.checkIdleSubscriptions(nowMs: nowMs + 110_000) }
+      try await loaded.onLoop { $0.maintenance.checkIdleSubscriptions(nowMs: nowMs + 110_000) }
       await eventually { try await region.broker.subscriptions(of: name) == ["used"] }
       try await client.close()
     }
@@ -56,13 +56,13 @@ import Testing
       try await loaded.onLoop { topic in
         // The topic itself does not look meanwhile.
         topic.maintenance.ran(.idleSubscriptions, atMs: nowMs)
-        #expect(topic.expiredSubscriptions(nowMs: nowMs).isEmpty)
+        #expect(topic.maintenance.expiredSubscriptions(nowMs: nowMs).isEmpty)
       }
       let client = try await region.connect()
       try await client.subscribe(topic, "s")
       try await client.close()
       await eventually { try await loaded.onLoop { $0.subscriptions["s"]?.consumers.isEmpty == true } }
-      try await loaded.onLoop { #expect($0.expiredSubscriptions(nowMs: nowMs + 70_000).isEmpty) }
+      try await loaded.onLoop { #expect($0.maintenance.expiredSubscriptions(nowMs: nowMs + 70_000).isEmpty) }
     }
   }
 
@@ -81,7 +81,7 @@ import Testing
           deleteWhileInactive: true)
       }
       let loaded = try #require(region.broker.loadedTopic(name))
-      #expect(try await loaded.onLoop { !$0.isLeftBySubscriptions(nowMs: WallClock.nowMs()) })
+      #expect(try await loaded.onLoop { !$0.usage.isLeftBySubscriptions(nowMs: WallClock.nowMs()) })
       try await region.broker.skipAll(of: "s", on: name)
       await eventually { try await region.broker.listTopics(in: .publicDefault, mode: .persistent).isEmpty }
     }

@@ -77,7 +77,7 @@ private final class RestingReplicators: TopicReplicatorFactory {
       func isForsaken() async throws -> Bool {
         try await topic.onLoop { topic in
           topic.runningReplicators["us"]?.rest()
-          #expect(topic.useElsewhere == nil)
+          #expect(topic.usage.useElsewhere == nil)
           // An operator's deletion without force follows the same rule.
           #expect(((try? topic.requireDeletable()) != nil) == topic.isForsaken(nowMs: .max / 2))
           return topic.isForsaken(nowMs: .max / 2)

@@ -59,12 +59,13 @@ import Testing
       let client = try await region.connect()
       _ = try await client.producer(topic)
       let loaded = try #require(region.broker.loadedTopic(try TopicName(topic)))
-      await eventually(on: loaded.eventLoop) { !loaded.maintenance.hasTimer }
+      await eventually(on: loaded.eventLoop) { !loaded.maintenance.schedule.hasTimer }
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
-      await eventually(on: loaded.eventLoop) { loaded.traffic.rates.messagesPerSecond > 0 }
+      await eventually(on: loaded.eventLoop) { loaded.writer.rates.messagesPerSecond > 0 }
       // Its snapshot is still to be taken.
       await eventually(on: loaded.eventLoop) {
-        loaded.maintenance.isAsleep && loaded.maintenance.hasTimer && loaded.traffic.rates.messagesPerSecond == 0
+        loaded.maintenance.isAsleep && loaded.maintenance.schedule.hasTimer
+          && loaded.writer.rates.messagesPerSecond == 0
       }
       try await client.close()
     }

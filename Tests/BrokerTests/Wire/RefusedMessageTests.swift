@@ -77,7 +77,7 @@ import Testing
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), entry)
       #expect(try await client.receive(.sendError).sendError.error == .serviceNotReady)
       let name = try TopicName(topic)
-      _ = try await region.broker.loadedTopic(name)?.schemas.versions(name)
+      _ = try await region.broker.loadedTopic(name)?.services.schemas.versions(name)
       try await client.producer(topic, id: 2)
       try await client.send(SendCommand(producerID: 2, sequenceID: 0), entry)
       #expect(try await client.receipt().producerID == 2)
@@ -118,7 +118,7 @@ import Testing
       _ = try await loaded.log.terminate()
       try await client.send(SendCommand(producerID: 1, sequenceID: 1), try WireClient.entry("m"))
       _ = try await client.receive(.closeProducer)
-      #expect(try await loaded.onLoop { $0.traffic.counters.messages } == 1)
+      #expect(try await loaded.onLoop { $0.writer.published.messages } == 1)
       try await client.close()
     }
   }

@@ -32,7 +32,7 @@ import TopicLog
       try await us.topic.deleteSubscription("s", force: false)
       for copy in try mesh.regions.map(SubscriptionCopy.init) {
         await eventually {
-          try await copy.topic.onLoop { $0.subscriptions.isEmpty && $0.replicatedSubscriptions?.isQuiet == true }
+          try await copy.topic.onLoop { $0.subscriptions.isEmpty && $0.subscriptionSync.isQuiet }
         }
       }
     }
@@ -46,8 +46,8 @@ import TopicLog
       await eventually { try await eu.backlog() == ["us-0", "us-2"] }
       try await eu.acknowledge(["us-0", "us-2"])
       try await eu.flush()
-      try await eu.topic.flushSubscriptions(to: "ap")
-      try await SubscriptionCopy(mesh["ap"]).topic.flushSubscriptions(to: "us")
+      try await eu.topic.subscriptionSync.flush(to: "ap")
+      try await SubscriptionCopy(mesh["ap"]).topic.subscriptionSync.flush(to: "us")
       for name in ["us", "ap"] { #expect(try await SubscriptionCopy(mesh[name]).backlog() == ["us-1"]) }
     }
   }
@@ -60,7 +60,7 @@ import TopicLog
       await eu.wait(entries: 2)
       try await us.flush()
       // The relay's own copy is not needed.
-      try await us.topic.flushSubscriptions(to: "ap")
+      try await us.topic.subscriptionSync.flush(to: "ap")
       try await mesh["ap"].broker.setReplicated(false, subscription: "s", on: us.name)
       try await mesh.cut("ap", "eu")
       try await us.acknowledge(["us-0"])

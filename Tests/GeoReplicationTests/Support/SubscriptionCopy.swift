@@ -80,9 +80,9 @@ struct SubscriptionCopy: Sendable {
   }
 
   func wait(entries count: Int) async { await eventually { try await entries().count == count } }
-  func flush() async throws { try await topic.flushSubscriptions(to: other) }
+  func flush() async throws { try await topic.subscriptionSync.flush(to: other) }
   func stats() async throws -> SubscriptionCopyStats? {
-    try await topic.onLoop { $0.subscriptionCopies(in: other).first }
+    try await topic.onLoop { $0.subscriptionSync.copies(in: other).first }
   }
   private var other: String { region.name == "us" ? "eu" : "us" }
 }

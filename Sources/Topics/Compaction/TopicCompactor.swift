@@ -6,79 +6,94 @@ import Statistics
 import Subscriptions
 import TopicLog
 
-/// Topic compaction. The `__compaction` cursor is shown as a subscription, but is not one: it does not expire, is not
-/// replicated, and does not count towards quotas or limits.
-extension Topic {
+/// The part of a topic that starts compactions and reports on them. Synchronous members are used on the topic's loop.
+///
+/// The `__compaction` cursor is shown as a subscription, but is not one: it does not expire, is not replicated, and does
+/// not count towards quotas or limits.
+struct TopicCompactor: Sendable {
+  struct State {
+    fileprivate var compaction: TopicCompaction?
+  }
+
+  private let topic: Topic
+
+  init(_ topic: Topic) { self.topic = topic }
+
+  /// Nil until ``use()`` is called.
+  var current: TopicCompaction? { topic.compactorState.compaction }
+
   /// Created on first use: most topics are never compacted. On the loop.
-  func useCompaction() -> TopicCompaction {
+  func use() -> TopicCompaction {
     let used: TopicCompaction =
-      compaction ?? TopicCompaction(log: log, configuration: configuration.compaction, slots: compactionSlots)
-    compaction = used
-    if state == .closed { used.stop() }
+      current
+      ?? TopicCompaction(
+        log: topic.log, configuration: topic.configuration.compaction, slots: topic.services.compactionSlots)
+    topic.compactorState.compaction = used
+    if topic.state == .closed { used.stop() }
     return used
   }
 
-  var hasCompactionCursor: Bool { log.cursors[CompactionCursor.name] != nil }
+  var hasCursor: Bool { topic.log.cursors[CompactionCursor.name] != nil }
 
   /// Whether deleting the topic would lose messages that compaction keeps.
-  var keepsCompactedMessages: Bool {
-    log.cursors[CompactionCursor.name].map {
+  var keepsMessages: Bool {
+    topic.log.cursors[CompactionCursor.name].map {
       CompactionCursor.keepsMessages(properties: $0.properties, backlogEntries: $0.backlogEntries)
     } ?? false
   }
 
-  /// Whether ``checkCompaction(nowMs:)`` may find something to do without a further change to the topic.
-  var awaitsCompaction: Bool {
-    guard sharedPolicies.value.compactionThreshold > 0 else { return compaction?.isUnfinished ?? false }
-    return compaction?.isUnfinished == true
-      || compaction?.cursor?.backlogSize ?? .max > sharedPolicies.value.compactionThreshold
+  /// Whether ``check(nowMs:)`` may find something to do without a further change to the topic.
+  var isAwaited: Bool {
+    guard topic.sharedPolicies.value.compactionThreshold > 0 else { return current?.isUnfinished ?? false }
+    return current?.isUnfinished == true
+      || current?.cursor?.backlogSize ?? .max > topic.sharedPolicies.value.compactionThreshold
   }
 
-  func checkCompaction(nowMs: Int64) {
-    guard awaitsCompaction,
+  func check(nowMs: Int64) {
+    guard isAwaited,
       MaintenanceSchedule.isDue(
-        compaction?.lastCheckMs ?? 0, everyMs: configuration.compaction.monitorInterval.milliseconds, nowMs: nowMs)
+        current?.lastCheckMs ?? 0, everyMs: topic.configuration.compaction.monitorInterval.milliseconds, nowMs: nowMs)
     else { return }
-    useCompaction().check(threshold: sharedPolicies.value.compactionThreshold)
+    use().check(threshold: topic.sharedPolicies.value.compactionThreshold)
   }
 
   /// Does the compaction that is due and waits for it, for a topic that was loaded only for maintenance.
   func compactIfDue() async {
-    await perform { topic -> TopicCompaction? in
-      topic.checkCompaction(nowMs: WallClock.nowMs())
-      return topic.compaction
+    await topic.perform { _ -> TopicCompaction? in
+      check(nowMs: WallClock.nowMs())
+      return current
     }?.finish()
   }
 
   /// Starts a compaction. Throws ``BrokerError``.
-  package func compact() async throws {
+  func compact() async throws {
     try await withCompaction { try await $0.request() }
   }
 
   /// Deletes the `__compaction` subscription together with the compacted view. Throws ``BrokerError``.
-  func discardCompaction() async throws {
-    guard await perform({ $0.hasCompactionCursor }) else {
-      throw BrokerError.subscriptionNotFound(CompactionCursor.name, name)
+  func discard() async throws {
+    guard await topic.perform({ $0.compactor.hasCursor }) else {
+      throw BrokerError.subscriptionNotFound(CompactionCursor.name, topic.name)
     }
     try await withCompaction { try await $0.discard() }
   }
 
   private func withCompaction(_ body: (TopicCompaction) async throws -> Void) async throws {
-    let compaction: TopicCompaction = try await onLoop { topic in
+    let compaction: TopicCompaction = try await topic.onLoop { topic in
       try topic.requireOpen()
-      return topic.useCompaction()
+      return use()
     }
     do {
       try await body(compaction)
     } catch CompactionError.inProgress {
       throw BrokerError(.conflict, CompactionError.inProgress.description)
     } catch {
-      throw BrokerError(.persistence, "Failed to save the compaction state of \(name): \(error)")
+      throw BrokerError(.persistence, "Failed to save the compaction state of \(topic.name): \(error)")
     }
   }
 
-  package func compactionStatus() async -> CompactionStatus {
-    switch await perform({ $0.compaction?.status ?? .notRun }) {
+  func status() async -> CompactionStatus {
+    switch await topic.perform({ $0.compactor.current?.status ?? .notRun }) {
     case .notRun: CompactionStatus(.notRun)
     case .running: CompactionStatus(.running)
     case .success: CompactionStatus(.success)
@@ -87,22 +102,22 @@ extension Topic {
   }
 
   /// The last message that a `readCompacted` consumer receives; entry -1 if there is none.
-  package func lastCompactedMessageID() async throws -> MessageIDData {
+  func lastMessageID() async throws -> MessageIDData {
     // The view is asked first, because the log's last entry may be in tiered storage.
-    if let view: CompactedView = await perform({ $0.view(covering: $0.log.lastConfirmed) }) {
+    if let view: CompactedView = await topic.perform({ $0.compactor.view(covering: $0.log.lastConfirmed) }) {
       return lastMessageID(in: view)
     }
-    let inLog: MessageIDData = try await lastMessageID()
+    let inLog: MessageIDData = try await topic.lastMessageID()
     let end: Position = Position(ledgerID: inLog.ledgerID, entryID: inLog.entryID)
-    return await perform { $0.view(covering: end) }.map(lastMessageID(in:)) ?? inLog
+    return await topic.perform { $0.compactor.view(covering: end) }.map(lastMessageID(in:)) ?? inLog
   }
 
   private func view(covering position: Position) -> CompactedView? {
-    compaction.flatMap { $0.view.horizon >= position ? $0.view : nil }
+    current.flatMap { $0.view.horizon >= position ? $0.view : nil }
   }
 
   private func lastMessageID(in view: CompactedView) -> MessageIDData {
-    var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(name.partition ?? -1))
+    var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(topic.name.partition ?? -1))
     guard let last: CompactedView.LastMessage = view.lastMessage else { return id }
     (id.ledgerID, id.entryID) = (last.position.ledgerID, last.position.entryID)
     if last.batchSize > 0 { (id.batchIndex, id.batchSize) = (last.batchIndex, last.batchSize) }
@@ -110,14 +125,14 @@ extension Topic {
   }
 
   /// The first entry of the compacted view that was stored at or after a time.
-  func compactedPosition(storedSinceMs ms: Int64) async throws -> Position? {
-    try await perform { $0.compaction }?.firstPosition { EntryTime.storedMs($0.payload) < ms }
+  func position(storedSinceMs ms: Int64) async throws -> Position? {
+    try await topic.perform { $0.compactor.current }?.firstPosition { EntryTime.storedMs($0.payload) < ms }
   }
 
   // MARK: Statistics
 
-  func addCompaction(to stats: inout TopicStats, _ options: StatsOptions) {
-    guard let compaction, let cursor: TopicCursor = compaction.cursor else { return }
+  func write(to stats: inout TopicStats, _ options: StatsOptions) {
+    guard let compaction = current, let cursor: TopicCursor = compaction.cursor else { return }
     stats.compaction.lastCompactionFailedTimestamp = compaction.lastFailureMs
     if let success = compaction.lastSuccess {
       stats.compaction.lastCompactionSucceedTimestamp = success.finishedAtMs
@@ -137,13 +152,10 @@ extension Topic {
   }
 
   /// The view's first ledger with the totals of all its ledgers. Pulsar reports -1 where there is none.
-  var compactedLedger: LedgerInfo {
-    guard let view: CompactedView = compaction?.view, let first: CompactedView.Segment = view.segments.first else {
+  var ledger: LedgerInfo {
+    guard let view: CompactedView = current?.view, let first: CompactedView.Segment = view.segments.first else {
       return LedgerInfo(ledgerId: -1, entries: -1, size: -1)
     }
     return LedgerInfo(ledgerId: first.ledgerID, entries: view.entries, size: view.size)
   }
-
-  /// The subscriptions that the admin API lists besides ``subscriptions``. On the loop.
-  package var internalSubscriptionNames: [String] { hasCompactionCursor ? [CompactionCursor.name] : [] }
 }

@@ -1,0 +1,27 @@
+import Compaction
+import EventLoops
+import MetadataStore
+import Schemas
+import Telemetry
+
+/// What all persistent topics of a broker share, so that each needs only one reference to it.
+final class TopicServices: Sendable {
+  let configuration: LiveConfiguration
+  let metadata: any MetadataStore
+  let schemas: SchemaRegistry
+  let compactionSlots: ConcurrencyLimit
+  let deletions: GlobalDeletionStore
+  let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
+
+  init(configuration: BrokerConfiguration, metadata: any MetadataStore, schemas: SchemaRegistry, logger: Logger) {
+    self.configuration = LiveConfiguration(configuration)
+    self.metadata = metadata
+    self.schemas = schemas
+    compactionSlots = ConcurrencyLimit(configuration.compaction.maxConcurrentRuns)
+    deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
+  }
+
+  func recordLatency(_ latency: TimeAmount, entries: Int) {
+    publishTimes.withLockedValue { $0.record(nanoseconds: latency.nanoseconds, times: entries) }
+  }
+}

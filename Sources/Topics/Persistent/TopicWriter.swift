@@ -1,0 +1,411 @@
+import Access
+import Bytes
+import Catalog
+import EventLoops
+import PulsarWire
+import Statistics
+import Telemetry
+import TopicLog
+
+/// The part of a topic that appends to its log. It alone changes the counters, sequence IDs and watermarks that follow
+/// from the log, and saves their snapshots. Synchronous members are used on the topic's loop.
+struct TopicWriter: Sendable {
+  struct State {
+    fileprivate var progress: ProgressTracker
+    fileprivate var traffic: TopicTraffic = TopicTraffic()
+
+    init(_ progress: ProgressTracker) { self.progress = progress }
+  }
+
+  private let topic: Topic
+
+  init(_ topic: Topic) { self.topic = topic }
+
+  /// The last confirmed entry.
+  var position: Position { topic.writerState.progress.position }
+  /// The counters after the last confirmed entry.
+  var counters: TopicCounters { topic.writerState.progress.counters }
+  /// The counters after the last entry that was handed to the log.
+  var pushedCounters: TopicCounters { topic.writerState.progress.pushedCounters }
+  var origins: OriginWatermarks { topic.writerState.progress.judge.origins }
+
+  func lastSequenceID(of producer: String) -> Int64 {
+    topic.writerState.progress.judge.deduplication.lastPersisted(producer)
+  }
+
+  // MARK: Judging
+
+  /// Takes messages of a producer: judges each, hands those that pass to the log as one run, and answers in their order.
+  func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
+    topic.eventLoop.assertInEventLoop()
+    let (kind, name, isOfClient) = (producer.kind, producer.name, producer.kind == .client)
+    if isOfClient, let quorum = topic.quorum {
+      quorum.watch(producer)
+      if quorum.refusal != nil { topic.producers.disconnect(producer) }
+    }
+    if case .stream(let origin, _) = kind { return publish(run, of: origin, from: producer, nowMs: nowMs) }
+    var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
+    var accepted: [PendingPublish] = []
+    accepted.reserveCapacity(run.count)
+    let deduplicates = topic.policies.isDeduplicationEnabled && producer.spec.isDeduplicated
+    var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
+    var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    for index in 0..<run.count {
+      let send = run.sends[index]
+      guard !producer.isClosed else {
+        producer.answer(.silent, bytes: send.body.count)
+        continue
+      }
+      if let refusal = topic.entryCheck.refusal(of: send, in: run, isOfClient: isOfClient)
+        ?? producer.refusal(ofChunk: send)
+      {
+        refuse(producer, send, of: run, refusal)
+        continue
+      }
+      var pending = PendingPublish(send)
+      switch topic.writerState.progress.judge.decide(
+        send, of: run, from: kind, named: name, deduplicates: deduplicates, &pending, &mark)
+      {
+      case .store:
+        if deduplicates || !isOfClient {
+          header.origin = mark.origin
+          marks.append(mark)
+        }
+        stamp(&pending, &header, isLocal: isOfClient)
+        entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+        pending.indexInRun = Int32(truncatingIfNeeded: index)
+        accepted.append(pending)
+        producer.appendStarted()
+        topic.lifecycle.appendStarted()
+      case .refuse(let error): refuse(producer, send, of: run, error)
+      case .answer(let outcome):
+        producer.answer(outcome, bytes: pending.bytes)
+        if send.isMarker { topic.subscriptionSync.receiveMarker(send, of: run, from: producer) }
+      case .repeated(let cluster, let position, let publishTimeMs):
+        topic.inbound.noteDuplicate(of: cluster, position, publishedAtMs: publishTimeMs, messages: pending.messages)
+        producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
+      }
+    }
+    if !accepted.isEmpty { append(entries, accepted, marks, of: producer, in: run, nowMs: nowMs) }
+  }
+
+  /// Takes the entries of another Meridian region's stream. Only the first new entry of a frame is judged against the
+  /// watermark: by the frame's format, each later one continues the chain of the entry before it.
+  private func publish(_ run: PublishRun, of origin: OriginKey, from producer: TopicProducer, nowMs: Int64) {
+    if topic.inbound.takesTurns { topic.inbound.takeTurn(producer, of: origin) }
+    var entries: EntryRun = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * 96)
+    var accepted: [PendingPublish] = []
+    accepted.reserveCapacity(run.count)
+    let deduplicates: Bool = topic.policies.isDeduplicationEnabled
+    var mark: PublishJudge.Mark = PublishJudge.Mark()
+    var header: BrokerEntryMetadataView = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    var index: Int = 0
+    while index < run.count {
+      let send: PublishRun.Send = run.sends[index]
+      var pending: PendingPublish = PendingPublish(send)
+      pending.indexInRun = Int32(truncatingIfNeeded: index)
+      index += 1
+      guard !producer.isClosed else {
+        producer.answer(.silent, bytes: pending.bytes)
+        continue
+      }
+      if let refusal = topic.entryCheck.refusal(of: send, in: run, isOfClient: false) {
+        refuse(producer, send, of: run, refusal)
+        continue
+      }
+      switch topic.writerState.progress.judge.decide(
+        send, of: run, from: producer.kind, named: producer.name, deduplicates: deduplicates, &pending, &mark)
+      {
+      case .store:
+        header.origin = mark.origin
+        stamp(&pending, &header, isLocal: false)
+        entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+        accepted.append(pending)
+        let followers: Range<Int> = run.followers(from: index, EntryRules(topic.sharedPolicies))
+        if !followers.isEmpty, let stamp = mark.origin {
+          topic.writerState.progress.judge.push(followers: followers, of: run, from: origin, deduplicates: deduplicates)
+          add(followers, of: run, RunHeaderTemplate(after: header, origin: stamp), to: &entries, &accepted)
+          index = followers.upperBound
+        }
+        producer.appendStarted(count: 1 + followers.count)
+        topic.lifecycle.appendStarted(count: 1 + followers.count)
+      case .refuse(let error): refuse(producer, send, of: run, error)
+      case .answer(let outcome): producer.answer(outcome, bytes: pending.bytes)
+      case .repeated: preconditionFailure("only entries of Pulsar clusters get this verdict")
+      }
+    }
+    if !accepted.isEmpty { append(entries, accepted, [mark], of: producer, in: run, nowMs: nowMs) }
+  }
+
+  private func add(
+    _ followers: Range<Int>, of run: PublishRun, _ template: RunHeaderTemplate, to entries: inout EntryRun,
+    _ accepted: inout [PendingPublish]
+  ) {
+    for index in followers {
+      let step: OriginStep = run.step(at: index)
+      var pending: PendingPublish = PendingPublish(run.sends[index])
+      pending.indexInRun = Int32(truncatingIfNeeded: index)
+      pending.counters = topic.writerState.progress.push(
+        messages: pending.messages, bytes: pending.bytes, isLocal: false)
+      entries.append(body: run.sends[index].body, checksum: run.sends[index].checksum) {
+        template.encode(
+          index: Int64(bitPattern: pending.counters.nextIndex) - 1, entryID: step.position.entryID,
+          previousEntryID: step.previous.entryID, storedAtMs: step.storedAtMs, into: &$0)
+      }
+      accepted.append(pending)
+    }
+  }
+
+  /// Answers with an error. A replicator's stream ends here: what it sends behind a refused entry must not be stored.
+  private func refuse(_ producer: TopicProducer, _ send: PublishRun.Send, of run: PublishRun, _ error: BrokerError) {
+    if topic.admission.reject(
+      send, of: run, from: producer, error, stopsStream: producer.kind.isReplicator, logger: topic.logger)
+    {
+      topic.producers.disconnect(producer)
+    }
+  }
+
+  // MARK: Storing
+
+  /// Counts an entry in, and puts the counters into the broker's header.
+  private func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {
+    // What this region counts as its own is what its clients published; the bytes are the producer's.
+    pending.counters = topic.writerState.progress.push(
+      messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
+    header.index = Int64(bitPattern: pending.counters.nextIndex) - 1
+    header.localMessages = Int64(bitPattern: pending.counters.localMessages)
+    header.localBytes = Int64(bitPattern: pending.counters.localBytes)
+  }
+
+  /// - Parameter marks: one for each entry, or none at all. The entries of a stream share one, which names their origin.
+  private func append(
+    _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark], of producer: TopicProducer,
+    in run: PublishRun, nowMs: Int64
+  ) {
+    let sum = PublishCounters(accepted[...])
+    topic.writerState.traffic.accepted(sum, nowMs: nowMs)
+    let start = NIODeadline.now()
+    topic.log.append(entries) { indices, result in
+      switch result {
+      case .success(var position):
+        let now = NIODeadline.now()
+        topic.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
+        topic.services.recordLatency(now - start, entries: indices.count)
+        var rest = accepted[indices]
+        while !rest.isEmpty {
+          let part = rest.prefix(producer.appendsBeforeNextAnswer)
+          stored(
+            producer, part, marks.count < accepted.count ? marks[...] : marks[part.indices], in: run, from: position)
+          position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
+          rest = rest.dropFirst(part.count)
+        }
+      case .failure(let error): for pending in accepted[indices] { failed(producer, pending, error) }
+      }
+    }
+  }
+
+  /// Counts what was stored: an attempt that failed comes again.
+  private func count(_ sum: PublishCounters, of producer: TopicProducer) {
+    topic.maintenance.wake()
+    topic.writerState.traffic.stored(sum)
+    producer.counters.add(sum)
+    switch producer.kind {
+    case .client:
+      for cluster in topic.policies.plan.withheldClusters {
+        topic.writerState.traffic.withhold(messages: sum.messages, from: cluster)
+      }
+    case .stream(let key, _):
+      topic.inbound.stored(sum, from: key.region)
+    case .pulsarReplicator(let cluster, _):
+      topic.inbound.stored(sum, fromPulsar: cluster, atMs: lastPublishMs)
+    }
+  }
+
+  private func stored(
+    _ producer: TopicProducer, _ part: ArraySlice<PendingPublish>, _ marks: ArraySlice<PublishJudge.Mark>,
+    in run: PublishRun, from first: Position
+  ) {
+    guard let last = part.last else { return }
+    func position(_ index: Int) -> Position {
+      Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(index - part.startIndex))
+    }
+    let sum = PublishCounters(part)
+    if let (invariant, detail) = violation(
+      by: producer, part, of: run, marks.last, first: first, messages: sum.messages, last.counters)
+    {
+      topic.log.fence(violating: invariant, detail)
+      let error = TopicLogError.invariantViolated(topic: topic.log.name, reason: detail)
+      for pending in part { failed(producer, pending, error) }
+      return
+    }
+    topic.lifecycle.appendEnded(count: part.count)
+    topic.writerState.progress.confirm(
+      entries: part.count, through: position(part.endIndex - 1), counters: last.counters)
+    count(sum, of: producer)
+    defer { finishRecovery() }
+
+    if case .stream(let key, _) = producer.kind {
+      // A stream's entries are a chain: the last one stands for all.
+      let step: OriginStep = run.step(at: Int(last.indexInRun))
+      let origin: OriginStamp = OriginStamp(
+        region: key.region, incarnation: key.incarnation, ledgerID: step.position.ledgerID,
+        entryID: step.position.entryID, storedAtMs: step.storedAtMs)
+      topic.writerState.progress.judge.persist(PublishJudge.Mark(origin: origin))
+      let watermark = PublishReply.Outcome.watermark(
+        sequenceID: last.sequenceID, topic.writerState.progress.judge.origins.stamp(key))
+      producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
+      // A stream that took over from this one waits for what this one had in flight.
+      if !producer.isRelay, let sender = topic.inbound.stream(of: key), sender !== producer, !sender.isClosed {
+        sender.announce(watermark)
+      }
+      return
+    }
+    for mark in marks { topic.writerState.progress.judge.persist(mark) }
+    let receipts = part.indices.map {
+      PublishReply.Receipt(
+        sequenceID: part[$0].sequenceID, highestSequenceID: part[$0].highestSequenceID, position: position($0))
+    }
+    if let quorum = topic.quorum, producer.kind == .client {
+      quorum.hold(receipts, for: part, in: run, of: producer)
+      return producer.appendCompleted(.silent, count: part.count, bytes: Int(sum.bytes))
+    }
+    producer.appendCompleted(.receipts(receipts), count: part.count, bytes: Int(sum.bytes))
+  }
+
+  private func violation(
+    by producer: TopicProducer, _ part: ArraySlice<PendingPublish>, of run: PublishRun, _ mark: PublishJudge.Mark?,
+    first: Position, messages: Int64,
+    _ counters: TopicCounters
+  ) -> StoredRunCheck.Violation? {
+    if case .stream(let key, _) = producer.kind,
+      let violation = StoredRunCheck.violation(
+        of: part.lazy.map { run.step(at: Int($0.indexInRun)) }, stamped: mark?.origin, from: key,
+        watermark: topic.writerState.progress.judge.origins.watermark(key),
+        local: OriginKey(region: topic.localCluster, incarnation: topic.incarnation),
+        mayReturn: producer.isRelay && counters.localMessages == 0)
+    {
+      return violation
+    }
+    return StoredRunCheck.violation(
+      first: first, after: topic.writerState.progress.position, messages: messages, isLocal: producer.kind == .client,
+      before: topic.writerState.progress.counters, after: counters)
+  }
+
+  /// The log did not take an entry. Every producer is sent away and comes back with what it has no receipt for.
+  private func failed(_ producer: TopicProducer, _ pending: PendingPublish, _ error: TopicLogError) {
+    topic.lifecycle.appendEnded()
+    if producer.kind.isReplicator, !producer.isClosed {
+      producer.appendCompleted(
+        .failed(sequenceID: pending.sequenceID, .persistenceError, "\(error)"), bytes: pending.bytes)
+    } else {
+      producer.appendCompleted(.silent, bytes: pending.bytes)
+    }
+    if topic.lifecycle.appendFailed() {
+      topic.logger.warning("failed to write to the topic; disconnecting producers", metadata: ["reason": "\(error)"])
+      topic.producers.disconnectAll()
+      if !error.isTransient {
+        topic.onUnusable?(topic, BrokerError(.notReady, "\(error)"))
+      }
+    }
+    finishRecovery()
+  }
+
+  private func finishRecovery() {
+    guard topic.lifecycle.finishRecovery() else { return }
+    topic.writerState.progress.forgetUnconfirmed()
+  }
+
+  // MARK: Deduplication
+
+  /// Follows the sequence IDs of the active region's producers; nil if this region is the active one.
+  func mirrorSequenceIDs(of region: String?) { topic.writerState.progress.judge.mirror.source = region }
+
+  func forgetEarlierMirrors() { topic.writerState.progress.judge.mirror.forgetEarlierSources() }
+
+  func forgetSequenceIDs() {
+    let limit: Int = topic.writerState.progress.judge.deduplication.maximumProducers
+    topic.writerState.progress.judge.deduplication = ProducerDeduplication(maximumProducers: limit)
+  }
+
+  func forgetPulsarClusters() { topic.writerState.progress.judge.origins.forgetPulsarClusters() }
+
+  // MARK: Snapshots
+
+  var isSavingSnapshot: Bool { topic.writerState.progress.isSavingSnapshot }
+  var entriesSinceSnapshot: Int { topic.writerState.progress.entriesSinceSnapshot }
+  var lastSnapshotMs: Int64 { topic.writerState.progress.lastSnapshotMs }
+
+  func startSnapshotInterval(nowMs: Int64) { topic.writerState.progress.startSnapshotInterval(nowMs: nowMs) }
+
+  /// No snapshot is due until more entries are confirmed.
+  func markSaved() { topic.writerState.progress.markSaved() }
+
+  /// Returns the snapshot at ``position`` for the caller to save. No other is due until ``endSnapshot()``.
+  func beginSnapshot() -> [UInt8] {
+    topic.writerState.progress.beginSnapshot()
+    return topic.writerState.progress.encode()
+  }
+
+  func endSnapshot() { topic.writerState.progress.endSnapshot() }
+
+  func takeSnapshotIfDue(nowMs: Int64) {
+    let isDue: Bool = topic.writerState.progress.isSnapshotDue(
+      entries: topic.configuration.brokerDeduplicationEntriesInterval,
+      intervalMs: topic.policies.deduplicationSnapshotMs, nowMs: nowMs)
+    if isDue { takeSnapshot(nowMs: nowMs) }
+  }
+
+  /// Saves what the log taught, together with how far in the log that is.
+  private func takeSnapshot(nowMs: Int64) {
+    let bytes: [UInt8] = beginSnapshot()
+    markSaved()
+    startSnapshotInterval(nowMs: nowMs)
+    let position = topic.writerState.progress.position
+    let crowdedOut = topic.writerState.progress.takeCrowdedOut()
+    if crowdedOut > 0 {
+      topic.logger.warning(
+        """
+        too many producers to fit in the deduplication snapshot; duplicates from inactive producers may not \
+        be detected when they reconnect
+        """,
+        metadata: ["producers": "\(crowdedOut)"])
+    }
+    Task(on: topic.eventLoop) {
+      do {
+        try await topic.progressCursor.setMarkDelete(position, attachment: bytes)
+      } catch {
+        topic.logger.warning("failed to save the deduplication snapshot", metadata: ["reason": "\(error)"])
+      }
+      await topic.perform { $0.writer.endSnapshot() }
+    }
+  }
+
+  /// Saves it before the topic is closed; returns when it is durable.
+  func saveSnapshot() async throws {
+    let (position, bytes, isNew) = try await topic.onLoop { topic in
+      (self.position, topic.writerState.progress.encode(), entriesSinceSnapshot > 0)
+    }
+    guard isNew, position > .earliest else { return }
+    try await topic.progressCursor.setMarkDelete(position, attachment: bytes)
+  }
+
+  // MARK: Statistics
+
+  var published: PublishCounters { topic.writerState.traffic.counters }
+  var rates: SampledRates { topic.writerState.traffic.rates }
+  var lastPublishMs: Int64 { topic.writerState.traffic.lastPublishMs }
+
+  func sampleRates(nowMs: Int64) { topic.writerState.traffic.sampleRates(nowMs: nowMs) }
+
+  func write(to stats: inout TopicStats) { topic.writerState.traffic.write(to: &stats) }
+
+  func write(to replication: inout [String: ReplicatorStats]) { topic.writerState.traffic.write(to: &replication) }
+}
+
+extension TopicLogError {
+  /// Whether the log itself goes on after it.
+  var isTransient: Bool {
+    if case .noWritableLedger = self { return true }
+    return false
+  }
+}

@@ -1,0 +1,280 @@
+import Catalog
+import EventLoops
+import FoundationEssentials
+import Statistics
+import Subscriptions
+import TopicLog
+
+/// The part of a topic that keeps its subscriptions in step with other regions: by reports with Meridian, and by markers
+/// with Apache Pulsar. Synchronous members are used on the topic's loop.
+struct SubscriptionSync: Sendable {
+  struct State {
+    // Both are created on first use.
+    fileprivate var host: ReplicatedSubscriptions?
+    fileprivate var markers: MarkerExchange?
+  }
+
+  private let topic: Topic
+  private var state: State {
+    get { topic.syncState }
+    @inline(__always) nonmutating _modify { yield &topic.syncState }
+  }
+
+  init(_ topic: Topic) { self.topic = topic }
+
+  /// Whether nothing depends on the topic staying loaded.
+  var isQuiet: Bool { state.markers == nil && state.host?.isQuiet != false }
+
+  func entriesAppended() { topic.syncState.host?.entriesAppended() }
+
+  func reportNow() { state.host?.schedule(in: .zero) }
+
+  func requestFinalSaves() {
+    for (_, replica) in state.host?.replicas ?? [] { replica.reporter.requestFinalSaves() }
+  }
+
+  func requireHost() -> ReplicatedSubscriptions {
+    topic.eventLoop.assertInEventLoop()
+    let host = state.host ?? ReplicatedSubscriptions(topic)
+    state.host = host
+    return host
+  }
+
+  func transport(to region: String) -> (any SubscriptionTransport)? {
+    guard topic.sharedPolicies.value.plan.remoteClusters.contains(region) else { return nil }
+    return topic.replicators.running[region] as? any SubscriptionTransport
+  }
+
+  /// The regions that get reports.
+  var reportRegions: Set<String> {
+    topic.sharedPolicies.value.plan.remoteClusters.filter { reportRoute(to: $0) != .pulsar }
+  }
+
+  // MARK: Turning it on and off
+
+  /// Applies the policies and the subscription's own flag.
+  func apply(to subscription: Subscription) {
+    guard subscription.isDurable else { return }
+    let (regions, isDefault) = (
+      topic.sharedPolicies.value.plan.remoteClusters, topic.sharedPolicies.value.applied.replicateSubscriptions
+    )
+    subscription.isReplicated = subscription.isFlaggedReplicated || isDefault && !subscription.isReplicationTurnedOff
+    if subscription.isReplicated && !regions.isEmpty || subscription.cursor.replication != nil {
+      requireHost().track(subscription)
+    }
+    subscription.replica?.reporter.setRegions(subscription.isReplicated ? regions : [])
+    // Reports that wait for a stream may now have a path.
+    if topic.sharedPolicies.value.plan.relay != nil { state.host?.schedule() }
+  }
+
+  /// What the cursor of a subscription that starts in this region is created with.
+  func initialReplication(of name: String, isFlagged: Bool) -> CursorReplication? {
+    guard isFlagged || topic.sharedPolicies.value.applied.replicateSubscriptions,
+      !topic.sharedPolicies.value.plan.remoteClusters.isEmpty
+    else { return nil }
+    let deletion = requireHost().tombstones[name]
+    return SubscriptionReplica.initial(
+      SubscriptionGeneration(in: topic.localCluster, startedAtMs: WallClock.nowMs(), after: deletion))
+  }
+
+  /// Sets a subscription's own flag, which overrides the namespace policy. Durable when it returns. Throws ``BrokerError``.
+  func setReplicated(_ isOn: Bool, subscription name: String) async throws {
+    let subscription = try await topic.subscriptions.existing(name)
+    guard subscription.isDurable else {
+      throw BrokerError(.notAllowed, "Subscription \(name) is not durable, so it cannot be replicated")
+    }
+    await topic.perform { _ in
+      subscription.setReplicationFlag(isOn)
+      apply(to: subscription)
+    }
+    do {
+      try await subscription.cursor.flush()
+    } catch {
+      throw BrokerError(.persistence, "Failed to save subscription \(name): \(error)")
+    }
+  }
+
+  /// The replica that another region's acknowledgements are applied to.
+  func replica(of subscription: Subscription, flags: Bool) throws(BrokerError) -> SubscriptionReplica {
+    if subscription.isDurable, !subscription.isReplicationTurnedOff {
+      if flags, !subscription.isFlaggedReplicated { subscription.setReplicationFlag(true) }
+      requireHost().track(subscription)
+      apply(to: subscription)
+      if let replica = subscription.replica { return replica }
+    }
+    let reason =
+      subscription.isDurable ? "replication of the subscription is turned off" : "a reader uses the subscription's name"
+    throw BrokerError(.notAllowed, "\(reason) in \(topic.localCluster)")
+  }
+
+  /// Runs a deletion, and gives it the step that saves the tombstone.
+  func recordingDeletion(
+    of subscription: Subscription, _ delete: (@escaping @Sendable () async throws -> Void) async throws -> Void
+  ) async throws {
+    do {
+      try await delete { try await self.recordDeletion(of: subscription) }
+    } catch {
+      await topic.perform { _ in state.host?.revokeDeletion(of: subscription) }
+      throw error
+    }
+  }
+
+  private func recordDeletion(of subscription: Subscription) async throws {
+    try await topic.inTask { _ in
+      guard subscription.isReplicated, let generation = subscription.replica?.generation else { return }
+      try await requireHost().recordDeletion(
+        of: subscription.name, epoch: generation.nextEpoch(nowMs: WallClock.nowMs()))
+    }
+  }
+
+  // MARK: Other regions
+
+  /// A replicator has opened a stream. On the loop.
+  func streamOpened(to region: String) {
+    guard state.host != nil || topic.progressCursor.replication != nil else { return }
+    requireHost().streamOpened(to: region)
+  }
+
+  /// Applies the reports of another region, and returns a reply for each.
+  func receive(_ reports: [SubscriptionReport], from region: String) async throws -> [SubscriptionReply] {
+    let futures = try await topic.onLoop { topic in
+      try topic.policies.plan.requireAccepted(region, topic.name)
+      let inbox = requireHost().inbox
+      return reports.map { inbox.receive($0, from: region, in: topic) }
+    }
+    var replies: [SubscriptionReply] = []
+    for future in futures { replies.append(try await future.get()) }
+    return replies
+  }
+
+  /// Applies an update of an Apache Pulsar cluster, and creates the subscription if there is none.
+  func acknowledge(
+    subscription name: String, through position: Position, reportedBy cluster: String, origins: Set<String>,
+    unsent: [ClosedRange<Position>]
+  ) async throws {
+    let subscription = try await topic.subscriptions.open(name, initial: .earliest, properties: [:], isReplicated: true)
+    try await topic.inTask {
+      try await $0.subscriptionSync.replica(of: subscription, flags: true).acknowledge(
+        through: position, reportedBy: cluster, origins: origins, unsent: unsent)
+    }
+  }
+
+  /// Returns when a region has applied and saved every acknowledgement made so far. Throws ``BrokerError`` after ten seconds.
+  func flush(to region: String) async throws {
+    try await topic.inTask { topic in
+      guard let host = state.host, reportRegions.contains(region) else { return }
+      for (_, replica) in host.replicas { replica.reporter.requestSave(in: region) }
+      host.schedule(in: .zero)
+      let deadline = NIODeadline.now() + .seconds(10)
+      while let waiting = host.replicas.first(where: { $0.replica.reporter.awaitsSave(in: region) })?.subscription {
+        guard .now() < deadline else {
+          let reason = copy(of: waiting, in: region)?.problem ?? "it is still catching up"
+          throw BrokerError.notReady(
+            "Subscription \(waiting.name) of \(topic.name) has not reached \(region): \(reason)")
+        }
+        try await pause(for: .milliseconds(10))
+      }
+      // A topic that was closed has no subscriptions left to wait for.
+      try topic.requireOpen()
+    }
+  }
+
+  /// The copies of the topic's subscriptions in one region. On the loop.
+  func copies(in region: String) -> [SubscriptionCopyStats] {
+    state.host?.replicas.compactMap { copy(of: $0.subscription, in: region) } ?? []
+  }
+
+  func copies(of subscription: Subscription) -> [SubscriptionCopyStats]? {
+    guard subscription.isReplicated else { return nil }
+    return topic.sharedPolicies.value.plan.remoteClusters.sorted().compactMap { copy(of: subscription, in: $0) }
+  }
+
+  private func copy(of subscription: Subscription, in region: String) -> SubscriptionCopyStats? {
+    guard var stats = subscription.replica?.reporter.stats(of: subscription, in: region) else { return nil }
+    if let copy = state.markers?.copy(of: subscription.name, in: region) { return copy }
+    switch reportRoute(to: region) {
+    case .pulsar: return SubscriptionCopyStats(subscription: subscription.name, region: region)
+    case .unsupported: stats.problem = "\(region) runs a release without replicated subscriptions"
+    case .closed(let reason?) where stats.staleSeconds != 0 && !stats.wouldSkip: stats.problem = reason
+    case .open, .closed, nil: break
+    }
+    return stats
+  }
+
+  // MARK: Routes
+
+  private static let relayedReportBytes: Int = 256 << 10
+
+  /// Chooses between a region's stream and the relays. Either way the destination itself confirms each report.
+  func reportRoute(to region: String) -> ReportRoute? {
+    guard relays(to: region) != nil else { return transport(to: region)?.reportRoute }
+    if topic.awaitsDeletion(in: region) {
+      return .closed(reason: "waiting for \(region) to delete its copy of the topic")
+    }
+    return .open(maxBytes: min(Self.relayedReportBytes, topic.sharedPolicies.value.maxMessageSize))
+  }
+
+  func send(reports: [[UInt8]], to region: String) -> EventLoopFuture<[[UInt8]]> {
+    guard let relays = relays(to: region) else {
+      state.host?.sendsDirectly(to: region)
+      return transport(to: region)?.send(reports: reports)
+        ?? topic.eventLoop.makeFailedFuture(BrokerError.notReady("Topic \(topic.name) is not replicated to \(region)"))
+    }
+    let host: ReplicatedSubscriptions = requireHost()
+    let promise: EventLoopPromise<[[UInt8]]> = topic.eventLoop.makePromise()
+    Task(on: topic.eventLoop) { [name = topic.name] in
+      do {
+        let replies: RelayedReports = try await relays.send(
+          RelayedReports(items: reports.map { Data($0) }, loadID: host.loadID), of: name, to: region)
+        host.heard(loadID: replies.loadID, from: region)
+        promise.succeed(replies.items.map { Array($0) })
+      } catch {
+        promise.fail(error)
+      }
+    }
+    return promise.futureResult
+  }
+
+  /// Takes the load ID of a region's relayed reports, and returns this topic's. On the loop.
+  func exchange(loadID: Int64, with region: String) -> Int64 {
+    let host: ReplicatedSubscriptions = requireHost()
+    host.heard(loadID: loadID, from: region)
+    return host.loadID
+  }
+
+  private func relays(to region: String) -> (any RelayedTransport)? {
+    guard topic.sharedPolicies.value.plan.relay != nil, topic.sharedPolicies.value.plan.remoteClusters.contains(region),
+      let relays = topic.replicators.factory as? any RelayedTransport,
+      relays.needsRelays(to: region, in: topic.name.namespace)
+    else { return nil }
+    return relays
+  }
+
+  // MARK: Apache Pulsar
+
+  /// Called once per second by each replicator towards a Pulsar cluster.
+  func tickMarkers() {
+    guard state.markers != nil || topic.subscriptions.values.contains(where: \.isReplicated) else { return }
+    markerExchange().tick(topic)
+  }
+
+  /// Called by the replicator towards a Pulsar cluster when entries were stored, here or there.
+  func advanceMarkers(stored: Position, in region: String) {
+    topic.syncState.markers?.advanced(to: stored, in: region, topic)
+  }
+
+  func receiveMarker(_ send: PublishRun.Send, of run: PublishRun, from producer: TopicProducer) {
+    guard case .pulsarReplicator(let cluster, _) = producer.kind, markerCarrier(cluster) != nil else { return }
+    markerExchange().receive(send, of: run, from: producer, cluster: cluster, topic)
+  }
+
+  func markerCarrier(_ region: String) -> (any MarkerCarrier)? {
+    topic.policies.plan.remoteClusters.contains(region) ? topic.replicators.running[region] as? any MarkerCarrier : nil
+  }
+
+  private func markerExchange() -> MarkerExchange {
+    let exchange = state.markers ?? MarkerExchange(topic)
+    state.markers = exchange
+    return exchange
+  }
+}

@@ -1,0 +1,223 @@
+import Access
+import Bytes
+import Catalog
+import PulsarWire
+import Statistics
+import Telemetry
+
+/// The part of a topic that decides which stream may deliver an origin's entries. On the topic's loop.
+struct InboundStreams: Sendable {
+  struct State {
+    fileprivate var regions: [String: InboundReplication] = [:]
+    fileprivate var streams: [OriginKey: TopicProducer] = [:]
+    fileprivate var relayStreams: [OriginKey: TopicProducer] = [:]
+    fileprivate var turns: OriginTurns = OriginTurns()
+    /// Regions that had nothing more for the topic when they closed their streams, and over which connections.
+    fileprivate var complete: [String: SessionPort] = [:]
+  }
+
+  private let topic: Topic
+  private var state: State {
+    get { topic.inboundState }
+    @inline(__always) nonmutating _modify { yield &topic.inboundState }
+  }
+
+  init(_ topic: Topic) { self.topic = topic }
+
+  /// The regions with a stream or a Pulsar replicator connected.
+  var connectedRegions: Set<String> { Set(state.regions.filter { !$0.value.producers.isEmpty }.keys) }
+  /// Whether a relay has been among the streams, so that each needs ``takeTurn(_:of:)`` before it appends.
+  var takesTurns: Bool { !topic.inboundState.turns.isEmpty }
+
+  func stream(of origin: OriginKey) -> TopicProducer? { topic.inboundState.streams[origin] }
+
+  func relayStream(of origin: OriginKey) -> TopicProducer? { topic.inboundState.relayStreams[origin] }
+
+  /// Attaches a stream or a Pulsar replicator, and disconnects those that it replaces.
+  func attach(_ grant: inout ProducerGrant) throws {
+    let producer: TopicProducer = grant.producer
+    if case .stream(let key, let epoch) = producer.kind {
+      if producer.isRelay {
+        try attachRelayStream(producer, of: key)
+      } else {
+        try takeOver(producer, key, epoch: epoch)
+      }
+      producer.resume = topic.writer.origins.watermark(key)
+      grant.resume = topic.writer.origins.stamp(key)
+    } else {
+      for old in topic.producers.values where old.kind.isReplicator && Name(old.name) == Name(producer.name) {
+        topic.producers.disconnect(old)
+      }
+    }
+    connect(producer)
+    if let region = producer.spec.relayedOrigin?.region ?? producer.spec.sendingRegion { state.complete[region] = nil }
+  }
+
+  /// Registers a stream or a Pulsar replicator. A stream replaces the previous one of its origin.
+  private func connect(_ producer: TopicProducer) {
+    if case .stream(let origin, _) = producer.kind {
+      if producer.isRelay { state.relayStreams[origin] = producer } else { state.streams[origin] = producer }
+    }
+    guard let region = Self.region(of: producer) else { return }
+    state.regions[region, default: InboundReplication()].producers[producer.id] = producer
+  }
+
+  func detach(_ producer: TopicProducer) {
+    if case .stream(let origin, _) = producer.kind, state.streams[origin] === producer { state.streams[origin] = nil }
+    if case .stream(let origin, _) = producer.kind, state.relayStreams[origin] === producer {
+      state.relayStreams[origin] = nil
+    }
+    if let region = Self.region(of: producer) { state.regions[region]?.producers[producer.id] = nil }
+  }
+
+  private static func region(of producer: TopicProducer) -> String? {
+    switch producer.kind {
+    case .client: nil
+    case .stream(let origin, _): origin.region
+    case .pulsarReplicator(let cluster, _): cluster
+    }
+  }
+
+  /// One stream per region's incarnation: a later one has the right, the earlier one is closed.
+  private func takeOver(_ producer: TopicProducer, _ key: OriginKey, epoch: UInt64) throws {
+    if let old = stream(of: key), case .stream(_, let oldEpoch) = old.kind {
+      guard epoch >= oldEpoch else {
+        throw BrokerError(
+          .producerFenced, "Replication stream epoch \(epoch) of \(key) is older than the current epoch \(oldEpoch)")
+      }
+      topic.producers.disconnect(old)
+    }
+    dismissRelay(of: key)
+  }
+
+  /// The region of this stream has nothing more for the topic.
+  func noteComplete(_ producer: TopicProducer) {
+    guard topic.producers.contains(producer), let region = producer.spec.sendingRegion else { return }
+    state.complete[region] = producer.port
+  }
+
+  /// Whether `region` reported that it has nothing more to send, over a connection that is still open.
+  func isComplete(_ region: String) -> Bool { state.complete[region]?.isEnded == false }
+
+  /// Closes the streams of the regions that the policies no longer accept.
+  func closeUnaccepted() {
+    for producer in topic.producers.values {
+      guard let region = producer.spec.sendingRegion else { continue }
+      do {
+        try topic.policies.plan.requireAccepted(region, topic.name)
+      } catch {
+        topic.logger.warning("closed replication stream from another region", metadata: ["reason": "\(error)"])
+        topic.producers.disconnect(producer)
+      }
+    }
+  }
+
+  // MARK: Relays
+
+  func closeUnacceptedRelays() {
+    for producer in topic.producers.values {
+      guard let origin = producer.spec.relayedOrigin else { continue }
+      do { try requireRelay(producer, of: origin) } catch { topic.producers.disconnect(producer) }
+    }
+  }
+
+  /// Attaches a relay's stream in place of the previous relay's. The origin's own stream stays, as it may only be slow.
+  private func attachRelayStream(_ producer: TopicProducer, of origin: OriginKey) throws(BrokerError) {
+    try requireRelay(producer, of: origin)
+    if let gap = try topic.relay?.relayOpened(producer.spec.sendingRegion ?? "", of: origin) {
+      topic.noteGaps([gap], from: origin.region)
+      producer.hasUnsavedGap = true
+    }
+    if let old = relayStream(of: origin) { topic.producers.disconnect(old) }
+    topic.inboundState.turns.relayOpened(of: origin, beside: stream(of: origin)?.id)
+  }
+
+  /// The origin's own stream has opened or has delivered, so no relay is needed.
+  private func dismissRelay(of origin: OriginKey) {
+    topic.relay?.originReturned(origin)
+    if let old = relayStream(of: origin) { topic.producers.disconnect(old) }
+  }
+
+  /// Closes the stream unless it may append now.
+  func takeTurn(_ producer: TopicProducer, of origin: OriginKey) {
+    guard !producer.isClosed else { return }
+    if !producer.isRelay { dismissRelay(of: origin) }
+    let pushed: OriginPosition = topic.writer.origins.pushed(origin)
+    if isBehindLocalEntries(origin)
+      || !topic.inboundState.turns.take(origin, by: producer.id, isCurrent: producer.resume == pushed)
+    {
+      topic.producers.disconnect(producer)
+    }
+  }
+
+  private func requireRelay(_ producer: TopicProducer, of origin: OriginKey) throws(BrokerError) {
+    let carrier: String = producer.spec.sendingRegion ?? ""
+    guard topic.relay?.accepts(origin, from: carrier) == true else {
+      throw BrokerError(.notAllowed, "Region \(topic.localCluster) does not accept \(carrier) as a relay for \(origin)")
+    }
+    // An order names regions that may have left the policies long ago.
+    if topic.refillOrder?.region != topic.localCluster {
+      try topic.policies.plan.requireAccepted(origin.region, topic.name)
+    }
+    guard !isBehindLocalEntries(origin) else {
+      throw BrokerError(
+        .notAllowed,
+        "Topic \(topic.name) has new messages of \(topic.localCluster), so its earlier ones cannot be restored in order"
+      )
+    }
+  }
+
+  private func isBehindLocalEntries(_ origin: OriginKey) -> Bool {
+    origin.incarnation == topic.incarnation && origin.region == topic.localCluster
+      && topic.writer.pushedCounters.localMessages > 0
+  }
+
+  // MARK: Statistics
+
+  func stored(_ sum: PublishCounters, from region: String) { topic.inboundState.regions[region]?.counters.add(sum) }
+
+  func stored(_ sum: PublishCounters, fromPulsar cluster: String, atMs nowMs: Int64) {
+    topic.inboundState.regions[cluster]?.counters.add(sum)
+    topic.inboundState.regions[cluster]?.duplicates.stored(atMs: nowMs)
+  }
+
+  /// Counts what is taken for a duplicate, and says so when it can hardly be one.
+  func noteDuplicate(of cluster: String, _ position: OriginPosition, publishedAtMs: Int64, messages: Int) {
+    let isSuspect: Bool? = state.regions[cluster]?.duplicates.note(
+      publishedAtMs: publishedAtMs, messages: messages, loadedAtMs: topic.createdAtMs)
+    guard isSuspect == true else { return }
+    topic.logger.warning(
+      """
+      messages from a Pulsar cluster are being dropped as duplicates, although they are newer than all \
+      earlier messages from that cluster; if that cluster was rebuilt, disable and re-enable deduplication on \
+      the namespace, then have the cluster resend from the beginning
+      """,
+      metadata: [
+        "cluster": "\(cluster)", "position": "\(position)",
+        "known": "\(topic.writer.origins.watermark(OriginKey(region: cluster, incarnation: 0)))",
+      ])
+  }
+
+  func sampleRates(nowMs: Int64) {
+    for (region, replication) in state.regions {
+      state.regions[region]?.rates.sample(replication.counters, nowMs: nowMs)
+    }
+  }
+
+  func write(to all: inout [String: ReplicatorStats]) {
+    for (region, replication) in state.regions {
+      var stats: ReplicatorStats = all[region] ?? .withoutReplicator
+      replication.write(to: &stats)
+      if replication.duplicates.count > 0 { stats.msgDuplicateCount = replication.duplicates.count }
+      all[region] = stats
+    }
+  }
+}
+
+/// What comes in from another region.
+struct InboundReplication {
+  var producers: [ProducerAdmission.ID: TopicProducer] = [:]
+  var counters: PublishCounters = PublishCounters()
+  var rates: SampledRates = SampledRates()
+  var duplicates: SourceDuplicates = SourceDuplicates()
+}

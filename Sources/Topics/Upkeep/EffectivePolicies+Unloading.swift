@@ -1,0 +1,25 @@
+import Catalog
+import Subscriptions
+import TopicLog
+
+extension EffectivePolicies {
+  var failoverEpoch: Int64 { Int64(applied[PolicyTable.shared.home]?.epoch ?? 0) }
+
+  /// The value of `CursorKey.settled`. It changes when a settled topic has new work. A failover counts only with
+  /// deduplication, where ``TopicFence`` must see every epoch to know whether the sequence IDs are still valid.
+  func settledMark(hasReplicatedSubscriptions: Bool) -> Int64 {
+    (isDeduplicationEnabled ? failoverEpoch : 0) &* 4 &+ (hasReplicatedSubscriptions ? 2 : 0)
+      &+ (applied.replicateSubscriptions ? 1 : 0)
+  }
+
+  /// Whether the subscription with these cursor properties is replicated.
+  func replicates(_ properties: [String: Int64]) -> Bool {
+    properties[.replicated] == 1
+      || applied.replicateSubscriptions && properties[.replicationOff] == nil
+  }
+
+  /// Whether a replicated topic must be loaded, so that the regions can agree on deleting it together with its subscriptions.
+  func needsLoadedReplica(isCaughtUp: @autoclosure () -> Bool) -> Bool {
+    deletesCaughtUp && givesUp(idleSinceMs: 0, nowMs: .max) && isCaughtUp()
+  }
+}
