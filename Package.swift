@@ -160,7 +160,8 @@ let targets: [Target] = [
   floor(
     "MeshHealth",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Inputs", "JSONCoding", "LinkWire", "MetadataStore", "PulsarClient",
+      "AdminAPI", "AdminClient", "Catalog", "Failover", "Inputs", "JSONCoding", "LinkWire", "MetadataStore",
+      "PulsarClient",
       "Statistics", "Transport",
     ] + ground, cold),
 
@@ -279,7 +280,10 @@ let targets: [Target] = [
   tests("MeshHealth", ["Catalog", "LinkWire", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",
-    ["AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "Statistics"] + ground),
+    [
+      "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "MeshHealth",
+      "Statistics",
+    ] + ground),
   tests(
     "Mesh",
     ["Catalog", "JSONCoding", "MeshOperations", "Transport"] + ground

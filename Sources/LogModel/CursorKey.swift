@@ -39,6 +39,7 @@ package enum CursorKey: String, CaseIterable, Sendable {
   // MARK: A replicator's cursor at the source, and the progress cursor at the destination
 
   case gapCount = "meridian.gaps.*"
+  case gapsIntended = "meridian.gap.*.intended"
   case gapFromLedger = "meridian.gap.*.fromLedger"
   case gapFromEntry = "meridian.gap.*.fromEntry"
   case gapThroughLedger = "meridian.gap.*.throughLedger"

@@ -18,8 +18,7 @@ package protocol MeshOperation: Sendable {
 package protocol OperationPlan: Sendable {
   /// What the run will do, in order.
   var steps: [String] { get }
-  associatedtype PlanFinding
-  var findings: [PlanFinding] { get }
+  var findings: [Finding] { get }
 }
 
 extension MeshOperation {

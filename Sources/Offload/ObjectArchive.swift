@@ -39,9 +39,9 @@ package struct ObjectArchive: LedgerArchive {
     try await objects.delete(object.key)
   }
 
-  /// Throws unless the store accepts the credentials for a listing within a few seconds.
-  package func checkAccess() async throws {
-    _ = try await withTimeout(.seconds(5), on: engine.group.next()) {
+  /// Throws unless the store accepts the credentials for a listing in time.
+  package func checkAccess(within limit: TimeAmount = .seconds(5)) async throws {
+    _ = try await withTimeout(limit, on: engine.group.next()) {
       try await objects.list(prefix: engine.keys.prefix, page: nil)
     }
   }

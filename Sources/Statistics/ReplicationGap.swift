@@ -50,6 +50,9 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
   /// The last entry of the gap.
   package var through: Position { Position(ledgerID: throughLedgerId, entryID: throughEntryId) }
 
+  /// Whether an operator's command caused it.
+  var isIntended: Bool { reason == .deleted || reason == .skipped && byBacklogLimit != true }
+
   /// A gap of its parts.
   public init(
     fromLedgerId: Int64, fromEntryId: Int64, throughLedgerId: Int64, throughEntryId: Int64, recordedAtMs: Int64,
@@ -98,6 +101,8 @@ public struct ReplicationGaps: Hashable, Sendable {
   public private(set) var count: Int64 = 0
   /// The last of them, oldest first.
   public private(set) var records: [ReplicationGap] = []
+  /// How many of the gaps without a record an operator's command caused.
+  private var unlistedIntended: Int64 = 0
 
   /// None.
   public init() {}
@@ -116,7 +121,7 @@ public struct ReplicationGaps: Hashable, Sendable {
     }
     count = count == .max ? .max : count + 1
     records.append(gap)
-    if records.count > Self.maximumRecords { records.removeFirst() }
+    if records.count > Self.maximumRecords, records.removeFirst().isIntended { unlistedIntended &+= 1 }
     return true
   }
 
@@ -128,7 +133,13 @@ public struct ReplicationGaps: Hashable, Sendable {
   /// The region was set up anew, and is owed everything again but what operators skipped.
   public mutating func keepSkipped() {
     records.removeAll { $0.reason != .skipped }
-    count = Int64(records.count)
+    (count, unlistedIntended) = (Int64(records.count), 0)
+  }
+
+  package func tally(in namespace: String) -> GapTally {
+    GapTally(
+      namespace: namespace, records: records, unlisted: max(0, Int(count) - records.count),
+      intended: Int(unlistedIntended))
   }
 
   // MARK: In a cursor's properties
@@ -142,6 +153,7 @@ public struct ReplicationGaps: Hashable, Sendable {
   public init(properties: [String: Int64], region: String) {
     guard let count = properties[.gapCount, for: region], count > 0 else { return }
     self.count = count
+    unlistedIntended = properties[.gapsIntended, for: region] ?? 0
     for index in 0..<Self.maximumRecords {
       var gap = ReplicationGap(
         fromLedgerId: -1, fromEntryId: -1, throughLedgerId: -1, throughEntryId: -1, recordedAtMs: 0)
@@ -160,6 +172,7 @@ public struct ReplicationGaps: Hashable, Sendable {
   public func write(into properties: inout [String: Int64], region: String) {
     guard count > 0 || properties[.gapCount, for: region] != nil else { return }
     properties[.gapCount, for: region] = count > 0 ? count : nil
+    properties[.gapsIntended, for: region] = unlistedIntended > 0 ? unlistedIntended : nil
     for index in 0..<Self.maximumRecords {
       let slot: String = "\(region).\(index)"
       let gap: ReplicationGap? = index < records.count ? records[index] : nil

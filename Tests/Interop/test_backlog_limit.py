@@ -54,6 +54,7 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
         for _ in range(6):
             producer.send(PAYLOAD)
         shows(pair, "CRIT .* The limit was reached: producers are held")
+        assert "us, backlog limit: Repair the link" in cli(pair, "doctor", ok=(1,)).stdout
         metrics = requests.get(pair.admin_url("us") + "/metrics", timeout=10).text
         assert re.search(r'backlog_limit_seconds_left\{.*remote_cluster="eu"\} 0\b', metrics)
         eventually(lambda: not producer.is_connected())
@@ -68,6 +69,9 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
         client.close()
     eventually(lambda: pair.admin("eu", "GET", f"persistent/{NAMESPACE}/t/internalStats")["numberOfEntries"] == 10)
     assert differences(verify(NAMESPACE, "--data", pair.data, expect="explained")) == {("eu", "gap"): 2}
+    shows(pair, "WARN messages are missing in eu")
+    pair.cli("accept-loss", "--link", "us:eu", "--confirm", "us:eu", "--data", str(pair.data))
+    shows(pair, "links OK .* 1 gap")
     get = ("namespaces", "get-replication-backlog-limit", NAMESPACE, "--json")
     eventually(lambda: json.loads(cli(pair, *get, region="eu").stdout) == {"maxBytes": 1 << 20, "action": "drop"})
 

@@ -75,6 +75,7 @@ def test_lag_shows_stale_copies_and_held_producers(protected, orders):
         eventually(lambda: metric(us, "meridian_subscription_copy_stale_seconds", orders) >= 1)
         assert copies("--admin-url", us)["staleSeconds"] >= 1
         assert "QUORUM: producers of demo/orders are held in us" in cli(protected, "lag", ok=(1, 2, 3))
+        assert "us, replication quorum: To continue" in protected.cli("doctor", "--admin-url", us, ok=(1,)).stdout
 
         protected.wan("us", "eu", "--heal")
         screen = cli(protected, "lag --subs --until-ok --max-wait 60s")

@@ -13,12 +13,14 @@ struct LocalInspection: RegionInspection {
   private let health: HealthCheck
   private let publishedSettings: Question<[String: [String: String]]>
   private let autoRecovery: Question<Doctor.Recovery>
+  private let stores: CachedAnswer<[ObjectStoreCheck]>
 
   init(_ services: AdminServices, health: HealthCheck) {
     (self.services, self.health) = (services, health)
     publishedSettings = Question(on: services.loop, limit: Self.timeout) {
       try await RegionKeys.publishedSettings(in: services.metadata)
     }
+    stores = MeshRoutes(services: services).objectStoreChecks()
     autoRecovery = Question(on: services.loop, limit: Self.timeout) {
       guard let client = services.sources.storage?.ledgers else {
         throw AdminFailure(503, "This process has no ledger client")
@@ -44,6 +46,8 @@ struct LocalInspection: RegionInspection {
     let running: [String] = brokers
     return try await publishedSettings.answer().get().filter { running.contains($0.key) }
   }
+
+  func objectStores() async throws -> [ObjectStoreCheck] { try await stores.value() }
 
   func recovery() async throws -> Doctor.Recovery { try await autoRecovery.answer().get() }
 }

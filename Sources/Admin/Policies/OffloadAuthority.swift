@@ -1,4 +1,5 @@
 import Catalog
+import MeshHealth
 
 /// Keeps track of the places that a namespace may offload to.
 package protocol OffloadAuthority: Sendable {
@@ -12,4 +13,6 @@ package protocol OffloadAuthority: Sendable {
   func rememberKey(of target: OffloadPolicy.Target, in namespace: NamespaceName) async throws
   /// Why the policy offloads nothing; nil if it is complete and allowed. The store itself is not asked.
   func problem(with policy: OffloadPolicy, in namespace: NamespaceName) async throws -> String?
+  /// Tests each object store that the region uses or has used, within a few seconds.
+  func checkStores() async throws -> [ObjectStoreCheck]
 }

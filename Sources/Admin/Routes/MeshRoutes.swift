@@ -15,6 +15,14 @@ struct MeshRoutes {
     }
   }
 
+  /// Shared, so that many callers cause few requests to the stores.
+  func objectStoreChecks() -> CachedAnswer<[ObjectStoreCheck]> {
+    CachedAnswer(on: services.loop, lifetime: .seconds(1), timeout: .seconds(10)) {
+      [offload = services.sources.offload] in
+      try await offload?.checkStores() ?? []
+    }
+  }
+
   func register(_ routes: inout RouteBuilder) {
     routes.get("/meridian/v1/mesh/reports", needs: .observe) { _ in try .json(await mesh.reports()) }
     routes.get("/meridian/v1/mesh/lag", needs: .observe) { request in
@@ -37,6 +45,22 @@ struct MeshRoutes {
         + "through \(loss.throughMs)"
       return response
     }
+    routes.post("/meridian/v1/mesh/accepted-gaps", needs: .operate) { request in
+      var gaps: AcceptedGaps = try request.json(AcceptedGaps.self, "accepted gaps")
+      guard gaps.isValid, [gaps.origin.region, gaps.to].contains(services.localCluster) else {
+        throw AdminFailure(
+          400,
+          "Invalid request to accept gaps: expected the gaps of a namespace on a link from or to \(services.localCluster)"
+        )
+      }
+      gaps.acceptedBy = request.principal.role?.text
+      try await mesh.accept(gaps)
+      var response: AdminResponse = .noContent
+      response.audited = "accepted \(gaps.summary)"
+      return response
+    }
+    let stores: CachedAnswer<[ObjectStoreCheck]> = objectStoreChecks()
+    routes.get("/meridian/v1/object-stores", needs: .observe) { _ in try .json(await stores.value()) }
     routes.get("/meridian/v1/brokers/:broker/check", needs: .observe) { request in
       let name = try request.parameter("broker")
       guard services.brokerNames.contains(name) else {

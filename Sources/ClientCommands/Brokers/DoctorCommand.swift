@@ -6,8 +6,9 @@ struct DoctorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "doctor", abstract: "Check a mesh for faults and suggest fixes.",
     discussion: """
-      Checks addresses, clocks, versions, certificates, storage, bundle owners, ledger replicas, links, replication cursors \
-      and lost messages. Policy drift, one-sided replication and a destination without retention are notices. \
+      Checks addresses, clocks, versions, certificates, storage, object stores, bundle owners, ledger replicas, links, \
+      canaries, gaps, quorums, backlog limits, replication cursors and lost messages. Pauses, policy drift, one-sided \
+      replication and a destination without retention are notices. A check that could not run is listed too. \
       The command makes no changes.
 
       Example: meridian doctor --context us --context eu

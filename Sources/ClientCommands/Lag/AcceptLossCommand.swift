@@ -2,25 +2,39 @@ import AdminClient
 import Commands
 import MeshHealth
 
-/// `meridian accept-loss`: records that the missing messages of a failed or rebuilt region will not be restored.
+/// `meridian accept-loss`: records that the missing messages of a lost region, or of a link's gaps, will not be restored.
 struct AcceptLossCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "accept-loss", abstract: "Acknowledge the loss of messages from a failed or rebuilt region.",
+    commandName: "accept-loss",
+    abstract: "Acknowledge the loss of messages from a failed or rebuilt region, or in gaps.",
     discussion: """
       `meridian lag` and `meridian doctor` report such messages until they expire or the loss is accepted. This \
       command deletes \
       nothing. It requires superuser permission. Each reachable region records the acceptance in its metadata and \
       audit log, and passes it on to the other regions.
 
+      With --link, it accepts the gaps that the link has now; a gap that is added or grows later is reported again. \
+      Either end of the link can record this. Gaps that a command caused, such as a skip, are accepted already.
+
       Example: meridian accept-loss us --confirm us
+      Example, for gaps: meridian accept-loss --link us:eu --namespace acme/orders --confirm us:eu
       """)
 
-  @Argument(help: "The region that failed or was rebuilt.") var region: String
+  @Argument(help: "The region that failed or was rebuilt.") var region: String?
+  @Option(help: ArgumentHelp("Accept the gaps of this replication link.", valueName: "from:to")) var link: String?
+  @Option(help: ArgumentHelp("With --link: accept only the gaps of this namespace.", valueName: "tenant/namespace"))
+  var namespace: String?
   @OptionGroup var regions: MeshOptions
   @OptionGroup var timeout: RegionTimeout
   @OptionGroup var confirmation: Confirmation
 
   func run() async throws {
+    guard (region == nil) != (link == nil) else { throw ValidationError("specify either <region> or --link") }
+    guard namespace == nil || link != nil else { throw ValidationError("--namespace requires --link") }
+    let name: LinkName? = try link.map { text in
+      guard let name = LinkName(text) else { throw ValidationError("invalid --link: expected from:to, such as us:eu") }
+      return name
+    }
     ProgressLine.begin("Asking the regions", json: false)
     let mesh = MeshClient(try regions.regions(), timeout: try timeout.duration())
     defer { mesh.close() }
@@ -30,28 +44,57 @@ struct AcceptLossCommand: AsyncParsableCommand {
       let problems = view.members.map { "\($0.region.adminUrl): \($0.region.problem ?? "no answer")" }
       throw CommandFailure("no region responded (\(problems.joined(separator: "; ")))")
     }
+    if let name { try await acceptGaps(on: name, view, reached, mesh) }
+    if let region { try await acceptLoss(of: region, view, reached, mesh) }
+  }
+
+  private func acceptGaps(on link: LinkName, _ view: MeshView, _ reached: [MeshView.Member], _ mesh: MeshClient)
+    async throws
+  {
+    let acceptances: [AcceptedGaps] = try view.acceptances(on: link, namespace: namespace)
+    guard !acceptances.isEmpty else { return print("The gaps are accepted already.") }
+    let ends: [MeshView.Member] = reached.filter { [link.from, link.to].contains($0.region.name) }
+    guard !ends.isEmpty else {
+      throw CommandFailure("only \(link.from) or \(link.to) can accept these gaps; add its --context or --admin-url")
+    }
+    ChangedRegions.announce(ends.map { ($0.region.name, $0.region.adminUrl) })
+    for gaps in acceptances { print("\(gaps.summary).") }
+    try confirmation.require(
+      "\(link)", "The messages that \(link.to) lacks in these gaps will no longer cause a warning")
+    let stored: String = try await store(acceptances, at: "accepted-gaps", in: ends, mesh)
+    print("Accepted the gaps on link \(link). The acceptance is recorded in \(stored).")
+  }
+
+  private func acceptLoss(of region: String, _ view: MeshView, _ reached: [MeshView.Member], _ mesh: MeshClient)
+    async throws
+  {
     let acceptances = view.acceptances(for: region)
     guard !acceptances.isEmpty else {
-      throw CommandFailure("no message loss is reported for region \(region); see `meridian lag`")
+      throw CommandFailure("no message loss is reported for region \(region); see `meridian lag`. For gaps, use --link")
     }
+    ChangedRegions.announce(reached.map { ($0.region.name, $0.region.adminUrl) })
     for loss in view.losses where loss.origin == region { print("\(loss.description).") }
     try confirmation.require(region, "The missing messages from \(region) will not be reported again")
+    let stored: String = try await store(acceptances, at: "accepted-losses", in: reached, mesh)
+    print("Accepted the loss of messages from \(region). The acceptance is recorded in \(stored).")
+  }
 
+  /// Returns the names of the regions that stored all records. Throws if there are none.
+  private func store(
+    _ records: [some Encodable & Sendable], at route: String, in members: [MeshView.Member], _ mesh: MeshClient
+  ) async throws -> String {
     var stored: [String] = []
-    for member in reached {
+    for member in members {
       do {
         let client = try mesh.client(member.answer ?? 0)
-        for loss in acceptances { try await client.post("/meridian/v1/mesh/accepted-losses", loss) }
+        for record in records { try await client.post("/meridian/v1/mesh/\(route)", record) }
         stored.append(member.region.name)
       } catch {
-        Output.note("\(member.region.name) failed to record the accepted loss: \(error)\n")
+        let reason: String = (error as? AdminClientError)?.status == 404 ? "it runs an earlier release" : "\(error)"
+        Output.note("\(member.region.name) failed to record the accepted loss: \(reason)\n")
       }
     }
     guard !stored.isEmpty else { throw CommandFailure("the loss was not accepted, because no region stored it") }
-    print(
-      """
-      Accepted the loss of messages from \(region). The acceptance is recorded in \
-      \(stored.joined(separator: ", ")).
-      """)
+    return stored.joined(separator: ", ")
   }
 }

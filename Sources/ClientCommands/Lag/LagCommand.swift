@@ -11,7 +11,8 @@ struct LagCommand: AsyncParsableCommand {
     discussion: """
       One address is enough, because regions exchange their reports over the links. \
       Several regions are queried in parallel. \
-      A region without a current report is shown as unknown, and its last known values as lower bounds.
+      A region without a current report is shown as unknown, and its last known values as lower bounds. \
+      A gap is a warning until `meridian accept-loss` accepts it.
 
       Example, live: meridian lag --watch
       Example, as a check: meridian lag --warn 5s --crit 30s

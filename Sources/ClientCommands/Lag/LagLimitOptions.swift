@@ -1,5 +1,6 @@
 import Commands
 import MeshHealth
+import Transport
 
 /// The thresholds of `meridian lag`.
 struct LagLimitOptions: ParsableArguments {
@@ -14,7 +15,7 @@ struct LagLimitOptions: ParsableArguments {
     ))
   var downCrit: String?
   @Option(help: ArgumentHelp("Report WARN when a certificate expires within this time.", valueName: "duration"))
-  var certWarn = "30d"
+  var certWarn = "\(CertificateEnd.warningDays)d"
   @Flag(
     help: """
       Report WARN if a destination region has neither retention nor a subscription for a replicated topic. With \

@@ -61,6 +61,10 @@ enum LagAccount {
       lag.gaps += Int(clamping: sample.gaps.count)
       records += sample.gaps.records.map { TopicGap(topic: sample.topic.description, gap: $0) }
     }
+    if lag.gaps > 0 {
+      lag.gapsByNamespace = GapTally.uniting(
+        samples.filter { $0.gaps.count > 0 }.map { $0.gaps.tally(in: $0.topic.namespace.description) })
+    }
     if !records.isEmpty {
       records.sort { $0.gap.recordedAtMs > $1.gap.recordedAtMs }
       lag.gapRecords = Array(records.prefix(LinkLag.maximumGapRecords))

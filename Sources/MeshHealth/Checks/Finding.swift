@@ -58,3 +58,17 @@ package struct Finding: Sendable, Equatable {
     return [head] + details.map { "    \($0)" } + (remedy.isEmpty ? [] : ["  \(remedy)"])
   }
 }
+
+/// The form in the plans and results of operations.
+extension Finding: Encodable {
+  private enum CodingKeys: CodingKey { case severity, code, message, items, remedy }
+
+  package func encode(to encoder: any Encoder) throws {
+    var fields: KeyedEncodingContainer<CodingKeys> = encoder.container(keyedBy: CodingKeys.self)
+    try fields.encode(severity == .critical ? "problem" : severity > .notice ? "warning" : "notice", forKey: .severity)
+    try fields.encode(code, forKey: .code)
+    try fields.encode(text, forKey: .message)
+    try fields.encode(items, forKey: .items)
+    try fields.encode(remedy, forKey: .remedy)
+  }
+}

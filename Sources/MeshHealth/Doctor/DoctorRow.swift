@@ -1,4 +1,4 @@
-/// The result of one check of `meridian doctor`.
+/// A finding as `meridian doctor` shows it.
 package struct DoctorRow: Encodable, Sendable, Equatable {
   package enum Status: String, Encodable, Sendable {
     case ok
@@ -8,29 +8,65 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
   }
 
   /// The region, or the region and broker, that was checked.
-  package var of: String
-  package var check: String
-  package var found: String
-  package var status: Status = .ok
+  package let of: String
+  package let check: String
+  package let found: String
+  package let status: Status
   /// How to correct a fault. Only faults have it, because scripts test for this field.
-  package var advice: String?
+  package let advice: String?
   /// What can be done about a notice.
-  package var hint: String?
+  package let hint: String?
 
-  /// A passed check or, with `isWell` false, a fault.
-  init(of: String, check: String, found: String, isWell: Bool, advice: String) {
-    (self.of, self.check, self.found) = (of, check, found)
-    if !isWell { (status, self.advice) = (.fail, advice) }
+  /// The rows of each region, and then those of namespaces and of the whole mesh.
+  static func all(in facts: HealthFacts, isStrict: Bool = false) -> [DoctorRow] {
+    var thresholds: LagThresholds = LagThresholds()
+    thresholds.isStrict = isStrict
+    func place(_ finding: Finding) -> Int {
+      if finding.code == .versions { return .max }
+      return facts.lag.regions.firstIndex { $0.name == region(of: finding) } ?? facts.lag.regions.count
+    }
+    return Dictionary(grouping: Finding.all(in: facts, thresholds), by: place).sorted { $0.key < $1.key }
+      .flatMap(\.value).compactMap { DoctorRow($0) }
   }
 
-  init(of: String, check: String, notice: String, hint: String) {
-    (self.of, self.check, found, status, self.hint) = (of, check, notice, .notice, hint)
+  private init?(_ finding: Finding) {
+    guard let name = Self.name(of: finding) else { return nil }
+    let owner: String = Self.region(of: finding) ?? finding.subject.namespace ?? "mesh"
+    (of, check, found) = (owner + (finding.subject.broker.map { " \($0)" } ?? ""), name, finding.text)
+    // A pause is intended, and a renewal that is not overdue may be scheduled.
+    let isFault: Bool = finding.severity > .notice && ![.pause, .certificateRenewal].contains(finding.code)
+    status = isFault ? .fail : finding.severity == .ok ? .ok : .notice
+    advice = isFault ? finding.remedy : nil
+    hint = status == .notice ? finding.remedy : nil
   }
 
-  /// Runs a check. A check that cannot be made counts as failed.
-  init(of: String, check: String, advice: String, _ run: () async throws -> (isWell: Bool, found: String)) async {
-    let result: (isWell: Bool, found: String)
-    do { result = try await run() } catch { result = (false, "\(error)") }
-    self.init(of: of, check: check, found: result.found, isWell: result.isWell, advice: advice)
+  private static func region(of finding: Finding) -> String? {
+    finding.code == .loss || finding.code == .relayedLoss ? finding.subject.to : finding.subject.region
+  }
+
+  /// Nil for the findings that depend on the thresholds of `meridian lag`, that another row repeats, or of operations.
+  private static func name(of finding: Finding) -> String? {
+    let to: String = finding.subject.to ?? ""
+    return switch finding.code {
+    case .region, .clock, .storage, .settings, .owners, .copies, .versions, .retention: finding.code.rawValue
+    case .link, .path, .canary: "\(finding.code.rawValue) to \(to)"
+    case .gap: "gaps to \(to)"
+    case .linkWarning: "sync to \(to)"
+    case .address: "names and ports"
+    case .objectStore: "object store"
+    case .certificate, .certificateRenewal: "certificate"
+    case .pause: "replication pause"
+    case .quorumState: "replication quorum"
+    case .backlogLimit: "backlog limit"
+    case .cursor: "replication cursor"
+    case .loss, .relayedLoss: "lost messages"
+    case .withheld: "withheld messages"
+    case .blockedRelay: "relay"
+    case .relayTopology: "relay topology"
+    case .oneSided: "one-sided replication"
+    case .policyDrift: "policy drift"
+    case .unchecked, .truncatedReport: "not checked"
+    default: nil
+    }
   }
 }

@@ -20,16 +20,4 @@ package struct SettingDifference: Equatable, Sendable, CustomStringConvertible {
     }
     return "\(key) differs: \(values.joined(separator: "; "))"
   }
-
-  /// One fault for each difference, or one passed check; nothing unless two brokers can be compared.
-  static func findings(of region: String, _ settings: [String: [String: String]]) -> [DoctorRow] {
-    guard settings.count > 1 else { return [] }
-    let differences = find(in: settings).map(\.description)
-    return (differences.isEmpty ? ["\(settings.count) brokers agree"] : differences).map {
-      DoctorRow(
-        of: region, check: "settings", found: $0, isWell: differences.isEmpty,
-        advice: "Give all brokers of the region the same value; otherwise the result depends on which broker a client "
-          + "reaches.")
-    }
-  }
 }

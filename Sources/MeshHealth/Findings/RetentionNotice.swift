@@ -10,6 +10,8 @@ package struct RetentionNotice: Codable, Hashable, Sendable, CustomStringConvert
   package let region: String
   /// The number of affected topics if other topics of the namespace do keep their messages; otherwise nil.
   package let topics: Int?
+  /// Set if the region could not be asked, so that it may well keep the messages.
+  private var failure: String?
 
   package init(namespace: String, region: String) { self.init(namespace: namespace, region: region, topics: nil) }
 
@@ -28,9 +30,12 @@ package struct RetentionNotice: Codable, Hashable, Sendable, CustomStringConvert
     "To keep them, run in \(region): meridian namespaces set-retention \(namespace) --time 1d --size 10G"
   }
 
-  package var description: String { "\(problem). \(remedy)" }
+  package var description: String {
+    failure.map { "failed to check whether \(region) retains the messages of \(namespace): \($0)" }
+      ?? "\(problem). \(remedy)"
+  }
 
-  /// Asks a region whether it keeps the messages of a namespace. Returns nil if it does, or if it does not say.
+  /// Asks a region whether it keeps the messages of a namespace. Returns nil if it does, or lacks the namespace.
   package static func check(namespace: String, region: String, client: AdminClient) async -> RetentionNotice? {
     do {
       let name = try NamespaceName(namespace)
@@ -45,7 +50,10 @@ package struct RetentionNotice: Codable, Hashable, Sendable, CustomStringConvert
       guard topics.isEmpty || unkept > 0 else { return nil }
       return RetentionNotice(namespace: namespace, region: region, topics: unkept < topics.count ? unkept : nil)
     } catch {
-      return nil
+      guard (error as? AdminClientError)?.status != 404 else { return nil }
+      var notice: RetentionNotice = RetentionNotice(namespace: namespace, region: region)
+      notice.failure = "\(error)"
+      return notice
     }
   }
 

@@ -19,7 +19,7 @@ public struct LagDocument: Encodable, Sendable {
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
   let blockedRelays: [BlockedRelay]?
-  let quorums: [QuorumFinding]?
+  let quorums: [RegionQuorum]?
   let subscriptions: MeshSubscriptions?
 
   /// The document of one moment.

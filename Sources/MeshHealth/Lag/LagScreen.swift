@@ -45,6 +45,7 @@ public struct LagScreen: Sendable {
   private let style: Style
   private let verdict: MeshLag.Verdict
   private let thresholds: LagThresholds
+  private let findings: [Finding]
 
   /// A screen for one moment.
   /// - Parameter thresholds: those that the verdict is based on.
@@ -55,6 +56,7 @@ public struct LagScreen: Sendable {
     self.verdict = verdict
     self.thresholds = thresholds
     self.style = style
+    findings = Finding.all(in: HealthFacts(lag), thresholds)
   }
 
   /// The screen's tables, without rows.
@@ -66,26 +68,20 @@ public struct LagScreen: Sendable {
 
   /// The screen's lines.
   public var lines: [String] {
-    let (findings, tables) = (LagFindings(lag: lag, thresholds: thresholds, style: style), LagTables(lag, style))
+    let tables: LagTables = LagTables(lag, style)
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
-      quorumHeadline, limitHeadline, CanaryFinding.headline(in: lag), findings.headline, subscriptions?.headline,
+      quorumHeadline, limitHeadline, findings.canaryHeadline, sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
-    let notices: [String] = (subscriptions?.notices ?? []) + findings.notices
+    let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
-      wrap(headline) + findings.summary.flatMap { wrap($0.printable) },
-      PauseFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
-      CanaryFinding.problems(in: lag).flatMap { wrap("CANARY: \($0.link) is \($0.summary).".printable) },
-      findings.quorums.flatMap { wrap($0.printable) },
-      findings.blockedRelays.flatMap { wrap($0.printable) },
-      BacklogLimitFinding.lines(in: lag, atMost: max(1, style.namespaces)).flatMap { wrap($0.printable) },
-      findings.losses.flatMap { wrap($0.printable) },
-      tables.matrix, tables.links, style.history ? tables.history : [],
-      findings.gaps.flatMap { wrap($0.printable) },
-      tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
-      notices.flatMap { wrap($0.printable) },
+      wrap(headline) + escaped(sentences.summary), escaped(sentences.pauses), escaped(sentences.canaries),
+      escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
+      escaped(sentences.losses), tables.matrix, tables.links, style.history ? tables.history : [],
+      escaped(sentences.gaps), tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
+      escaped(notices),
     ]
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
@@ -100,20 +96,28 @@ public struct LagScreen: Sendable {
         + "\(Humanize.rate(link.lag.outMessagesPerSecond)) msg/s \(Humanize.megabytes(link.lag.outBytesPerSecond)) MB/s"
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
-    parts += Set(lag.losses.map(\.missingIn)).sorted().map { "\($0) is missing messages" }
+    parts += sentences.lacking.map { "\($0) is missing messages" }
     if let quorumHeadline { parts.append(quorumHeadline) }
-    if let canaries = CanaryFinding.headline(in: lag) { parts.append(canaries) }
+    if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }
     if let subscriptions { parts.append(subscriptions.headline) }
     return ([verdict.name] + parts).joined(separator: "  ").printable
   }
 
-  private var limitHeadline: String? { BacklogLimitFinding.all(in: lag).compactMap(\.headline).first }
-  private var quorumHeadline: String? { lag.quorums.compactMap(\.headline).first }
+  private var limitHeadline: String? { findings.headline(of: .backlogLimit) }
+  private var quorumHeadline: String? { findings.headline(of: .quorumState) }
+  private var sentences: LagSentences {
+    LagSentences(lag: lag, findings: findings, thresholds: thresholds, style: style)
+  }
 
   private var subscriptions: SubscriptionTables? {
-    lag.subscriptions.map { SubscriptionTables(subscriptions: $0, thresholds: thresholds, style: style) }
+    lag.subscriptions.map {
+      SubscriptionTables(
+        subscriptions: $0, findings: findings.with(.subscriptions), thresholds: thresholds, style: style)
+    }
   }
+
+  private func escaped(_ lines: [String]) -> [String] { lines.flatMap { wrap($0.printable) } }
 
   private func wrap(_ line: String) -> [String] { TextLines.wrap(line, to: style.columns ?? .max, indent: 2) }
 

@@ -19,7 +19,7 @@ public struct LagThresholds: Sendable, Equatable {
   /// - Parameter stoppedCritical: nil is the same as `critical`.
   public init(
     warning: Double = 5, critical: Double = 30, stoppedWarning: Double = 0, stoppedCritical: Double? = nil,
-    certificateWarning: Double = 30 * 86_400
+    certificateWarning: Double = Double(CertificateEnd.warningDays) * 86_400
   ) {
     self.warning = warning
     self.critical = critical

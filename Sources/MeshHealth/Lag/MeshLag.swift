@@ -7,7 +7,7 @@ public struct MeshLag: Sendable, Equatable {
   public enum Verdict: Int, Sendable, Comparable, Codable {
     /// Every link works and is below the warning threshold, and no messages are lost.
     case ok = 0
-    /// A link has reached the warning threshold or does not work, or a region lacks messages of a lost region.
+    /// A link has reached the warning threshold or does not work, or a region lacks messages.
     case warning = 1
     /// A link has reached the critical threshold, or has not worked for too long.
     case critical = 2
@@ -110,7 +110,7 @@ public struct MeshLag: Sendable, Equatable {
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
   var blockedRelays: [BlockedRelay] = []
-  var quorums: [QuorumFinding] = []
+  var quorums: [RegionQuorum] = []
   /// Nil unless they were asked for.
   var subscriptions: MeshSubscriptions?
   /// The namespace that the lag was narrowed to.
@@ -170,28 +170,7 @@ public struct MeshLag: Sendable, Equatable {
   /// The worst state found in the mesh.
   /// - Parameter onlyNamespaces: judges the namespaces that are shown instead of whole links.
   public func verdict(_ thresholds: LagThresholds = LagThresholds(), onlyNamespaces: Bool = false) -> Verdict {
-    let all = regions.allSatisfy(\.isCurrent) && !regions.isEmpty ? Verdict.ok : .unknown
-    let parts = onlyNamespaces ? namespaces.map { verdict(of: $0, thresholds) } : links.map { $0.verdict(thresholds) }
-    let certificates = regions.filter(\.isCurrent).flatMap { $0.certificates ?? [] }
-    let findings =
-      losses.isEmpty && blockedRelays.isEmpty && (notices.isEmpty || !thresholds.isStrict) ? Verdict.ok : .warning
-    let held = (quorums.map { $0.verdict(thresholds) } + BacklogLimitFinding.all(in: self).map(\.verdict)).max() ?? .ok
-    let canaries: Verdict = CanaryFinding.problems(in: self).map { $0.verdict(thresholds) }.max() ?? .ok
-    let copies = subscriptions?.verdict(thresholds) ?? .ok
-    return (parts + certificates.map { thresholds.judge($0, nowMs: asOfMs) }).reduce(
-      max(all, findings, held, copies, canaries), max)
-  }
-
-  private func verdict(of namespace: Namespace, _ thresholds: LagThresholds) -> Verdict {
-    guard namespace.isCurrent, let seconds = namespace.lag.behindSeconds else { return .unknown }
-    let behind: Verdict = max(thresholds.judge(behind: seconds), namespace.lag.pausedTopics == nil ? .ok : .warning)
-    let link = links.first { $0.from == namespace.from && $0.lag.to == namespace.lag.to }
-    guard let link, let stopped = link.stoppedSeconds else { return behind }
-    // A topic of another namespace can be what blocks the link.
-    guard link.lag.state == .down && namespace.lag.isIndirect != true || namespace.lag.blockedTopics != 0 else {
-      return behind
-    }
-    return max(behind, thresholds.judge(stopped: stopped))
+    Finding.all(in: HealthFacts(self), thresholds).verdict(onlyNamespaces: onlyNamespaces)
   }
 
   /// The link that is furthest behind. An unknown lag counts as worse than any known one.
@@ -222,13 +201,11 @@ extension MeshLag.Link {
 
   var secondsAtMost: Double { isCurrent ? lag.behindSeconds ?? .infinity : .infinity }
 
-  func verdict(_ thresholds: LagThresholds) -> MeshLag.Verdict {
-    guard isCurrent else { return .unknown }
-    let stopped = stoppedSeconds.map(thresholds.judge(stopped:)) ?? .ok
-    let paused: MeshLag.Verdict = lag.pausedTopics == nil ? .ok : .warning
-    let canary: MeshLag.Verdict = CanaryFinding(lag, from: from)?.verdict(thresholds) ?? .ok
-    return max(stopped, paused, canary, lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown)
-  }
+  var subject: Finding.Subject { .init(region: from, to: lag.to) }
+}
+
+extension MeshLag.Namespace {
+  var subject: Finding.Subject { .init(region: from, to: lag.to, namespace: lag.namespace) }
 }
 
 extension LinkLag.State {

@@ -6,6 +6,17 @@ struct MeshSubscriptions: Encodable, Sendable, Equatable {
     let isCurrent: Bool
     let lag: SubscriptionLag
 
+    func state(_ thresholds: LagThresholds) -> String {
+      guard isCurrent else { return "unknown" }
+      let counts: [(Int, String)] = [
+        (lag.wouldSkip, "would skip messages"), (lag.withProblem &- lag.wouldSkip, "not following"),
+        (lag.unknown, "unknown"), (lag.unreplicated, "not replicated"),
+      ]
+      var parts = counts.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+      if thresholds.judge(behind: lag.staleSecondsAtLeast) > .ok { parts.insert("stale", at: 0) }
+      return parts.isEmpty ? "ok" : parts.joined(separator: ", ")
+    }
+
     func verdict(_ thresholds: LagThresholds) -> MeshLag.Verdict {
       guard isCurrent else { return .unknown }
       if lag.wouldSkip > 0 { return .critical }
@@ -39,10 +50,6 @@ struct MeshSubscriptions: Encodable, Sendable, Equatable {
     if let link { namespaces.removeAll { $0.from != link.from || $0.lag.to != link.to } }
     if let namespace { namespaces.removeAll { $0.lag.namespace != namespace } }
     unknown.removeAll { !regions.contains($0.region) || $0.region == link?.to }
-  }
-
-  func verdict(_ thresholds: LagThresholds) -> MeshLag.Verdict {
-    namespaces.map { $0.verdict(thresholds) }.reduce(unknown.isEmpty ? .ok : .unknown, max)
   }
 
   private static func doubt(about member: MeshView.Member) -> String? {

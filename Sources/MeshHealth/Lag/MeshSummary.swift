@@ -14,16 +14,17 @@ package struct MeshSummary {
   private let lag: MeshLag
   private let style: LagScreen.Style
   private let hint: String?
-  private let thresholds: LagThresholds = LagThresholds()
+  private let findings: [Finding]
 
   /// - Parameter hint: the last line, which says what to do about a problem.
   package init(_ lag: MeshLag, style: LagScreen.Style, hint: String? = nil) {
     (self.lag, self.style, self.hint) = (lag, style, hint)
+    findings = Finding.all(in: HealthFacts(lag))
   }
 
   /// Escaped, and cut to the width so that the terminal does not wrap them.
   package var lines: [String] {
-    let verdict: MeshLag.Verdict = lag.verdict(thresholds)
+    let verdict: MeshLag.Verdict = findings.verdict()
     let isKnown: Bool = lag.regions.contains(where: \.isCurrent)
     let size: String =
       Humanize.counted(lag.regions.count(where: \.isIdentified), "region") + ", "
@@ -38,11 +39,12 @@ package struct MeshSummary {
   }
 
   private var causes: [String] {
-    let findings: LagFindings = LagFindings(lag: lag, thresholds: thresholds, style: style)
+    let sentences: LagSentences = LagSentences(lag: lag, findings: findings, thresholds: LagThresholds(), style: style)
     let kinds: [String?] = [
-      lag.links.contains { $0.verdict(thresholds) != .ok } ? findings.headline : nil, findings.losses.first,
-      lag.quorums.compactMap(\.headline).first, BacklogLimitFinding.all(in: lag).compactMap(\.headline).first,
-      CanaryFinding.headline(in: lag), findings.blockedRelays.first, findings.gaps.first, findings.certificates.first,
+      findings.with(.linkLag, .canary).atLeast(.warning).isEmpty ? nil : sentences.headline, sentences.losses.first,
+      findings.headline(of: .quorumState), findings.headline(of: .backlogLimit), findings.canaryHeadline,
+      sentences.blockedRelays.first, findings.with(.gap).atLeast(.notice).worstFirst.first?.text,
+      sentences.certificates.first,
     ]
     return kinds.compactMap { $0 }
   }
@@ -75,15 +77,15 @@ package struct MeshSummary {
     }
     let links: [MeshLag.Link] = lag.links.filter { $0.from == region.name }
     let note: String = region.answered ? "" : " (relayed); \(problem ?? "no answer")"
-    guard let worst = links.max(by: { $0.verdict(thresholds) < $1.verdict(thresholds) }) else {
+    let own: [Finding] = findings.with(.linkLag, .canary, .gap).filter { $0.subject.region == region.name }
+    guard let worst = own.worstFirst.first, let link = links.first(where: { $0.subject == worst.subject }) else {
       return Row(verdict: .ok, cells: [name, "-", "-", "-", "no outbound links" + note])
     }
     let seconds: [Double] = links.compactMap(\.lag.behindSeconds)
     let messages: [UInt64] = links.compactMap(\.lag.behindMessages)
-    let verdict: MeshLag.Verdict = worst.verdict(thresholds)
-    let canary: String? = worst.lag.canary?.isFailing == true ? "canary failing" : nil
-    let label: String? = worst.isStopped ? nil : worst.lag.pauseLabel ?? canary
-    let state: String = "\(verdict.name): \(style.name(of: worst)) \(label ?? worst.lag.state.label)"
+    let verdict: MeshLag.Verdict = worst.severity.verdict
+    let label: String = worst.code == .gap ? "has gaps" : worst.headline ?? worst.text
+    let state: String = "\(verdict.name): \(style.name(of: link)) \(link.isStopped ? link.lag.state.label : label)"
     return Row(
       verdict: verdict,
       cells: [

@@ -80,6 +80,8 @@ package struct MeshView: Sendable {
       if let position { members[position] = member } else { members.append(member) }
     }
     addUnasked(relays, answers)
+    let statuses: [RegionStatus] = members.compactMap(\.status)
+    for index in members.indices { members[index].status?.markAcceptedGaps(others: statuses) }
     let broken: BrokenPaths = BrokenPaths(current: currentStatuses)
     for index in members.indices where members[index].region.isCurrent {
       members[index].status = members[index].status.map(broken.marking)
@@ -148,7 +150,7 @@ package struct MeshView: Sendable {
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
     lag.blockedRelays = blockedRelays
-    lag.quorums = QuorumFinding.all(in: members)
+    lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)
     return lag

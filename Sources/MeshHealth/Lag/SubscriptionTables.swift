@@ -12,24 +12,24 @@ struct SubscriptionTables {
   ])
 
   let subscriptions: MeshSubscriptions
+  let findings: [Finding]
   let thresholds: LagThresholds
   let style: LagScreen.Style
 
   /// The worst finding, in a few words.
   var headline: String {
-    let verdict = subscriptions.verdict(thresholds)
-    guard let worst = subscriptions.namespaces.first(where: { $0.verdict(thresholds) == verdict }), verdict != .ok
-    else {
-      return verdict != .ok ? "subscriptions unknown" : total == 0 ? "no replicated subscriptions" : "subscriptions ok"
+    guard let worst = findings.atLeast(.warning).worstFirst.first else {
+      return total == 0 ? "no replicated subscriptions" : "subscriptions ok"
     }
-    return "subscriptions of \(worst.lag.namespace) \(link(worst)): \(state(of: worst))"
+    guard let namespace = worst.subject.namespace else { return "subscriptions unknown" }
+    return "subscriptions of \(namespace) \(worst.subject.link(arrow: style.arrow)): \(worst.text)"
   }
 
   var namespaces: [String] {
     var table = Self.namespaceTable
     table.rows = subscriptions.namespaces.map { group -> [String] in
       let age = group.lag.copies == 0 ? "-" : stale(group.lag.staleSeconds, in: group)
-      return [group.lag.namespace, link(group), String(group.lag.copies), age, state(of: group)]
+      return [group.lag.namespace, link(group), String(group.lag.copies), age, group.state(thresholds)]
     }
     return lines(of: table, total: subscriptions.namespaces.count)
   }
@@ -66,18 +66,6 @@ struct SubscriptionTables {
 
   private func stale(_ seconds: Double?, in group: MeshSubscriptions.Namespace) -> String {
     (group.isCurrent ? seconds : nil).map(Humanize.seconds) ?? "unknown"
-  }
-
-  private func state(of group: MeshSubscriptions.Namespace) -> String {
-    guard group.isCurrent else { return "unknown" }
-    let lag = group.lag
-    let counts: [(Int, String)] = [
-      (lag.wouldSkip, "would skip messages"), (lag.withProblem &- lag.wouldSkip, "not following"),
-      (lag.unknown, "unknown"), (lag.unreplicated, "not replicated"),
-    ]
-    var parts = counts.filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
-    if thresholds.judge(behind: lag.staleSecondsAtLeast) > .ok { parts.insert("stale", at: 0) }
-    return parts.isEmpty ? "ok" : parts.joined(separator: ", ")
   }
 
   private func state(of copy: SubscriptionLag.Copy) -> String {

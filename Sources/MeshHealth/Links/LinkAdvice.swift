@@ -4,8 +4,7 @@ import Transport
 
 /// What an operator should do next about a link.
 enum LinkAdvice {
-  /// As in `meridian doctor`.
-  private static let renewalMs: Int64 = 21 * 86_400_000
+  private static let renewalMs: Int64 = CertificateEnd.overdueDays * 86_400_000
 
   static func steps(for link: LinkSurvey.Link, nowMs: Int64) -> [String] {
     var steps: [String?] = [step(forStateOf: link), link.lag.connected ? link.canary?.remedy : nil]

@@ -21,7 +21,7 @@ package struct LinkSurvey: Encodable, Sendable {
     var nextSteps: [String] = []
 
     package var name: LinkName { LinkName(from: from, to: to) }
-    var canary: CanaryFinding? { CanaryFinding(lag, from: from) }
+    var canary: LinkCanary? { LinkCanary(lag, from: from) }
     var details: [LinkDetails] { brokers.compactMap(\.details) }
     var isComplete: Bool { details.count == brokers.count }
 

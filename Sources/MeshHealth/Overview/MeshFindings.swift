@@ -24,7 +24,7 @@ package struct MeshFindings: Encodable, Sendable {
         Record(
           topic: $0.topic, after: "\($0.gap.fromLedgerId):\($0.gap.fromEntryId)",
           through: "\($0.gap.throughLedgerId):\($0.gap.throughEntryId)", recordedAtMs: $0.gap.recordedAtMs,
-          reason: LagFindings.describe($0.gap, link))
+          reason: LinkGaps.cause(of: $0.gap, to: link.lag.to))
       }
     }
   }

@@ -10,6 +10,7 @@ package struct MeshOverview: Encodable {
     let link: MeshLag.Link
     /// The metrics that the caller may see.
     let lag: any Encodable
+    let verdict: MeshLag.Verdict
 
     func encode(to encoder: any Encoder) throws {
       var fields: KeyedEncodingContainer<CodingKeys> = encoder.container(keyedBy: CodingKeys.self)
@@ -19,7 +20,7 @@ package struct MeshOverview: Encodable {
       try fields.encodeIfPresent(link.stoppedSeconds, forKey: .stoppedSeconds)
       try fields.encodeIfPresent(link.isLowerBound, forKey: .isLowerBound)
       try fields.encode(lag, forKey: .lag)
-      try fields.encode(link.verdict(LagThresholds()).name, forKey: .verdict)
+      try fields.encode(verdict.name, forKey: .verdict)
       guard link.isCurrent, let wire = link.lag.wire else { return }
       try fields.encodeIfPresent(wire.compressionRatio, forKey: .compressionRatio)
       try fields.encode(wire.bytesPerSecond, forKey: .wireBytesPerSecond)
@@ -40,13 +41,17 @@ package struct MeshOverview: Encodable {
     let scoped: TenantView? = tenants.map { TenantView(view, local: reports.local, tenants: $0) }
     (asOfMs, region) = (reports.local.report.asOfMs, reports.local.region)
     let lag: MeshLag = scoped?.lag(asOfMs: asOfMs) ?? view.lag(asOfMs: asOfMs)
-    let unsorted: [Link] =
-      scoped?.links.map { Link(link: $0.link, lag: $0) } ?? lag.links.map { Link(link: $0, lag: $0.lag.shortened) }
+    let findings: [Finding] = Finding.all(in: HealthFacts(lag))
+    let verdicts: [Finding.Subject: MeshLag.Verdict] = findings.linkVerdicts
+    func row(_ link: MeshLag.Link, _ shown: any Encodable) -> Link {
+      Link(link: link, lag: shown, verdict: verdicts[link.subject] ?? .unknown)
+    }
+    let unsorted: [Link] = scoped?.links.map { row($0.link, $0) } ?? lag.links.map { row($0, $0.lag.shortened) }
     links = unsorted.sorted { ($0.link.from, $0.link.lag.to) < ($1.link.from, $1.link.lag.to) }
     regions = OverviewRegion.all(in: lag, reports: reports, showsAddresses: tenants == nil)
-    verdict = max(lag.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
-    risk = FailoverRisk(lag: lag, regions: regions, statuses: view.currentStatuses).sentence
-    problems = MeshProblem.all(in: lag)
+    verdict = max(findings.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
+    risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
+    problems = MeshProblem.all(in: findings)
   }
 }
 
@@ -54,7 +59,7 @@ extension LinkLag {
   /// Without the lists that grow with the number of namespaces.
   var shortened: LinkLag {
     var lag: LinkLag = self
-    (lag.gapRecords, lag.pauses) = (nil, pauses.map { Array($0.prefix(10)) })
+    (lag.gapRecords, lag.gapsByNamespace, lag.pauses) = (nil, nil, pauses.map { Array($0.prefix(10)) })
     return lag
   }
 }

@@ -43,17 +43,13 @@ struct TenantLink {
       .filter { pause in pause.scope.namespace.map { names.contains($0.description) } ?? true }
       .map { ReplicationPause($0.scope, sinceMs: $0.sinceMs) }
     lag.pauses = pauses.isEmpty ? nil : pauses
-    lag.gapRecords = all.gapRecords?.filter { record in names.contains(Self.namespace(of: record.topic)) }
-    lag.gaps = lag.gapRecords?.count ?? 0
+    lag.gapRecords = all.gapRecords?.filter { names.contains($0.namespace ?? "") }
+    lag.gapsByNamespace = all.gapTallies.filter { names.contains($0.namespace ?? "") }
+    lag.gaps = lag.gapTallies.reduce(0) { $0 &+ $1.count }
     (lag.state, lag.reason) = Self.state(of: lag, rows: rows, whole: all.state)
     link = whole
     link.lag = lag
     link.stoppedSeconds = lag.state == .down || lag.state == .blocked ? whole.stoppedSeconds ?? 0 : nil
-  }
-
-  private static func namespace(of topic: String) -> String {
-    topic.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 3).dropFirst().prefix(2)
-      .map { String(decoding: $0, as: UTF8.self) }.joined(separator: "/")
   }
 
   private static func state(of lag: LinkLag, rows: [NamespaceLag], whole: LinkLag.State) -> (LinkLag.State, String) {

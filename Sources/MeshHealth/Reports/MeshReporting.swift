@@ -7,6 +7,8 @@ package protocol MeshReporting: Sendable {
   var recorder: HistoryRecorder { get }
   /// Stores an operator's acceptance. Throws if the incarnation is running.
   func accept(_ loss: AcceptedLoss) async throws
+  /// Stores an operator's acceptance of gaps on a link from or to this region.
+  func accept(_ gaps: AcceptedGaps) async throws
   /// Tests one broker of this region from inside the region. Throws if there is no such broker.
   func check(broker: String) async throws -> BrokerCheck
 }

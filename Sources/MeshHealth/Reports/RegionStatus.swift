@@ -13,6 +13,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var origins: [OriginHolding] = []
   package var contacts: [SourceContact] = []
   package var acceptedLosses: [AcceptedLoss] = []
+  /// The newest first. Nil if the region has stored none.
+  package var acceptedGaps: [AcceptedGaps]?
   package var unservedCursors: [UnservedCursor] = []
   /// The worst first. Nil if a broker's release does not report them, or if they did not fit ``maximumSize``.
   package var subscriptions: [SubscriptionLag]?
@@ -36,6 +38,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     // These names appear in metadata keys, and in commands that operators copy.
     var regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
+    names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
     for blocked in blockedRelays ?? [] {
       regions += [blocked.origin, blocked.to]
       names.append(blocked.namespace)
@@ -70,7 +73,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     isTruncated = true
     for index in report.links.indices {
       report.links[index].history = Array(report.links[index].history.suffix(4))
-      report.links[index].gapRecords = nil
+      report.links[index].shortenGaps(to: limit)
       report.links[index].pauses = report.links[index].pauses.map { Array($0.prefix(max(1, min(10, limit)))) }
     }
     func urgency(_ lag: NamespaceLag) -> (Int, Double) { (lag.blockedTopics ?? 0, lag.behindSeconds ?? .infinity) }
@@ -80,6 +83,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
+    // The links already show which of the region's own gaps are accepted.
+    acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.to == region }.prefix(limit)) }
     unservedCursors = Array(unservedCursors.prefix(limit))
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {

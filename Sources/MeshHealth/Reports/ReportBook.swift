@@ -15,6 +15,8 @@ package struct ReportBook: Sendable {
     package var statuses: [RelayedStatus]
     package var contacts: [SourceContact]
     package var acceptedLosses: [AcceptedLoss]
+    /// The newest first; nil if there are none.
+    package var acceptedGaps: [AcceptedGaps]?
   }
 
   /// What is stored in metadata about one region.
@@ -44,6 +46,7 @@ package struct ReportBook: Sendable {
   private var entries: [String: Entry] = [:]
   private var contactsByRegion: [String: [SourceContact]] = [:]
   private var accepted: [OriginID: AcceptedLoss] = [:]
+  private var gaps: [String: AcceptedGaps] = [:]
   private var unsaved: Set<String> = []
   private var savedAtMs: [String: Int64] = [:]
   private var configured: (destinations: Set<String>, clusters: Set<String>) = ([], [])
@@ -57,7 +60,8 @@ package struct ReportBook: Sendable {
     Contents(
       statuses: entries.keys.sorted().compactMap { status(of: $0, now: now) },
       contacts: contactsByRegion.sorted { $0.key < $1.key }.flatMap(\.value),
-      acceptedLosses: accepted.values.sorted { $0.origin < $1.origin })
+      acceptedLosses: accepted.values.sorted { $0.origin < $1.origin },
+      acceptedGaps: gaps.isEmpty ? nil : gaps.values.sorted { $0.isNewer(than: $1) })
   }
 
   /// Takes the reports that arrived over a link from `sender`, which is the `via` of each.
@@ -85,11 +89,16 @@ package struct ReportBook: Sendable {
     for report in contents.statuses where isWanted(report) { merge(report, now: now) }
     for contact in contents.contacts { note(contact) }
     for loss in contents.acceptedLosses { accept(loss) }
+    for record in contents.acceptedGaps ?? [] { accept(record) }
     self.unsaved = unsaved
   }
 
   package mutating func accept(_ loss: AcceptedLoss) {
     if loss.throughMs >= accepted[loss.origin]?.throughMs ?? .min { accepted[loss.origin] = loss }
+  }
+
+  package mutating func accept(_ record: AcceptedGaps) {
+    if gaps[record.key]?.isNewer(than: record) != true { gaps[record.key] = record }
   }
 
   /// Notes the regions that namespaces replicate to and the clusters that exist. A region that an operator has removed from

@@ -6,6 +6,7 @@ package struct ReportStore: Sendable {
   /// Rewritten every few seconds, so backups omit these keys.
   package static let peers: String = "/mesh/peers/"
   private static let losses: String = "/mesh/accepted-losses/"
+  private static let gaps: String = "/mesh/accepted-gaps/"
 
   private let metadata: any MetadataStore
 
@@ -24,6 +25,25 @@ package struct ReportStore: Sendable {
     try await metadata.list(prefix: Self.losses).compactMap {
       // An unreadable record is skipped, so that it does not hide the others.
       try? PolicyJSON.decode(AcceptedLoss.self, from: $0.value, what: $0.key)
+    }
+  }
+
+  package func acceptedGaps() async throws -> [AcceptedGaps] {
+    try await metadata.list(prefix: Self.gaps).compactMap {
+      // The gaps of an unreadable record are reported again.
+      try? PolicyJSON.decode(AcceptedGaps.self, from: $0.value, what: $0.key)
+    }
+  }
+
+  /// Replaces the acceptance with the same key. Its time is later than that one's, whatever the brokers' clocks say.
+  package func save(_ gaps: AcceptedGaps, nowMs: Int64) async throws {
+    try await metadata.update(Self.gaps + gaps.key) { stored in
+      let known: AcceptedGaps? = stored.flatMap {
+        try? PolicyJSON.decode(AcceptedGaps.self, from: $0.value, what: $0.key)
+      }
+      var record: AcceptedGaps = gaps
+      record.acceptedAtMs = max(nowMs, (known?.acceptedAtMs ?? 0) &+ 1)
+      return try PolicyJSON.encode(record)
     }
   }
 

@@ -99,7 +99,7 @@ package struct FailoverOperation: MeshOperation {
   /// Whether a copy would skip messages is known only once the target has confirmed it.
   private func recheck(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
     guard !isForced, !ignoresProblems, plan.findings.contains(where: { $0.code == .staleSubscription }) else { return }
-    let skipping: [FailoverFinding] = try await plan.skippingSubscriptions(in: mesh)
+    let skipping: [Finding] = try await plan.skippingSubscriptions(in: mesh)
     guard !skipping.isEmpty else { return }
     progress(FailoverProgress(event: nil, lines: skipping.flatMap(\.lines)))
     throw MeshError("consumers would skip messages")

@@ -13,7 +13,7 @@ package struct FailoverResult: Encodable, Sendable {
   package private(set) var error: String?
   /// What a forced failover left behind.
   package internal(set) var loss: [FailoverRisk]?
-  var findings: [FailoverFinding]?
+  var findings: [Finding]?
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
     (self.namespace, home, unconfirmed) = (namespace, outcome.home, outcome.unconfirmed)

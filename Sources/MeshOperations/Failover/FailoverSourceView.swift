@@ -1,11 +1,12 @@
 import Catalog
 import Failover
+import MeshHealth
 
 /// The part of a failover plan that one source region knows without the target.
 package struct FailoverSourceView: Sendable {
   package let home: NamespaceHome
   package let risk: FailoverRisk
-  package let findings: [FailoverFinding]
+  package let findings: [Finding]
 
   package init(_ namespace: NamespaceName, from source: FailoverRegion, to target: String, isForced: Bool) async throws
   {
@@ -17,8 +18,9 @@ package struct FailoverSourceView: Sendable {
     home = state.home
     let facts: FailoverFacts = try await source.facts(of: namespace, to: target)
     risk = FailoverRisk(of: "\(namespace)", from: source.name, to: target, facts: facts, contact: nil, status: nil)
-    var checks: FailoverChecks = FailoverChecks(namespace, to: target)
-    if home.isActive(source.name) { checks.checkSubscriptions(facts, in: source.name, isForced: isForced) }
-    findings = checks.findings
+    var situation: FailoverSituation = FailoverSituation(
+      namespace, to: target, isForced: isForced, reports: [source.reports])
+    if home.isActive(source.name) { situation.add(.topics(facts), of: source.name) }
+    findings = situation.findings
   }
 }

@@ -69,8 +69,8 @@ package struct ReplicationStatus: Encodable, Sendable {
       if let lag: LagReport = try await admin.find(AdminPath.meridian(["lag"])) {
         for other in region.sendsTo { region.backlog[other] = Self.backlog(of: namespace, to: other, in: lag) }
         for row in lag.namespaces where row.namespace == self.namespace { via[row.to] = row.via ?? via[row.to] }
-        let pauses: [ReplicationPause] = PauseFinding.all(on: lag.links, from: admin.name, namespace: self.namespace)
-          .map(\.pause).filter { pause in
+        let pauses: [ReplicationPause] = lag.links.pauses(in: self.namespace)
+          .filter { pause in
             !pause.scope.isWholeLink || (region.sendsTo + plan.relayNeighbors).contains { $0 == pause.scope.to }
               || lag.namespaces.contains { $0.namespace == namespace.description && $0.to == pause.scope.to }
           }

@@ -128,6 +128,12 @@ final class MeshReporter: MeshReporting {
       metadata: ["region": "\(loss.origin.region)", "incarnation": "\(loss.origin.incarnation)"])
   }
 
+  func accept(_ gaps: AcceptedGaps) async throws {
+    try await store.save(gaps, nowMs: WallClock.nowMs())
+    try await loadAcceptedGaps()
+    logger.warning("operator accepted replication gaps", metadata: ["gaps": "\(gaps.summary)"])
+  }
+
   func check(broker name: String) async throws -> BrokerCheck {
     guard let ownership = broker.ownership else { return await peers.check(broker.listeners, of: nil) }
     guard let session = ownership.watch.map.brokers.first(where: { $0.broker == name }) else {
@@ -154,6 +160,8 @@ final class MeshReporter: MeshReporting {
     status.sampledAtMs = sampledAtMs
     status.isComplete = isComplete && parts.count == others.count
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
+    status.acceptedGaps = own.book.acceptedGaps
+    status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
     status.addSafeguards(of: surveys)
@@ -223,7 +231,13 @@ final class MeshReporter: MeshReporting {
         for record in records { book.restore(record, now: .now) }
         for loss in losses { book.accept(loss) }
       }
+      try await loadAcceptedGaps()
     }
+  }
+
+  private func loadAcceptedGaps() async throws {
+    let records: [AcceptedGaps] = try await store.acceptedGaps()
+    book.withLockedValue { book in for record in records { book.accept(record) } }
   }
 }
 

@@ -3,6 +3,7 @@ import Admin
 import Catalog
 import EventLoops
 import Inputs
+import MeshHealth
 import MetadataStore
 import Offload
 import TopicLog
@@ -39,7 +40,7 @@ final class TieredStorage: Sendable {
     try archive(at: OffloadPlace(identifier: record.place), key: record.key)
   }
 
-  private func archive(at place: OffloadPlace, key: OffloadPolicy.Key?) throws -> ObjectArchive {
+  func archive(at place: OffloadPlace, key: OffloadPolicy.Key?) throws -> ObjectArchive {
     try stores.archive(
       in: configuration.store(at: place, key: key, role: defaults[OffloadFields.role]), identifier: place.identifier)
   }
@@ -106,6 +107,10 @@ extension TieredStorage: OffloadAuthority {
     else { return }
     try await archive(at: target.place, key: target.key).checkAccess()
     try await registry.add(target, in: namespace, isAccepted: true)
+  }
+
+  func checkStores() async throws -> [ObjectStoreCheck] {
+    try await StoreProbe(storage: self, policies: policies).run()
   }
 
   func problem(with policy: OffloadPolicy, in namespace: NamespaceName) async throws -> String? {

@@ -3,8 +3,7 @@ import Transport
 /// Decides when it is said that a certificate ends soon: at once, then once a day.
 struct ExpiryNotice {
   private static let dayMs: Int64 = 86_400_000
-  /// What is renewed by itself is renewed before.
-  private static let aheadMs = 30 * dayMs
+  private static let aheadMs = CertificateEnd.warningDays * dayMs
 
   private var saidAtMs: [CertificateEnd: Int64] = [:]
 

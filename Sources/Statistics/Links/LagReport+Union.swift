@@ -49,6 +49,7 @@ extension LinkLag {
     }
     let records = parts.flatMap { $0.gapRecords ?? [] }.sorted { $0.gap.recordedAtMs > $1.gap.recordedAtMs }
     gapRecords = records.isEmpty ? nil : Array(records.prefix(Self.maximumGapRecords))
+    gapsByNamespace = GapTally.uniting(parts.flatMap(\.gapTallies))
     let distinct: Set<String> = Set(parts.flatMap { $0.warnings ?? [] })
     warnings = distinct.isEmpty ? nil : distinct.sorted()
     guard let missing else { return }

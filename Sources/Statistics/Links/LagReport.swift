@@ -129,6 +129,8 @@ public struct LinkLag: Codable, Sendable, Equatable {
   public var gaps: Int
   /// The records of the last of them, newest first; absent if there are none. The remote has them too.
   public var gapRecords: [TopicGap]?
+  /// Absent without gaps, and in reports of earlier releases; read ``gapTallies``.
+  package var gapsByNamespace: [GapTally]?
   /// The last changes of state, oldest first.
   public var history: [Change]
   /// The relays that messages pass, in order; absent on the direct link.

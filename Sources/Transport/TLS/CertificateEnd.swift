@@ -1,5 +1,10 @@
 /// When a certificate that this process shows to others stops being valid.
 public struct CertificateEnd: Codable, Hashable, Sendable {
+  /// With fewer days left, the log and `meridian lag` warn. Automatic renewal happens earlier.
+  public static let warningDays: Int64 = 30
+  /// With fewer days left, `meridian doctor` fails. The alert in `alerts.yml` has the same limit.
+  package static let overdueDays: Int64 = 21
+
   /// The file that it is in.
   public var file: String
   /// When, in milliseconds since 1970; of a chain the first end.

@@ -14,8 +14,8 @@ import Testing
       asOfMs: 1, regions: [.init(name: "us", adminUrl: "http://us", answered: true, isCurrent: true)],
       links: [.init(from: "us", isCurrent: true, ageSeconds: 0, lag: link, reportedAtMs: 1)], namespaces: [])
     #expect(lag.verdict() == verdict && lag.verdict(onlyNamespaces: true) == verdict, "\(canary)")
-    #expect((CanaryFinding.headline(in: lag) == nil) == (verdict == .ok))
-    #expect(CanaryFinding(link, from: "us")?.finding.status == status)
+    #expect((Finding.all(in: HealthFacts(lag)).canaryHeadline == nil) == (verdict == .ok))
+    #expect(DoctorRow.all(in: HealthFacts(lag)).first { $0.check == "canary to eu" }?.status == status)
   }
 
   @Test func theCanaryDecidesTheVerdictOfAnIdleLink() {

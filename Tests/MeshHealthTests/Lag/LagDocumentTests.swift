@@ -19,6 +19,8 @@ import Transport
         gap: ReplicationGap(
           fromLedgerId: 1, fromEntryId: 1, throughLedgerId: 1, throughEntryId: 1, recordedAtMs: 1, reason: .lost))
     ]
+    link.gapsByNamespace = link.gapTallies
+    link.gapsByNamespace?[0].isAccepted = true
     let namespace = NamespaceLag(
       namespace: "demo/orders", to: "eu", behindSeconds: 1, behindMessages: 1, behindBytes: 1, worstTopic: "t",
       phase: .backingOff, reason: "", topics: 1, blockedTopics: 1)

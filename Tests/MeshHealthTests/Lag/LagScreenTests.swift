@@ -68,7 +68,7 @@ import Testing
     ]
     let screen = LagScreen(lag: lag, verdict: .ok, style: .init(color: false, unicode: false))
     #expect(
-      screen.lines.suffix(3) == [
+      screen.lines.dropLast().suffix(3) == [
         "eu is permanently missing messages from us: 3 gaps; the last 2 are listed below",
         "  persistent://demo/orders/created  after 4:5 through 6:7  lost in both regions  2023-11-14T22:13:20.000Z",
         "  persistent://demo/orders/created  after 7:0 through 7:1  skipped by an operator  2023-11-14T22:13:21.000Z",

@@ -85,6 +85,8 @@ import Testing
     var us = us
     us.unservedCursors = [UnservedCursor(topic: "persistent://a/b/t", remote: "ap")]
     #expect(
-      ReplicationChecks.findings(of: us, nowMs: 1).filter { $0.status == .fail }.map(\.check) == ["replication cursor"])
+      DoctorRow.all(in: HealthFacts(Fixture.view(us), nowMs: 1)).filter { $0.status == .fail }.map(\.check) == [
+        "replication cursor"
+      ])
   }
 }

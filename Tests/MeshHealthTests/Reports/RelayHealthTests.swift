@@ -66,8 +66,10 @@ import Testing
 
   @Test func doctorComparesTopologies() {
     func checks(_ other: RelayTopology) -> [String] {
-      ReplicationChecks(view: view(status("us", chain), status("ap", other)), isStrict: false).findings(policies: [:])
-        .map(\.check)
+      DoctorRow.all(in: HealthFacts(view(status("us", chain), status("ap", other)), nowMs: 1)).filter {
+        $0.status != .ok
+      }
+      .map(\.check)
     }
     #expect(checks(chain) == [] && checks(ring) == ["relay topology"])
   }

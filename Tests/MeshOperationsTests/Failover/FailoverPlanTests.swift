@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import Failover
+import MeshHealth
 import Statistics
 import TestSupport
 import Testing
@@ -28,7 +29,7 @@ import Testing
     #expect(lines(nil) == ["In us: unknown"])
   }
 
-  @Test func aCopyThatWouldSkipIsAProblemAndAnUnconfirmedOneAWarning() {
+  @Test func aCopyThatWouldSkipIsAProblemAndAnUnconfirmedOneAWarning() throws {
     let copies: [SubscriptionCopyStats] = [
       .init(subscription: "fine", region: "eu", staleSeconds: 0.2),
       .init(subscription: "late", region: "eu", staleSeconds: 0, wouldSkip: true),
@@ -37,10 +38,14 @@ import Testing
     ]
     var source = facts([nil])
     source.topics[0].subscriptions = copies.map { .init(name: $0.subscription, isReplicated: true, copy: $0) }
-    var checks = FailoverChecks(.publicDefault, to: "eu")
-    checks.checkSubscriptions(source, in: "us")
-    #expect(checks.findings.map(\.severity) == [.problem, .warning])
+    var checks = FailoverSituation(.publicDefault, to: "eu")
+    checks.add(.topics(source), of: "us")
+    #expect(checks.findings.map(\.severity) == [.critical, .warning])
     #expect(checks.findings.map(\.items) == [["late on t"], ["new on t", "stuck on t (why)"]])
+    let json = String(decoding: try PolicyJSON.encode(checks.findings[0]), as: UTF8.self)
+    for field in [#""severity":"problem""#, #""code":"wouldSkip""#, #""message":"consumers"#] {
+      #expect(json.contains(field))
+    }
   }
 
   @Test func clientsGetTheAddressOfTheContextUnlessItIsLoopback() throws {

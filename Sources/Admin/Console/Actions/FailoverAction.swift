@@ -92,11 +92,11 @@ struct FailoverAction: Sendable {
   }
 
   private func describe(
-    _ risks: [FailoverRisk], _ findings: [FailoverFinding], _ move: ConsoleAction.Failover, in plan: inout ActionPlan
+    _ risks: [FailoverRisk], _ findings: [Finding], _ move: ConsoleAction.Failover, in plan: inout ActionPlan
   ) {
     for risk in risks { plan.add(move.isForced ? .warning : .info, risk.lines("At risk in")) }
     for finding in findings {
-      plan.add(finding.severity == .problem && !move.ignoresProblems ? .blocker : .warning, finding.lines(after: ""))
+      plan.add(finding.severity == .critical && !move.ignoresProblems ? .blocker : .warning, finding.lines(after: ""))
     }
   }
 }

@@ -1,7 +1,7 @@
 import Statistics
 
 /// The sentences of the lag screen. They contain text from other regions, so the screen escapes them.
-struct LagFindings {
+struct LagSentences {
   /// The unreplicated messages in one direction: of the link, or of the selected namespace on it.
   private struct Backlog {
     var link: MeshLag.Link
@@ -16,6 +16,7 @@ struct LagFindings {
   }
 
   let lag: MeshLag
+  let findings: [Finding]
   let thresholds: LagThresholds
   let style: LagScreen.Style
 
@@ -25,9 +26,7 @@ struct LagFindings {
     let troubled = backlogs.filter {
       $0.isStopped || !$0.link.isCurrent || $0.seconds ?? .infinity >= thresholds.warning
     }
-    if troubled.isEmpty, !lag.losses.isEmpty {
-      return "messages are missing in " + Set(lag.losses.map(\.missingIn)).sorted().joined(separator: ", ")
-    }
+    if troubled.isEmpty, !lacking.isEmpty { return "messages are missing in " + lacking.joined(separator: ", ") }
     let candidates = troubled.isEmpty ? backlogs.filter { $0.seconds != 0 } : troubled
     guard let worst = candidates.max(by: { $0.urgency < $1.urgency }) else {
       return lag.regions.allSatisfy(\.isCurrent) && !backlogs.isEmpty ? "no backlog" : nil
@@ -37,60 +36,59 @@ struct LagFindings {
       + (others.isEmpty ? "" : "; also " + others.joined(separator: ", "))
   }
 
+  /// The regions that lack messages whose loss is not accepted.
+  var lacking: [String] {
+    Set(findings.with(.loss, .relayedLoss, .gap).atLeast(.warning).compactMap(\.subject.to)).sorted()
+  }
+
   /// The lines below the headline.
-  var summary: [String] {
-    lag.regions.compactMap(problem(of:)) + lag.silentSources.map(\.description).filter { !$0.isEmpty }
-      + certificates
-      + exposure
+  var summary: [String] { findings.with(.report, .silentSource).map(\.text) + certificates + exposure }
+
+  var certificates: [String] {
+    findings.with(.certificate, .certificateRenewal).atLeast(.warning).compactMap(\.headline)
   }
 
   var losses: [String] {
-    Set(lag.losses.map(\.origin)).sorted().flatMap { origin -> [String] in
-      let losses: [MessageLoss] = lag.losses.filter { $0.origin == origin }
-      let lines: [String] = losses.map { "\($0.isRelayed == true ? "RELAYING" : "LOSS"): \($0.description)." }
-      let worst: MessageLoss = losses.first { $0.isRelayed != true } ?? losses[0]
-      return lines + [worst.remedy]
-    }
-  }
-
-  var blockedRelays: [String] { lag.blockedRelays.flatMap { ["BLOCKED: \($0.problem).", $0.remedy] } }
-
-  var quorums: [String] {
-    let (all, limit) = (lag.quorums.compactMap(\.description), max(1, style.namespaces))
-    return Array(all.prefix(limit)) + (all.count > limit ? ["and \(all.count - limit) more"] : [])
-  }
-
-  private var linkWarnings: [String] {
-    lag.relevantLinks.flatMap { link in (link.lag.warnings ?? []).map { "Notice: \(style.name(of: link)): \($0)" } }
-  }
-
-  var notices: [String] {
-    lag.notices.map { "\(thresholds.isStrict ? "Warning" : "Notice"): \($0)" }
-      + linkWarnings
-      + lag.withheld.map { "Notice: \($0)" }
-      + lag.regions.filter { $0.isTruncated == true }.map {
-        """
-        Notice: the lag report of \($0.name) was relayed by another region and omits some namespaces. Query the \
-        region directly to see all of them.
-        """
+    Dictionary(grouping: findings.with(.loss, .relayedLoss)) { $0.subject.region ?? "" }.sorted { $0.key < $1.key }
+      .flatMap { _, losses -> [String] in
+        let lines: [String] = losses.map { "\($0.code == .loss ? "LOSS" : "RELAYING"): \($0.text)." }
+        return lines + [(losses.with(.loss).first ?? losses[0]).remedy]
       }
   }
 
-  /// The messages that a region will never get: every link that has gaps, with the known records.
-  var gaps: [String] {
-    lag.relevantLinks.filter { $0.isCurrent && $0.lag.gaps > 0 }.flatMap { link -> [String] in
-      let records = link.lag.gapRecords ?? []
-      let title =
-        Self.gapSummary(of: link)
-        + (records.count < link.lag.gaps && !records.isEmpty ? "; the last \(records.count) are listed below" : "")
-      return [title]
-        + records.map { record in
-          let gap = record.gap
-          return "  \(record.topic)  after \(gap.fromLedgerId):\(gap.fromEntryId) through "
-            + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(Self.describe(gap, link))  "
-            + (ISO8601.string(ms: gap.recordedAtMs) ?? "?")
-        }
+  var blockedRelays: [String] { findings.with(.blockedRelay).flatMap { ["BLOCKED: \($0.text).", $0.remedy] } }
+
+  var canaries: [String] {
+    findings.with(.canary).atLeast(.warning).map { "CANARY: \($0.subject.link) is \($0.text)." }
+  }
+
+  var pauses: [String] {
+    limited(findings.with(.pause), hint: "; `meridian replication pauses` lists them") {
+      ["PAUSED: in \($0.subject.link), \($0.text).", $0.remedy]
     }
+  }
+
+  var quorums: [String] {
+    limited(findings.with(.quorumState).filter { $0.headline != nil }) { ["QUORUM: \($0.sentences)"] }
+  }
+
+  var backlogLimits: [String] {
+    limited(findings.with(.backlogLimit).atLeast(.notice)) { ["BACKLOG LIMIT: \($0.text)."] }
+  }
+
+  var notices: [String] {
+    findings.notices(arrow: style.arrow).map { "\($0.isWarning ? "Warning" : "Notice"): \($0.text)" }
+  }
+
+  var gaps: [String] {
+    findings.with(.gap).atLeast(.notice).worstFirst.flatMap { gap -> [String] in
+      [gap.headline ?? gap.text] + gap.items.map { "  \($0)" } + [gap.remedy]
+    }
+  }
+
+  private func limited(_ all: [Finding], hint: String = "", lines: (Finding) -> [String]) -> [String] {
+    let limit: Int = max(1, style.namespaces)
+    return all.prefix(limit).flatMap(lines) + (all.count > limit ? ["and \(all.count - limit) more\(hint)"] : [])
   }
 
   private var backlogs: [Backlog] {
@@ -108,36 +106,6 @@ struct LagFindings {
         backlog.isStopped = link.isStopped && link.lag.state == .down
       }
       return backlog
-    }
-  }
-
-  private func problem(of region: MeshLag.Region) -> String? {
-    let age = region.ageSeconds.map(Humanize.seconds)
-    let via = region.via.map { ", relayed by \($0)" } ?? ""
-    guard !region.answered else {
-      return region.via == nil ? nil : "\(region.name): report is \(age ?? "?") old\(via)."
-    }
-    guard region.wasAsked else {
-      return age.map { "\(region.name) is not reporting: its last report is \($0) old\(via)." }
-        ?? "Region \(region.name) is connected but has not sent a lag report yet."
-    }
-    let place = region.isIdentified ? " at \(region.adminUrl)" : ""
-    let failure = region.httpStatus.map { "refused the request\(place) with HTTP \($0)" } ?? "does not answer\(place)"
-    let report = age.map { " Its \(region.isCurrent ? "" : "last ")report is \($0) old\(via)." } ?? ""
-    var reason = region.problem ?? "unknown error"
-    if let status = region.httpStatus, reason.hasSuffix(" (HTTP \(status))") { reason.removeLast(11) }
-    return "\(region.name) \(failure): \(reason)\(reason.hasSuffix(".") ? "" : ".")\(report)"
-  }
-
-  var certificates: [String] { expiringCertificates.map(\.text) }
-
-  var expiringCertificates: [(verdict: MeshLag.Verdict, text: String)] {
-    lag.regions.filter(\.isCurrent).flatMap { region in
-      (region.certificates ?? []).filter { thresholds.judge($0, nowMs: lag.asOfMs) > .ok }.map { end in
-        let left = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
-        let state = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
-        return (thresholds.judge(end, nowMs: lag.asOfMs), "\(region.name): the certificate in \(end.file) \(state)")
-      }
     }
   }
 
@@ -182,18 +150,5 @@ struct LagFindings {
     parts.append(backlog.seconds.map { $0 > 0 ? "\(Humanize.seconds($0)) behind" : "no backlog" } ?? "lag unknown")
     if let eta = link.lag.etaSeconds, eta > 0, link.lag.state != .ok { parts.append("ETA \(Humanize.seconds(eta))") }
     return parts.joined(separator: ", ") + (link.lag.reason.isEmpty ? "" : " (\(link.lag.reason))")
-  }
-
-  static func gapSummary(of link: MeshLag.Link) -> String {
-    "\(link.lag.to) is permanently missing messages from \(link.from): \(Humanize.counted(link.lag.gaps, "gap"))"
-  }
-
-  static func describe(_ gap: ReplicationGap, _ link: MeshLag.Link) -> String {
-    switch gap.reason ?? .lost {
-    case .lost: "lost in both regions"
-    case .deleted: "deleted in \(link.lag.to)"
-    case .startsAtLatest: "\(link.lag.to) was rebuilt and receives only newer messages"
-    case .skipped: gap.byBacklogLimit == true ? "dropped by the backlog limit" : "skipped by an operator"
-    }
   }
 }

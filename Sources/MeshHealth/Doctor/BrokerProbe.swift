@@ -6,11 +6,13 @@ import PulsarClient
 import Telemetry
 import Transport
 
-/// Checks the brokers of one region: addresses, clocks and storage.
+/// Probes the brokers of one region: addresses, clocks and storage.
 ///
 /// Behind a proxy or a port mapping, this machine cannot reach the advertised addresses of healthy brokers. The region then
 /// tests them from inside, which still finds a broker that is down or advertises a wrong address.
-struct BrokerChecks: Sendable {
+struct BrokerProbe: Sendable {
+  private typealias Problem = InspectionFacts.Failure
+
   private struct Member: Decodable, Sendable {
     var name: String
     var address: BrokerAddress?
@@ -33,9 +35,6 @@ struct BrokerChecks: Sendable {
     var health: String?
   }
 
-  static let addressAdvice: String =
-    "Clients cannot use this broker. Check that it is running, and correct its advertised address, DNS or the firewall."
-
   let region: String
   let endpoint: RegionEndpoint
   let client: AdminClient
@@ -45,25 +44,29 @@ struct BrokerChecks: Sendable {
   /// Credentials that were sent over TLS are not sent on without it.
   private var usesTLS: Bool { endpoint.adminURL.lowercased().hasPrefix("https:") }
 
-  func run() async throws -> (findings: [DoctorRow], versions: [String]) {
+  func run() async throws -> (brokers: [InspectionFacts.Broker], settings: [String: [String: String]]) {
     let targets = try await bestTargets()
     // If some brokers can be reached from here, the others should be too.
     let mustBeReachable = listener != nil || targets.contains { $0.problem == nil }
     let results = await targets.concurrentMap { await examine($0, mustBeReachable: mustBeReachable) }
-    let first: DoctorRow = Self.finding(of: region, brokers: targets.count)
-    let settings = SettingDifference.findings(of: region, targets.reduce(into: [:]) { $0[$1.name] = $1.settings })
-    return ([first] + results.flatMap(\.findings) + settings, results.compactMap(\.version))
+    return (results, targets.reduce(into: [:]) { $0[$1.name] = $1.settings })
   }
 
   /// The brokers on the listener that this machine reaches best.
   private func bestTargets() async throws -> [Target] {
-    let standard = try await targets(on: listener)
+    var standard = try await targets(on: listener)
     guard listener == nil, let first = standard.first, standard.allSatisfy({ $0.problem != nil }) else {
       return standard
     }
-    // An earlier release does not list its listeners.
+    // Without the list, `observeFromInside` asks again and reports the error.
     let names = (try? await check(first.name))?.listeners ?? []
-    let others = await names.concurrentMap { (try? await targets(on: $0)) ?? [] }
+    var others: [[Target]] = []
+    for answer in await names.concurrentMap({ name in await InspectionFacts.ask { try await targets(on: name) } }) {
+      switch answer {
+      case .success(let found): others.append(found)
+      case .failure(let failure): standard[0].problem? += "; failed to try another listener: \(failure)"
+      }
+    }
     func reachable(_ targets: [Target]) -> Int { targets.count { $0.problem == nil } }
     return others.reduce(standard) { reachable($1) > reachable($0) ? $1 : $0 }
   }
@@ -83,60 +86,27 @@ struct BrokerChecks: Sendable {
     }
   }
 
-  private func examine(_ target: Target, mustBeReachable: Bool) async -> (findings: [DoctorRow], version: String?) {
-    let subject = "\(region) \(target.name)"
-    var address = DoctorRow(
-      of: subject, check: "names and ports", found: "\(target.admin) \(target.service)", isWell: true, advice: "")
+  private func examine(_ target: Target, mustBeReachable: Bool) async -> InspectionFacts.Broker {
+    var reach: InspectionFacts.Broker.Reach = .reachable("\(target.admin) \(target.service)")
     let seen: Observation
     do {
       if let problem = target.problem {
         guard !mustBeReachable else { throw Problem(description: problem) }
         seen = try await observeFromInside(target, after: problem)
-        address = DoctorRow(
-          of: subject, check: "names and ports",
-          notice: "reachable inside the region, but not from this machine (\(problem))",
-          hint: "This is normal behind a proxy or a port mapping. Clients on this machine need a proxy, or a listener "
-            + "that they can reach.")
+        reach = .onlyInside(problem)
       } else {
         if let problem = await adminProblem(target) {
           seen = try await observeFromInside(target, after: problem)
-          address.found = target.service
+          reach = .reachable(target.service)
         } else {
           seen = try await observe(AdminClient(url: target.admin, as: endpoint.identity, timeout: timeout))
         }
         try await connect(to: target.service)
       }
     } catch {
-      return (
-        [DoctorRow(of: subject, check: address.check, found: "\(error)", isWell: false, advice: Self.addressAdvice)], nil
-      )
+      return .init(name: target.name, reach: .unreachable("\(error)"))
     }
-    let others: [DoctorRow] = Self.findings(of: subject, skewMs: seen.skewMs, from: "this machine", health: seen.health)
-    return ([address] + others, seen.version)
-  }
-
-  static func finding(of region: String, brokers: Int) -> DoctorRow {
-    DoctorRow(
-      of: region, check: "region", found: "\(region), brokers: \(brokers)", isWell: brokers > 0,
-      advice: "Start a broker.")
-  }
-
-  /// - Parameter observer: the machine whose clock the broker's clock was compared with.
-  static func findings(of subject: String, skewMs: Int64?, from observer: String, health: String?) -> [DoctorRow] {
-    var findings: [DoctorRow] = []
-    if let skew = skewMs {
-      findings.append(
-        DoctorRow(
-          of: subject, check: "clock", found: "\(skew) ms offset from \(observer)'s clock", isWell: skew < 1000,
-          advice: "Run NTP on the broker and on \(observer); expiry and seeking by time use the broker's clock."))
-    }
-    if let health {
-      findings.append(
-        DoctorRow(
-          of: subject, check: "storage", found: health, isWell: health == "ok",
-          advice: "Fix the storage error shown; run `meridian bookie list` to check the bookies."))
-    }
-    return findings
+    return .init(name: target.name, reach: reach, version: seen.version, skewMs: seen.skewMs, health: seen.health)
   }
 
   private func adminProblem(_ target: Target) async -> String? {
@@ -166,7 +136,9 @@ struct BrokerChecks: Sendable {
   /// - Parameter problem: why this machine cannot reach the broker.
   private func observeFromInside(_ target: Target, after problem: String) async throws -> Observation {
     let inside: BrokerCheck
-    do { inside = try await check(target.name) } catch { throw Problem(description: problem) }
+    do { inside = try await check(target.name) } catch {
+      throw Problem(description: "\(problem); the test from inside the region failed too: \(error)")
+    }
     if let own = inside.problem {
       throw Problem(description: "not reachable from this machine or from inside the region: \(own)")
     }
@@ -191,8 +163,4 @@ struct BrokerChecks: Sendable {
     ).get()
     loop.execute { connection.close() }
   }
-}
-
-private struct Problem: Error, CustomStringConvertible {
-  var description: String
 }

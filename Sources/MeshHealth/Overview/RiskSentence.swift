@@ -1,13 +1,13 @@
 import Statistics
 
 /// Says in one sentence which messages an unplanned failover would lose.
-struct FailoverRisk {
+struct RiskSentence {
   let lag: MeshLag
   let regions: [OverviewRegion]
   /// The current reports, with the details of all tenants.
   let statuses: [RegionStatus]
 
-  var sentence: String {
+  var text: String {
     let caveats: [String] = [missing, unretained, pulsar].compactMap { $0 }
     var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
     if clauses.isEmpty {

@@ -1,5 +1,4 @@
 import Failover
-import MeshHealth
 import Statistics
 
 /// The messages of one region that the target of a failover does not have. An unknown figure is absent, never zero.
@@ -19,7 +18,7 @@ package struct FailoverRisk: Encodable, Sendable {
   ///   - facts: nil if the region did not answer.
   ///   - contact: the target's last contact with the region.
   ///   - status: the region's last report.
-  init(
+  package init(
     of namespace: String, from region: String, to target: String, facts: FailoverFacts?, contact: SourceContact?,
     status: RegionStatus?
   ) {

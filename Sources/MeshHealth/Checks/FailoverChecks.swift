@@ -1,0 +1,160 @@
+import Bytes
+import Catalog
+import Failover
+import Statistics
+
+/// Compares the regions that clients leave with the region that they move to. A value without I/O.
+struct FailoverChecks {
+  private(set) var findings: [Finding] = []
+  private let situation: FailoverSituation
+
+  private var namespace: NamespaceName { situation.namespace }
+  private var target: String { situation.to }
+  private var isForced: Bool { situation.isForced }
+
+  init(_ situation: FailoverSituation) {
+    self.situation = situation
+    for (source, observation) in situation.sources {
+      switch observation {
+      case .topics(let facts): checkSubscriptions(facts, in: source)
+      case .lastReport(let status): checkSubscriptions(lastReported: status, in: source)
+      case .refusals(let clients, let grants): checkRefusals(clients: clients, grants: grants, in: source)
+      case .failure(let reason):
+        add(
+          isForced ? .warning : .critical, .incomplete, "failed to inspect \(source)", items: [reason],
+          remedy: "Check the region: meridian doctor --context \(source)")
+      }
+    }
+    guard let known = situation.target else { return }
+    let destinations: [String] = known.survey.states[target]?.destinations ?? []
+    let available: Int = destinations.count {
+      known.survey.unreachable[$0] == nil && outage(from: target, to: $0) == nil
+    }
+    checkTarget(known.facts, known.policies, available: available + 1)
+    if let order = known.policies.refill, order.purpose == .refill {
+      add(
+        order.region == target && known.survey.home.region != target ? .critical : .warning, .refill,
+        order.conflict(in: namespace),
+        remedy: "Until then, \(order.region) lacks messages, and a forced failover cannot collect from other survivors."
+      )
+    }
+    checkLinks(known.survey, destinations: destinations)
+  }
+
+  /// Adds a finding, unless it is about `items` and there are none.
+  private mutating func add(
+    _ severity: Finding.Severity, _ code: Finding.Code, _ message: String, items: [String]? = nil,
+    remedy: String
+  ) {
+    guard items?.isEmpty != true else { return }
+    let sorted: [String] = Set((items ?? []).map(Name.init)).sorted().map(\.text)
+    findings.append(
+      Finding(code, severity, of: .init(to: target, namespace: "\(namespace)"), message, items: sorted, remedy: remedy))
+  }
+
+  private mutating func checkSubscriptions(_ facts: FailoverFacts, in source: String) {
+    func list(_ condition: (FailoverFacts.Subscription) -> Bool) -> [String] {
+      facts.topics.filter(\.isReplicated).flatMap { topic -> [String] in
+        topic.subscriptions.filter(condition).map { one -> String in
+          "\(one.name) on \(topic.name)" + (one.copy?.problem.map { " (\($0))" } ?? "")
+        }
+      }
+    }
+    add(
+      isForced ? .warning : .critical, .incomplete, "\(source) failed to inspect all topics", items: facts.problems,
+      remedy: "Check the region: meridian doctor --context \(source)")
+    add(
+      .critical, .unreplicatedTopic, "\(source) does not replicate these topics to \(target)",
+      items: facts.topics.filter { !$0.isReplicated }.map(\.name),
+      remedy: "Their clients would move without their messages. Check their replication clusters and residency.")
+    add(
+      .critical, .unreplicatedSubscription,
+      "these subscriptions of \(source) are not replicated, so their consumers would skip or repeat messages",
+      items: list { !$0.isReplicated },
+      remedy: "Replicate them: meridian replication enable \(namespace) --regions \(source),\(target) --subscriptions")
+    add(
+      .critical, .wouldSkip, "consumers of these subscriptions of \(source) would skip messages in \(target)",
+      items: list { $0.copy?.wouldSkip == true },
+      remedy: "Let the consumers in \(source) process those messages first. See `meridian lag --subs`.")
+    add(
+      .warning, .staleSubscription, "\(target) has not confirmed the position of these subscriptions of \(source)",
+      items: list { one in
+        guard one.isReplicated, let copy = one.copy else { return one.isReplicated }
+        return !copy.wouldSkip && (copy.problem != nil || copy.staleSeconds == nil)
+      }, remedy: "A planned failover waits for them; a forced one does not. See `meridian lag --subs`.")
+  }
+
+  /// Only warnings, because nothing can be corrected in a region that is gone.
+  private mutating func checkSubscriptions(lastReported status: RegionStatus?, in source: String) {
+    let remedy =
+      "Before their consumers connect, set their positions in \(target): see docs/guides/failover.md#unreplicated-subscriptions"
+    guard let all = status?.subscriptions else {
+      return add(.warning, .incomplete, "\(source) may have had subscriptions that were not replicated", remedy: remedy)
+    }
+    guard let lag = all.first(where: { $0.namespace == namespace.description && $0.to == target }) else { return }
+    let counts: [(Finding.Code, Int, String)] = [
+      (.unreplicatedSubscription, lag.unreplicated, "were not replicated"),
+      (.wouldSkip, lag.unreliable.skipping, "would skip messages in \(target)"),
+      (.staleSubscription, lag.unreliable.unconfirmed, "\(target) had not confirmed"),
+    ]
+    for (code, count, what) in counts where count > 0 {
+      add(.warning, code, "the last report of \(source) had subscriptions that \(what) (\(count))", remedy: remedy)
+    }
+  }
+
+  private mutating func checkRefusals(clients: [String], grants: [String], in source: String) {
+    let remedy: String =
+      "Grant access: meridian namespaces grant-permission \(namespace) --role ROLE --actions ACTIONS --context \(target)"
+    add(
+      .critical, .missingGrant, "\(target) would refuse clients that are connected to \(source)", items: clients,
+      remedy: remedy)
+    add(.warning, .missingGrant, "\(target) lacks grants that \(source) has", items: grants, remedy: remedy)
+  }
+
+  /// - Parameter available: the regions that the target can replicate to, and itself.
+  private mutating func checkTarget(_ facts: FailoverFacts, _ policies: NamespacePolicies, available: Int) {
+    add(
+      .warning, .incomplete, "\(target) failed to inspect all topics", items: facts.problems,
+      remedy: "Check the region: meridian doctor --context \(target)")
+    add(
+      .warning, .noRetention, "\(target) has no retention for these topics, so it keeps only what subscriptions need",
+      items: facts.topics.filter { !$0.hasRetention }.map(\.name),
+      remedy: "For readers and rewinds: meridian namespaces set-retention \(namespace) --time 1d --size 10G "
+        + "--context \(target)")
+    guard let quorum = policies.replicationQuorum, quorum.regions > available else { return }
+    add(
+      .warning, .quorum,
+      "producers in \(target) will get no receipts: the replication quorum needs \(quorum.regions) regions, "
+        + "and has \(available)",
+      remedy: "To continue without it: meridian namespaces remove-replication-quorum \(namespace) --context \(target)")
+  }
+
+  /// - Parameter destinations: the regions that the target replicates the namespace to.
+  private mutating func checkLinks(_ survey: FailoverSurvey, destinations: [String]) {
+    let sources: [String] = survey.states.values.filter { $0.destinations.contains(target) }.map(\.region)
+    add(
+      isForced || survey.home.region == target ? .warning : .critical, .linkDown,
+      "these links to \(target) are down and cannot drain",
+      items: sources.compactMap { name in outage(from: name, to: target).map { "from \(name): \($0)" } },
+      remedy: isForced ? "Their backlog stays behind until they return." : "Repair the links, or add --force.")
+    add(
+      .warning, .noWayBack, "\(target) does not replicate the namespace to these regions",
+      items: Array(Set(survey.states.keys).union(survey.unreachable.keys).subtracting(destinations + [target])),
+      remedy: "A failback needs that direction: see `meridian replication enable`.")
+    add(
+      .warning, .pulsarCluster, "Apache Pulsar clusters cannot be fenced",
+      items: survey.states.values.flatMap(\.pulsarClusters), remedy: "Their clients keep publishing and consuming.")
+    guard survey.unreachable.keys.contains(where: survey.home.isActive) else { return }
+    add(
+      .warning, .otherSurvivor, "these regions may have messages of a lost region that \(target) lacks",
+      items: survey.states.keys.filter { $0 != target },
+      remedy: "A forced failover collects them first, and reports what it could not collect.")
+  }
+
+  /// Why a link is down; nil if it is not.
+  private func outage(from source: String, to: String) -> String? {
+    situation.reports.first { $0.local.region == source }?.local.report.links.first {
+      $0.to == to && $0.state == .down
+    }?.reason
+  }
+}

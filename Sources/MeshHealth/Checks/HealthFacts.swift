@@ -1,0 +1,26 @@
+/// What a command has collected about a mesh. The checks of a part run only if that part is present.
+package struct HealthFacts: Sendable {
+  let lag: MeshLag
+  /// The current reports in full, for the checks that compare the regions' configuration.
+  var statuses: [RegionStatus] = []
+  var inspection: InspectionFacts?
+  var failover: FailoverSituation?
+
+  package init(_ lag: MeshLag) { self.lag = lag }
+
+  init(_ view: MeshView, nowMs: Int64, inspection: InspectionFacts? = nil) {
+    (lag, statuses, self.inspection) = (view.lag(asOfMs: nowMs), view.currentStatuses, inspection)
+  }
+}
+
+extension Finding {
+  /// Judges a mesh. Every command and page that reports health selects from this list. It does no I/O.
+  package static func all(in facts: HealthFacts, _ thresholds: LagThresholds = LagThresholds()) -> [Finding] {
+    var all: [Finding] = facts.inspection.map { InspectionChecks(facts: $0, lag: facts.lag).findings } ?? []
+    all += RegionChecks(lag: facts.lag, thresholds: thresholds).findings
+    all += LinkChecks(lag: facts.lag, thresholds: thresholds).findings
+    all += NamespaceChecks(lag: facts.lag, thresholds: thresholds).findings
+    all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings
+    return all + (facts.failover.map { FailoverChecks($0).findings } ?? [])
+  }
+}

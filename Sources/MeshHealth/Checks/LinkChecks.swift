@@ -1,0 +1,66 @@
+import Catalog
+import Statistics
+
+/// Checks the lag, state, canary, gaps and pauses of each link.
+struct LinkChecks {
+  let lag: MeshLag
+  let thresholds: LagThresholds
+
+  var findings: [Finding] {
+    let relevant: [MeshLag.Link] = lag.relevantLinks
+    let current: [MeshLag.Link] = relevant.filter(\.isCurrent)
+    var all: [Finding] = lag.links.map(backlog) + current.map(state)
+    all += current.compactMap { LinkCanary($0.lag, from: $0.from)?.finding(thresholds) }
+    // The gaps in an old report still exist.
+    all += relevant.filter { $0.isCurrent || $0.lag.gaps > 0 }.map { LinkGaps($0, namespace: lag.namespace).finding }
+    all += Dictionary(grouping: current, by: \.from).sorted { $0.key < $1.key }.flatMap { pauses(of: $0.key, $0.value) }
+    return all + relevant.flatMap(warnings)
+  }
+
+  private func backlog(of link: MeshLag.Link) -> Finding {
+    guard link.isCurrent else { return Finding(.linkLag, .unknown, of: link.subject, "no current report") }
+    let stopped: MeshLag.Verdict = link.stoppedSeconds.map(thresholds.judge(stopped:)) ?? .ok
+    let behind: MeshLag.Verdict = link.lag.behindSeconds.map(thresholds.judge(behind:)) ?? .unknown
+    return Finding(
+      .linkLag, .init(max(stopped, behind, link.lag.pausedTopics == nil ? .ok : .warning)), of: link.subject,
+      (link.isStopped ? nil : link.lag.pauseLabel) ?? link.lag.state.label)
+  }
+
+  /// Whether the link makes progress, whatever its lag is.
+  private func state(of link: MeshLag.Link) -> Finding {
+    let own: LinkLag = link.lag
+    let via: String = own.via.map { " (relayed via \($0.joined(separator: ",")))" } ?? ""
+    let suspect: String =
+      own.isIndirect == true ? "each link of the path" : "`meridian clusters get \(own.to)` and the network path"
+    return Finding(
+      own.isIndirect == true ? .path : .link, own.state == .ok || own.state == .catchingUp ? .ok : .warning,
+      of: link.subject, "\(own.state.rawValue)\(via) \(own.reason)",
+      remedy: own.pausedTopics != nil && own.state == .behind
+        ? "A pause holds back messages. `meridian replication pauses` shows how to resume."
+        : "Check \(suspect); `meridian lag` shows the backlog.")
+  }
+
+  private func pauses(of region: String, _ links: [MeshLag.Link]) -> [Finding] {
+    let severity: Finding.Severity = links.contains { $0.lag.pausedTopics != nil } ? .warning : .notice
+    return links.map(\.lag).pauses(in: lag.namespace).map {
+      Finding(.pause, severity, of: .init(region: region), $0.summary, remedy: $0.remedy(in: region))
+    }
+  }
+
+  private func warnings(of link: MeshLag.Link) -> [Finding] {
+    (link.lag.warnings ?? []).map {
+      Finding(.linkWarning, .notice, of: link.subject, $0, remedy: "Check the admin API of \(link.lag.to).")
+    }
+  }
+}
+
+extension [LinkLag] {
+  /// Each pause of a region once, although several of its links may list it.
+  package func pauses(in namespace: String?) -> [ReplicationPause] {
+    var seen: Set<ReplicationPause.Scope> = []
+    return flatMap { $0.pauses ?? [] }.filter {
+      (namespace == nil || $0.scope.isWholeLink || $0.scope.namespace?.description == namespace)
+        && seen.insert($0.scope).inserted
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import Transport
+
+/// Checks that each region reports, and that its certificates last.
+struct RegionChecks {
+  let lag: MeshLag
+  let thresholds: LagThresholds
+
+  var findings: [Finding] {
+    var all: [Finding] = lag.regions.isEmpty ? [Finding(.report, .unknown, "No region reported.")] : []
+    for region in lag.regions {
+      let subject: Finding.Subject = .init(region: region.name)
+      if !region.isCurrent || !region.answered || region.via != nil {
+        all.append(Finding(.report, region.isCurrent ? .notice : .unknown, of: subject, Self.report(of: region)))
+      }
+      if region.isTruncated == true {
+        all.append(
+          Finding(
+            .truncatedReport, .notice, of: subject,
+            "the lag report of \(region.name) was relayed by another region and omits some namespaces",
+            remedy: "Query the region directly to see all of them."))
+      }
+      if region.isCurrent { all += (region.certificates ?? []).map { certificate($0, of: region.name) } }
+    }
+    return all
+      + lag.silentSources.filter { !$0.description.isEmpty }.map {
+        Finding(.silentSource, .unknown, of: .init(region: $0.from, to: $0.to), $0.description)
+      }
+  }
+
+  private func certificate(_ end: CertificateEnd, of region: String) -> Finding {
+    let left: Double = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
+    let days: Int64 = Int64(left / 86_400)
+    let state: String = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
+    return Finding(
+      days < CertificateEnd.overdueDays ? .certificate : .certificateRenewal,
+      .init(thresholds.judge(end, nowMs: lag.asOfMs)), of: .init(region: region),
+      "\(end.file) expires in \(Humanize.counted(days, "day"))",
+      remedy: "Issue a new certificate with `meridian certs issue`; it is reloaded without a restart.",
+      headline: "\(region): the certificate in \(end.file) \(state)")
+  }
+
+  private static func report(of region: MeshLag.Region) -> String {
+    let age: String? = region.ageSeconds.map(Humanize.seconds)
+    let via: String = region.via.map { ", relayed by \($0)" } ?? ""
+    guard !region.answered else { return "\(region.name): report is \(age ?? "?") old\(via)." }
+    guard region.wasAsked else {
+      return age.map { "\(region.name) is not reporting: its last report is \($0) old\(via)." }
+        ?? "Region \(region.name) is connected but has not sent a lag report yet."
+    }
+    let place: String = region.isIdentified ? " at \(region.adminUrl)" : ""
+    let failure: String =
+      region.httpStatus.map { "refused the request\(place) with HTTP \($0)" } ?? "does not answer\(place)"
+    let report: String = age.map { " Its \(region.isCurrent ? "" : "last ")report is \($0) old\(via)." } ?? ""
+    var reason: String = region.problem ?? "unknown error"
+    if let status = region.httpStatus, reason.hasSuffix(" (HTTP \(status))") { reason.removeLast(11) }
+    return "\(region.name) \(failure): \(reason)\(reason.hasSuffix(".") ? "" : ".")\(report)"
+  }
+}

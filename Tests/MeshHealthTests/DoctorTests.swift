@@ -1,0 +1,55 @@
+import Statistics
+import TestSupport
+import Testing
+import Transport
+
+@testable import MeshHealth
+
+@Suite(.oneCore) struct DoctorTests {
+  /// The rows that are not `ok`.
+  private func rows(
+    _ us: RegionStatus = Fixture.status("us"), change: (inout InspectionFacts.Region) -> Void = { _ in }
+  ) -> [String] {
+    var region = InspectionFacts.Region(
+      brokers: [.init(name: "b", reach: .reachable("here"), version: "1", skewMs: 0, health: "ok")],
+      settings: .success([:]), owners: .success(["bundle": "b"]),
+      recovery: .success(.init(underReplicatedLedgers: 0, isEnabled: true, auditor: "b")), objectStores: .success([]))
+    change(&region)
+    let facts = HealthFacts(Fixture.view(us), nowMs: 0, inspection: InspectionFacts(regions: ["us": .success(region)]))
+    return DoctorRow.all(in: facts).filter { $0.status != .ok }.map { "\($0.status) \($0.of): \($0.check)" }
+  }
+
+  @Test func aCheckThatCouldNotRunIsListed() {
+    let failure = InspectionFacts.Failure(description: "timed out")
+    #expect(rows() == [])
+    #expect(rows { $0.settings = .failure(failure) } == ["fail us: settings"])
+    #expect(rows { $0.owners = .failure(failure) } == ["fail us: owners"])
+    #expect(rows { $0.recovery = .failure(failure) } == ["fail us: copies"])
+    #expect(rows { $0.objectStores = .failure(failure) } == ["fail us: object store"])
+    #expect(rows { $0.objectStores = .failure(.init(description: "", httpStatus: 404)) } == ["notice us: not checked"])
+    var us = Fixture.status("us", to: ["pulsar"])
+    us.isComplete = false
+    #expect(rows(us) == ["notice us: not checked", "notice pulsar: not checked"])
+  }
+
+  @Test func onlyAStoreInUseFails() {
+    let checks: [ObjectStoreCheck] = [
+      .init(store: "a", usedBy: "a/b", isConfigured: true),
+      .init(store: "b", usedBy: "a/b", isConfigured: true, problem: "denied"),
+      .init(store: "c", usedBy: "a/b", isConfigured: false, problem: "gone"),
+    ]
+    #expect(rows { $0.objectStores = .success(checks) } == ["fail us: object store", "notice us: object store"])
+  }
+
+  @Test func doctorMentionsEveryCertificateThatLagWarnsOf() {
+    let cases: [(Int64, MeshLag.Verdict, [String])] = [
+      (30, .ok, []), (21, .warning, ["notice us: certificate"]), (20, .warning, ["fail us: certificate"]),
+      (0, .critical, ["fail us: certificate"]),
+    ]
+    for (days, verdict, expected) in cases {
+      var us = Fixture.status("us")
+      us.report.certificates = [CertificateEnd(file: "us.crt", expiresAtMs: days * 86_400_000)]
+      #expect(rows(us) == expected && Fixture.view(us).lag(asOfMs: 0).verdict() == verdict)
+    }
+  }
+}
