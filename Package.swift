@@ -282,7 +282,7 @@ let targets: [Target] = [
     "MeshOperations",
     [
       "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "MeshHealth",
-      "Statistics",
+      "Statistics", "Verification",
     ] + ground),
   tests(
     "Mesh",

@@ -246,3 +246,32 @@ def test_local_mesh_drill(shell):
         assert re.match(r"Stopped region eu and the mesh supervisor", shell("mesh down").stdout)
     finally:
         mesh.down()
+
+
+def test_an_explicit_address_wins_over_the_local_mesh(shell):
+    local = Mesh(shell.directory, namespace="near/orders")
+    other = Mesh(shell.directory / "other", namespace="far/orders")
+    local.data = shell.directory / ".meridian"
+    try:
+        local.up()
+        other.up()
+        elsewhere = {"MERIDIAN_ADMIN_URL": other.admin_url("us"), "XDG_CACHE_HOME": str(shell.directory)}
+        for command in ("failover status", "replication status"):
+            said = shell(command, **elsewhere).stdout
+            assert "far/orders" in said and "near/orders" not in said
+        lag = shell("lag --json", code=None, **elsewhere).stdout
+        assert other.admin_url("us") in lag and local.admin_url("us") not in lag
+
+        def changed(namespace, **variables):
+            ended = shell(f"failover release {namespace} --json", **variables)
+            assert json.loads(ended.stdout)["unconfirmed"] == {}
+            line = re.search(r"^Regions to change: eu \(\S+:(\d+)\), us \(\S+:(\d+)\)$", ended.stderr, re.M)
+            return [int(port) for port in line.groups()]
+
+        # Both meshes have a region eu, and each command must find the peer of the region that it was given.
+        assert changed("far/orders", **elsewhere) == [other.ports[name][2] for name in ("eu", "us")]
+        own = f"http://localhost:{local.ports['eu'][2]}"
+        assert changed("near/orders", MERIDIAN_ADMIN_URL=own) == [local.ports[name][2] for name in ("eu", "us")]
+    finally:
+        local.down()
+        other.down()

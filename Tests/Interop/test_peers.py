@@ -100,7 +100,9 @@ def sites(tmp_path_factory):
 
 def test_join_exchanges_cas_and_copies_the_namespace(sites):
     us, eu = sites.us, sites.eu
-    assert sites.joined.splitlines()[:-1] == sites.planned.splitlines()[:-1]
+    done = sites.joined.splitlines()
+    done.remove(f"Regions to change: eu ({eu.https_url}), us ({us.https_url})")
+    assert done[:-1] == sites.planned.splitlines()[:-1]
     for site, other in [(us, eu), (eu, us)]:
         assert trusted(site, other.name) == [fingerprint(other.ca)] and fingerprint(other.ca) in sites.joined
         assert not [key for key in site.admin("GET", f"clusters/{other.name}") if "Path" in key or "authent" in key]

@@ -119,7 +119,8 @@ def test_one_topic_is_held_cancelled_and_replaced(tmp_path):
         assert "us refuses producers" in cli(sites, "replication status acme/orders")
         assert "in progress" in cli(sites, "replication refill acme/orders --region eu --yes", 1)
         for result in ("cancelled", "notRunning"):
-            assert json.loads(cli(sites, f"{refill} --cancel --json"))["result"] == result
+            notice, report = cli(sites, f"{refill} --cancel --json").split("\n", 1)
+            assert notice.startswith("Regions to change: ") and json.loads(report)["result"] == result
 
         us.admin("POST", "tenants/acme", {"adminRoles": ["boss"], "allowedClusters": ["us", "eu"]})
         url, boss = f"{us.admin_url}/admin/v2/namespaces/acme/own", bearer(us.token("boss"))

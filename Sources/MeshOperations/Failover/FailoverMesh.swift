@@ -88,25 +88,3 @@ package struct FailoverMesh: Sendable {
   }
 
 }
-
-extension Array where Element: Sendable {
-  /// The outcome of `work` for each element, in order. One failure does not stop the others.
-  package func results<Value: Sendable>(
-    atOnce limit: Int = 8, _ work: @escaping @Sendable (Element) async throws -> Value
-  ) async -> [Result<Value, any Error>] {
-    await withTaskGroup(of: (Int, Result<Value, any Error>).self) { group in
-      var done: [(Int, Result<Value, any Error>)] = []
-      for (index, element) in enumerated() {
-        if index >= limit, let result = await group.next() { done.append(result) }
-        group.addTask {
-          do {
-            let value: Value = try await work(element)
-            return (index, .success(value))
-          } catch { return (index, .failure(error)) }
-        }
-      }
-      for await result in group { done.append(result) }
-      return done.sorted { $0.0 < $1.0 }.map(\.1)
-    }
-  }
-}

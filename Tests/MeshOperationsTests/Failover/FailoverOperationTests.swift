@@ -1,0 +1,74 @@
+import Catalog
+import EventLoops
+import Failover
+import Statistics
+import TestSupport
+import Testing
+
+@testable import MeshOperations
+
+@Suite(.oneCore) struct FailoverOperationTests {
+  private let us = FakeRegion("us", peers: ["eu"])
+  private let eu = FakeRegion("eu", peers: ["us"])
+  private let skipping = SubscriptionCopyStats(subscription: "s", region: "eu", staleSeconds: 0, wouldSkip: true)
+
+  private func mesh() async throws -> FailoverMesh {
+    try await FailoverMesh(
+      RegionSet([us.endpoint, eu.endpoint], group: MultiThreadedEventLoopGroup.singleton), timeout: .seconds(5))
+  }
+
+  private func failover() async throws -> FailoverOperation {
+    try await FailoverOperation(.publicDefault, to: "eu", in: mesh())
+  }
+
+  private func failure(of operation: some MeshOperation) async -> String {
+    await #expect(throws: MeshError.self) { _ = try await operation.run { _ in } }?.description ?? ""
+  }
+
+  @Test func aPlanChangesNothingAndTheRunTakesItsSteps() async throws {
+    let operation = try await failover()
+    let plan = try await operation.plan()
+    #expect(plan.steps.count == 4 && us.methods.union(eu.methods) == ["GET"])
+    let lines = NIOLockedValueBox<[String]>([])
+    _ = try await operation.run(plan) { progress in lines.withLockedValue { $0 += progress.lines } }
+    #expect(lines.withLockedValue { $0 } == plan.progressLines)
+    #expect(us.home.region == "eu" && eu.home == us.home)
+
+    _ = try await HomeOperation(.release, of: .publicDefault, in: mesh()).run { _ in }
+    #expect(us.home.region == nil && eu.home == us.home)
+  }
+
+  @Test func aRunRefusesAPlanWithProblems() async throws {
+    us.state.withLockedValue { $0.copies = (skipping, skipping) }
+    var operation = try await failover()
+    let reason = await failure(of: operation)
+    #expect(reason.contains("--ignore-problems") && us.methods.union(eu.methods) == ["GET"])
+    operation.ignoresProblems = true
+    _ = try await operation.run { _ in }
+    #expect(us.home.region == "eu")
+  }
+
+  @Test func aCopyThatTurnsOutToSkipCancelsTheFailover() async throws {
+    us.state.withLockedValue { $0.copies = (SubscriptionCopyStats(subscription: "s", region: "eu"), skipping) }
+    let reason = try await failure(of: failover())
+    #expect(reason == "consumers would skip messages. The failover was cancelled, and all regions are active.")
+    #expect(us.home.region == nil && us.home.transition == nil && eu.home == us.home)
+  }
+
+  @Test func anActivationWhoseAnswerIsLostSucceeds() async throws {
+    eu.state.withLockedValue { $0.losesActivationAnswer = true }
+    let result = try await failover().run { _ in }
+    #expect(result.home?.region == "eu" && us.home == result.home)
+  }
+
+  @Test func aLostRegionNeedsForceAndAHoldCannotBeAddedLater() async throws {
+    us.state.withLockedValue { $0.isDown = true }
+    var operation = try await failover()
+    #expect(await failure(of: operation).contains("add --force"))
+    operation.isForced = true
+    let result = try await operation.run { _ in }
+    #expect(eu.home.takeover?.regions == ["us"] && result.loss?.count == 1)
+    operation.holds = true
+    #expect(await failure(of: operation).contains("--hold cannot be added"))
+  }
+}
