@@ -29,6 +29,13 @@ def no_stored_contexts(tmp_path_factory):
     os.environ.pop("MERIDIAN_CONTEXT", None)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def pulsar_environment():
+    """Makes Apache Pulsar's programs start with less CPU, and without probing for a cloud's metadata server."""
+    os.environ["PULSAR_EXTRA_OPTS"] = "-XX:TieredStopAtLevel=1"
+    os.environ["OTEL_JAVA_DISABLED_RESOURCE_PROVIDERS"] = "io.opentelemetry.contrib.gcp.resource.GCPResourceProvider"
+
+
 @pytest.fixture(scope="session")
 def region(tmp_path_factory):
     """A region that many tests share; each uses topics of its own."""

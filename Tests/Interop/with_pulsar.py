@@ -59,7 +59,6 @@ class Example(Topology):
         self.environment = os.environ | {
             "PATH": f"{tools}:{os.environ['PATH']}",
             "PULSAR_HOME": str(directory),
-            "PULSAR_EXTRA_OPTS": "-XX:TieredStopAtLevel=1",
         }
         self.us, self.legacy = Cluster(self, "us", 1), Cluster(self, "legacy", 2)
 
