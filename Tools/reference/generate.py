@@ -25,8 +25,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def free_ports() -> Iterator[int]:
-    """Ports below the ephemeral range, from which the kernel could give one to another socket at any time."""
-    for port in random.sample(range(10_000, 16_000), 100):
+    """Ports below those of the tests and of outgoing connections, which another socket could take at any time."""
+    for port in random.sample(range(10_000, 10_500), 100):
         with contextlib.suppress(OSError):
             socket.create_server(("127.0.0.1", port)).close()
             yield port
