@@ -9,7 +9,8 @@
 #   MERIDIAN_IMAGE   existing image to test
 #   RUNTIME_IMAGE, SWIFT_IMAGE   base images (default: from the registry, or from docker/airgapped-base-images.sh)
 #
-# If Docker cannot be started, the script prints the reason and exits with 0.
+# If Docker cannot be started, the script prints the reason and exits with 0. With CI set, it does so only if the kernel does not
+# allow containers, and fails otherwise.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -23,7 +24,12 @@ fail() {
   exit 1
 }
 
-say() { echo "compose test: $1"; }
+unavailable() { # reason: something is missing that this machine could have
+  if [ -n "${CI:-}" ]; then fail "$1"; fi
+  skip "$1"
+}
+
+say() { echo "compose test, $SECONDS s: $1"; }
 
 quietly() { # what, command...: shows the output of the command only if it fails
   local what=$1 log
@@ -76,28 +82,33 @@ trap 'exit 143' TERM
 
 can_install() { [ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null; }
 
-if ! command -v docker >/dev/null; then
-  can_install || skip "Docker is not installed."
-  scripts/setup.sh docker.io docker-compose || skip "Docker is not installed, and installing it failed."
-fi
-if ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then
-  can_install || skip "Docker Compose is not installed."
-  scripts/setup.sh docker-compose || skip "Docker Compose is not installed, and installing it failed."
-fi
+install_package() {
+  can_install || unavailable "$1 is not installed."
+  scripts/setup.sh "$1" || unavailable "$1 is not installed, and installing it failed."
+}
 
 if ! docker info >/dev/null 2>&1; then
-  command -v dockerd >/dev/null || skip "no Docker daemon is running."
-  [ "$(id -u)" -eq 0 ] || skip "no Docker daemon is running, and only root can start one."
+  [ "$(id -u)" -eq 0 ] || unavailable "no Docker daemon is reachable, and only root can start one."
+  command -v unshare >/dev/null || install_package util-linux
+  unshare --mount --net --pid --fork true || skip "this machine does not allow the namespaces that containers need."
+  grep -Eq '^\S+ \S+ cgroup2? rw' /proc/mounts || skip "this machine has no writable cgroups, which containers need."
+  # The command `docker` may be a client without an engine.
+  if ! command -v dockerd >/dev/null || ! command -v docker >/dev/null; then install_package docker.io; fi
+fi
+if ! docker compose version >/dev/null 2>&1 && ! command -v docker-compose >/dev/null; then install_package docker-compose; fi
+
+# Under systemd, installing the engine has also started it.
+if ! docker info >/dev/null 2>&1; then
   # A terminal's Ctrl-C is for this script, which then stops the daemon when the containers are gone.
   setsid dockerd >"$work/dockerd.log" 2>&1 &
   daemon=$!
-  for _ in $(seq 60); do
+  for _ in $(seq 240); do
     docker info >/dev/null 2>&1 && break
     kill -0 "$daemon" 2>/dev/null || break
     sleep 0.5
   done
   if ! docker info >/dev/null 2>&1; then
-    skip "the Docker daemon failed to start: $(tail -n 1 "$work/dockerd.log" | cut -c 1-300)"
+    unavailable "the Docker daemon failed to start: $(tail -n 1 "$work/dockerd.log" | cut -c 1-300)"
   fi
 fi
 
@@ -119,7 +130,7 @@ base_images() { # runtime|all: sets RUNTIME_IMAGE and SWIFT_IMAGE
   say "no registry is reachable; creating the base images"
   if ! command -v debootstrap >/dev/null && can_install; then scripts/setup.sh debootstrap; fi
   docker/airgapped-base-images.sh "$1" >"$work/base.log" 2>&1 ||
-    skip "no registry is reachable, and creating the base images failed: $(tail -n 1 "$work/base.log" | cut -c 1-300)"
+    unavailable "no registry is reachable, and creating the base images failed: $(tail -n 1 "$work/base.log" | cut -c 1-300)"
   RUNTIME_IMAGE=meridian-base/runtime
   SWIFT_IMAGE=meridian-base/build
 }
@@ -208,19 +219,25 @@ healthy() { # region...
 region_compose() { # region, arguments...: with the variables of docker/README.md
   local variables=("REGION=$1")
   if [ "$1" != us ]; then variables+=(MESH_EXISTS=true); fi
-  if [ "$1" = us-east ]; then variables+=(PORTS=4); fi
+  # It runs before eu, on the same ports. Outgoing connections can occupy the ports of any higher digit.
+  if [ "$1" = us-east ]; then variables+=(PORTS=2); fi
   env "${variables[@]}" "${compose[@]}" -p "$1" -f docker/compose.yaml "${@:2}" >"$work/compose.log" 2>&1 ||
     fail "$2 failed for region $1: $(cat "$work/compose.log")"
   if grep -i warn "$work/compose.log" >&2; then fail "$2 printed a warning for region $1."; fi
 }
 
-for region in "${regions[@]}"; do
-  say "starting region $region"
-  region_compose "$region" up -d --no-build ${wait_option[@]+"${wait_option[@]}"}
-done
-healthy "${regions[@]}"
-curl -fsS http://localhost:48080/admin/v2/clusters | grep -q us-east || fail "region us-east does not serve port 48080."
+start() { # region
+  say "starting region $1"
+  region_compose "$1" up -d --no-build ${wait_option[@]+"${wait_option[@]}"}
+}
+
+start us
+start us-east
+healthy us-east
+curl -fsS http://localhost:28080/admin/v2/clusters | grep -q us-east || fail "region us-east does not serve port 28080."
 region_compose us-east down -v
+start eu
+healthy us eu
 
 port() { [ "$1" = us ] && echo 1 || echo 2; }
 
@@ -330,4 +347,4 @@ cat "$work/machines.log"
 
 say "two sites, and a mesh of clusters"
 "$venv/bin/pytest" --durations=6 --ignore Tests/Compose/test_machines.py Tests/Compose
-say "all passed in $SECONDS s"
+say "all passed"
