@@ -1,0 +1,164 @@
+"""A rolling upgrade from the previous release and a rollback, under load. Skipped unless MERIDIAN_PREVIOUS is set.
+
+Each feature is a generator. A step checks the state that the steps before it left, often with the other release, and adds to it.
+"""
+
+import contextlib
+import itertools
+import json
+import os
+import signal
+
+import pulsar
+import pytest
+from pulsar.schema import AvroSchema
+
+import test_compaction as compaction
+import test_replicated_subscriptions as subscriptions
+from load import Load, connect
+from meridian import BINARY, eventually
+from processes import Cluster, run
+from test_topic_lifecycle import FOREVER, Site
+from verification import verify
+
+PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
+pytestmark = pytest.mark.skipif(not PREVIOUS, reason="MERIDIAN_PREVIOUS is not set")
+
+
+class ClusterSite(Cluster):
+    """The region `us`, with two brokers and three bookies, which can be used in place of a `Site`."""
+
+    name = "us"
+    admin_url = property(lambda self: f"http://{self.names[0]}")
+    publish, read, topic, topics = Site.publish, Site.read, Site.topic, Site.topics
+
+    def __init__(self, directory, binary):
+        super().__init__(directory, metadataStoreSessionTimeoutMillis=10_000)
+        run("certs", "issue", "us", "--dir", directory)
+        tls = [f"--tls-cert={directory}/us.crt", f"--tls-key={directory}/us.key", f"--tls-trust={directory}/ca.crt"]
+        for process in self.commands.keys() - {"etcd"}:
+            self.commands[process][0] = binary
+        for broker in (0, 1):
+            self.commands[broker] += tls
+
+    def client(self):
+        return connect(self.url)
+
+    def replace(self, process, binary):
+        starts = self.log(process).count("is ready")
+        assert self.end(process, signal.SIGTERM, within=60) == 0
+        self.commands[process][0] = binary
+        self.start(process)
+        eventually(lambda: self.log(process).count("is ready") > starts and self.serves(), within=60)
+
+
+def deduplication(near, far):
+    name = f"deduplicated-{near.name}"
+    # The client treats the sequence ID 0 as absent.
+    for step in itertools.count(1):
+        with contextlib.closing(near.client()) as client:
+            producer = client.create_producer(f"demo/orders/{name}", producer_name="p", batching_enabled=False)
+            assert producer.last_sequence_id() == (step - 1 if step > 1 else -1)
+            for number in range(1, step + 1):
+                producer.send(b"%d" % number, sequence_id=number)
+        subscriptions.await_messages(near, name, far)
+        assert near.read(name) == far.read(name) == [str(number) for number in range(1, step + 1)]
+        yield
+
+
+def schemas(near, far):
+    def schema(fields):
+        return AvroSchema(None, schema_definition={"type": "record", "name": "Order", "fields": fields})
+
+    name, fields = f"typed-{near.name}", []
+    for step in itertools.count():
+        fields.append({"name": f"f{step}", "type": "int", "default": 0})
+        with contextlib.closing(near.client()) as client:
+            client.create_producer(f"demo/orders/{name}", schema=schema(fields)).send({f"f{step}": 1})
+        subscriptions.await_messages(near, name, far)
+        for site in (near, far):
+            versions = site.admin("GET", f"schemas/demo/orders/{name}/schemas")["getSchemaResponses"]
+            assert [json.loads(one["data"])["fields"][-1] for one in versions] == fields
+            with contextlib.closing(site.client()) as client, pytest.raises(pulsar.IncompatibleSchema):
+                client.create_producer(f"demo/orders/{name}", schema=schema([{"name": "f0", "type": "string"}]))
+        yield
+
+
+def compacted_view(near, far):
+    name, kept, view = f"compacted-{near.name}", [], []
+    topic = f"persistent://demo/orders/{name}"
+    for step in itertools.count():
+        added = [(f"k{step}", "old"), (f"k{step}", "new"), ("step", str(step))]
+        with contextlib.closing(near.client()) as client:
+            compaction.publish(client, topic, added)
+        subscriptions.await_messages(near, name, far)
+        with contextlib.closing(far.client()) as client:
+            assert compaction.read(client, topic) == view + added
+            compaction.compact(far.admin, topic)
+            kept.append(added[1])
+            view = [*kept, added[2]]
+            assert compaction.read(client, topic) == view
+        yield
+
+
+def replicated_subscription(near, far):
+    name, holes = f"subscribed-{near.name}", []
+    for step in itertools.count():
+        holes.append(f"hole {step:02}")
+        near.publish(name, "done", holes[-1], "done")
+        subscriptions.acknowledge(near, name, len(holes) + 2, {"done"})
+        subscriptions.await_copy(near, name, far)
+        assert subscriptions.remaining(far, name) == holes
+        yield
+
+
+@pytest.fixture
+def sites(tmp_path):
+    run("certs", "create-ca", "--dir", tmp_path)
+    eu = Site(tmp_path, "eu", PREVIOUS)
+    try:
+        eu.up()
+        with ClusterSite(tmp_path, PREVIOUS) as us:
+            run("join", f"us={us.admin_url}", f"eu={eu.admin_url}", "--namespace", "demo/orders")
+            for site in (us, eu):
+                site.admin("POST", "namespaces/demo/orders/deduplication", True)
+                site.admin("POST", "namespaces/demo/orders/retention", FOREVER)
+            yield us, eu
+    finally:
+        eu.stop()
+
+
+def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
+    us, eu = sites
+    features = [
+        feature(near, far)
+        for feature in (deduplication, schemas, compacted_view, replicated_subscription)
+        for near, far in itertools.permutations(sites)
+    ]
+    loads = [Load(site.url, [f"persistent://demo/orders/{site.name}-{n}" for n in range(2)]) for site in sites]
+
+    def check(stage):
+        print(f"checking {stage}")
+        for load in loads:
+            load.flows()
+        for feature in features:
+            next(feature)
+
+    with loads[0], loads[1]:
+        check("the previous release")
+        for binary in (BINARY, PREVIOUS):
+            us.cli("autorecovery", "disable")
+            for number in (1, 2, 3):
+                us.replace(f"bookie-{number}", binary)
+                loads[0].flows()
+            us.cli("autorecovery", "enable")
+            for broker in (0, 1):
+                us.replace(broker, binary)
+                check(f"broker {broker} of us with {binary}")
+            eu.stop()
+            eu.binary = binary
+            eu.up()
+            check(f"both regions with {binary}")
+    for load, site in itertools.product(loads, sites):
+        load.verify(site.url)
+    verify("demo/orders", *(f"--admin-url={site.admin_url}" for site in sites))
