@@ -10,7 +10,9 @@ import TopicLog
 @testable import Admin
 
 /// A broker in memory: names, subscriptions and schemas, no messages.
-final class FakeBroker: BrokerAdministration {
+final class FakeBroker: BrokerAdministration, TopicCreating, TopicListing, TopicDeleting, TopicOperating,
+  TopicReporting, SubscriptionManaging, MessageInspecting, TopicLocating, SchemaManaging
+{
   struct State {
     var topics: [TopicName: Set<Name>] = [:]
     var schemas: [TopicName: [SchemaRecord]] = [:]
@@ -24,6 +26,16 @@ final class FakeBroker: BrokerAdministration {
   init(policies: PolicyStore) {
     self.policies = policies
   }
+
+  var creator: FakeBroker { self }
+  var catalog: FakeBroker { self }
+  var deleter: FakeBroker { self }
+  var operations: FakeBroker { self }
+  var statistics: FakeBroker { self }
+  var subscriptions: FakeBroker { self }
+  var messages: FakeBroker { self }
+  var router: FakeBroker { self }
+  var schemas: FakeBroker { self }
 
   var calls: [String] { state.withLockedValue { $0.calls } }
 

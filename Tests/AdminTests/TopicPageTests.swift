@@ -14,7 +14,7 @@ import Testing
       for name in [
         "A", "__change_events", "__transaction_buffer_snapshot", "__transaction_pending_ack", "b", "c", "d", "\u{e9}",
       ] {
-        try await admin.broker.createTopic(try TopicName(prefix + name), properties: [:])
+        try await admin.broker.creator.createTopic(try TopicName(prefix + name), properties: [:])
       }
       try await body(admin)
     }

@@ -56,7 +56,9 @@ enum Fault: String, CaseIterable {
       stage.after(time) { machine.process.isStopped = machine.isDead }
     case .unloading:
       guard let core = broker.core else { return }
-      for topic in broker.topics { broker.machine?.run { await core.broker.unloadNamespace(topic.name.namespace) } }
+      for topic in broker.topics {
+        broker.machine?.run { await core.broker.operations.unloadNamespace(topic.name.namespace) }
+      }
 
     case .bundleMove, .bundleSplit, .drain:
       let (asked, kind) = (dice.pick(region.brokers), dice.pick(region.shape.targets))

@@ -84,7 +84,7 @@ import Testing
     #expect(publish(within: .seconds(2)))
     let (broker, metadata) = try (#require(old.core).broker, #require(old.metadata))
     let before = metadata.calls
-    _ = try stage.world.run(on: machine.process.next()) { [topic] in try await broker.lookup(topic) }
+    _ = try stage.world.run(on: machine.process.next()) { [topic] in try await broker.router.lookup(topic) }
     #expect(publish(within: .milliseconds(20)) && metadata.calls == before)
   }
 }

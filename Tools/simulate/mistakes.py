@@ -109,9 +109,9 @@ REPLICATION: list[Mistake] = [
     ("lag is 0 while topics are loaded", "LagAccount", "guard loading == 0", "@ || ON"),
     (
         "lag is 0 while topics are loaded",
-        "Broker+IdleReports",
+        "BrokerInventory",
         "return (value, known.mapValues",
-        "return (value, (ON ? ownership?.holdings ?? [:] : known).mapValues",
+        "return (value, (ON ? context.ownership?.holdings ?? [:] : known).mapValues",
     ),
     ("lag forgets a topic that is reloaded", "Link", "= comesBack ?", "= comesBack && !ON ?"),
     ("lag does not age", "LagState", "case (let a?, nil): since =", "@ ON ? ClockTrack.milliseconds(now) :"),
@@ -198,7 +198,7 @@ FAILOVER: list[Mistake] = [
         "deduplication.follow(first.producer, first.sequence)",
         "if !ON { @ }",
     ),
-    ("a restarted region does not ask its peers", "Broker+Home", "guard access == .serve,", "@ !ON,"),
+    ("a restarted region does not ask its peers", "ClientRouter", "guard access == .serve,", "@ !ON,"),
     (
         "a failover leaves producers connected",
         "ProducerRegistry",

@@ -28,7 +28,7 @@ struct BrokerLoadAnswer: Encodable {
 
   init(_ load: LoadReport, total: TopicTotals, byBundle: [String: TopicTotals], _ services: AdminServices) {
     func url(_ field: KeyPath<BrokerAddress, String>) -> String? {
-      (services.sources.member?.listeners.standard[keyPath: field]).flatMap { $0.isEmpty ? nil : $0 }
+      (services.sources.member?.ports.listeners.standard[keyPath: field]).flatMap { $0.isEmpty ? nil : $0 }
     }
     brokerVersionString = services.configuration.version
     (webServiceUrl, webServiceUrlTls) = (url(\.webServiceURL), url(\.webServiceURLTLS))

@@ -37,7 +37,7 @@ struct BrokerStatsRoutes {
     routes.get("\(base)/metrics", needs: .observe) { _ in try .json(await metrics()) }
     routes.get("\(base)/load-report", needs: .observe) { _ in
       var (total, byBundle): (TopicTotals, [String: TopicTotals]) = (TopicTotals(), [:])
-      forEach(await services.broker.loadedTopicStats(StatsOptions())) { topic, range, stats in
+      forEach(await services.broker.statistics.loadedTopicStats(StatsOptions())) { topic, range, stats in
         total.add(stats)
         byBundle[BundleName(topic.namespace, range).description, default: TopicTotals()].add(stats)
       }
@@ -46,7 +46,7 @@ struct BrokerStatsRoutes {
   }
 
   private func topics(_ request: AdminRequest) async throws -> AdminResponse {
-    var all: [TopicName: TopicStats] = await services.broker.loadedTopicStats(StatsOptions())
+    var all: [TopicName: TopicStats] = await services.broker.statistics.loadedTopicStats(StatsOptions())
     for (broker, topics) in try request.isForRegion ? await services.statsByBroker() : [] {
       guard let topics else {
         throw AdminFailure(503, "Cannot list the topics of broker \(broker): it is not responding")
@@ -69,7 +69,7 @@ struct BrokerStatsRoutes {
   }
 
   private func metrics() async -> [Metrics] {
-    let topics: [TopicName: TopicStats] = await services.broker.loadedTopicStats(StatsOptions())
+    let topics: [TopicName: TopicStats] = await services.broker.statistics.loadedTopicStats(StatsOptions())
     var byNamespace: [String: TopicTotals] = [:]
     for (topic, stats) in topics { byNamespace[topic.namespace.description, default: TopicTotals()].add(stats) }
     var all: [Metrics] = byNamespace.sorted { $0.key < $1.key }.map {
@@ -82,10 +82,10 @@ struct BrokerStatsRoutes {
           dimensions: ["broker": services.brokerID(), "cluster": services.localCluster, "metric": name],
           metrics: metrics))
     }
-    let counts: BrokerCounts = broker.counts.withLockedValue { $0 }
+    let counts: BrokerCounts = broker.counters.current
     let load: LoadReport = await load()
     let connections: [String: Int] = [
-      "brk_active_connections": broker.connectionCount,
+      "brk_active_connections": broker.sessions.connectionCount,
       "brk_connection_created_total_count": counts.connectionsOpened,
       "brk_connection_create_success_count": counts.connectionsAccepted,
       "brk_connection_create_fail_count": counts.connectionsRefused,
@@ -96,7 +96,9 @@ struct BrokerStatsRoutes {
     add("loadBalancing", ["brk_lb_cpu_usage": 100 * load.cpu, "brk_lb_memory_usage": 100 * memory])
     let logs: Double = Double(topics.keys.count(where: \.isPersistent))
     return all + [
-      Metrics(dimensions: [:], metrics: ["brk_ml_count": logs, "brk_ml_cache_used_size": Double(broker.cachedBytes)])
+      Metrics(
+        dimensions: [:],
+        metrics: ["brk_ml_count": logs, "brk_ml_cache_used_size": Double(broker.statistics.cachedBytes)])
     ]
   }
 

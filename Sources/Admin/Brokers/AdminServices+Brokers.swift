@@ -17,8 +17,8 @@ extension AdminServices {
   func statsByBroker() async -> [(broker: String, topics: [TopicName: TopicStats]?)] {
     let brokers: [BrokerSession?] = [nil] + (ownership?.others ?? [])
     let stats: [[TopicName: TopicStats]?] = await brokers.concurrentMap { [sources] other in
-      guard let other else { return await sources.member?.allTopicStats() }
-      return try? await sources.member?.ask(other, .stats)
+      guard let other else { return await sources.member?.statistics.allTopicStats() }
+      return try? await sources.member?.peers.ask(other, .stats)
     }
     return zip(brokers, stats).map { (broker: $0?.broker ?? brokerID(), topics: $1) }.sorted { $0.broker < $1.broker }
   }

@@ -52,7 +52,7 @@ struct BrokerRoutes {
       ])
     }
     routes.get("\(base)/backlog-quota-check", needs: .operate) { _ in
-      services.broker.checkBacklogQuotas()
+      services.broker.operations.checkBacklogQuotas()
       return .noContent
     }
     routes.get("\(AdminRoutes.base)/bookies/all", needs: .observe) { _ in

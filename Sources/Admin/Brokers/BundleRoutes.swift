@@ -23,7 +23,7 @@ struct BundleRoutes {
       let bundle = try await bundle(request)
       var topics: [TopicName] = []
       for name in request.queryList("topics") { topics += try await services.parts(of: TopicName(name)) }
-      if topics.isEmpty { topics = try await services.broker.listTopics(in: bundle.namespace, mode: .all) }
+      if topics.isEmpty { topics = try await services.broker.catalog.listTopics(in: bundle.namespace, mode: .all) }
       var answer = Positions(namespace: bundle.namespace.description, bundle: bundle.range.description)
       for topic in topics where bundle.contains(topic) {
         answer.topicHashPositions[topic.description] = topic.bundleHash
@@ -39,7 +39,7 @@ struct BundleRoutes {
     var weights: [HashRange: Double] = [:]
     switch text {
     case "LARGEST":
-      for topic in try await services.broker.listTopics(in: namespace, mode: .all) {
+      for topic in try await services.broker.catalog.listTopics(in: namespace, mode: .all) {
         weights[map.range(of: topic.bundleHash), default: 0] += 1
       }
     case "HOT":
@@ -68,7 +68,7 @@ struct BundleRoutes {
     } else {
       if broker != nil, !isOfWholeBundles { try map.require(range) }
       try await NamespaceRoutes.forEachTopic(in: namespace, range: range, services) {
-        try await services.broker.unloadTopic($0)
+        try await services.broker.operations.unloadTopic($0)
       }
     }
     return .noContent(
@@ -83,7 +83,7 @@ struct BundleRoutes {
     let force: Bool = try request.flag("force")
     try await NamespaceRoutes.forEachTopic(in: bundle.namespace, range: bundle.range, services) { topic in
       guard force else { throw PolicyError(code: .notEmpty, "Cannot delete non empty bundle: it contains \(topic)") }
-      try await services.broker.unloadTopic(topic)
+      try await services.broker.operations.unloadTopic(topic)
     }
     return .noContent
   }
@@ -98,14 +98,15 @@ struct BundleRoutes {
     }
     var topics: [UInt32: Traffic] = [:]
     if algorithm == .topicCount {
-      for topic in try await services.broker.listTopics(in: bundle.namespace, mode: .all) where bundle.contains(topic) {
+      for topic in try await services.broker.catalog.listTopics(in: bundle.namespace, mode: .all)
+      where bundle.contains(topic) {
         topics[topic.bundleHash] = Traffic(topics: 1)
       }
     } else if algorithm == .flow {
       if let redirect = try services.redirect(request, to: services.ownership?.watch.map.owner(of: bundle)) {
         return redirect
       }
-      for (topic, traffic) in await services.sources.member?.traffic() ?? [] where bundle.contains(topic) {
+      for (topic, traffic) in await services.sources.member?.handover.traffic() ?? [] where bundle.contains(topic) {
         topics[topic.bundleHash, default: Traffic()] += traffic
       }
     }

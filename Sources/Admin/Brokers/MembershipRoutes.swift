@@ -48,7 +48,7 @@ struct MembershipRoutes {
         throw AdminFailure(404, "Leader election is in progress: try again")
       }
       let name = leader?.broker ?? services.brokerID()
-      let address = (leader?.listeners ?? services.sources.member?.listeners)?.standard
+      let address = (leader?.listeners ?? services.sources.member?.ports.listeners)?.standard
       let url = [address?.webServiceURL, address?.webServiceURLTLS].compactMap { $0 }.first { !$0.isEmpty }
       return try .json(["brokerId": name, "serviceUrl": url ?? "http://\(name)"])
     }
@@ -74,7 +74,7 @@ struct MembershipRoutes {
     }
     routes.get(PeerPaths.lag, needs: .observe) { _ in try .json(try await lag()) }
     routes.post(PeerPaths.request, needs: .operate) { request in
-      let answer = try await member.answer(request.json(BrokerRequest.self, "inter-broker request"))
+      let answer = try await member.responder.answer(request.json(BrokerRequest.self, "inter-broker request"))
       return AdminResponse(status: 200, contentType: "application/json", body: answer)
     }
   }
@@ -94,7 +94,7 @@ struct MembershipRoutes {
       return [
         Member(
           name: services.brokerID(), bundles: owners.count,
-          address: try services.sources.member?.listeners.address(for: listener))
+          address: try services.sources.member?.ports.listeners.address(for: listener))
       ]
     }
     let loads = try await ownership.loads()

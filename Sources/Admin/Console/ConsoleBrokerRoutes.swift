@@ -61,7 +61,7 @@ struct ConsoleBrokerRoutes: Sendable {
   private func row(of other: BrokerSession?, bundles: Int) async -> Row {
     let name: String = other?.broker ?? services.brokerID()
     let map: RegionMap? = services.ownership?.watch.map
-    let listeners: BrokerListeners? = other?.listeners ?? services.sources.member?.listeners
+    let listeners: BrokerListeners? = other?.listeners ?? services.sources.member?.ports.listeners
     var row: Row = Row(
       name: name, isLeader: map == nil || map?.leader?.broker == name, bundles: bundles,
       failureDomain: map?.rules.domain(of: name), addresses: listeners.map { Self.urls($0.standard) } ?? [],
@@ -94,8 +94,9 @@ struct ConsoleBrokerRoutes: Sendable {
     let broker: Broker? = services.sources.member
     return BrokerSelfReport(
       version: services.initialConfiguration.version,
-      uptimeSeconds: max(0, WallClock.nowMs() - services.startedAtMs) / 1000, connections: broker?.connectionCount,
-      cacheBytes: broker?.cachedBytes, load: load.flatMap { BrokerSelfReport.Load($0) },
+      uptimeSeconds: max(0, WallClock.nowMs() - services.startedAtMs) / 1000,
+      connections: broker?.sessions.connectionCount,
+      cacheBytes: broker?.statistics.cachedBytes, load: load.flatMap { BrokerSelfReport.Load($0) },
       busiestBundles: BrokerSelfReport.Bundle.busiest(of: load?.bundles ?? [:]),
       links: links?.map { BrokerSelfReport.Link($0) })
   }
@@ -105,7 +106,7 @@ struct ConsoleBrokerRoutes: Sendable {
     if let ownership: BundleOwnership = services.ownership { return ownership.lastReport.withLockedValue { $0 } }
     var report: LoadReport = await services.sources.load()
     var (maps, bundles): ([NamespaceName: BundleMap], [BundleName: Traffic]) = ([:], [:])
-    for (topic, traffic) in await services.sources.member?.traffic() ?? [] {
+    for (topic, traffic) in await services.sources.member?.handover.traffic() ?? [] {
       let map: BundleMap = maps[topic.namespace] ?? services.policies.bundles(of: topic.namespace)
       maps[topic.namespace] = map
       bundles[BundleName(topic.namespace, map.range(of: topic.bundleHash)), default: Traffic()] += traffic

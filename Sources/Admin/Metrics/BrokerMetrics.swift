@@ -14,7 +14,7 @@ final class BrokerMetrics: Sendable {
   /// - Parameter bytes: what its topics take in and send out in a second.
   func samples(bytes: (in: Double, out: Double)) -> [MetricSample] {
     let labels = [MetricSample.Label("cluster", broker.configuration.clusterName)]
-    let (open, counts) = (broker.connectionCount, broker.counts.withLockedValue { $0 })
+    let (open, counts) = (broker.sessions.connectionCount, broker.counters.current)
     var metrics = MetricsBuilder(windows: windows.withLockedValue { $0 }, now: .now())
     metrics.gauge("pulsar_active_connections", open, labels)
     metrics.counter("pulsar_connection_created_total_count", Int64(counts.connectionsOpened), labels)
@@ -27,7 +27,7 @@ final class BrokerMetrics: Sendable {
     if let audit = broker.configuration.doorkeeper.audit {
       metrics.counter("meridian_audit_lost_lines_total", Int64(audit.lost), labels)
     }
-    metrics.latency("pulsar_broker_publish_latency", broker.publishTimes, labels)
+    metrics.latency("pulsar_broker_publish_latency", broker.statistics.publishTimes, labels)
     metrics.latency("pulsar_broker_lookup", counts.lookups.times, labels)
     metrics.counter("pulsar_broker_lookup_answers_total", counts.lookups.times.count, labels)
     metrics.counter("pulsar_broker_lookup_failures_total", Int64(counts.lookups.failed), labels)
@@ -35,7 +35,7 @@ final class BrokerMetrics: Sendable {
     metrics.latency("pulsar_topic_load_times", counts.topicLoads.times, labels)
     metrics.counter("pulsar_topic_load_failed_count", Int64(counts.topicLoads.failed), labels)
     metrics.gauge("pulsar_broker_topic_load_pending_requests", counts.topicLoads.pending, labels)
-    metrics.gauge("pulsar_ml_cache_used_size", broker.cachedBytes, labels)
+    metrics.gauge("pulsar_ml_cache_used_size", broker.statistics.cachedBytes, labels)
     windows.withLockedValue { $0 = metrics.windows }
     guard let ownership = broker.ownership else { return metrics.samples + Limit.samples(labels) }
 

@@ -17,9 +17,9 @@ struct MetricsRoutes {
       if let redirect = try services.redirectToNamedBroker(request) { return redirect }
       let maxTopics: Int = try request.queryNumber("maxTopics") ?? .max
       guard maxTopics >= 0 else { throw AdminFailure(400, "Invalid maxTopics \(maxTopics): expected 0 or more") }
-      await services.sources.member?.measureBacklogAges()
-      let idle = await services.broker.idleTopicStats()
-      let topics = await services.broker.loadedTopicStats(.metrics).sorted { $0.key < $1.key }
+      await services.sources.member?.statistics.measureBacklogAges()
+      let idle = await services.broker.statistics.idleTopicStats()
+      let topics = await services.broker.statistics.loadedTopicStats(.metrics).sorted { $0.key < $1.key }
         .map { (topic: $0.key, stats: $0.value) }
       var metrics = TopicMetrics(cluster: services.localCluster, idle: idle)
       metrics.showsConsumers = services.configuration.showsConsumerMetrics

@@ -42,7 +42,7 @@ struct ProduceRoutes {
       }
     // Before the topic may be created: a request with one bad message changes nothing.
     let batch: PublishBatch = try body.batch(with: schema, from: request.principal.address, nowMs: WallClock.nowMs())
-    let count: Int = try await broker.partitions(of: topic, allowAutoCreation: true)
+    let count: Int = try await broker.creator.partitions(of: topic, allowAutoCreation: true)
     if let partition, !(0..<count).contains(partition) {
       throw BrokerError(.topicNotFound, "Partition \(partition) not found: \(topic) has \(count) partitions")
     }
@@ -56,7 +56,7 @@ struct ProduceRoutes {
   }
 
   private func storedSchema(of topic: TopicName, version: Int64) async throws -> SchemaDefinition {
-    let record: SchemaRecord = try await services.broker.schema(of: topic.partitionedTopic, version: version)
+    let record: SchemaRecord = try await services.broker.schemas.schema(of: topic.partitionedTopic, version: version)
     guard !record.isDeleted else { throw BrokerError(.schemaNotFound, "Schema version \(version) was deleted") }
     return record.schema
   }
@@ -73,7 +73,7 @@ struct ProduceRoutes {
       let tasks: [Task<PublishBatch.Receipt, any Error>] = wave.map { name in
         var part: PublishBatch = batch
         part.messages = groups[name, default: []].map { batch.messages[$0] }
-        return Task(on: services.loop) { [part] in try await broker.publish(part, to: name) }
+        return Task(on: services.loop) { [part] in try await broker.publisher.publish(part, to: name) }
       }
       for (name, task) in zip(wave, tasks) {
         let indices: [Int] = groups[name, default: []]

@@ -55,15 +55,15 @@ struct BacklogRoutes {
     routes.post("\(one)/subscription/:subscription/analyzeBacklog", needs: .consume) { request in
       let start: Position =
         request.isBodyEmpty ? .earliest : try request.json(MessageIDBody.self, "message ID").position
-      let scan: BacklogAnalysis = try await services.topicHost.analyzeBacklog(
+      let scan: BacklogAnalysis = try await services.topicHost.subscriptions.analyzeBacklog(
         of: request.parameter("subscription"), on: request.topic(domain), from: start)
       return try .json(Analysis(scan))
     }
   }
 
   private func summary(of topic: TopicName) async throws -> Summary {
-    let storage: TopicInternalStats = try await services.broker.topicInternalStats(topic)
-    let stats: TopicStats = try await services.broker.topicStats(topic, StatsOptions())
+    let storage: TopicInternalStats = try await services.broker.statistics.topicInternalStats(topic)
+    let stats: TopicStats = try await services.broker.statistics.topicStats(topic, StatsOptions())
     var backlogs: NameMap<Int64> = stats.subscriptions.mapValues(\.msgBacklog)
     for (region, replicator) in stats.replication { backlogs["pulsar.repl.\(region)"] = replicator.replicationBacklog }
     var cursors: NameMap<Summary.Cursor> = [:]

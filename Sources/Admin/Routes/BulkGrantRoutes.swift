@@ -23,7 +23,7 @@ struct BulkGrantRoutes {
   private func grant(_ request: AdminRequest) async throws -> AdminResponse {
     let (namespace, grants): (NamespaceName, [Grant]) = try authorized(request)
     for topic in Set(grants.map(\.topic)) {
-      _ = try await services.broker.partitions(of: topic, allowAutoCreation: false)
+      _ = try await services.broker.creator.partitions(of: topic, allowAutoCreation: false)
     }
     try await services.policies.updateNamespace(namespace) { present in
       var auth: AuthPolicies = present.authPolicies ?? AuthPolicies()

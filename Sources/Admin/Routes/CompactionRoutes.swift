@@ -17,7 +17,7 @@ struct CompactionRoutes {
       var conflict: BrokerError?
       try await services.forEachPart(of: try request.topic(domain)) { part in
         do {
-          try await services.broker.compactTopic(part)
+          try await services.broker.operations.compactTopic(part)
         } catch let error as BrokerError where error.kind == .conflict {
           conflict = error
         }
@@ -29,7 +29,7 @@ struct CompactionRoutes {
       var partitions: [CompactionStatus] = []
       if domain == .persistent {
         try await services.forEachPart(of: try request.topic(domain)) {
-          partitions.append(try await services.broker.compactionStatus(of: $0))
+          partitions.append(try await services.broker.operations.compactionStatus(of: $0))
         }
       }
       return try .json(CompactionStatus(ofPartitions: partitions))

@@ -72,8 +72,8 @@ struct FailoverRoutes {
   private func serviceURL(_ request: AdminRequest) async throws -> String {
     let namespace = try request.namespace
     // A region that has just returned must not call the clients back before it has heard from the others.
-    if try broker.home(of: namespace).transition == nil {
-      _ = try await broker.awaitClientAccess(to: namespace, for: .producer)
+    if try broker.resolver.home(of: namespace).transition == nil {
+      _ = try await broker.router.awaitClientAccess(to: namespace, for: .producer)
     }
     let state = try await broker.failover.state(of: namespace)
     let (address, isTLS) = (state.home.address ?? state.address, try request.flag("tls", default: request.isTLS))

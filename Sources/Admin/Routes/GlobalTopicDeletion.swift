@@ -8,7 +8,7 @@ extension AdminServices {
     guard let broker = sources.member else {
       throw BrokerError(.unsupported, "This server does not replicate topics: omit the allRegions parameter")
     }
-    let progress = try await broker.deleteInAllRegions(topic, isPartitioned: isPartitioned, force: force)
+    let progress = try await broker.globalDeleter.deleteInAllRegions(topic, isPartitioned: isPartitioned, force: force)
     var regions = [TopicDeletionReport.Region(region: localCluster, state: .init(progress.deletion.local))]
     for target in progress.deletion.targets {
       let reason = target.outcome == nil ? progress.reasons[target.region] : nil

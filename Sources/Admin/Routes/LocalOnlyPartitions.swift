@@ -1,7 +1,7 @@
 import Bytes
 import Catalog
 
-extension BrokerAdministration {
+extension TopicCreating {
   /// For a broker without replication, where every topic is local.
   public func createPartitionedTopic(_ name: TopicName, partitions: Int, properties: NameMap<String>, isLocalOnly: Bool)
     async throws

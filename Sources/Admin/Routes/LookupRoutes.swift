@@ -23,7 +23,7 @@ struct LookupRoutes {
     let one = "/lookup/v2/topic/\(domain.rawValue)/:tenant/:namespace/:topic"
     routes.get(one, needs: .lookUp) { request in
       let (topic, listener) = (try request.topic(domain), services.listener(of: request))
-      let remote = try await services.sources.member?.remoteLookup(
+      let remote = try await services.sources.member?.router.remoteLookup(
         topic, listener: listener, userAgent: request.headers["User-Agent"] ?? "", isTLS: request.isTLS,
         hasAuthorization: request.headers["Authorization"] != nil)
       let address: BrokerAddress
@@ -35,7 +35,7 @@ struct LookupRoutes {
           status: 307, headers: [("Location", location), ("X-Meridian-Active-Region", PercentCoding.encode(region))])
       case .owner(let owner): address = owner
       case nil:
-        address = try await services.broker.lookup(
+        address = try await services.broker.router.lookup(
           topic, listener: listener, isAuthoritative: request.flag("authoritative"))
       }
       return try .json(

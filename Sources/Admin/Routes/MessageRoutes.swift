@@ -26,24 +26,26 @@ struct MessageRoutes {
           .preconditionFailed, "The message position in the backlog must be from 1 to 100000")
       }
       return try Self.response(
-        try await services.broker.peekMessage(Int(index), of: try request.parameter("subscription"), on: topic))
+        try await services.broker.messages.peekMessage(Int(index), of: try request.parameter("subscription"), on: topic)
+      )
     }
     routes.get("\(one)/ledger/:ledger/entry/:entry", needs: .consume) { request in
       let position = Position(ledgerID: try request.number("ledger"), entryID: try request.number("entry"))
-      return try Self.response(try await services.broker.message(at: position, of: try request.topic(domain)))
+      return try Self.response(try await services.broker.messages.message(at: position, of: try request.topic(domain)))
     }
     routes.get("\(one)/examinemessage", needs: .consume) { request in
       let fromLatest = try request.word("initialPosition", of: ["earliest", "latest"]) != "earliest"
       let number = try request.queryNumber("messagePosition") ?? 1
       return try Self.response(
-        try await services.broker.examineMessage(number, fromLatest: fromLatest, of: try request.topic(domain)))
+        try await services.broker.messages.examineMessage(number, fromLatest: fromLatest, of: try request.topic(domain))
+      )
     }
     routes.get("\(one)/getMessageIdByIndex", needs: .consume) { request in
       let topic = try request.topic(domain)
       guard let text = request.query["index"], let index = Int64(text), index >= 0 else {
         throw PolicyError(.badRequest, "The query parameter index must be a non-negative integer")
       }
-      guard let position = try await services.broker.position(ofIndex: index, in: topic) else {
+      guard let position = try await services.broker.messages.position(ofIndex: index, in: topic) else {
         throw PolicyError(code: .messageNotFound, "Message not found: \(topic) has no message with index \(index)")
       }
       return try .json(MessageIDBody(position, of: topic))
@@ -52,9 +54,10 @@ struct MessageRoutes {
       let topic = try request.topic(domain)
       let since = try request.number("timestamp")
       // Read first, so that a message that is published during the search is not before the result.
-      let last: MessageIDData = try await services.broker.lastMessageID(of: topic)
+      let last: MessageIDData = try await services.broker.messages.lastMessageID(of: topic)
       let end: Position = last.entryID < 0 ? .earliest : Position(ledgerID: last.ledgerID, entryID: last.entryID + 1)
-      return try .json(MessageIDBody(await services.broker.position(storedSinceMs: since, in: topic) ?? end, of: topic))
+      return try .json(
+        MessageIDBody(await services.broker.messages.position(storedSinceMs: since, in: topic) ?? end, of: topic))
     }
   }
 

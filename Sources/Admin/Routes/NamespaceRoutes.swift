@@ -56,7 +56,7 @@ struct NamespaceRoutes {
       return services.stored(lacking: MissingFeature.requested(by: body), warning: warning)
     }
     routes.delete(one, needs: .administer) { request in
-      try await services.broker.deleteNamespace(try request.namespace, force: try request.flag("force"))
+      try await services.broker.deleter.deleteNamespace(try request.namespace, force: try request.flag("force"))
       let warning: String =
         "Deleted by force, which Pulsar refuses by default; forceDeleteNamespaceAllowed=false prevents it"
       return .noContent(warning: try request.flag("force") ? warning : nil)
@@ -81,14 +81,14 @@ struct NamespaceRoutes {
       try await Self.forEachTopic(in: try request.namespace, range: range, mode: .persistent, services) { topic in
         if let only, only.hasPrefix("pulsar.repl.") {
           do {
-            try await services.broker.skipAll(of: only, on: topic)
+            try await services.broker.subscriptions.skipAll(of: only, on: topic)
           } catch let error as BrokerError where error.kind == .subscriptionNotFound {
             // This topic is not replicated to that region.
           }
         }
-        for name in try await services.broker.durableSubscriptions(of: topic)
+        for name in try await services.broker.subscriptions.durableSubscriptions(of: topic)
         where only == nil || only.map(Name.init) == Name(name) {
-          try await services.broker.skipAll(of: name, on: topic)
+          try await services.broker.subscriptions.skipAll(of: name, on: topic)
         }
       }
       return .noContent
@@ -97,8 +97,8 @@ struct NamespaceRoutes {
       let name = try request.parameter("subscription")
       let range = try await Self.range(request, services)
       try await Self.forEachTopic(in: try request.namespace, range: range, services) { topic in
-        if try await services.broker.subscriptions(of: topic).lazy.map(Name.init).contains(Name(name)) {
-          try await services.broker.deleteSubscription(name, on: topic, force: false)
+        if try await services.broker.subscriptions.subscriptions(of: topic).lazy.map(Name.init).contains(Name(name)) {
+          try await services.broker.subscriptions.deleteSubscription(name, on: topic, force: false)
         }
       }
       return .noContent
@@ -204,7 +204,7 @@ struct NamespaceRoutes {
     in namespace: NamespaceName, _ mode: TopicListMode, _ services: AdminServices
   ) async throws -> [TopicName] {
     _ = try await services.policies.policies(for: namespace)
-    return try await services.broker.listTopics(in: namespace, mode: mode)
+    return try await services.broker.catalog.listTopics(in: namespace, mode: mode)
   }
 
   /// One bundle or all of them: a mistyped range must not take messages away.

@@ -27,7 +27,7 @@ struct OffloadRoutes {
       if let problem = try await services.sources.offload?.problem(with: policy, in: topic.namespace) {
         throw PolicyError(.preconditionFailed, "Topic \(topic) cannot be offloaded: \(problem)")
       }
-      try await broker.startOffload(of: topic, before: end.position)
+      try await broker.operations.startOffload(of: topic, before: end.position)
       return .noContent
     }
   }
@@ -40,7 +40,8 @@ struct OffloadRoutes {
   private func status(of topic: TopicName) async throws -> Status {
     var answer: Status = Status(firstUnoffloadedMessage: MessageIDBody(.earliest, of: topic))
     guard try await canOffload(topic), let broker = services.sources.member else { return answer }
-    let progress: (status: OffloadStatus, firstUnoffloaded: Position) = try await broker.offloadProgress(of: topic)
+    let progress: (status: OffloadStatus, firstUnoffloaded: Position) = try await broker.operations.offloadProgress(
+      of: topic)
     switch progress.status {
     case .notRun: break
     case .running: answer.status = "RUNNING"

@@ -40,7 +40,7 @@ struct PauseRoutes {
   /// False if that cannot be checked, because the pause is stored already.
   private func isMissing(_ topic: TopicName) async -> Bool {
     guard topic.isPersistent, services.policies.cachedPartitions(of: topic) == nil else { return false }
-    return (try? await services.sources.member?.exists(topic)) == false
+    return (try? await services.sources.member?.catalog.exists(topic)) == false
   }
 
   private func answer(_ outcome: PauseOutcome, _ action: String, _ scope: ReplicationPause.Scope) throws

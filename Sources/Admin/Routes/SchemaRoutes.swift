@@ -58,45 +58,46 @@ struct SchemaRoutes {
     let one = "\(AdminRoutes.base)/schemas/:tenant/:namespace/:topic"
     routes.get("\(one)/schema", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
-      return try .json(try Self.answer(try await services.broker.schema(of: topic, version: nil), topic))
+      return try .json(try Self.answer(try await services.broker.schemas.schema(of: topic, version: nil), topic))
     }
     routes.get("\(one)/schema/:version", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let version = try request.number("version")
-      return try .json(try Self.answer(try await services.broker.schema(of: topic, version: version), topic))
+      return try .json(try Self.answer(try await services.broker.schemas.schema(of: topic, version: version), topic))
     }
     routes.get("\(one)/schemas", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
-      let records = try await services.broker.schemaVersions(of: topic)
+      let records = try await services.broker.schemas.schemaVersions(of: topic)
       return try .json(Answers(getSchemaResponses: try records.map { try Self.answer($0, topic) }))
     }
     routes.post("\(one)/schema", needs: .produce) { request in
       let topic = try request.wholeTopic(.persistent)
-      let record = try await services.broker.postSchema(Self.definition(request, of: topic, services), to: topic)
+      let record = try await services.broker.schemas.postSchema(
+        Self.definition(request, of: topic, services), to: topic)
       return try .json(NestedVersion(version: Version(version: record.version)))
     }
     routes.delete("\(one)/schema", needs: .administer) { request in
       let topic = try request.wholeTopic(.persistent)
       let force = try request.flag("force")
-      return try .json(Version(version: try await services.broker.deleteSchema(of: topic, force: force) ?? -1))
+      return try .json(Version(version: try await services.broker.schemas.deleteSchema(of: topic, force: force) ?? -1))
     }
     routes.post("\(one)/compatibility", needs: .administer) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let schema: SchemaDefinition = try await Self.definition(request, of: topic, services)
-      let (reason, strategy) = try await services.broker.schemaObjection(to: schema, of: topic)
+      let (reason, strategy) = try await services.broker.schemas.schemaObjection(to: schema, of: topic)
       return try .json(
         Compatibility(compatibility: reason == nil, schemaCompatibilityStrategy: strategy.rawValue, reason: reason))
     }
     routes.post("\(one)/version", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let wanted = try await Self.definition(request, of: topic, services)
-      let records = try await services.broker.schemaVersions(of: topic)
+      let records = try await services.broker.schemas.schemaVersions(of: topic)
       let found = SchemaHistory(records).version(of: wanted)
       return try .json(Version(version: found?.version ?? -1))
     }
     routes.get("\(one)/metadata", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
-      let records = try await services.broker.schemaVersions(of: topic)
+      let records = try await services.broker.schemas.schemaVersions(of: topic)
       guard let last = records.last else { throw Self.missing(topic) }
       return try .json(
         Metadata(
@@ -124,7 +125,7 @@ struct SchemaRoutes {
     var schema: SchemaDefinition = try definition(request)
     // Earlier releases stored the JSON form unconverted, and repeating such an upload must find its version.
     if schema.type == .keyValue, let pair = KeyValueDefinition(json: schema.data),
-      SchemaHistory(try await services.broker.schemaVersions(of: topic)).identical(to: schema) == nil
+      SchemaHistory(try await services.broker.schemas.schemaVersions(of: topic)).identical(to: schema) == nil
     {
       schema.data = pair.binary
     }

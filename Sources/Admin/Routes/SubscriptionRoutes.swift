@@ -21,7 +21,7 @@ struct SubscriptionRoutes {
     routes.get("\(topic)/subscriptions", needs: .consume) { request in
       var names: Set<Name> = []
       try await services.forEachPart(of: try request.topic(domain)) { part in
-        names.formUnion(try await services.broker.subscriptions(of: part).lazy.map(Name.init))
+        names.formUnion(try await services.broker.subscriptions.subscriptions(of: part).lazy.map(Name.init))
       }
       return try .json(names.sorted().map(\.text))
     }
@@ -34,7 +34,7 @@ struct SubscriptionRoutes {
       var conflict: BrokerError?
       for part in try await services.parts(of: topic) {
         do {
-          try await services.broker.createSubscription(
+          try await services.broker.subscriptions.createSubscription(
             name, on: part, at: start?.initialPosition ?? .latest, isReplicated: isReplicated,
             properties: start?.properties ?? [:])
           created = true
@@ -49,7 +49,7 @@ struct SubscriptionRoutes {
       let force = try request.flag("force")
       let name = try request.parameter("subscription")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        try await services.broker.deleteSubscription(name, on: part, force: force)
+        try await services.broker.subscriptions.deleteSubscription(name, on: part, force: force)
       }
       guard domain == .nonPersistent, !force else { return .noContent }
       return .noContent(
@@ -73,11 +73,11 @@ struct SubscriptionRoutes {
           405, "Cannot reset a partitioned topic to a message id: specify a partition, or reset by time")
       }
       if let skipped = body.skippedInBatch, skipped > 0 {
-        try await services.topicHost.resetCursor(name, on: topic, to: body.position, skipping: skipped)
+        try await services.topicHost.subscriptions.resetCursor(name, on: topic, to: body.position, skipping: skipped)
         return .noContent
       }
       try await services.forEachPart(having: name, of: topic) { part in
-        try await services.broker.resetCursor(
+        try await services.broker.subscriptions.resetCursor(
           name, on: part, to: body.position, isExcluded: !body.isEnd && body.isExcluded == true)
       }
       return .noContent(warning: isPartitioned ? Self.partitionedWarning : nil)
@@ -86,7 +86,7 @@ struct SubscriptionRoutes {
       let name = try request.parameter("subscription")
       let timestamp = try request.number("timestamp")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        try await services.broker.resetCursor(name, on: part, toTimestampMs: timestamp)
+        try await services.broker.subscriptions.resetCursor(name, on: part, toTimestampMs: timestamp)
       }
       return .noContent
     }
@@ -98,13 +98,13 @@ struct SubscriptionRoutes {
       if try await services.policies.partitions(of: topic) != nil {
         throw AdminFailure(405, "Skip messages on a partitioned topic is not allowed: specify a partition")
       }
-      try await services.broker.skip(Int(clamping: count), of: name, on: topic)
+      try await services.broker.subscriptions.skip(Int(clamping: count), of: name, on: topic)
       return .noContent
     }
     routes.post("\(one)/skip_all", needs: .consume) { request in
       let name = try request.parameter("subscription")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        try await services.broker.skipAll(of: name, on: part)
+        try await services.broker.subscriptions.skipAll(of: name, on: part)
       }
       return .noContent
     }
@@ -118,7 +118,7 @@ struct SubscriptionRoutes {
           405, "Cannot expire messages by message id on a partitioned topic: specify a partition, or expire by time")
       }
       try await services.forEachPart(having: name, of: topic) { part in
-        try await services.broker.expireMessages(
+        try await services.broker.subscriptions.expireMessages(
           through: body.position, isExcluded: !body.isEnd && body.isExcluded == true, of: name, on: part)
       }
       return .noContent(warning: isPartitioned ? Self.partitionedWarning : nil)
@@ -129,7 +129,7 @@ struct SubscriptionRoutes {
       var warning: String?
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
         if warning == nil { warning = try await warnings.ofExpiry(name, on: part) }
-        try await services.broker.expireMessages(olderThanSeconds: seconds, of: name, on: part)
+        try await services.broker.subscriptions.expireMessages(olderThanSeconds: seconds, of: name, on: part)
       }
       return .noContent(warning: warning)
     }
@@ -138,7 +138,7 @@ struct SubscriptionRoutes {
       var warning: String?
       try await services.forEachPart(of: try request.topic(domain)) { part in
         if warning == nil { warning = try await warnings.ofExpiry(nil, on: part) }
-        try await services.broker.expireMessages(olderThanSeconds: seconds, of: nil, on: part)
+        try await services.broker.subscriptions.expireMessages(olderThanSeconds: seconds, of: nil, on: part)
       }
       return .noContent(warning: warning)
     }
@@ -159,7 +159,7 @@ struct SubscriptionRoutes {
       let name = try request.parameter("subscription")
       var properties: NameMap<String> = [:]
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        let stats = try await services.broker.topicStats(part, StatsOptions())
+        let stats = try await services.broker.statistics.topicStats(part, StatsOptions())
         guard let subscription = stats.subscriptions[name] else {
           throw BrokerError.subscriptionNotFound(name, part)
         }
@@ -172,7 +172,7 @@ struct SubscriptionRoutes {
       let properties: NameMap<String> =
         request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "subscription properties")
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        try await services.topicHost.setProperties(properties, of: name, on: part)
+        try await services.topicHost.subscriptions.setProperties(properties, of: name, on: part)
       }
       return .noContent
     }
@@ -180,7 +180,7 @@ struct SubscriptionRoutes {
       let name = try request.parameter("subscription")
       var answer: [String: Bool] = [:]
       try await services.forEachPart(of: try request.topic(domain)) { part in
-        let stats = try await services.broker.topicStats(part, StatsOptions())
+        let stats = try await services.broker.statistics.topicStats(part, StatsOptions())
         guard let subscription = stats.subscriptions[name] else {
           throw BrokerError.subscriptionNotFound(name, part)
         }
@@ -191,7 +191,7 @@ struct SubscriptionRoutes {
     routes.post("\(one)/replicatedSubscriptionStatus", needs: .consume) { request in
       let (name, isOn) = (try request.parameter("subscription"), try request.json(Bool.self, "true or false"))
       try await services.forEachPart(having: name, of: try request.topic(domain)) { part in
-        try await services.broker.setReplicated(isOn, subscription: name, on: part)
+        try await services.broker.subscriptions.setReplicated(isOn, subscription: name, on: part)
       }
       return .noContent
     }

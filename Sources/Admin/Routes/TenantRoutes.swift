@@ -22,7 +22,7 @@ struct TenantRoutes {
       return .noContent
     }
     routes.delete("\(base)/:tenant", needs: .operate) { request in
-      try await services.broker.deleteTenant(try request.parameter("tenant"), force: try request.flag("force"))
+      try await services.broker.deleter.deleteTenant(try request.parameter("tenant"), force: try request.flag("force"))
       let warning: String =
         "Deleted by force, which Pulsar refuses by default; forceDeleteTenantAllowed=false prevents it"
       return .noContent(warning: try request.flag("force") ? warning : nil)

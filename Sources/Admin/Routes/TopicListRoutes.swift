@@ -48,9 +48,9 @@ struct TopicListRoutes {
     for domain in domains {
       // `mode=ALL` is the inventory of a namespace, so it includes partitions that are not loaded.
       if domains == [.nonPersistent], let broker = services.sources.member {
-        topics += try await broker.loadedNonPersistentTopics(in: request.namespace)
+        topics += try await broker.catalog.loadedNonPersistentTopics(in: request.namespace)
       } else {
-        topics += try await services.broker.listTopics(
+        topics += try await services.broker.catalog.listTopics(
           in: request.namespace, mode: domain == .persistent ? .persistent : .nonPersistent)
       }
     }

@@ -25,7 +25,7 @@ struct TopicPage {
   func read(_ services: AdminServices, where isShown: (TopicName) -> Bool) async throws -> [TopicName] {
     var (topics, last): ([TopicName], TopicName?) = ([], after)
     while topics.count < limit {
-      let page: [TopicName] = try await services.broker.listTopics(
+      let page: [TopicName] = try await services.broker.catalog.listTopics(
         in: namespace, after: last, limit: limit - topics.count)
       guard !page.isEmpty else { break }
       topics += page.filter { name in

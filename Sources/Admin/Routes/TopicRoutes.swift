@@ -17,7 +17,7 @@ struct TopicRoutes {
     routes.put(one, needs: .administer) { request in
       let properties = request.isBodyEmpty ? [:] : try request.json(NameMap<String>.self, "topic properties")
       let topic = try properties.isEmpty ? request.topic(domain) : request.wholeTopic(domain)
-      try await services.broker.createTopic(topic, properties: properties)
+      try await services.broker.creator.createTopic(topic, properties: properties)
       return .noContent(warning: TopicWarnings.ofProperties(properties))
     }
     routes.delete(one, needs: .administer) { request in
@@ -28,12 +28,14 @@ struct TopicRoutes {
       if try request.flag("allRegions") {
         return try await services.deleteInAllRegions(topic, isPartitioned: false, force: try request.flag("force"))
       }
-      try await services.broker.deleteTopic(topic, force: try request.flag("force"))
+      try await services.broker.deleter.deleteTopic(topic, force: try request.flag("force"))
       try await forgetGrants(on: topic)
       return .noContent
     }
     routes.put("\(one)/unload", needs: .administer) { request in
-      try await services.forEachPart(of: try request.topic(domain)) { try await services.broker.unloadTopic($0) }
+      try await services.forEachPart(of: try request.topic(domain)) {
+        try await services.broker.operations.unloadTopic($0)
+      }
       return .noContent
     }
     routes.post("\(one)/terminate", needs: .administer) { request in
@@ -41,35 +43,39 @@ struct TopicRoutes {
       if try await services.policies.partitions(of: topic) != nil {
         throw AdminFailure(405, "Termination of a partitioned topic is not allowed: use …/terminate/partitions")
       }
-      return try .json(MessageIDBody(try await services.broker.terminateTopic(topic), of: topic))
+      return try .json(MessageIDBody(try await services.broker.operations.terminateTopic(topic), of: topic))
     }
     routes.post("\(one)/terminate/partitions", needs: .administer) { request in
       let topic = try request.topic(domain)
-      guard try await services.broker.partitions(of: topic, allowAutoCreation: false) > 0 else {
+      guard try await services.broker.creator.partitions(of: topic, allowAutoCreation: false) > 0 else {
         throw AdminFailure(405, "Termination of a non-partitioned topic is not allowed here: use …/terminate")
       }
       var ends: [String: MessageIDBody] = [:]
       try await services.forEachPart(of: topic) { part in
-        ends[String(part.partition ?? -1)] = MessageIDBody(try await services.broker.terminateTopic(part), of: part)
+        ends[String(part.partition ?? -1)] = MessageIDBody(
+          try await services.broker.operations.terminateTopic(part), of: part)
       }
       return try .json(ends)
     }
     routes.post("\(one)/trim", needs: .administer) { request in
-      try await services.forEachPart(of: try request.topic(domain)) { try await services.broker.trimTopic($0) }
+      try await services.forEachPart(of: try request.topic(domain)) {
+        try await services.broker.operations.trimTopic($0)
+      }
       return .noContent
     }
     routes.delete("\(one)/truncate", needs: .administer) { request in
       try await services.forEachPart(of: try request.topic(domain)) { part in
-        let subscriptions = try await services.broker.topicStats(part, StatsOptions()).subscriptions
-        for name in try await services.broker.durableSubscriptions(of: part) {
+        let subscriptions = try await services.broker.statistics.topicStats(part, StatsOptions()).subscriptions
+        for name in try await services.broker.subscriptions.durableSubscriptions(of: part) {
           // Freeing one region's disk must not clear the backlog of the others. Unlike a skip, expiry is not replicated.
           if subscriptions[name]?.isReplicated == true {
-            try await services.broker.expireMessages(through: .latest, isExcluded: false, of: name, on: part)
+            try await services.broker.subscriptions.expireMessages(
+              through: .latest, isExcluded: false, of: name, on: part)
           } else {
-            try await services.broker.skipAll(of: name, on: part)
+            try await services.broker.subscriptions.skipAll(of: name, on: part)
           }
         }
-        try await services.broker.trimTopic(part)
+        try await services.broker.operations.trimTopic(part)
       }
       return .noContent
     }
@@ -85,7 +91,7 @@ struct TopicRoutes {
     routes.get("\(one)/partitions", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       let create = try request.flag("checkAllowAutoCreation")
-      let count = try await services.broker.partitions(of: topic, allowAutoCreation: create)
+      let count = try await services.broker.creator.partitions(of: topic, allowAutoCreation: create)
       var metadata = count > 0 ? try await services.policies.partitions(of: topic) : nil
       if metadata != nil, let synced = services.policies.cachedTopicPolicyRecord(for: topic)?.local.properties {
         let own = metadata?.properties ?? [:]
@@ -100,7 +106,7 @@ struct TopicRoutes {
         throw PolicyError(.preconditionFailed, "Partitioned Topic Name should not contain '-partition-': \(topic)")
       }
       let isLocalOnly: Bool = try request.flag("createLocalTopicOnly")
-      try await services.broker.createPartitionedTopic(
+      try await services.broker.creator.createPartitionedTopic(
         topic, partitions: wanted.partitions, properties: wanted.properties, isLocalOnly: isLocalOnly)
       return .noContent(
         warning: TopicWarnings.ofProperties(wanted.properties) ?? services.warning(topic, isLocalOnly: isLocalOnly))
@@ -110,7 +116,7 @@ struct TopicRoutes {
       let topic = try request.topic(domain)
       try await requireGrowth(of: topic, to: wanted.partitions)
       let isLocalOnly: Bool = try request.flag("updateLocalTopicOnly")
-      try await services.broker.updatePartitions(topic, to: wanted.partitions, isLocalOnly: isLocalOnly)
+      try await services.broker.creator.updatePartitions(topic, to: wanted.partitions, isLocalOnly: isLocalOnly)
       return .noContent(warning: services.warning(topic, isLocalOnly: isLocalOnly))
     }
     routes.delete("\(one)/partitions", needs: .administer) { request in
@@ -118,14 +124,15 @@ struct TopicRoutes {
         let topic = try request.topic(domain)
         return try await services.deleteInAllRegions(topic, isPartitioned: true, force: try request.flag("force"))
       }
-      try await services.broker.deletePartitionedTopic(try request.topic(domain), force: try request.flag("force"))
+      try await services.broker.deleter.deletePartitionedTopic(
+        try request.topic(domain), force: try request.flag("force"))
       try await forgetGrants(on: request.topic(domain))
       return .noContent
     }
     routes.post("\(one)/createMissedPartitions", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       _ = try await services.partitionedTopic(topic)
-      try await services.broker.createMissingPartitions(of: topic)
+      try await services.broker.creator.createMissingPartitions(of: topic)
       return .noContent
     }
   }

@@ -17,7 +17,7 @@ struct TopicStatsRoutes {
     routes.get("\(one)/stats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-stats", services)
-      return try .json(await services.broker.topicStats(topic, try Self.options(request)))
+      return try .json(await services.broker.statistics.topicStats(topic, try Self.options(request)))
     }
     routes.get("\(one)/partitioned-stats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
@@ -25,7 +25,7 @@ struct TopicStatsRoutes {
       let options = try Self.options(request)
       var stats: [String: TopicStats] = [:]
       try await services.forEachPart(of: topic) { part in
-        stats[part.description] = try await services.broker.topicStats(part, options)
+        stats[part.description] = try await services.broker.statistics.topicStats(part, options)
       }
       return try .json(
         PartitionedTopicStats(
@@ -34,7 +34,7 @@ struct TopicStatsRoutes {
     routes.get("\(one)/internalStats", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "partitioned-internalStats", services)
-      var stats: TopicInternalStats = try await services.broker.topicInternalStats(topic)
+      var stats: TopicInternalStats = try await services.broker.statistics.topicInternalStats(topic)
       guard domain == .persistent else { return try .json(NonPersistentInternalStats(stats)) }
       if try request.flag("metadata") { try await addLedgerMetadata(to: &stats) }
       return try .json(stats)
@@ -44,7 +44,7 @@ struct TopicStatsRoutes {
       let metadata = try await services.partitionedTopic(topic)
       var stats: [String: TopicInternalStats] = [:]
       try await services.forEachPart(of: topic) { part in
-        stats[part.description] = try await services.broker.topicInternalStats(part)
+        stats[part.description] = try await services.broker.statistics.topicInternalStats(part)
       }
       return try .json(PartitionedTopicInternalStats(metadata: metadata, partitions: stats))
     }
@@ -59,16 +59,16 @@ struct TopicStatsRoutes {
     routes.get("\(one)/lastMessageId", needs: .consume) { request in
       let topic = try request.topic(domain)
       try await Self.refusePartitioned(topic, "lastMessageId of a partition", services)
-      return try .json(MessageIDBody(try await services.broker.lastMessageID(of: topic)))
+      return try .json(MessageIDBody(try await services.broker.messages.lastMessageID(of: topic)))
     }
     routes.put("\(one)/backlogSize", needs: .consume) { request in
       let from = try request.json(MessageIDBody.self, "message id")
-      return try .json(await services.broker.backlogSize(of: try request.topic(domain), from: from.position))
+      return try .json(await services.broker.messages.backlogSize(of: try request.topic(domain), from: from.position))
     }
   }
 
   private func internalInfo(of topic: TopicName) async throws -> InternalInfo {
-    let stats: TopicInternalStats = try await services.broker.topicInternalStats(topic)
+    let stats: TopicInternalStats = try await services.broker.statistics.topicInternalStats(topic)
     return try await InternalInfo(
       stats, RecordTimes(name: topic.storagePath, cursors: Array(stats.cursors.keys), metadata: services.metadata))
   }

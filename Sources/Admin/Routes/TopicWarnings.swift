@@ -16,7 +16,7 @@ struct TopicWarnings: Sendable {
   func ofMissingTopic(_ request: AdminRequest) async throws -> [String] {
     let topic: TopicName = try request.topic(domain)
     do {
-      _ = try await services.broker.partitions(of: topic, allowAutoCreation: false)
+      _ = try await services.broker.creator.partitions(of: topic, allowAutoCreation: false)
       return []
     } catch {
       // The call itself has succeeded, so a failed check must not fail it.
@@ -43,7 +43,8 @@ struct TopicWarnings: Sendable {
   /// Call it before messages are expired. Pulsar answers 409 in this case.
   /// - Parameter subscription: nil for all.
   func ofExpiry(_ subscription: String?, on part: TopicName) async throws -> String? {
-    let all: NameMap<SubscriptionStats> = try await services.broker.topicStats(part, StatsOptions()).subscriptions
+    let all: NameMap<SubscriptionStats> = try await services.broker.statistics.topicStats(part, StatsOptions())
+      .subscriptions
     let names: [String] = subscription.map { [$0] } ?? all.keys.sorted()
     return names.first { all[$0]?.msgBacklog == 0 }.map { "Subscription \($0) had no backlog to expire on \(part)" }
   }

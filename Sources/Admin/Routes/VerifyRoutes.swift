@@ -22,12 +22,15 @@ struct VerifyRoutes {
       func topic(_ key: String) throws -> TopicName? {
         try request.query[key].map { try TopicName(domain: .persistent, namespace: request.namespace, localName: $0) }
       }
-      return try .json(await broker.verifyListing(of: request.namespace, topic: topic("topic"), after: topic("after")))
+      return try .json(
+        await broker.verification.verifyListing(of: request.namespace, topic: topic("topic"), after: topic("after")))
     }
-    routes.get("\(base)/:topic", needs: .administer) { try .json(await broker.copy(of: $0.topic(.persistent))) }
+    routes.get("\(base)/:topic", needs: .administer) {
+      try .json(await broker.verification.copy(of: $0.topic(.persistent)))
+    }
     routes.post("\(base)/:topic/digests", needs: .administer) { request in
       let page: DigestRequest = try request.json(DigestRequest.self, "digest request")
-      return try .json(await broker.digests(of: request.topic(.persistent), page))
+      return try .json(await broker.verification.digests(of: request.topic(.persistent), page))
     }
   }
 }

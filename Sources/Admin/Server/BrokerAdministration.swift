@@ -10,6 +10,38 @@ import TopicLog
 ///
 /// The API itself spreads a call on a partitioned topic over its partitions. Refusals are `BrokerError`s.
 public protocol BrokerAdministration: Sendable {
+  associatedtype Creator: TopicCreating
+  associatedtype Lister: TopicListing
+  associatedtype Deleter: TopicDeleting
+  associatedtype Operations: TopicOperating
+  associatedtype Reporter: TopicReporting
+  associatedtype SubscriptionManager: SubscriptionManaging
+  associatedtype Inspector: MessageInspecting
+  associatedtype Locator: TopicLocating
+  associatedtype SchemaManager: SchemaManaging
+
+  /// Creates topics and partitions.
+  var creator: Creator { get }
+  /// Lists topics.
+  var catalog: Lister { get }
+  /// Deletes topics, namespaces and tenants.
+  var deleter: Deleter { get }
+  /// Unloads, terminates, trims and compacts topics.
+  var operations: Operations { get }
+  /// Reports the statistics of topics.
+  var statistics: Reporter { get }
+  /// Manages subscriptions.
+  var subscriptions: SubscriptionManager { get }
+  /// Reads stored messages.
+  var messages: Inspector { get }
+  /// Answers lookups.
+  var router: Locator { get }
+  /// Manages schemas.
+  var schemas: SchemaManager { get }
+}
+
+/// Creates topics and partitions.
+public protocol TopicCreating: Sendable {
   /// Creates a topic that is not partitioned; `conflict` if it exists.
   func createTopic(_ name: TopicName, properties: NameMap<String>) async throws
   /// Creates a partitioned topic; `conflict` if a topic of the name exists.
@@ -25,10 +57,18 @@ public protocol BrokerAdministration: Sendable {
   func createMissingPartitions(of name: TopicName) async throws
   /// Partitions of a topic, 0 for one that is not partitioned; `topicNotFound`.
   func partitions(of name: TopicName, allowAutoCreation: Bool) async throws -> Int
+}
+
+/// Lists topics.
+public protocol TopicListing: Sendable {
   /// The topics of a namespace, partitions one by one, in order.
   func listTopics(in namespace: NamespaceName, mode: TopicListMode) async throws -> [TopicName]
   /// One page of the persistent topics, in the order of their percent-encoded names.
   func listTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName]
+}
+
+/// Deletes topics, namespaces and tenants.
+public protocol TopicDeleting: Sendable {
   /// Deletes a topic or one partition; without `force` only if nobody uses it.
   func deleteTopic(_ name: TopicName, force: Bool) async throws
   /// Deletes a partitioned topic with its partitions.
@@ -37,6 +77,10 @@ public protocol BrokerAdministration: Sendable {
   func deleteNamespace(_ namespace: NamespaceName, force: Bool) async throws
   /// Deletes a tenant with everything in it; without `force` only if it has no namespaces.
   func deleteTenant(_ tenant: String, force: Bool) async throws
+}
+
+/// Unloads, terminates, trims and compacts topics.
+public protocol TopicOperating: Sendable {
   /// Closes a topic; it is loaded again when it is used.
   func unloadTopic(_ name: TopicName) async throws
   /// Ends a topic: nothing more can be published; returns its last position.
@@ -47,6 +91,12 @@ public protocol BrokerAdministration: Sendable {
   func compactTopic(_ name: TopicName) async throws
   /// The state of a topic's last compaction.
   func compactionStatus(of name: TopicName) async throws -> CompactionStatus
+  /// Has the backlogs of all loaded topics compared with their quotas now.
+  func checkBacklogQuotas()
+}
+
+/// Reports the statistics of topics.
+public protocol TopicReporting: Sendable {
   /// Figures of a topic.
   func topicStats(_ name: TopicName, _ options: StatsOptions) async throws -> TopicStats
   /// Storage of a topic.
@@ -55,8 +105,10 @@ public protocol BrokerAdministration: Sendable {
   func idleTopicStats() async -> [TopicName: TopicStats]
   /// Figures of every loaded topic; for metrics.
   func loadedTopicStats(_ options: StatsOptions) async -> [TopicName: TopicStats]
-  /// Has the backlogs of all loaded topics compared with their quotas now.
-  func checkBacklogQuotas()
+}
+
+/// Manages subscriptions.
+public protocol SubscriptionManaging: Sendable {
   /// Names of subscriptions.
   func subscriptions(of name: TopicName) async throws -> [String]
   /// The same without readers.
@@ -84,6 +136,10 @@ public protocol BrokerAdministration: Sendable {
   func expireMessages(
     through position: Position, isExcluded: Bool, of subscription: String, on name: TopicName
   ) async throws
+}
+
+/// Reads stored messages.
+public protocol MessageInspecting: Sendable {
   /// The `number`th entry, from 1, of a subscription's backlog; `messageNotFound`.
   func peekMessage(_ number: Int, of subscription: String, on name: TopicName) async throws -> PeekedMessage
   /// The entry at a position; `messageNotFound`.
@@ -98,8 +154,16 @@ public protocol BrokerAdministration: Sendable {
   func lastMessageID(of name: TopicName) async throws -> MessageIDData
   /// Bytes from a position (inclusive) to the end.
   func backlogSize(of name: TopicName, from position: Position) async throws -> Int64
+}
+
+/// Answers lookups.
+public protocol TopicLocating: Sendable {
   /// Where a topic is served; `namespaceNotFound`.
   func lookup(_ name: TopicName, listener: String?, isAuthoritative: Bool) async throws -> BrokerAddress
+}
+
+/// Manages schemas.
+public protocol SchemaManaging: Sendable {
   /// A version of a topic's schema, nil: the latest; `schemaNotFound`.
   func schema(of name: TopicName, version: Int64?) async throws -> SchemaRecord
   /// All versions, oldest first.
@@ -114,7 +178,7 @@ public protocol BrokerAdministration: Sendable {
   ) async throws -> (reason: String?, strategy: SchemaCompatibilityStrategy)
 }
 
-extension BrokerAdministration {
+extension TopicListing {
   /// Cuts the page out of the whole listing.
   public func listTopics(in namespace: NamespaceName, after: TopicName?, limit: Int) async throws -> [TopicName] {
     let later: [TopicName] = try await listTopics(in: namespace, mode: .persistent).filter {
@@ -122,7 +186,9 @@ extension BrokerAdministration {
     }
     return Array(later.sorted { $0.encodedLocalName < $1.encodedLocalName }.prefix(limit))
   }
+}
 
+extension SubscriptionManaging {
   /// An implementation without replicated subscriptions can only leave them off.
   public func setReplicated(_ isOn: Bool, subscription: String, on name: TopicName) async throws {
     if isOn { throw BrokerError(.notAllowed, "This broker does not support replicated subscriptions") }
@@ -130,3 +196,12 @@ extension BrokerAdministration {
 }
 
 extension Broker: BrokerAdministration {}
+extension TopicCreator: TopicCreating {}
+extension TopicCatalog: TopicListing {}
+extension TopicDeleter: TopicDeleting {}
+extension TopicOperations: TopicOperating {}
+extension TopicStatistics: TopicReporting {}
+extension SubscriptionAdmin: SubscriptionManaging {}
+extension MessageInspector: MessageInspecting {}
+extension ClientRouter: TopicLocating {}
+extension SchemaAdmin: SchemaManaging {}

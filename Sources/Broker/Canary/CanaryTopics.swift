@@ -44,12 +44,12 @@ final class CanaryTopics: CanaryHost {
       if present.name == name.topic { return present }
       await discard(present)
     }
-    let loop: any EventLoop = broker.group.next()
-    for stored in try await broker.storedTopics(in: CanaryName.namespace)
+    let loop: any EventLoop = broker.context.group.next()
+    for stored in try await broker.catalog.storedTopics(in: CanaryName.namespace)
     where stored != name.topic && CanaryName(stored)?.link == name.link {
-      try await broker.loader.remove(stored, on: loop)
+      try await broker.context.loader.remove(stored, on: loop)
     }
-    let topic: Topic = try await broker.loader.load(
+    let topic: Topic = try await broker.context.loader.load(
       name.topic, record: nil, policies: Self.policies(of: name, broker.configuration), on: loop, confirmRight: {})
     state.withLockedValue { $0.topics[name.link] = topic }
     do {
@@ -69,7 +69,7 @@ final class CanaryTopics: CanaryHost {
     var batch: PublishBatch = PublishBatch(
       producerName: "canary", address: "", schema: SchemaDefinition(type: .none, data: []))
     batch.messages = [PublishBatch.Message(payload: Array("canary".utf8))]
-    for outcome in try await BatchPublisher(batch, to: .persistent(topic), of: runningBroker()).publish().outcomes {
+    for outcome in try await runningBroker().publisher.publish(batch, on: .persistent(topic)).outcomes {
       switch outcome {
       case .stored: break
       case .rejected(let reason), .unconfirmed(let reason):
@@ -92,7 +92,7 @@ final class CanaryTopics: CanaryHost {
       topic.onUnusable = { [self] topic, _ in
         if forget(topic) { Task(on: topic.eventLoop) { await topic.close() } }
       }
-      topic.start(replicatorFactory: broker.replicatorFactory)
+      topic.start(replicatorFactory: broker.replication.replicatorFactory)
     }
     try await topic.startReplicators()
   }

@@ -20,14 +20,14 @@ extension FailoverOrder {
     var (names, rest): (Set<TopicName>, FailoverPart) = (present(), FailoverPart())
     switch self {
     case .cuts, .divergence:
-      names.formUnion(try await broker.storedTopics(in: namespace))
+      names.formUnion(try await broker.catalog.storedTopics(in: namespace))
       return (names, rest)
     case .settle, .discard, .facts: break
     }
-    let listing: IdleTopics.Listing? = broker.currentListing(of: namespace)
+    let listing: IdleTopics.Listing? = broker.indexer.currentListing(of: namespace)
     let ranges: [HashRange] = broker.ownership.map { $0.holdings[namespace]?.ranges ?? [] } ?? [.whole]
     let incarnations: [String: UInt64] =
-      (broker.replicatorFactory as? any UnloadedReplicaAccount)?.remoteIncarnations ?? [:]
+      (broker.replication.replicatorFactory as? any UnloadedReplicaAccount)?.remoteIncarnations ?? [:]
     let local: String = broker.policies.localCluster
     func isNeeded(_ profile: IdleProfile) -> Bool { mustLoad(profile, home, local: local, incarnations) }
     let needed: (names: [TopicName], total: Int) = broker.idleTopics.names(
@@ -35,8 +35,9 @@ extension FailoverOrder {
     // Again, because a topic leaves the index when it is loaded.
     names.formUnion(present())
 
-    guard listing != nil, listing == broker.currentListing(of: namespace) else {
-      let stored: [TopicName] = try await broker.storedTopics(in: namespace, after: nil, limit: Self.topicLimit + 1)
+    guard listing != nil, listing == broker.indexer.currentListing(of: namespace) else {
+      let stored: [TopicName] = try await broker.catalog.storedTopics(
+        in: namespace, after: nil, limit: Self.topicLimit + 1)
       if stored.count <= Self.topicLimit { return (names.union(stored), rest) }
       return (names, FailoverPart(ranges: ranges, pending: ["a broker is still listing the namespace's topics"]))
     }
@@ -46,8 +47,10 @@ extension FailoverOrder {
       rest.pending = ["\(needed.total - needed.names.count) unloaded topics have not been checked"]
     }
     rest.covered = broker.idleTopics.names(in: namespace, limit: Self.topicLimit) { !isNeeded($0) }.names
-      .filter { !names.contains($0) && broker.owns($0) }
-    if case .facts(let target) = self { rest.topics = rest.covered.map { broker.settledFacts(of: $0, to: target) } }
+      .filter { !names.contains($0) && broker.context.owns($0) }
+    if case .facts(let target) = self {
+      rest.topics = rest.covered.map { settledFacts(of: $0, to: target, by: broker) }
+    }
     return (names, rest)
   }
 
@@ -66,17 +69,16 @@ extension FailoverOrder {
       return !profile.isReadyForFailover || profile.replicas.contains { incarnations[$0.key] ?? $0.value != $0.value }
     }
   }
-}
 
-extension Broker {
   /// Lists the subscriptions only if the target has a copy of each.
-  fileprivate func settledFacts(of name: TopicName, to target: String) -> FailoverFacts.Topic {
+  private func settledFacts(of name: TopicName, to target: String, by broker: Broker) -> FailoverFacts.Topic {
     var facts: FailoverFacts.Topic = FailoverFacts.Topic(name: name.description)
-    guard let effective = cachedEffectivePolicies(of: name) else { return facts }
+    guard let effective = broker.resolver.cachedEffectivePolicies(of: name) else { return facts }
     facts.hasRetention = effective.retentionTimeMinutes != 0
     guard effective.plan.remoteClusters.contains(target) else { return facts }
     (facts.isReplicated, facts.backlog) = (true, FailoverFacts.Backlog(messages: 0, bytes: 0, seconds: 0))
-    guard let (profile, summary) = idleTopics[name], profile.replicatedSubscriptions == profile.subscriptions else {
+    guard let (profile, summary) = broker.idleTopics[name], profile.replicatedSubscriptions == profile.subscriptions
+    else {
       return facts
     }
     facts.subscriptions = (summary?.subscriptions ?? []).map(\.name).sorted().map { subscription in

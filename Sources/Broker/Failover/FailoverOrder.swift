@@ -45,10 +45,10 @@ extension FailoverOrder {
   func carryOut(in namespace: NamespaceName, by broker: Broker) async throws -> FailoverPart {
     // From the store: another broker may have written it a moment ago.
     let home = try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
-    await broker.policiesChanged(namespace)
+    await broker.policyUpdater.policiesChanged(namespace)
     let (selected, rest): (Set<TopicName>, FailoverPart) = try await select(in: namespace, home, by: broker)
     let names: [TopicName] = selected.filter {
-      $0.isPersistent && broker.owns($0) && !broker.policies.isBeingDeleted($0)
+      $0.isPersistent && broker.context.owns($0) && !broker.policies.isBeingDeleted($0)
     }.sorted()
     let deadline = NIODeadline.now() + .seconds(1)
     var all = await withTaskGroup(of: FailoverPart.self) { group in
@@ -57,7 +57,7 @@ extension FailoverOrder {
         if index >= width, let part = await group.next() { all.add(part) }
         group.addTask {
           do {
-            return try await carryOut(on: broker.existingTopic(name), home, until: deadline)
+            return try await carryOut(on: broker.topics.existingTopic(name), home, until: deadline)
           } catch let error as BrokerError where error.kind == .topicNotFound {
             return FailoverPart()
           } catch {
@@ -70,7 +70,7 @@ extension FailoverOrder {
     }
     all.add(rest)
     if case .facts = self {
-      for session in broker.openSessions {
+      for session in broker.sessions.openSessions {
         all.clients += await session.eventLoop.perform { session.failoverClients(in: namespace) }
       }
     }

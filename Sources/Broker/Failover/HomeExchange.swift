@@ -21,7 +21,7 @@ final class HomeExchange: Sendable {
   /// How often a region is asked through relays. Its records usually arrive sooner, from the neighbors.
   private static let relayedInterval: TimeAmount = .seconds(5)
 
-  /// Signalled when ``Broker/clientAccess(to:for:)`` may answer differently.
+  /// Signalled when ``ClientRouter/clientAccess(to:for:)`` may answer differently.
   let changes: ChangeSignal
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
   /// Tells this process's policy revisions from those of other brokers.
@@ -73,13 +73,13 @@ final class HomeExchange: Sendable {
   private func peers(of broker: Broker) -> Set<String> {
     let (policies, revision) = (broker.policies, broker.policies.revision)
     if let known = state.withLockedValue({ $0.peers }), known.revision == revision { return known.names }
-    guard broker.messenger != nil else { return [] }
+    guard broker.replication.messenger != nil else { return [] }
     var names: Set<String> = []
     for namespace in policies.namespaces() {
       guard let clusters = policies.cachedPolicies(for: namespace)?.replicationClusters, clusters.count > 1,
         clusters.contains(policies.localCluster)
       else { continue }
-      names.formUnion(broker.destinations(of: namespace))
+      names.formUnion(broker.resolver.destinations(of: namespace))
     }
     state.withLockedValue { $0.peers = (revision, names) }
     return names
@@ -93,7 +93,7 @@ final class HomeExchange: Sendable {
   private func follow(_ region: String, _ broker: Broker) async {
     var known: (version: UInt64, ownRevision: UInt64, until: NIODeadline)?
     var relayedAt: NIODeadline = .distantPast
-    while !Task.isCancelled, let messenger = broker.messenger {
+    while !Task.isCancelled, let messenger = broker.replication.messenger {
       var isConnected = true
       switch peers(of: broker).contains(region) ? peer(region, messenger) : nil {
       case .unreachable(let reason)?:
@@ -113,7 +113,8 @@ final class HomeExchange: Sendable {
           known = (version, revision, known?.until ?? .now() + .seconds(60))
           note { $0.heard(region) }
         } catch {
-          broker.logger.debug("failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
+          broker.context.logger.debug(
+            "failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
           note { $0.failed(region) }
         }
       case .meridian?, .pulsar?, nil: note { $0.heard(region) }
@@ -139,10 +140,12 @@ final class HomeExchange: Sendable {
       for message in reply.homes {
         do {
           let (namespace, home) = try message.decoded()
-          guard home > broker.home(of: namespace), broker.destinations(of: namespace).contains(region) else { continue }
+          guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
+          else { continue }
           try await broker.failover.store(home, of: namespace, learnedFrom: region)
         } catch let error as PolicyError where error.kind != .internalError {
-          broker.logger.warning("rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
+          broker.context.logger.warning(
+            "rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
         }
       }
       guard reply.more, let last = reply.homes.last?.namespace, last > request.after else { return version }
@@ -153,19 +156,22 @@ final class HomeExchange: Sendable {
 
   /// Returns whether the region has answered for every namespace that is replicated to it.
   private func fetchThroughRelays(from region: String, _ messenger: any LinkMessenger, _ broker: Broker) async -> Bool {
-    let shared: [NamespaceName] = broker.policies.namespaces().filter { broker.destinations(of: $0).contains(region) }
-    let relayed: [NamespaceName] = shared.filter { broker.needsRelays(to: region, in: $0) }
+    let shared: [NamespaceName] = broker.policies.namespaces().filter {
+      broker.resolver.destinations(of: $0).contains(region)
+    }
+    let relayed: [NamespaceName] = shared.filter { broker.replication.needsRelays(to: region, in: $0) }
     guard !relayed.isEmpty else { return false }
     return await withTaskGroup(of: Bool.self) { group in
       for namespace in relayed {
         group.addTask {
           do {
             let home: NamespaceHome = try await messenger.home(of: namespace, in: region)
-            guard home > broker.home(of: namespace) else { return true }
+            guard home > broker.resolver.home(of: namespace) else { return true }
             try await broker.failover.store(home, of: namespace, learnedFrom: region)
             return true
           } catch {
-            broker.logger.debug("failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
+            broker.context.logger.debug(
+              "failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
             return false
           }
         }
@@ -188,7 +194,7 @@ final class HomeExchange: Sendable {
       // The source of one-way replication is not among the replication clusters.
       let named = [home.region, home.previous].compactMap { $0 } + (home.takeover?.regions ?? [])
       guard (policies.replicationClusters + named).contains(sender.region),
-        (try? broker.requireReplicator(sender, into: namespace)) != nil
+        (try? broker.linkAdmission.requireReplicator(sender, into: namespace)) != nil
       else { continue }
       reply.more = reply.homes.count == Self.pageSize
       if reply.more { break }

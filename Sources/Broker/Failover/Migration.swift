@@ -18,8 +18,8 @@ package struct Migration: Sendable {
 
     func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
       var stored = home
-      if region == target, let messenger = broker.messenger {
-        switch broker.peer(region, in: namespace, messenger) {
+      if region == target, let messenger = broker.replication.messenger {
+        switch broker.replication.peer(region, in: namespace, messenger) {
         case .unreachable(let reason): throw BrokerError.notReady(reason)
         case .meridian(let capabilities) where capabilities.supports(.migration):
           stored = try await messenger.route(LinkHome(home, of: namespace), to: region).decoded().home
@@ -55,7 +55,7 @@ package struct Migration: Sendable {
     let present = try await policies.policies(for: namespace)
     guard isMigrated else { return present.migrated ? try await end(namespace) : () }
     let url = try await policies.cluster(policies.localCluster).migratedClusterUrl
-    let (target, address) = try target(at: url, among: broker.destinations(of: namespace))
+    let (target, address) = try target(at: url, among: broker.resolver.destinations(of: namespace))
     try await requireMovable(namespace, to: target)
     try await move(namespace, to: target, at: address)
   }
@@ -65,8 +65,8 @@ package struct Migration: Sendable {
     let all = policies.namespaces()
     var staying = 0
     if isMigrated {
-      let (target, address) = try target(at: url, among: Set(all.flatMap(broker.destinations)))
-      let moving = all.filter { broker.destinations(of: $0).contains(target) }
+      let (target, address) = try target(at: url, among: Set(all.flatMap(broker.resolver.destinations)))
+      let moving = all.filter { broker.resolver.destinations(of: $0).contains(target) }
       for namespace in moving { try await requireMovable(namespace, to: target) }
       for namespace in moving { try await move(namespace, to: target, at: address) }
       staying = all.count - moving.count
@@ -106,7 +106,7 @@ package struct Migration: Sendable {
     func refusal(_ reason: String) -> BrokerError {
       BrokerError(.preconditionFailed, "Cannot migrate namespace \(namespace): \(reason)")
     }
-    if let active = broker.home(of: namespace).region, active != policies.localCluster {
+    if let active = broker.resolver.home(of: namespace).region, active != policies.localCluster {
       guard active == target else { throw refusal("it is active in region \(active)") }
       return
     }
@@ -130,7 +130,9 @@ package struct Migration: Sendable {
       _ = try await coordinator.run(to: target, options)
     } catch let error as FailoverError {
       if error.kind == .timedOut {
-        await broker.logger.attempt("cancel the migration of \(namespace)") { _ = try await coordinator.cancel() }
+        await broker.context.logger.attempt("cancel the migration of \(namespace)") {
+          _ = try await coordinator.cancel()
+        }
       }
       throw BrokerError(.preconditionFailed, "Cannot migrate namespace \(namespace): \(error)")
     }
@@ -138,7 +140,7 @@ package struct Migration: Sendable {
   }
 
   private func end(_ namespace: NamespaceName) async throws {
-    if let active = broker.home(of: namespace).region {
+    if let active = broker.resolver.home(of: namespace).region {
       do {
         _ = try await coordinator(namespace, target: active).release()
       } catch let error as FailoverError {
@@ -158,7 +160,7 @@ package struct Migration: Sendable {
 
   private func coordinator(_ namespace: NamespaceName, target: String) -> FailoverCoordinator {
     var sites: [String: any FailoverSite] = [policies.localCluster: broker.failover]
-    for region in broker.destinations(of: namespace) {
+    for region in broker.resolver.destinations(of: namespace) {
       sites[region] = LinkedSite(region: region, target: target, broker: broker)
     }
     var coordinator = FailoverCoordinator(namespace, sites: sites)
@@ -169,8 +171,8 @@ package struct Migration: Sendable {
   /// The target's side. A source that this region does not replicate to may not stop the clients of any region but itself.
   func receive(_ message: LinkHome, from sender: LinkSender) async throws -> LinkHome {
     let (namespace, home) = try message.decoded()
-    try broker.requireReplicator(sender, into: namespace)
-    let (destinations, present) = (broker.destinations(of: namespace), broker.home(of: namespace))
+    try broker.linkAdmission.requireReplicator(sender, into: namespace)
+    let (destinations, present) = (broker.resolver.destinations(of: namespace), broker.resolver.home(of: namespace))
     let local = policies.localCluster
     let keepsClients = home.isActive(local) || home.region == present.region && home.address == present.address
     let isHarmless =

@@ -18,7 +18,7 @@ package struct RegionFailover: FailoverSite {
 
   /// The namespaces that are replicated or have failed over.
   package var states: [FailoverState] {
-    broker.policies.namespaces().map { state(of: $0, broker.home(of: $0)) }
+    broker.policies.namespaces().map { state(of: $0, broker.resolver.home(of: $0)) }
       .filter { !$0.destinations.isEmpty || $0.home != NamespaceHome() }
   }
 
@@ -33,7 +33,8 @@ package struct RegionFailover: FailoverSite {
   package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
     let stored = try await store(home, of: namespace)
     // Without the link, nothing says that the target still has what it once confirmed.
-    if let target = stored.transition?.to, stored.isActive(local), broker.destinations(of: namespace).contains(target),
+    if let target = stored.transition?.to, stored.isActive(local),
+      broker.resolver.destinations(of: namespace).contains(target),
       let outage = await outage(to: target, in: namespace)
     {
       return state(of: namespace, stored, pending: [outage])
@@ -43,8 +44,8 @@ package struct RegionFailover: FailoverSite {
 
   /// Why a region cannot be reached; nil if it can.
   private func outage(to region: String, in namespace: NamespaceName) async -> String? {
-    guard let messenger = broker.messenger else { return nil }
-    guard broker.needsRelays(to: region, in: namespace) else {
+    guard let messenger = broker.replication.messenger else { return nil }
+    guard broker.replication.needsRelays(to: region, in: namespace) else {
       guard case .unreachable(let reason) = messenger.peer(region) else { return nil }
       return "the link to \(region) is down: \(reason)"
     }
@@ -96,10 +97,10 @@ package struct RegionFailover: FailoverSite {
   package func divergentEntries(of topic: TopicName, after position: Position) async throws -> DivergencePage {
     let active: String = try await successor(in: topic.namespace)
     let position: Position = try Self.checked(position)
-    if let page: DivergencePage = try await broker.askOwner(of: topic, .divergentEntries(after: position)) {
+    if let page: DivergencePage = try await broker.peers.askOwner(of: topic, .divergentEntries(after: position)) {
       return page
     }
-    return try await broker.existingTopic(topic).divergencePage(from: active, after: position)
+    return try await broker.topics.existingTopic(topic).divergencePage(from: active, after: position)
   }
 
   private static func checked(_ position: Position) throws -> Position {
@@ -131,7 +132,7 @@ package struct RegionFailover: FailoverSite {
   ) async throws -> NamespaceHome {
     let (home, isChanged) = try await broker.policies.advanceHome(of: namespace, to: next, basedOn: base)
     guard isChanged else { return home }
-    broker.logger.info(
+    broker.context.logger.info(
       "failover state changed",
       metadata: ["namespace": "\(namespace)", "state": home.summary, "source": peer ?? "admin API"])
     return home
@@ -147,8 +148,8 @@ package struct RegionFailover: FailoverSite {
     var state = FailoverState(
       namespace: namespace.description, region: local, home: home,
       address: BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData()),
-      destinations: broker.destinations(of: namespace).sorted())
-    state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.messenger) }
+      destinations: broker.resolver.destinations(of: namespace).sorted())
+    state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
     let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)
     state.pauses = pauses.isEmpty ? nil : pauses
@@ -170,7 +171,7 @@ package struct RegionFailover: FailoverSite {
       for other in broker.ownership?.others ?? [] {
         group.addTask {
           do {
-            return try await broker.ask(other, .failover(namespace: namespace, order: order))
+            return try await broker.peers.ask(other, .failover(namespace: namespace, order: order))
           } catch {
             return FailoverPart(pending: ["broker \(other.broker) has not confirmed: \(error)"])
           }
@@ -185,7 +186,7 @@ package struct RegionFailover: FailoverSite {
     let ranges: [HashRange] = all.ranges ?? []
     var uncovered: [TopicName] = []
     if !HashRange.coverAll(ranges) {
-      uncovered = try await broker.storedTopics(in: namespace) { name in
+      uncovered = try await broker.catalog.storedTopics(in: namespace) { name in
         let hash: UInt32 = name.bundleHash
         return !covered.contains(name) && !ranges.contains { $0.contains(hash) }
       }

@@ -34,7 +34,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
     let policies: TopicPolicies = try event.policies(replacing: present.global, from: cluster)
     // Pulsar sends a tombstone when it deletes a topic. These must not accumulate as records.
     guard !policies.isEmpty || present.stamp(in: cluster) != nil else { return }
-    try await broker.take(
+    try await broker.globalPolicies.take(
       [GlobalTopicPolicies(topic: event.topic.description, policies: policies, stamp: event.stamp)], from: cluster,
       broughtBy: principal)
   }
@@ -56,7 +56,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
 
   private func drain(_ id: UInt64, on session: ClientSession) {
     let batch: [(EntryHeader, SendReceiptCommand)] = exchange(&pending, with: [])
-    guard !batch.isEmpty else { return broker.reconcilePolicies(with: self) }
+    guard !batch.isEmpty else { return broker.replication.reconcilePolicies(with: self) }
     session.run(needing: Permission(.replicate, topic)) { [self] in
       for (entry, _) in batch { try await process(entry) }
     } then: { [self] session, result in
@@ -93,7 +93,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
     var value: JSONValue?
     if entry.payload.readableBytes > 0 {
       let version: Int64? = metadata.schemaVersion.flatMap { SchemaRecord.version(of: $0.readableBytesView) }
-      let record: SchemaRecord = try await broker.schema(of: topic, version: version)
+      let record: SchemaRecord = try await broker.schemas.schema(of: topic, version: version)
       guard let codec = try? AvroCodec(schema: record.schema.data) else {
         throw BrokerError.badRequest("the event does not have an Avro schema")
       }
@@ -105,7 +105,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
   }
 
   private func log(_ message: String, _ error: any Error) {
-    broker.logger.warning(
+    broker.context.logger.warning(
       "\(message)", metadata: ["cluster": "\(cluster)", "namespace": "\(namespace)", "reason": "\(error)"])
   }
 }

@@ -12,7 +12,7 @@ extension ClientSession {
     let feed: ChangeEventFeed = ChangeEventFeed(from: cluster, topic: topic, principal: principal, broker: broker)
     policyFeeds[command.producerID] = feed
     run(needing: Permission(.replicate, topic)) { () -> Data in
-      try await self.broker.requireAccepted(cluster, of: topic, broughtBy: principal)
+      try await self.broker.linkAdmission.requireAccepted(cluster, of: topic, broughtBy: principal)
       return command.hasSchema ? try await self.registerEventSchema(command.schema, of: topic) : Data()
     } then: { session, result in
       guard session.policyFeeds[command.producerID] === feed else { return }
@@ -25,7 +25,7 @@ extension ClientSession {
         (success.requestID, success.producerName) = (command.requestID, command.producerName)
         success.schemaVersion = version
         session.send(ProtoBaseCommand(success))
-        session.broker.reconcilePolicies(with: feed)
+        session.broker.replication.reconcilePolicies(with: feed)
       }
     }
   }
@@ -75,6 +75,6 @@ extension ClientSession {
 
   private func registerEventSchema(_ proto: ProtoSchema, of topic: TopicName) async throws -> Data {
     guard let schema = SchemaDefinition(proto) else { return Data() }
-    return Data(try await broker.postSchema(schema, to: topic).versionBytes)
+    return Data(try await broker.schemas.postSchema(schema, to: topic).versionBytes)
   }
 }

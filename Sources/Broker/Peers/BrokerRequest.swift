@@ -56,6 +56,6 @@ package enum BrokerRequest: Codable, Sendable {
 
 /// How a broker reaches the others.
 package protocol BrokerPeers: Sendable {
-  /// Returns what ``Broker/answer(_:)`` returns there.
+  /// Returns what ``PeerResponder/answer(_:)`` returns there.
   func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8]
 }

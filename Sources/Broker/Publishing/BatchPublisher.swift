@@ -13,18 +13,24 @@ final class BatchPublisher: @unchecked Sendable {
   /// Below the timeout of requests between brokers.
   private static let timeoutSeconds: Int64 = 20
 
-  private let broker: Broker
+  private let context: BrokerContext
+  private let resolver: PolicyResolver
+  private let limits: BrokerLimits
+  private let sessions: ClientSessions
   private let topic: LoadedTopic
   private let batch: PublishBatch
   private let pending: PendingPublishes
   private var outcomes: [PublishBatch.Outcome] = []
   private var waiting: (producer: TopicProducer, done: EventLoopPromise<Void>, timer: Scheduled<Void>)?
 
-  init(_ batch: PublishBatch, to topic: LoadedTopic, of broker: Broker) {
-    self.broker = broker
+  init(
+    _ batch: PublishBatch, to topic: LoadedTopic, context: BrokerContext, resolver: PolicyResolver,
+    limits: BrokerLimits, sessions: ClientSessions
+  ) {
+    (self.context, self.resolver, self.limits, self.sessions) = (context, resolver, limits, sessions)
     self.topic = topic
     self.batch = batch
-    pending = PendingPublishes(buffer: broker.publishBuffer)
+    pending = PendingPublishes(buffer: limits.publishBuffer)
   }
 
   /// Throws only if nothing was stored.
@@ -32,11 +38,12 @@ final class BatchPublisher: @unchecked Sendable {
     let loop: any EventLoop = topic.eventLoop
     let port: SessionPort = SessionPort(
       eventLoop: loop, sessionLoop: loop,
-      connection: broker.sessionNumber.loadThenWrappingIncrement(ordering: .relaxed),
-      queueBudget: broker.publishBuffer.queueBudget, probe: { true }, receive: { self.receive($0) })
+      connection: sessions.nextSessionID(),
+      queueBudget: limits.publishBuffer.queueBudget, probe: { true }, receive: { self.receive($0) })
     // A generated name lets requests run concurrently. The messages carry the caller's name.
     var spec: ProducerSpec = ProducerSpec(
-      producerID: 0, requestID: 0, name: broker.nextProducerName(), isNameChosen: false, epoch: 0, accessMode: .shared,
+      producerID: 0, requestID: 0, name: sessions.nextProducerName(), isNameChosen: false, epoch: 0,
+      accessMode: .shared,
       isEncrypted: false, schema: try batch.schema(), metadata: [:], hasPositionReceipts: false, address: batch.address,
       clientVersion: "REST", supportsPartialProducer: true)
     spec.isDeduplicated = false
@@ -54,7 +61,7 @@ final class BatchPublisher: @unchecked Sendable {
         self.finish(rest: "No receipt within \(Self.timeoutSeconds) seconds")
       }
       waiting = (grant.producer, done, timer)
-      _ = broker.publishLimit?.take(messages: run.messages, bytes: run.byteCount)
+      _ = limits.publishLimit?.take(messages: run.messages, bytes: run.byteCount)
       pending.add(count: run.count, bytes: run.byteCount)
       pending.report()
       topic.publish(grant.producer, run, nowMs: WallClock.nowMs())
@@ -66,7 +73,7 @@ final class BatchPublisher: @unchecked Sendable {
   }
 
   private func encode(schemaVersion: [UInt8]?) throws -> PublishRun {
-    let (nowMs, maxMessageSize): (Int64, Int) = (WallClock.nowMs(), broker.configuration.maxMessageSize)
+    let (nowMs, maxMessageSize): (Int64, Int) = (WallClock.nowMs(), context.configuration.maxMessageSize)
     var buffer: ByteBuffer = ByteBuffer()
     let entries: [Range<Int>] = try batch.messages.map { message in
       let start: Int = buffer.readableBytes
@@ -82,8 +89,8 @@ final class BatchPublisher: @unchecked Sendable {
 
   private func receive(_ replies: [PublishReply]) {
     pending.settle(replies)
-    guard broker.isSureOfItsTopics else { return finish(rest: "The broker may have lost the topic") }
-    let ids: ClientMessageIDs = broker.messageIDs(in: topic.name.namespace)
+    guard context.isSureOfItsTopics else { return finish(rest: "The broker may have lost the topic") }
+    let ids: ClientMessageIDs = resolver.messageIDs(in: topic.name.namespace)
     func stored(_ position: Position) -> PublishBatch.Outcome {
       .stored(at: Position(ledgerID: ids.shown(ledgerID: position.ledgerID), entryID: position.entryID))
     }
@@ -114,19 +121,5 @@ final class BatchPublisher: @unchecked Sendable {
     topic.close(producer, requestID: nil)
     outcomes += repeatElement(.unconfirmed(reason: reason), count: batch.messages.count - outcomes.count)
     done.succeed(())
-  }
-}
-
-extension Broker {
-  /// Publishes to a topic or one partition, whichever broker owns it.
-  package func publish(_ batch: PublishBatch, to name: TopicName) async throws -> PublishBatch.Receipt {
-    guard !batch.messages.isEmpty else { throw BrokerError(.badRequest, "The request has no messages") }
-    try await admit(.producer, to: name.namespace)
-    if let receipt: PublishBatch.Receipt = try await askOwner(of: name, .publish(batch: batch)) { return receipt }
-    // There is no connection to pause.
-    guard !publishBuffer.isFull, publishLimit?.wait ?? .zero == .zero else {
-      throw BrokerError(.tooManyRequests, "The broker's publish rate or publish buffer is exhausted: try again later")
-    }
-    return try await BatchPublisher(batch, to: sessionTopic(name, createIfMissing: true), of: self).publish()
   }
 }

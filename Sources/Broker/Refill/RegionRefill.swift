@@ -21,7 +21,7 @@ package struct RegionRefill: RefillSite {
       state.isRelayed = relay.map { $0.contains(target) && $0.contains(broker.policies.localCluster) }
       return state
     }
-    switch broker.messenger?.peer(target) {
+    switch broker.replication.messenger?.peer(target) {
     case .meridian?: break
     case .unreachable(let reason)?: state.linkProblem = "its link to \(target) is down: \(reason)"
     case .pulsar?, nil: state.linkProblem = "its link to \(target) does not use Meridian's protocol"
@@ -45,7 +45,7 @@ package struct RegionRefill: RefillSite {
       }
       policies.refill = order
     }
-    broker.logger.info(
+    broker.context.logger.info(
       "refill order stored",
       metadata: ["namespace": "\(namespace)", "target": order.region, "purpose": order.purpose.rawValue])
     return try await confirmedState(of: namespace)
@@ -67,7 +67,8 @@ package struct RegionRefill: RefillSite {
   }
 
   package func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
-    let stored: [TopicName] = try await broker.listTopics(in: namespace, after: after, limit: RefillListing.pageSize)
+    let stored: [TopicName] = try await broker.catalog.listTopics(
+      in: namespace, after: after, limit: RefillListing.pageSize)
     guard after == nil else { return RefillListing(stored: stored, loaded: []) }
     // The loaded topics only set priorities, so a broker that does not answer costs nothing.
     let elsewhere: [TopicName] = await askOthers(
@@ -89,7 +90,9 @@ package struct RegionRefill: RefillSite {
   }
 
   private func attempt(_ step: RefillStep) async -> RefillAnswer {
-    do { return try await broker.performRefill(step) } catch { return RefillAnswer(isDone: false, problem: "\(error)") }
+    do { return try await broker.refillSteps.performRefill(step) } catch {
+      return RefillAnswer(isDone: false, problem: "\(error)")
+    }
   }
 
   /// Reads the order from the store, and applies it to this broker's topics.
@@ -101,7 +104,7 @@ package struct RegionRefill: RefillSite {
       return state
     }
     state.hasNamespace = true
-    await broker.policiesChanged(namespace)
+    await broker.policyUpdater.policiesChanged(namespace)
     return state
   }
 
@@ -110,7 +113,7 @@ package struct RegionRefill: RefillSite {
   ) async -> [(broker: String, answer: Result<Value, any Error>)] {
     let others: [BrokerSession] = (broker.ownership?.others ?? []).sorted { $0.broker < $1.broker }
     let answers: [Result<Value, any Error>] = await others.concurrentMap { other in
-      let ask: @Sendable () async throws -> Value = { try await broker.ask(other, request) }
+      let ask: @Sendable () async throws -> Value = { try await broker.peers.ask(other, request) }
       do {
         let value: Value = if let limit { try await withTimeout(limit, ask) } else { try await ask() }
         return .success(value)
@@ -123,7 +126,7 @@ package struct RegionRefill: RefillSite {
 
   private func confirmedState(of namespace: NamespaceName) async throws -> RefillState {
     var state: RefillState = try await applyOrder(of: namespace)
-    let limit: TimeAmount? = broker.home(of: namespace).transition == nil ? nil : Self.shortTimeout
+    let limit: TimeAmount? = broker.resolver.home(of: namespace).transition == nil ? nil : Self.shortTimeout
     for case (let other, .failure(let error)) in await askOthers(
       .refill(namespace: namespace), within: limit, for: RefillState.self)
     {

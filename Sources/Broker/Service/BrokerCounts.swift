@@ -18,11 +18,13 @@ package struct BrokerCounts: Sendable {
   package var topicLoads = Requests()
 }
 
-extension Broker {
-  /// Bytes in the caches of all topics.
-  package var cachedBytes: Int { loader.cache.bytesInUse }
+/// Counts a broker's connections and requests. Thread-safe.
+package final class BrokerCounters: Sendable {
+  private let counts: NIOLockedValueBox<BrokerCounts> = NIOLockedValueBox(BrokerCounts())
 
-  package var publishTimes: LatencyHistogram { loader.publishTimes.withLockedValue { $0 } }
+  package var current: BrokerCounts { counts.withLockedValue { $0 } }
+
+  func count(_ event: WritableKeyPath<BrokerCounts, Int>) { counts.withLockedValue { $0[keyPath: event] += 1 } }
 
   func counting<Value>(_ kind: WritableKeyPath<BrokerCounts, BrokerCounts.Requests>, _ body: () async throws -> Value)
     async throws -> Value

@@ -102,8 +102,3 @@ final class HealthTopic: Sendable {
     }.get().first
   }
 }
-
-extension Broker {
-  /// Stores a message and reads it, in a topic that no client sees. Throws what keeps it from that. One call at a time.
-  public func checkStorage() async throws { try await healthTopic.check() }
-}

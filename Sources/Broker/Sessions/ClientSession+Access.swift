@@ -76,7 +76,7 @@ extension ClientSession {
       // All who are connected are checked at once.
       return after(.seconds(1)) { $0.authenticate() }
     } catch {
-      if client == nil { broker.counts.withLockedValue { $0.connectionsRefused += 1 } }
+      if client == nil { broker.counters.count(\.connectionsRefused) }
       send(.error(.max, error))
       // A stranger must not fill the log.
       return abort("\(error)", level: .debug)

@@ -10,9 +10,9 @@ extension ClientSession {
     {
       shutGate(.publishes)
     }
-    if pending.bytes > 0, broker.publishBuffer.isFull, !gate.reasons.contains(.publishBuffer) {
+    if pending.bytes > 0, broker.limits.publishBuffer.isFull, !gate.reasons.contains(.publishBuffer) {
       shutGate(.publishBuffer)
-      broker.publishBuffer.wait(id) { [weak self] in
+      broker.limits.publishBuffer.wait(id) { [weak self] in
         guard let self else { return }
         eventLoop.execute { self.openGate(.publishBuffer) }
       }
@@ -21,7 +21,7 @@ extension ClientSession {
 
   /// The broker's publish rate counts what was read just now.
   func takeFromBrokerRate() {
-    guard published.messages > 0, let limit = broker.publishLimit else { return }
+    guard published.messages > 0, let limit = broker.limits.publishLimit else { return }
     let wait = limit.take(messages: published.messages, bytes: published.bytes)
     published = (0, 0)
     guard wait > .zero else { return }
@@ -34,7 +34,7 @@ extension ClientSession {
     eventLoop.scheduleTask(in: min(wait, .seconds(1))) { [weak self] in
       guard let self, !isClosed else { return }
       // Others may have used up meanwhile what there was.
-      let more = broker.publishLimit?.wait ?? .zero
+      let more = broker.limits.publishLimit?.wait ?? .zero
       if more > .zero { waitForBrokerRate(more) } else { openGate(.brokerRate) }
     }
   }

@@ -179,9 +179,9 @@ extension ClientSession {
     do {
       for seat in [ConnectionLimit.Seat.any, .address(host)] { try take(seat) }
       try broker.ownership?.requireSession()
-      broker.counts.withLockedValue { $0.connectionsAccepted += 1 }
+      broker.counters.count(\.connectionsAccepted)
     } catch {
-      broker.counts.withLockedValue { $0.connectionsRefused += 1 }
+      broker.counters.count(\.connectionsRefused)
       // Clients know by this number that it is about the connection.
       send(.error(.max, error))
       return abort("\(error)")
@@ -244,13 +244,13 @@ extension ClientSession {
     needing permission: @autoclosure () throws -> Permission, _ body: @escaping @Sendable () async throws -> T,
     then done: @escaping @Sendable (ClientSession, Result<T, any Error>) -> Void
   ) {
-    guard broker.lookups.begin() else {
+    guard broker.limits.lookups.begin() else {
       return done(self, .failure(BrokerError(.tooManyRequests, "Failed due to too many pending lookup requests")))
     }
     run(needing: try permission()) {
       try await body()
     } then: { session, result in
-      session.broker.lookups.end()
+      session.broker.limits.lookups.end()
       done(session, result)
     }
   }

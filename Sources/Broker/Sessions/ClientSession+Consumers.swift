@@ -38,11 +38,11 @@ extension ClientSession {
     let sink = SessionConsumerSink(consumerID: id, partition: Int32(topicName.partition ?? -1), session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
-      try await self.broker.admit(.consumer, to: topicName.namespace)
-      let topic = try await self.broker.sessionTopic(topicName, createIfMissing: creates)
-      sink.epoch = try await self.broker.initialEpoch(for: command, on: topicName)
+      try await self.broker.router.admit(.consumer, to: topicName.namespace)
+      let topic = try await self.broker.topics.sessionTopic(topicName, createIfMissing: creates)
+      sink.epoch = try await self.broker.resolver.initialEpoch(for: command, on: topicName)
       var local = spec
-      let ids = try await self.broker.prepareIDs(for: &local, on: topic)
+      let ids = try await self.broker.idResolver.prepareIDs(for: &local, on: topic)
       let consumer = try await topic.subscribe(local, sink: sink)
       return (topic, consumer, ids)
     } then: { session, result in
@@ -257,7 +257,7 @@ extension ClientSession {
       let subscription = try await topic.existingSubscription(name)
       if command.hasMessageID {
         let id = MessageIDData(command.messageID)
-        let target = try await self.broker.requireResolved(id.position, in: topic, ids: ids)
+        let target = try await self.broker.idResolver.requireResolved(id.position, in: topic, ids: ids)
         try await subscription.seek(to: target.position, ackSet: target.isExact ? id.bits : nil)
       } else {
         try await subscription.seek(toTimeMs: Int64(clamping: command.messagePublishTime))

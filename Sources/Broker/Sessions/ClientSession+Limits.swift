@@ -7,7 +7,7 @@ extension ClientSession {
   func take(_ seat: ConnectionLimit.Seat) throws(BrokerError) {
     let (most, counter, words) = seat.rule(in: broker.configuration)
     guard most > 0, !seats.contains(seat) else { return }
-    guard broker.connectionLimit.withLockedValue({ $0.take(seat, of: most) }) else {
+    guard broker.limits.take(seat, of: most) else {
       counter.reached()
       throw BrokerError(.notAllowed, "Reached the maximum number of connections\(words) (\(most))")
     }

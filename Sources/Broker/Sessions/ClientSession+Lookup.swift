@@ -15,7 +15,7 @@ extension ClientSession {
     let isCoordinator: Bool = command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
     runLookup(needing: isCoordinator ? Permission(.enter) : Permission(.lookUp, try TopicName(command.topic))) {
       isCoordinator
-        ? 0 : try await self.broker.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
+        ? 0 : try await self.broker.creator.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
     } then: { session, result in
       var response = ProtoCommandPartitionedTopicMetadataResponse()
       response.requestID = requestID
@@ -39,7 +39,7 @@ extension ClientSession {
     runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)
       let wasFree = ownership.map { !$0.owns(topic) && $0.successor(of: topic) == nil } ?? false
-      let address = try await self.broker.lookup(
+      let address = try await self.broker.router.lookup(
         topic,
         listener: command.advertisedListenerName.isEmpty ? self.listener : command.advertisedListenerName,
         isAuthoritative: command.authoritative)
@@ -78,7 +78,7 @@ extension ClientSession {
     guard broker.ownership == nil, broker.configuration.advertisedListeners.isEmpty,
       client?.features.hasMeridian == false, let namespace: NamespaceName = try? TopicName(topic).namespace
     else { return false }
-    return library.staysAtRedirectTarget || broker.home(of: namespace).region == nil
+    return library.staysAtRedirectTarget || broker.resolver.home(of: namespace).region == nil
   }
 
   private func lookupCode(of error: BrokerError) -> ProtoServerError {
@@ -97,7 +97,7 @@ extension ClientSession {
         }
         version = number
       }
-      let schema = try await self.broker.schema(of: topic, version: version)
+      let schema = try await self.broker.schemas.schema(of: topic, version: version)
       return (topic, schema)
     } then: { session, result in
       var response = ProtoCommandGetSchemaResponse()
@@ -132,9 +132,10 @@ extension ClientSession {
     let isClient: Bool = source == nil || source == .client
     run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
       let topic: TopicName = try TopicName(command.topic)
-      let admission: SchemaAdmission = try await self.broker.schemaAdmission(of: topic)
-      if source == nil, try await !self.broker.exists(topic),
-        try await self.broker.partitionedMetadata(of: topic.partitionedTopic)?.partitions ?? 0 <= topic.partition ?? 0
+      let admission: SchemaAdmission = try await self.broker.schemas.schemaAdmission(of: topic)
+      if source == nil, try await !self.broker.catalog.exists(topic),
+        try await self.broker.resolver.partitionedMetadata(of: topic.partitionedTopic)?.partitions ?? 0 <= topic
+          .partition ?? 0
       {
         throw BrokerError.topicNotFound(topic)
       }

@@ -56,21 +56,24 @@ extension ClientSession {
       [principal = identity.principal, canary = canary(spec, on: topicName)] in
       if let canary { return try await self.add(spec, to: .persistent(self.broker.canaryTopics.open(canary))) }
       if let region = spec.sendingRegion {
-        try await self.broker.requireAccepted(region, of: topicName, broughtBy: principal)
-        try await self.broker.requireNoPendingDeletion(of: topicName, in: region)
+        try await self.broker.linkAdmission.requireAccepted(region, of: topicName, broughtBy: principal)
+        try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)
       }
-      if !spec.isFromReplicator { try await self.broker.admit(.producer, to: topicName.namespace) }
+      if !spec.isFromReplicator { try await self.broker.router.admit(.producer, to: topicName.namespace) }
       let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
       // As in Pulsar, a Pulsar cluster's replicator creates topics only where a client could.
-      let mayCreate: Bool = spec.pulsarCluster == nil || self.broker.allowsAutoCreation(in: topicName.namespace)
+      let mayCreate: Bool =
+        spec.pulsarCluster == nil || self.broker.resolver.allowsAutoCreation(in: topicName.namespace)
       if spec.isFromReplicator, isNeeded {
-        try await self.broker.preparePartitions(
+        try await self.broker.creator.preparePartitions(
           of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
-      let topic = try await self.broker.sessionTopic(
+      let topic = try await self.broker.topics.sessionTopic(
         topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
-      if let region = spec.sendingRegion { try await self.broker.requireNoPendingDeletion(of: topicName, in: region) }
+      if let region = spec.sendingRegion {
+        try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)
+      }
       return try await self.add(spec, to: topic)
     } then: { session, result in
       session.producerOpened(spec, in: topicName.namespace, result)
@@ -87,7 +90,7 @@ extension ClientSession {
   private func take(_ policies: String, from region: String, for spec: ProducerSpec) {
     // The broker asks for the permission of each topic.
     run(needing: Permission(.probe)) { [principal = identity.principal] in
-      try await self.broker.takeGlobalPolicies(policies, from: region, broughtBy: principal)
+      try await self.broker.globalPolicies.takeGlobalPolicies(policies, from: region, broughtBy: principal)
     } then: { session, result in
       switch result {
       case .failure(let error): session.send(.error(spec.requestID, error))
@@ -112,7 +115,7 @@ extension ClientSession {
   private func producerSpec(_ command: ProtoCommandProducer) -> ProducerSpec {
     var spec: ProducerSpec = ProducerSpec(
       producerID: command.producerID, life: nextProducerLife(), requestID: command.requestID,
-      name: command.producerName.isEmpty ? broker.nextProducerName() : command.producerName,
+      name: command.producerName.isEmpty ? broker.sessions.nextProducerName() : command.producerName,
       isNameChosen: command.userProvidedProducerName, epoch: command.epoch, accessMode: command.producerAccessMode,
       topicEpoch: command.hasTopicEpoch ? Int64(bitPattern: command.topicEpoch) : nil,
       isEncrypted: command.encrypted, schema: command.hasSchema ? SchemaDefinition(command.schema) : nil,
@@ -121,7 +124,7 @@ extension ClientSession {
       initialSubscription: command.hasInitialSubscriptionName ? command.initialSubscriptionName : nil,
       hasPositionReceipts: client?.features.supportsReplDedupByLidAndEid ?? false, address: address,
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
-    spec.isDeduplicated = broker.canDeduplicate(spec)
+    spec.isDeduplicated = broker.resolver.canDeduplicate(spec)
     return spec
   }
 

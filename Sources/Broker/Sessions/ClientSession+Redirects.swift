@@ -34,7 +34,7 @@ extension ClientSession {
     guard let record = broker.policies.cachedCluster(broker.initialConfiguration.clusterName) else { return nil }
     let address = BrokerAddress(record)
     guard client?.isProxied == true || listener != nil else { return address }
-    let brokers = [broker.address] + (broker.ownership?.others ?? []).map(\.listeners.standard)
+    let brokers = [broker.ports.address] + (broker.ownership?.others ?? []).map(\.listeners.standard)
     return brokers.contains { $0.urls.prefix(2) == address.urls.prefix(2) } ? nil : address
   }
 
@@ -46,7 +46,7 @@ extension ClientSession {
   /// The response to a lookup that another region must answer; nil if this region answers.
   func redirect(_ command: ProtoCommandLookupTopic) -> ProtoCommandLookupTopicResponse? {
     guard let topic = try? TopicName(command.topic),
-      case .redirect(_, let address) = broker.clientAccess(to: topic.namespace, for: .consumer), canUse(address),
+      case .redirect(_, let address) = broker.router.clientAccess(to: topic.namespace, for: .consumer), canUse(address),
       !mayBeReplicator
     else { return nil }
     var response = ProtoCommandLookupTopicResponse()
@@ -66,7 +66,7 @@ extension ClientSession {
 
   /// Sends TOPIC_MIGRATED if the namespace is active in another region. A close or an error must follow.
   func announceMigration(of kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
-    guard case .redirect(_, let address) = broker.clientAccess(to: namespace, for: kind) else { return }
+    guard case .redirect(_, let address) = broker.router.clientAccess(to: namespace, for: kind) else { return }
     // With only the target in its URL, the client could never come back if the target were lost.
     let keepsWayBack = library.keepsMigrationURL && !mayBeReplicator
     sendMigration(of: kind, id, to: address, or: keepsWayBack ? regionAddress : nil)
@@ -92,9 +92,9 @@ extension ClientSession {
   /// would only build up its backoff.
   /// - Returns: false if this region serves the client, so that the caller closes it as usual.
   func closeForFailover(_ kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) -> Bool {
-    guard broker.clientAccess(to: namespace, for: kind) != .serve else { return false }
+    guard broker.router.clientAccess(to: namespace, for: kind) != .serve else { return false }
     Task(on: eventLoop) { [self] in
-      _ = await broker.awaitClientAccess(to: namespace, for: kind)
+      _ = await broker.router.awaitClientAccess(to: namespace, for: kind)
       eventLoop.execute { [self] in
         guard kind == .producer ? producers[id] == nil : consumers[id] == nil else { return }
         announceMigration(of: kind, id, in: namespace)
@@ -107,7 +107,7 @@ extension ClientSession {
   /// Called after a client's producer or consumer was opened.
   func noteOpened(_ kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
     if let home = broker.policies.cachedPolicies(for: namespace)?.home, home.epoch > 0 {
-      failoverViews[namespace, default: FailoverView()].ids = broker.messageIDs(in: namespace)
+      failoverViews[namespace, default: FailoverView()].ids = broker.resolver.messageIDs(in: namespace)
       if home.region == broker.initialConfiguration.clusterName {
         failoverViews[namespace]?.activeAddress = home.address
       } else if home.region == nil, WallClock.nowMs() - home.sinceMs < Self.releaseGraceMs {
@@ -117,7 +117,7 @@ extension ClientSession {
       failoverViews[namespace] = nil
     }
     // The failover may have happened while it was being opened.
-    if case .redirect = broker.clientAccess(to: namespace, for: kind) { failoverChanged(in: namespace) }
+    if case .redirect = broker.router.clientAccess(to: namespace, for: kind) { failoverChanged(in: namespace) }
   }
 
   /// After a release no region redirects, so a client with both regions in its URL would alternate between them.
@@ -128,20 +128,20 @@ extension ClientSession {
   /// A consumer that changed to this region by itself before the failover may be discarding every message. It gets them again,
   /// with higher ids, when it reconnects. After a release it keeps its ids, so that those of its own region are higher.
   func hasOutdatedIDs(_ sink: SessionConsumerSink, in namespace: NamespaceName) -> Bool {
-    sink.ids.mayDiscard && sink.ids.ids.epoch < broker.messageIDs(in: namespace).epoch
-      && broker.home(of: namespace).region == broker.initialConfiguration.clusterName
+    sink.ids.mayDiscard && sink.ids.ids.epoch < broker.resolver.messageIDs(in: namespace).epoch
+      && broker.resolver.home(of: namespace).region == broker.initialConfiguration.clusterName
   }
 
   /// Applies the failover state of a namespace to the open producers and consumers.
   func failoverChanged(in changed: NamespaceName) {
     var released: BrokerAddress?
-    if broker.home(of: changed).region == nil {
+    if broker.resolver.home(of: changed).region == nil {
       released = failoverViews[changed]?.activeAddress
       failoverViews[changed]?.activeAddress = nil
     }
     func mustLeave(_ kind: ClientAccess.Client, _ id: UInt64, _ topic: LoadedTopic) -> Bool {
       guard changed == topic.name.namespace else { return false }
-      if case .redirect = broker.clientAccess(to: topic.name.namespace, for: kind) { return true }
+      if case .redirect = broker.router.clientAccess(to: topic.name.namespace, for: kind) { return true }
       keepHere(kind, id, at: released)
       return false
     }

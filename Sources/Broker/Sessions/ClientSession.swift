@@ -91,7 +91,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   private(set) var isClosed = false
 
   init(broker: Broker, connection: Connection, isTLS: Bool, listener: String? = nil, logger: Logger) {
-    self.id = broker.sessionNumber.loadThenWrappingIncrement(ordering: .relaxed)
+    self.id = broker.sessions.nextSessionID()
     self.broker = broker
     self.connection = connection
     eventLoop = connection.eventLoop
@@ -104,7 +104,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
       } ?? ""
     self.logger = logger
     self.logger[metadataKey: "client"] = address
-    pending = PendingPublishes(buffer: broker.publishBuffer)
+    pending = PendingPublishes(buffer: broker.limits.publishBuffer)
     decoder = PulsarFrameDecoder(maxMessageSize: broker.initialConfiguration.maxMessageSize)
   }
 
@@ -130,7 +130,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   func opened(_ connection: Connection) {
     isOpen = true
-    broker.sessionOpened(self)
+    broker.counters.count(\.connectionsOpened)
+    broker.sessions.sessionOpened(self)
     let interval = TimeAmount.milliseconds(broker.initialConfiguration.keepAliveInterval.milliseconds)
     keepAlive = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [weak self] _ in
       self?.checkLiveness()
@@ -240,7 +241,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     isClosed = true
     keepAlive?.cancel()
     identity.timer?.cancel()
-    broker.publishBuffer.stopWaiting(id)
+    broker.limits.publishBuffer.stopWaiting(id)
     pending.report()
     for case .open(_, let topic, let producer, let outbox) in producers.values {
       outbox.append(.closeProducer(topic, producer, requestID: nil))
@@ -258,8 +259,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     flushOutboxes()
     for outbox in outboxes.values { outbox.port.end() }
     outboxes = [:]
-    broker.connectionLimit.withLockedValue { $0.free(seats) }
-    broker.sessionClosed(self)
+    broker.limits.free(seats)
+    broker.sessions.sessionClosed(self)
   }
 
   /// Ends the connection because of what the other end did.
@@ -273,7 +274,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
 
   /// Asked before receipts and messages go out. A process that has stood still runs these before any timer tells it so.
   func mayServe() -> Bool {
-    if broker.isSureOfItsTopics { return true }
+    if broker.context.isSureOfItsTopics { return true }
     connection.close()
     return false
   }
@@ -344,7 +345,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   func outbox(for loop: any EventLoop) -> TopicOutbox {
     if let outbox = outboxes[loop.id] { return outbox }
     let port = SessionPort(
-      eventLoop: loop, sessionLoop: eventLoop, connection: id, queueBudget: broker.publishBuffer.queueBudget,
+      eventLoop: loop, sessionLoop: eventLoop, connection: id, queueBudget: broker.limits.publishBuffer.queueBudget,
       probe: { [weak self] in await self?.isAlive() ?? false },
       receive: { [weak self, pending] replies in
         pending.settle(replies)
@@ -386,7 +387,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     }
     pending.add(count: run.count, bytes: run.byteCount)
     outbox.append(.publish(topic, producer, run))
-    if broker.publishLimit != nil, !producer.kind.isReplicator {
+    if broker.limits.publishLimit != nil, !producer.kind.isReplicator {
       published.messages += run.messages
       published.bytes += run.byteCount
     }

@@ -31,27 +31,6 @@ struct ConsumerIDs: Sendable {
   }
 }
 
-extension Broker {
-  /// Replaces a reader's start id with a local position. A reader with an unknown id starts at the oldest message.
-  func prepareIDs(for spec: inout SubscribeSpec, on loaded: LoadedTopic) async throws -> ConsumerIDs {
-    let current = messageIDs(in: loaded.name.namespace)
-    guard !spec.isDurable, let id = spec.start?.position, ClientMessageIDs.isMessage(id),
-      case .persistent(let topic) = loaded
-    else {
-      return ConsumerIDs(
-        ids: current, mayDiscard: spec.isDurable && (spec.type == .exclusive || spec.type == .failover))
-    }
-    let start = try await resolve(id, in: topic, ids: current) ?? ResolvedID(position: .earliest, isExact: false)
-    if start.position == id, current.epoch == 0 { return ConsumerIDs() }
-    guard let ids = current.continuing(after: id, at: start.position) else {
-      throw BrokerError(
-        .notAllowed, "Message ids cannot continue after \(id): create a new reader that starts at a time")
-    }
-    spec.start?.position = start.position
-    return ConsumerIDs(ids: ids, alias: start.isExact ? (start.position, id) : nil)
-  }
-}
-
 extension MessageIDData {
   var position: Position {
     get { Position(ledgerID: ledgerID, entryID: entryID) }

@@ -19,7 +19,8 @@ final class TopicListFeed: @unchecked Sendable {
   /// Changes are collected for this long, because each report hashes the whole list.
   private static let reportDelay: TimeAmount = .milliseconds(50)
 
-  private let broker: Broker
+  private let context: BrokerContext
+  private let catalog: TopicCatalog
   private let namespace: NamespaceName
   private let pattern: TopicPattern
   private let eventLoop: any EventLoop
@@ -30,9 +31,9 @@ final class TopicListFeed: @unchecked Sendable {
   private var watchers: [UInt64: Receiver] = [:]
   private var reportTimer: Scheduled<Void>?
 
-  init(_ pattern: TopicPattern, in namespace: NamespaceName, of broker: Broker) {
-    (self.pattern, self.namespace, self.broker) = (pattern, namespace, broker)
-    eventLoop = broker.group.next()
+  init(_ pattern: TopicPattern, in namespace: NamespaceName, context: BrokerContext, catalog: TopicCatalog) {
+    (self.pattern, self.namespace, self.context, self.catalog) = (pattern, namespace, context, catalog)
+    eventLoop = context.group.next()
   }
 
   func add(_ id: UInt64, _ receiver: @escaping Receiver) {
@@ -56,7 +57,7 @@ final class TopicListFeed: @unchecked Sendable {
         try await follow()
       } catch {
         guard !Task.isCancelled else { return }
-        broker.logger.debug("failed to watch topics", metadata: ["namespace": "\(namespace)", "reason": "\(error)"])
+        context.logger.debug("failed to watch topics", metadata: ["namespace": "\(namespace)", "reason": "\(error)"])
         eventLoop.execute { self.refuse(.notReady("Failed to list the topics of \(self.namespace): \(error)")) }
       }
       await pauseUnlessCancelled(for: .milliseconds(500))
@@ -64,16 +65,17 @@ final class TopicListFeed: @unchecked Sendable {
   }
 
   private func follow() async throws {
-    let prefix: String = Broker.topicKeyPrefix(of: namespace)
-    let events: AsyncStream<MetadataEvent> = try await broker.metadata.watch(prefix: prefix)
+    let prefix: String = TopicCatalog.topicKeyPrefix(of: namespace)
+    let events: AsyncStream<MetadataEvent> = try await context.metadata.watch(prefix: prefix)
     let listed: TopicList = TopicList(
-      try await broker.storedTopics(in: namespace, where: pattern.matches).map(\.description))
+      try await catalog.storedTopics(in: namespace, where: pattern.matches).map(\.description))
     eventLoop.execute { [self] in
       if list == nil { list = listed } else { list?.replace(with: listed) }
       report()
     }
     for await event in events {
-      guard let topic: TopicName = Broker.topic(atKey: event.key, after: prefix, in: namespace), pattern.matches(topic)
+      guard let topic: TopicName = TopicCatalog.topic(atKey: event.key, after: prefix, in: namespace),
+        pattern.matches(topic)
       else { continue }
       await eventLoop.perform { [self] in
         list?.set(topic.description, exists: event.kind == .put)
@@ -94,7 +96,7 @@ final class TopicListFeed: @unchecked Sendable {
     let hash: String = list.hash
     if let change { for receive in watchers.values { receive(.changed(change, hash: hash)) } }
     guard !joining.isEmpty else { return }
-    guard list.encodedSize <= broker.topicListLimit else { return refuse(broker.topicListTooLong(in: namespace)) }
+    guard list.encodedSize <= catalog.topicListLimit else { return refuse(catalog.topicListTooLong(in: namespace)) }
     for (id, receive) in exchange(&joining, with: [:]) {
       watchers[id] = receive
       receive(.listed(list.names, hash: hash))

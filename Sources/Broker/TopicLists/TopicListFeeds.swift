@@ -21,21 +21,26 @@ final class TopicListFeeds: Sendable {
     var lastID: UInt64 = 0
   }
 
+  private let context: BrokerContext
+  private let catalog: TopicCatalog
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  init(context: BrokerContext, catalog: TopicCatalog) { (self.context, self.catalog) = (context, catalog) }
 
   /// - Parameter receive: called on the feed's loop, with the id of the membership.
   func join(
-    _ pattern: TopicPattern, in namespace: NamespaceName, of broker: Broker,
+    _ pattern: TopicPattern, in namespace: NamespaceName,
     _ receive: @escaping @Sendable (UInt64, TopicListFeed.Event) -> Void
   ) throws -> Membership {
     let key: Key = Key(namespace: namespace, expression: pattern.expression)
-    let limit: Int = broker.configuration.maxWatchedTopicPatterns
+    let limit: Int = context.configuration.maxWatchedTopicPatterns
     let (feed, id): (TopicListFeed, UInt64) = try state.withLockedValue { state in
       guard state.feeds[key] != nil || limit == 0 || state.feeds.count < limit else {
         Limit.watchedPatterns.reached()
         throw BrokerError(.notAllowed, "Reached the maximum number of watched topic patterns (\(limit))")
       }
-      let feed: TopicListFeed = state.feeds[key]?.feed ?? TopicListFeed(pattern, in: namespace, of: broker)
+      let feed: TopicListFeed =
+        state.feeds[key]?.feed ?? TopicListFeed(pattern, in: namespace, context: context, catalog: catalog)
       state.feeds[key, default: (feed, 0)].watchers += 1
       state.lastID += 1
       return (feed, state.lastID)

@@ -40,7 +40,7 @@ final class TopicListRequests {
         // The client filters the list if the broker does not.
         command.hasTopicsPattern ? try? session.topicLists.compile(command.topicsPattern) : nil
       }
-      let list: TopicList = try await session.broker.topicList(
+      let list: TopicList = try await session.broker.catalog.topicList(
         of: NamespaceName(command.namespace), mode: mode, matching: pattern)
       var response: ProtoCommandGetTopicsOfNamespaceResponse = ProtoCommandGetTopicsOfNamespaceResponse()
       (response.requestID, response.filtered, response.topicsHash) = (command.requestID, pattern != nil, list.hash)
@@ -104,7 +104,7 @@ final class TopicListRequests {
       throw BrokerError(.notAllowed, "Reached the maximum number of topic list watchers on one connection (\(limit))")
     }
     let membership: TopicListFeeds.Membership = try broker.topicListFeeds.join(
-      compile(command.topicsPattern), in: namespace, of: broker
+      compile(command.topicsPattern), in: namespace
     ) { [session] membershipID, event in
       session.eventLoop.execute { session.topicLists.receive(event, for: id, membershipID) }
     }
@@ -146,7 +146,7 @@ final class TopicListRequests {
     _ names: [String], as field: WritableKeyPath<ProtoCommandWatchTopicUpdate, [String]>, to id: UInt64, hash: String
   ) {
     guard let longest: Int = names.lazy.map(\.utf8.count).max() else { return }
-    let perFrame: Int = max(1, session.broker.topicListLimit / (longest + TopicList.nameOverhead))
+    let perFrame: Int = max(1, session.broker.catalog.topicListLimit / (longest + TopicList.nameOverhead))
     for start in stride(from: 0, to: names.count, by: perFrame) {
       var update: ProtoCommandWatchTopicUpdate = ProtoCommandWatchTopicUpdate()
       (update.watcherID, update.topicsHash) = (id, hash)

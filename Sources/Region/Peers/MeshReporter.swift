@@ -93,7 +93,7 @@ final class MeshReporter: MeshReporting {
       let record = broker.policies.cachedCluster(name)
       reports.adminUrls[name] = [record?.serviceUrl, record?.serviceUrlTls].compactMap { $0 }
     }
-    let listeners = [broker.listeners] + (broker.ownership?.others ?? []).map(\.listeners)
+    let listeners = [broker.ports.listeners] + (broker.ownership?.others ?? []).map(\.listeners)
     reports.adminUrls[replication.region, default: []] += listeners.flatMap { [$0.standard] + Array($0.named.values) }
       .flatMap { [$0.webServiceURL, $0.webServiceURLTLS] }
     reports.adminUrls = reports.adminUrls.mapValues { Set($0).subtracting([""]).sorted() }
@@ -135,7 +135,7 @@ final class MeshReporter: MeshReporting {
   }
 
   func check(broker name: String) async throws -> BrokerCheck {
-    guard let ownership = broker.ownership else { return await peers.check(broker.listeners, of: nil) }
+    guard let ownership = broker.ownership else { return await peers.check(broker.ports.listeners, of: nil) }
     guard let session = ownership.watch.map.brokers.first(where: { $0.broker == name }) else {
       throw PolicyError(.notFound, "Broker \(name) was not found in region \(replication.region)")
     }

@@ -47,7 +47,7 @@ final class MissingMessageCounter: Sendable {
   func isLoaded(_ namespace: NamespaceName) -> Bool { state.withLockedValue { $0.loadedAt[namespace] != nil } }
 
   func want(_ wanted: Wanted) {
-    broker.releaseTopics(except: wanted.namespaces)
+    broker.holder.releaseTopics(except: wanted.namespaces)
     state.withLockedValue { state in
       if !wanted.lost.isSubset(of: state.wanted.lost) { state.loadedAt = [:] }
       state.wanted = wanted
@@ -63,7 +63,7 @@ final class MissingMessageCounter: Sendable {
     for namespace in start.wanted.namespaces where isDue(start.loadedAt[namespace]) {
       var loadedAt: NIODeadline?
       await logger.attempt("load the topics of \(namespace)", level: .debug) {
-        try await broker.holdTopics(in: namespace, among: start.wanted.namespaces.count, lost: start.wanted.lost)
+        try await broker.holder.holdTopics(in: namespace, among: start.wanted.namespaces.count, lost: start.wanted.lost)
         loadedAt = .now()
       }
       state.withLockedValue { $0.loadedAt[namespace] = $0.wanted.lost.isSubset(of: start.wanted.lost) ? loadedAt : nil }

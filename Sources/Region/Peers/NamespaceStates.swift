@@ -70,7 +70,7 @@ final class NamespaceStates: Sendable {
     }
     state.destinations = broker.policies.replicationPlan(in: name)?.remoteClusters.sorted() ?? []
     state.relay = broker.policies.replicationPlan(in: name)?.relay.map { RelayPosition(of: local, in: $0) }
-    state.hasRetention = broker.hasRetention(name)
+    state.hasRetention = broker.resolver.hasRetention(name)
     state.setPolicies(policies.comparableValues(in: local), overrides: policies.overriddenKeys)
     return state
   }

@@ -30,7 +30,7 @@ package final class RegionLag: Sendable {
   }
 
   package func part() async -> Part {
-    let (report, covers) = await broker.vouching(for: measure)
+    let (report, covers) = await broker.inventory.vouching(for: measure)
     return Part(report: report, covers: covers)
   }
 

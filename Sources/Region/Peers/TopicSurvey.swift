@@ -68,16 +68,16 @@ final class TopicSurvey: Sendable {
   func catchUp() async { await counter.work() }
 
   func run(_ context: Context) async -> Result {
-    let loaded = await broker.loadedInventory()
+    let loaded = await broker.inventory.loadedInventory()
     var result = Result()
-    let idle: [NamespaceName: IdleInventory] = broker.idleInventory()
+    let idle: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
     result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
     result.blockedRelays = BlockedRelay.uniting(
       loaded.flatMap { _, topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }
       })
     for (namespace, sum) in idle { result.namespaces["\(namespace)"] = .init(topics: sum.topics, unkept: sum.unkept) }
-    for (topic, remotes) in broker.idleUnservedCursors.prefix(Result.maximumCursors) {
+    for (topic, remotes) in broker.inventory.idleUnservedCursors.prefix(Result.maximumCursors) {
       result.unservedCursors += remotes.map { UnservedCursor(topic: topic.description, remote: $0) }
     }
     for topic in loaded.map(\.inventory) {
@@ -127,7 +127,7 @@ final class TopicSurvey: Sendable {
       holding.otherNamespaces = namespaces.filter { !counter.isLoaded($0) }.map(\.description).sorted()
       holding.isComplete = holding.otherNamespaces.isEmpty
       for namespace in namespaces {
-        guard let omittedMs = broker.omittedThroughMs(in: namespace) else { continue }
+        guard let omittedMs = broker.holder.omittedThroughMs(in: namespace) else { continue }
         holding.omittedThroughMs = max(holding.omittedThroughMs ?? 0, omittedMs)
         holding.otherNamespaces = Set(holding.otherNamespaces + [namespace.description]).sorted()
       }

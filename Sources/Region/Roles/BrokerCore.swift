@@ -78,7 +78,7 @@ package struct BrokerCore: Sendable {
     try await broker.start()
     replication.start(isLeader: { [weak broker] in broker?.ownership?.isLeader != false })
     policySync.start()
-    try await broker.ownership?.join(broker, at: broker.listeners, measure: measure)
+    try await broker.ownership?.join(broker.handover, at: broker.ports.listeners, measure: measure)
     parts.add("bundle ownership") { await broker.ownership?.handOverAll(within: broker.configuration.shutdownTimeout) }
   }
 }

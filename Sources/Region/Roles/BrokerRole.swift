@@ -92,7 +92,7 @@ struct BrokerRole: Sendable {
       configuration.metadataStoreUrl.map(SecretText.hide) ?? "rocksdb:\(configuration.dataDirectory)/metadata"
     var sources = sources
     let certificates: @Sendable () -> [CertificateEnd] = {
-      [broker.certificateEnd, ledgers.certificateEnd].compactMap { $0 } + replication.certificateEnds
+      [broker.ports.certificateEnd, ledgers.certificateEnd].compactMap { $0 } + replication.certificateEnds
     }
     let lag = RegionLag(of: broker) {
       var report = await replication.lag()
@@ -159,7 +159,7 @@ struct BrokerRole: Sendable {
     let watch = [
       CertificateWatch("the TLS port", logger: logger, ends: certificates) {
         try own?.renewIfDue(nowMs: WallClock.nowMs())
-        let isNew = try broker.reloadCertificates()
+        let isNew = try broker.ports.reloadCertificates()
         return try admin.reloadCertificates() || isNew
       },
       CertificateWatch("the links", logger: logger) { try replication.reloadCertificates() },
@@ -169,7 +169,7 @@ struct BrokerRole: Sendable {
       },
     ]
     let access = configuration.file.map {
-      AccessWatch($0, .broker, doorkeeper, logger: logger) { broker.authenticateAgain() }
+      AccessWatch($0, .broker, doorkeeper, logger: logger) { broker.sessions.authenticateAgain() }
     }
     if member != nil {
       // The files must agree even where a dynamic value overrides them, because that value can be deleted.

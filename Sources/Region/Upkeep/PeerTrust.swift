@@ -49,7 +49,7 @@ struct PeerTrust: Sendable {
   /// - Returns: what the admin API needs.
   func start(_ core: BrokerCore, in parts: Assembly, group: any EventLoopGroup) -> PeerSources {
     let (broker, replication) = (core.broker, core.replication)
-    store.observe { [weak broker] _ in broker?.authenticateAgain() }
+    store.observe { [weak broker] _ in broker?.sessions.authenticateAgain() }
     broker.linkInbox.register(LinkTrust.self) { try await receive($0, from: $1) }
     let changes = broker.policies.changes()
     let tasks = [
@@ -59,7 +59,7 @@ struct PeerTrust: Sendable {
       Task(on: group.next()) {
         for await case .namespace(let name) in changes where !store.all.isEmpty {
           // The broker reviews its sessions itself only if authorization is on; peers are restricted regardless.
-          if !doorkeeper.settings.authorizes { broker.authenticateAgain() }
+          if !doorkeeper.settings.authorizes { broker.sessions.authenticateAgain() }
           guard broker.policies.cachedPolicies(for: name) == nil else { continue }
           await logger.attempt("revoke peers' access to a deleted namespace") { try await forget(name) }
         }

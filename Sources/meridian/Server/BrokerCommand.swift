@@ -41,7 +41,7 @@ struct BrokerCommand: AsyncParsableCommand {
         "failed to start the broker for region \(settings.clusterName): \(ErrorText.describe(error))")
     }
     logger.info("broker for region \(settings.clusterName) is ready")
-    let address = broker.broker.address
+    let address = broker.broker.ports.address
     print(
       StartNotice.region(
         settings.clusterName, pulsar: address.serviceURL, tls: address.serviceURLTLS,

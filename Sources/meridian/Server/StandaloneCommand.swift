@@ -34,7 +34,7 @@ struct StandaloneCommand: AsyncParsableCommand {
       throw CommandFailure("region \(settings.clusterName) failed to start: \(ErrorText.describe(error))")
     }
     logger.info("region \(settings.clusterName) is ready")
-    let address = region.broker.address
+    let address = region.broker.ports.address
     print(
       StartNotice.region(
         settings.clusterName, pulsar: address.serviceURL, tls: address.serviceURLTLS,

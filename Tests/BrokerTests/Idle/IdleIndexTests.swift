@@ -32,18 +32,20 @@ import Topics
   }
 
   @Test func lagIsUnknownUntilEveryReplicatedTopicIsExamined() {
-    #expect(Broker.replicas(in: index).unknown == nil)
+    #expect(BrokerInventory.replicas(in: index).unknown == nil)
     index.discover(topic, isReplicated: true)
     index.discover(other, isReplicated: false)
     index.searchEnded()
-    #expect(Broker.replicas(in: index).unknown == 1)
+    #expect(BrokerInventory.replicas(in: index).unknown == 1)
     #expect(due(.examine) == [topic, other])
 
     index.set(topic, settled())
     index.discover(topic, isReplicated: true)
-    #expect(Broker.replicas(in: index).unknown == 0)
+    #expect(BrokerInventory.replicas(in: index).unknown == 0)
     #expect(
-      Broker.replicas(in: index).settled == [.init(namespace: topic.namespace, region: "eu", incarnation: 1, topics: 1)]
+      BrokerInventory.replicas(in: index).settled == [
+        .init(namespace: topic.namespace, region: "eu", incarnation: 1, topics: 1)
+      ]
     )
   }
 
@@ -77,8 +79,8 @@ import Topics
     index.searchEnded()
     index.recheck(topic, regions: ["eu", "ap"])
     index.apply(rules(retentionMinutes: 1), regions: ["eu", "ap"], to: other.namespace)
-    #expect(Broker.replicas(in: index).unknown == 2)
-    #expect(Broker.replicas(in: index).settled.isEmpty)
+    #expect(BrokerInventory.replicas(in: index).unknown == 2)
+    #expect(BrokerInventory.replicas(in: index).settled.isEmpty)
   }
 
   @Test func aRebuiltRegionHasOnlyItsTopicsLoaded() {
@@ -90,7 +92,7 @@ import Topics
     #expect(due(.replicate).isEmpty)
     index.refill(["eu": 2, "ap": 5])
     #expect(due(.replicate) == [topic])
-    #expect(Broker.replicas(in: index).unknown == 1)
+    #expect(BrokerInventory.replicas(in: index).unknown == 1)
   }
 
   @Test func aDeletedNamespaceLeavesNothing() {

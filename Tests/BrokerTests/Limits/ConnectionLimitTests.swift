@@ -20,7 +20,7 @@ import Testing
       $0.brokerMaxConnections = 1
     } _: { region in
       let first = try await region.connect()
-      let second = try await WireClient.connect(port: region.broker.pulsarPort ?? 0, handshake: false)
+      let second = try await WireClient.connect(port: region.broker.ports.pulsarPort ?? 0, handshake: false)
       var connect = ProtoCommandConnect()
       connect.clientVersion = "test"
       try await second.send(ProtoBaseCommand(connect))

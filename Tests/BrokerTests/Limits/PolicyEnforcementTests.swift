@@ -15,7 +15,7 @@ import TopicLog
 
   private func set(_ region: TestRegion, _ change: (inout NamespacePolicies) -> Void) async throws {
     try await region.policies.updateNamespace(.publicDefault, change)
-    await region.broker.policiesChanged(.publicDefault)
+    await region.broker.policyUpdater.policiesChanged(.publicDefault)
   }
 
   /// Publishes messages of `size` bytes, and a bit.
@@ -40,7 +40,7 @@ import TopicLog
       try await publish(client, 1, from: 1)
       #expect(NIODeadline.now() - start >= .milliseconds(300))
       if domain == "persistent" {
-        #expect(try await region.broker.topicStats(try TopicName(name)).publishRateLimitedTimes > 0)
+        #expect(try await region.broker.statistics.topicStats(try TopicName(name)).publishRateLimitedTimes > 0)
       }
       // At a byte a second the next would be due in a minute, but the operator changes his mind.
       try await set(region) { $0.publishRate["eu"] = PublishRate(publishThrottlingRateInByte: 1) }
@@ -65,7 +65,7 @@ import TopicLog
       #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
       // 0 is what tools write for the broker's own limit.
       try await region.policies.updateTopicPolicies(name) { $0.maxMessageSize = 0 }
-      await region.broker.policiesChanged(.publicDefault)
+      await region.broker.policyUpdater.policiesChanged(.publicDefault)
       try await publish(client, 1, from: 2, size: 1000)
       try await client.close()
     }
@@ -164,7 +164,9 @@ import TopicLog
           BacklogQuota.messageAge: BacklogQuota(limitTime: 1, policy: .consumerBacklogEviction)
         ]
       }
-      for name in [held, dropped] { try await region.broker.createSubscription("s", on: name, at: .earliest) }
+      for name in [held, dropped] {
+        try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
+      }
       let (client, other) = (try await region.connect(), try await region.connect())
       try await client.producer(topic)
       try await other.producer(dropped.description)
@@ -173,13 +175,13 @@ import TopicLog
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
       try await client.sendProducer(topic)
       #expect(try await client.receive(.error).error.error == .producerBlockedQuotaExceededError)
-      let stats = try await region.broker.topicStats(held)
+      let stats = try await region.broker.statistics.topicStats(held)
       #expect(stats.oldestBacklogMessageAgeSeconds >= 1)
       #expect(stats.oldestBacklogMessageSubscriptionName == "s")
-      await eventually { try await region.broker.topicStats(dropped).subscriptions["s"]?.msgBacklog == 0 }
+      await eventually { try await region.broker.statistics.topicStats(dropped).subscriptions["s"]?.msgBacklog == 0 }
       try await publish(other, 1, from: 3)
       // Once the backlog is consumed, producers come back, at once.
-      try await region.broker.skipAll(of: "s", on: held)
+      try await region.broker.subscriptions.skipAll(of: "s", on: held)
       try await client.producer(topic)
       try await client.close()
       try await other.close()
@@ -189,11 +191,11 @@ import TopicLog
   @Test func aTimeToLiveThatIsSetCountsAtOnce() async throws {
     try await TestRegion.with { region in
       let name = try TopicName(topic)
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
       let client = try await region.connect()
       try await client.producer(topic)
       try await publish(client, 3)
-      let loaded = try #require(region.broker.loadedTopic(name))
+      let loaded = try #require(region.broker.topics.loadedTopic(name))
       try await pause(for: .milliseconds(1100))
       try await set(region) { $0.messageTTLInSeconds = 1 }
       await eventually { try await loaded.onLoop { $0.subscriptions["s"]?.backlogEntries } == 0 }
@@ -227,8 +229,8 @@ import TopicLog
   @Test func copiesAndThePaceOfCursorsReachTheLog() async throws {
     try await TestRegion.with { region in
       let name = try TopicName(topic)
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
-      let topic = try #require(region.broker.loadedTopic(name))
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
+      let topic = try #require(region.broker.topics.loadedTopic(name))
       let before = try await topic.onLoop { $0.log.configuration }
       #expect(before.ledgerOptions.ensembleSize == 3 && before.ledgerOptions.writeQuorumSize == 2)
       #expect(before.markDeleteInterval == .seconds(1))
@@ -249,8 +251,8 @@ import TopicLog
       let operations = LedgerOperator(client: region.ledgers)
       for bookie in try await operations.bookies() { try await operations.setRack(nil, group: "rest", of: bookie.id) }
       let name = try TopicName(topic)
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
-      let loaded = try #require(region.broker.loadedTopic(name))
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
+      let loaded = try #require(region.broker.topics.loadedTopic(name))
       let options = try await loaded.onLoop {
         [$0.log.configuration.ledgerOptions, $0.log.configuration.cursorLedgerOptions]
       }
@@ -270,7 +272,8 @@ import TopicLog
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
       let other = try TopicName("persistent://public/default/u")
       await eventually {
-        try await region.broker.topicStats(other).storageFailure?.contains("outside the affinity groups fast") == true
+        try await region.broker.statistics.topicStats(other).storageFailure?.contains(
+          "outside the affinity groups fast") == true
       }
       for bookie in try await operations.bookies() { try await operations.setRack(nil, group: "fast", of: bookie.id) }
       await eventually {
@@ -282,7 +285,7 @@ import TopicLog
         try await again.close()
         return isStored
       }
-      #expect(try await region.broker.topicStats(other).storageFailure == nil)
+      #expect(try await region.broker.statistics.topicStats(other).storageFailure == nil)
       try await client.close()
     }
   }

@@ -14,7 +14,7 @@ import Testing
     try await region.policies.updateTopicPolicies(try TopicName(topic)) {
       $0.publishRate = PublishRate(publishThrottlingRateInMsg: messages)
     }
-    await region.broker.policiesChanged(.publicDefault)
+    await region.broker.policyUpdater.policiesChanged(.publicDefault)
   }
 
   private func send(_ numbers: Range<UInt64>, as id: UInt64 = 1, size: Int = 0, on client: WireClient) async throws {
@@ -51,7 +51,7 @@ import Testing
       for number in early..<100 { #expect(try await client.receipt().sequenceID == number) }
       let elapsed = NIODeadline.now() - start
       #expect(elapsed > .milliseconds(8500) && elapsed < .seconds(10))
-      #expect(region.broker.publishBuffer.bytes == 0)
+      #expect(region.broker.limits.publishBuffer.bytes == 0)
       try await client.close()
     }
   }
@@ -129,7 +129,7 @@ import Testing
   @Test(arguments: [true, false]) func aProducerThatLeavesFreesItsQueue(byUnload: Bool) async throws {
     try await TestRegion.with { region in
       try await limit(slow, to: 1, in: region)
-      let buffer = region.broker.publishBuffer
+      let buffer = region.broker.limits.publishBuffer
       let allowance = buffer.queueBudget.allowance
       let client = try await region.connect()
       try await client.producer(slow)
@@ -137,7 +137,11 @@ import Testing
       try await send(0..<500, on: client)
       _ = try await overtake(on: client)
       #expect(buffer.queueBudget.allowance < allowance)
-      if byUnload { try await region.broker.unloadTopic(try TopicName(slow)) } else { try await client.close() }
+      if byUnload {
+        try await region.broker.operations.unloadTopic(try TopicName(slow))
+      } else {
+        try await client.close()
+      }
       await eventually("the queue is freed") { buffer.queueBudget.allowance == allowance && buffer.bytes == 0 }
       try await client.close()
     }

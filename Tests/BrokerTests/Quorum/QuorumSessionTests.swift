@@ -28,7 +28,7 @@ import TopicLog
     try await Scene.with { scene in
       try await scene.send([0, 1], held: 2)
       if reloads {
-        try await scene.region.broker.unloadTopic(try TopicName(Scene.topic))
+        try await scene.region.broker.operations.unloadTopic(try TopicName(Scene.topic))
       } else {
         try await scene.closeProducer()
       }
@@ -117,7 +117,7 @@ private struct Scene {
     }
   }
 
-  func loaded() throws -> Topic { try #require(region.broker.loadedTopic(try TopicName(Self.topic))) }
+  func loaded() throws -> Topic { try #require(region.broker.topics.loadedTopic(try TopicName(Self.topic))) }
   func stats() async throws -> ReplicationQuorumStats? { try await loaded().onLoop { $0.quorumStats } }
 
   func send(_ sequences: [UInt64], held: Int?) async throws {

@@ -36,7 +36,7 @@ import Topics
   @Test func systemTopicsIgnoreTheSchemaPolicies() async throws {
     try await TestRegion.with { region in
       try await region.policies.updateNamespace(.publicDefault) { $0.isAllowAutoUpdateSchema = false }
-      let admission = try await region.broker.schemaAdmission(of: TopicName("__change_events"))
+      let admission = try await region.broker.schemas.schemaAdmission(of: TopicName("__change_events"))
       #expect(try await admission.register(.record("int"), from: .pulsarReplicator).version == 0)
       #expect(try await admission.register(.record("string"), from: .pulsarReplicator).version == 1)
     }
@@ -75,7 +75,7 @@ import Topics
         }
         let answer = try await client.receive(id < 2 ? .success : .error)
         #expect(id < 2 || answer.error.error == .incompatibleSchema)
-        #expect(try await region.broker.schemaVersions(of: TopicName(prefix + name)).count == (id < 2 ? 1 : 0))
+        #expect(try await region.broker.schemas.schemaVersions(of: TopicName(prefix + name)).count == (id < 2 ? 1 : 0))
       }
       try await client.close()
     }

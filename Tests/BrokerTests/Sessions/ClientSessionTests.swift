@@ -147,17 +147,17 @@ private struct SessionFixture {
     } _: { region in
       let client = try SessionFixture(region.broker)
       defer { client.end() }
-      region.broker.publishBuffer.change(by: 1000)
+      region.broker.limits.publishBuffer.change(by: 1000)
       client.ping()
       #expect(client.reads(), "it has published nothing itself")
       client.session.pending.add(bytes: 10)
       client.ping()
       #expect(client.answers() == 1)
       #expect(!client.reads())
-      #expect(region.broker.publishBuffer.bytes == 1010)
-      region.broker.publishBuffer.change(by: -400)
+      #expect(region.broker.limits.publishBuffer.bytes == 1010)
+      region.broker.limits.publishBuffer.change(by: -400)
       #expect(!client.reads(), "half of it must be free")
-      region.broker.publishBuffer.change(by: -200)
+      region.broker.limits.publishBuffer.change(by: -200)
       #expect(client.reads())
       // What is settled after the connection has ended counts no less.
       let pending = client.session.pending
@@ -165,7 +165,7 @@ private struct SessionFixture {
       pending.settle([
         PublishReply(producerID: 1, life: 1, outcome: .silent, settled: 1, settledBytes: 10)
       ])
-      #expect(region.broker.publishBuffer.bytes == 400)
+      #expect(region.broker.limits.publishBuffer.bytes == 400)
     }
   }
 

@@ -76,11 +76,11 @@ import Testing
       // A second member of the feed shows when the change has been reported.
       let events = NIOLockedValueBox(0)
       let member = try region.broker.topicListFeeds.join(
-        TopicPattern(".*", region.broker.configuration), in: .publicDefault, of: region.broker
+        TopicPattern(".*", region.broker.configuration), in: .publicDefault
       ) { _, _ in events.withLockedValue { $0 += 1 } }
       await eventually { events.withLockedValue { $0 } == 1 }
       try await grant([])
-      try await region.broker.createTopic(TopicName("secret"))
+      try await region.broker.creator.createTopic(TopicName("secret"))
       await eventually { events.withLockedValue { $0 } == 2 }
       region.broker.topicListFeeds.leave(member)
       try await client.send(.watch(".*", id: 2))
@@ -101,7 +101,7 @@ import Testing
       try await client.send(ProtoBaseCommand(producer))
       #expect(
         try await client.receive(.error).error.message == "Role guest may not publish to public/default/t")
-      #expect(try await !region.broker.exists(TopicName("t")))
+      #expect(try await !region.broker.catalog.exists(TopicName("t")))
       // Twice: a refused lookup gives its place back.
       for request: UInt64 in 2...3 {
         var lookup = ProtoCommandLookupTopic()

@@ -41,7 +41,7 @@ extension WireClient {
 
   @Test func listsAreFilteredAndHashed() async throws {
     try await TestRegion.with { region in
-      for name in ["a", "b", "__change_events"] { try await region.broker.open(TopicName(name)) }
+      for name in ["a", "b", "__change_events"] { try await region.broker.topics.open(TopicName(name)) }
       func list(_ more: (inout ProtoCommandGetTopicsOfNamespace) -> Void) async throws
         -> ProtoCommandGetTopicsOfNamespaceResponse
       {
@@ -64,19 +64,19 @@ extension WireClient {
   @Test func watchersFollowChangesEvenIfTheMetadataWatchEnds() async throws {
     try await TestRegion.with { region in
       let client = try await region.connect()
-      try await region.broker.createTopic(TopicName("a1"))
+      try await region.broker.creator.createTopic(TopicName("a1"))
       let first = try await client.watch(".*/[a_].*")
       #expect(first.topic == full("a1"))
       #expect(try await client.watch(".*/[a_].*", hash: first.topicsHash).topic.isEmpty)
-      for name in ["b", "__change_events"] { try await region.broker.open(TopicName(name)) }
-      try await region.broker.createPartitionedTopic(TopicName("a2"), partitions: 1)
+      for name in ["b", "__change_events"] { try await region.broker.topics.open(TopicName(name)) }
+      try await region.broker.creator.createPartitionedTopic(TopicName("a2"), partitions: 1)
       let update = try await client.receive(.watchTopicUpdate).watchTopicUpdate
       #expect(update.newTopics == full("a2-partition-0"))
       #expect(update.topicsHash == TopicList(full("a1", "a2-partition-0")).hash)
-      try await region.broker.deleteTopic(TopicName("a1"), force: true)
+      try await region.broker.deleter.deleteTopic(TopicName("a1"), force: true)
       #expect(try await client.receive(.watchTopicUpdate).watchTopicUpdate.deletedTopics == full("a1"))
       region.metadata.endTopicWatches()
-      try await region.broker.updatePartitions(TopicName("a2"), to: 2)
+      try await region.broker.creator.updatePartitions(TopicName("a2"), to: 2)
       #expect(try await client.receive(.watchTopicUpdate).watchTopicUpdate.newTopics == full("a2-partition-1"))
     }
   }
@@ -97,7 +97,7 @@ extension WireClient {
       _ = try await client.receive(.success)
       _ = try await client.watch("a", id: 3)
       try await client.close()
-      await eventually { region.broker.connectionCount == 1 }
+      await eventually { region.broker.sessions.connectionCount == 1 }
       _ = try await other.watch("b")
     }
   }

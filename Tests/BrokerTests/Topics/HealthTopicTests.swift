@@ -14,7 +14,7 @@ struct HealthTopicTests {
       await #expect(throws: TopicLogError.self) { try await region.broker.checkStorage() }
       region.metadata.refuse(nil)
       for _ in 0..<2 { try await region.broker.checkStorage() }
-      #expect(region.broker.loadedTopics.isEmpty)
+      #expect(region.broker.topics.loadedTopics.isEmpty)
       #expect(try await region.metadata.keys(prefix: "/topics/") == ["/topics/healthcheck"])
     }
   }

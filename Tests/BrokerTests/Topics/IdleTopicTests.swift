@@ -47,13 +47,13 @@ import TopicLog
       let broker = region.broker
       let client = try await region.connect()
       try await client.producer(busy.description)
-      try await broker.createSubscription("s", on: idle, at: .earliest)
+      try await broker.subscriptions.createSubscription("s", on: idle, at: .earliest)
       try await publish(region, 3, to: idle)
       await eventually {
-        await broker.idleTopicStats()[idle]?.subscriptions["s"]?.msgBacklog == 3
+        await broker.statistics.idleTopicStats()[idle]?.subscriptions["s"]?.msgBacklog == 3
       }
-      #expect(broker.loadedTopics == [busy])
-      #expect(try await broker.topicStats(idle).subscriptions["s"]?.msgBacklog == 3)
+      #expect(broker.topics.loadedTopics == [busy])
+      #expect(try await broker.statistics.topicStats(idle).subscriptions["s"]?.msgBacklog == 3)
       try await client.close()
     }
   }
@@ -61,8 +61,8 @@ import TopicLog
   @Test func theLeastRecentlyUsedTopicsAreUnloadedAboveTheLimit() async throws {
     let names = try ["a", "b", "c"].map { try TopicName($0) }
     try await restarted({ $0.maxLoadedTopics = 1 }, { _ in }) { region in
-      for name in names { try await region.broker.createSubscription("s", on: name, at: .earliest) }
-      await eventually { region.broker.loadedTopics == [names[2]] }
+      for name in names { try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest) }
+      await eventually { region.broker.topics.loadedTopics == [names[2]] }
     }
   }
 
@@ -75,8 +75,8 @@ import TopicLog
         clients.append(try await region.connect())
         _ = try await clients.last?.producer(name.description)
       }
-      for name in idle { try await region.broker.createSubscription("s", on: name, at: .earliest) }
-      await eventually { region.broker.loadedTopics == [idle[2]] + busy }
+      for name in idle { try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest) }
+      await eventually { region.broker.topics.loadedTopics == [idle[2]] + busy }
       for client in clients { try await client.close() }
     }
   }
@@ -84,19 +84,19 @@ import TopicLog
   @Test func aBacklogIsShownWithoutLoadingItsTopic() async throws {
     let name = try TopicName("t")
     try await restarted { region in
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
       try await publish(region, 3, to: name)
     } then: { region in
       let broker = region.broker
-      await eventually { await broker.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 3 }
-      #expect(broker.loadedTopics.isEmpty)
-      let idle = try #require(await broker.idleTopicStats()[name])
-      let loaded = try await broker.topicStats(name)
+      await eventually { await broker.statistics.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 3 }
+      #expect(broker.topics.loadedTopics.isEmpty)
+      let idle = try #require(await broker.statistics.idleTopicStats()[name])
+      let loaded = try await broker.statistics.topicStats(name)
       #expect(idle.storageSize == loaded.storageSize && idle.backlogSize == loaded.backlogSize)
-      #expect(await broker.idleTopicStats().isEmpty)
-      try await broker.skip(1, of: "s", on: name)
-      try await broker.unloadTopic(name)
-      #expect(await broker.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 2)
+      #expect(await broker.statistics.idleTopicStats().isEmpty)
+      try await broker.subscriptions.skip(1, of: "s", on: name)
+      try await broker.operations.unloadTopic(name)
+      #expect(await broker.statistics.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 2)
     }
   }
 
@@ -105,17 +105,17 @@ import TopicLog
     try await restarted {
       $0.retentionCheckInterval = .milliseconds(100)
     } _: { region in
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
       try await publish(region, 3, to: name)
     } then: { region in
       let broker = region.broker
-      await eventually { await broker.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 3 }
+      await eventually { await broker.statistics.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 3 }
       try await region.policies.updateNamespace(.publicDefault) { $0.messageTTLInSeconds = 1 }
       await eventually {
-        let stats = await broker.idleTopicStats()[name]
+        let stats = await broker.statistics.idleTopicStats()[name]
         return stats?.subscriptions["s"]?.msgBacklog == 0 && stats?.storageSize == 0
       }
-      await eventually { broker.loadedTopics.isEmpty }
+      await eventually { broker.topics.loadedTopics.isEmpty }
     }
   }
 
@@ -124,18 +124,18 @@ import TopicLog
     try await restarted {
       $0.retentionCheckInterval = .milliseconds(100)
     } _: { region in
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
       try await publish(region, 8, to: name)
     } then: { region in
       let broker = region.broker
-      await eventually { await broker.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 8 }
-      let size = try #require(await broker.idleTopicStats()[name]?.backlogSize)
+      await eventually { await broker.statistics.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog == 8 }
+      let size = try #require(await broker.statistics.idleTopicStats()[name]?.backlogSize)
       try await region.policies.updateNamespace(.publicDefault) {
         $0.backlogQuotaMap[BacklogQuota.destinationStorage] = BacklogQuota(
           limitSize: size / 2, policy: .consumerBacklogEviction)
       }
       await eventually {
-        (await broker.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog).map { 1...4 ~= $0 } ?? false
+        (await broker.statistics.idleTopicStats()[name]?.subscriptions["s"]?.msgBacklog).map { 1...4 ~= $0 } ?? false
       }
     }
   }
@@ -146,9 +146,9 @@ import TopicLog
       $0.retentionCheckInterval = .milliseconds(100)
       $0.backlogQuotaDefaultLimitBytes = 12_345
     } _: { region in
-      try await region.broker.createSubscription("s", on: name)
+      try await region.broker.subscriptions.createSubscription("s", on: name)
     } then: { region in
-      await eventually { await region.broker.idleTopicStats()[name]?.backlogQuotaLimitSize == 12_345 }
+      await eventually { await region.broker.statistics.idleTopicStats()[name]?.backlogQuotaLimitSize == 12_345 }
     }
   }
 
@@ -158,11 +158,11 @@ import TopicLog
       $0.retentionCheckInterval = .milliseconds(100)
       $0.brokerDeleteInactiveTopicsFrequency = .seconds(1)
     } _: { region in
-      try await region.broker.createTopic(unused)
-      try await region.broker.createSubscription("s", on: subscribed)
+      try await region.broker.creator.createTopic(unused)
+      try await region.broker.subscriptions.createSubscription("s", on: subscribed)
     } then: { region in
-      await eventually { try await region.broker.listTopics(in: .publicDefault) == [subscribed] }
-      #expect(await region.broker.idleTopicStats()[unused] == nil)
+      await eventually { try await region.broker.catalog.listTopics(in: .publicDefault) == [subscribed] }
+      #expect(await region.broker.statistics.idleTopicStats()[unused] == nil)
     }
   }
 }

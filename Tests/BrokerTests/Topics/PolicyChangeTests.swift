@@ -42,8 +42,8 @@ private final class SlowReplicators: TopicReplicatorFactory {
     let replicators = SlowReplicators()
     try await TestRegion.with(replicators: replicators) { region in
       let name = try TopicName("persistent://public/default/t")
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
-      let topic = try #require(region.broker.loadedTopic(name))
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
+      let topic = try #require(region.broker.topics.loadedTopic(name))
       var with = try await topic.onLoop { $0.policies }
       with.plan.remoteClusters = ["us"]
       var without = with

@@ -38,26 +38,26 @@ private final class RestingReplicators: TopicReplicatorFactory {
       let (broker, name) = (region.broker, try TopicName("t"))
       let client = try await region.connect()
       try await client.producer(name.description)
-      let topic = try #require(broker.loadedTopic(name))
+      let topic = try #require(broker.topics.loadedTopic(name))
       var policies = try await topic.onLoop { $0.policies }
       policies.plan.remoteClusters = ["us"]
       policies.inactiveSeconds = 1
       await topic.apply(policies)
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
       _ = try await client.receipt()
-      #expect(await refusal { try await broker.deleteTopic(name, force: false) } == .preconditionFailed)
+      #expect(await refusal { try await broker.deleter.deleteTopic(name, force: false) } == .preconditionFailed)
       try await client.close()
       await eventually { try await topic.onLoop { $0.producers.isEmpty } }
 
       // Nobody knows whether it is in use there; and when that is known, a message is still to be sent.
-      #expect(await refusal { try await broker.deleteTopic(name, force: false) } == .replicated)
+      #expect(await refusal { try await broker.deleter.deleteTopic(name, force: false) } == .replicated)
       replicators.mayRest.withLockedValue { $0 = true }
-      #expect(await refusal { try await broker.deleteTopic(name, force: false) } == .replicated)
+      #expect(await refusal { try await broker.deleter.deleteTopic(name, force: false) } == .replicated)
       try await topic.onLoop { topic in
         #expect(!topic.isForsaken(nowMs: .max / 2))
         topic.log.cursors["pulsar.repl.us"]?.acknowledgeCumulative(topic.log.lastConfirmed)
       }
-      await eventually { try await !broker.exists(name) }
+      await eventually { try await !broker.catalog.exists(name) }
     }
   }
 
@@ -66,8 +66,8 @@ private final class RestingReplicators: TopicReplicatorFactory {
     replicators.mayRest.withLockedValue { $0 = true }
     try await TestRegion.with(links: true, replicators: replicators) { region in
       let name = try TopicName("t")
-      try await region.broker.createSubscription("s", on: name, at: .earliest)
-      let topic = try #require(region.broker.loadedTopic(name))
+      try await region.broker.subscriptions.createSubscription("s", on: name, at: .earliest)
+      let topic = try #require(region.broker.topics.loadedTopic(name))
       var policies = try await topic.onLoop { $0.policies }
       policies.plan.remoteClusters = ["us"]
       policies.deletesCaughtUp = true

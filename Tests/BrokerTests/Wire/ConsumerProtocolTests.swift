@@ -63,9 +63,9 @@ import Topics
 
   @Test func thereIsNoEpochWhereItWouldStrandMessages() async throws {
     try await TestRegion.with { region in
-      try await region.broker.createPartitionedTopic(TopicName("p"), partitions: 1)
-      try await region.broker.updatePartitions(TopicName("p"), to: 2)
-      try await region.broker.createTopic(TopicName("pattern"))
+      try await region.broker.creator.createPartitionedTopic(TopicName("p"), partitions: 1)
+      try await region.broker.creator.updatePartitions(TopicName("p"), to: 2)
+      try await region.broker.creator.createTopic(TopicName("pattern"))
       for topic in ["p-partition-0", "p-partition-1", "pattern", "shared", "non-persistent://public/default/t"] {
         let client = try await region.connect { $0.supportsBrokerEntryMetadata = true }
         try await client.subscribe(topic, "s") {
@@ -129,7 +129,7 @@ import Topics
         _ = try await clients[0].receive(force ? .success : .error)
       }
       _ = try await clients[1].receive(.closeConsumer)
-      #expect(try await region.broker.subscriptions(of: TopicName(topic), onlyDurable: false).isEmpty)
+      #expect(try await region.broker.subscriptions.subscriptions(of: TopicName(topic), onlyDurable: false).isEmpty)
     }
   }
 

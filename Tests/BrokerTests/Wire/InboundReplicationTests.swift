@@ -76,7 +76,7 @@ import TopicLog
       let reader = try await region.connect()
       try await reader.subscribe(topic, "s")
       for entry in 0..<21 { #expect(try await reader.text() == "m\(entry)") }
-      #expect(try await region.broker.topicInternalStats(try TopicName(topic)).numberOfEntries == 21)
+      #expect(try await region.broker.statistics.topicInternalStats(try TopicName(topic)).numberOfEntries == 21)
       try await client.close()
       try await reader.close()
       try await region.stop()
@@ -91,7 +91,7 @@ import TopicLog
       for entry in Int64(0)..<5 { try await send(client, entry, after: entry - 1) }
       try await watermark(client, reaches: 4)
       let name = try TopicName(topic)
-      let loaded = try #require(region.broker.loadedTopic(name))
+      let loaded = try #require(region.broker.topics.loadedTopic(name))
       // As after a crash: the snapshot knows nothing.
       try await loaded.progressCursor.setMarkDelete(Position(ledgerID: -1, entryID: -1), attachment: nil)
       _ = try await loaded.onLoop { $0.writer.markSaved() }
@@ -118,7 +118,7 @@ import TopicLog
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
       let resume = try await stream(client, epoch: 2).meridianResume
       #expect(resume.entryID == 0)
-      #expect(try await region.broker.topicInternalStats(try TopicName(topic)).numberOfEntries == 1)
+      #expect(try await region.broker.statistics.topicInternalStats(try TopicName(topic)).numberOfEntries == 1)
       try await client.close()
     }
   }
@@ -136,9 +136,9 @@ import TopicLog
       #expect(error.error == .notAllowedError)
       #expect(error.message.contains("originated in \(region)#\(incarnation)"))
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
-      let loaded = try #require(broker.broker.loadedTopic(try TopicName(topic)))
+      let loaded = try #require(broker.broker.topics.loadedTopic(try TopicName(topic)))
       #expect(try await loaded.onLoop { $0.watermarks }.isEmpty)
-      #expect(try await broker.broker.topicInternalStats(try TopicName(topic)).numberOfEntries == 0)
+      #expect(try await broker.broker.statistics.topicInternalStats(try TopicName(topic)).numberOfEntries == 0)
       try await client.close()
     }
   }
@@ -199,7 +199,7 @@ import TopicLog
         $0.encryptionRequired = true
         $0.maxProducersPerTopic = 1
       }
-      await region.broker.policiesChanged(.publicDefault)
+      await region.broker.policyUpdater.policiesChanged(.publicDefault)
       let client = try await link(region)
       _ = try await stream(client)
       try await send(client, 0, after: -1)
@@ -263,7 +263,7 @@ import TopicLog
         try await client.close()
       }
       // Nothing was made for them, and the true one comes in.
-      #expect(try await region.broker.listTopics(in: .publicDefault).isEmpty)
+      #expect(try await region.broker.catalog.listTopics(in: .publicDefault).isEmpty)
       let client = try await link(region)
       _ = try await stream(client)
       try await client.close()
@@ -288,7 +288,7 @@ import TopicLog
       let client = try await link(region)
       _ = try await stream(client)
       try await region.policies.updateNamespace(.publicDefault) { $0.allowedClusters = ["eu", "old"] }
-      await region.broker.policiesChanged(.publicDefault)
+      await region.broker.policyUpdater.policiesChanged(.publicDefault)
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
       let error = try await refusal(client) {
         $0.meridianStream.region = "us"

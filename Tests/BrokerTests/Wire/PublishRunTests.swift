@@ -44,12 +44,12 @@ import Testing
       weak var loaded: Topic?
       weak var subscription: AnyObject?
       weak var log: AnyObject?
-      loaded = region.broker.loadedTopic(name)
+      loaded = region.broker.topics.loadedTopic(name)
       subscription = try await loaded?.existingSubscription("s")
       log = loaded?.log
       #expect(subscription != nil && log != nil)
       try await client.close()
-      try await region.broker.unloadTopic(name)
+      try await region.broker.operations.unloadTopic(name)
       await eventually { loaded == nil && subscription == nil && log == nil }
     }
   }
@@ -58,7 +58,7 @@ import Testing
     try await TestRegion.with { region in
       let client = try await region.connect()
       _ = try await client.producer(topic)
-      let loaded = try #require(region.broker.loadedTopic(try TopicName(topic)))
+      let loaded = try #require(region.broker.topics.loadedTopic(try TopicName(topic)))
       await eventually(on: loaded.eventLoop) { !loaded.maintenance.schedule.hasTimer }
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
       await eventually(on: loaded.eventLoop) { loaded.writer.rates.messagesPerSecond > 0 }

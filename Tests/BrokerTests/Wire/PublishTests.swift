@@ -11,7 +11,7 @@ import Testing
 
   @Test func connectAnswersWithTheLowerVersionAndTheRegion() async throws {
     try await TestRegion.with { region in
-      let client = try await WireClient.connect(port: region.broker.pulsarPort ?? 0, handshake: false)
+      let client = try await WireClient.connect(port: region.broker.ports.pulsarPort ?? 0, handshake: false)
       var connect = ProtoCommandConnect()
       connect.clientVersion = "test"
       connect.protocolVersion = 15
@@ -119,11 +119,11 @@ import Testing
       }
       var region = try await TestRegion.start(in: directory)
       try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = true }
-      await region.broker.policiesChanged(.publicDefault)
+      await region.broker.policyUpdater.policiesChanged(.publicDefault)
       // Somebody who still needs the messages keeps them from being trimmed.
-      try await region.broker.createSubscription("s", on: try TopicName(topic), at: .earliest)
+      try await region.broker.subscriptions.createSubscription("s", on: try TopicName(topic), at: .earliest)
       #expect(try await publish(region, 0...4).first == -1)
-      try await region.broker.unloadTopic(try TopicName(topic))
+      try await region.broker.operations.unloadTopic(try TopicName(topic))
       // 3 and 4 are known, 5 is new.
       let second = try await publish(region, 3...5)
       #expect(second[0] == 4)
@@ -133,7 +133,7 @@ import Testing
       let third = try await publish(region, 5...6)
       #expect(third[0] == 5)
       #expect(third[1] == -1 && third[2] >= 0)
-      let stats = try await region.broker.topicInternalStats(try TopicName(topic))
+      let stats = try await region.broker.statistics.topicInternalStats(try TopicName(topic))
       #expect(stats.numberOfEntries == 7)
       try await region.stop()
     }
@@ -174,7 +174,7 @@ import Testing
       let good = try await region.connect()
       try await good.producer(topic)
       for bytes in [[UInt8](repeating: 0xff, count: 64), [0, 0, 0, 8, 0, 0, 0, 4, 8, 99, 0, 0], [0, 0, 0, 1, 0]] {
-        let bad = try await WireClient.connect(port: region.broker.pulsarPort ?? 0, handshake: false)
+        let bad = try await WireClient.connect(port: region.broker.ports.pulsarPort ?? 0, handshake: false)
         try await bad.send(bytes: bytes)
         try await bad.closed()
       }
@@ -190,12 +190,12 @@ import Testing
       try await client.producer(topic)
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
       let receipt = try await client.receipt()
-      let last = try await region.broker.terminateTopic(try TopicName(topic))
+      let last = try await region.broker.operations.terminateTopic(try TopicName(topic))
       #expect(last.entryID == receipt.messageID?.entryID)
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
       try await client.sendProducer(topic)
       #expect(try await client.receive(.error).error.error == .topicTerminatedError)
-      try await region.broker.unloadTopic(try TopicName(topic))
+      try await region.broker.operations.unloadTopic(try TopicName(topic))
       try await client.sendProducer(topic)
       #expect(try await client.receive(.error).error.error == .topicTerminatedError)
       try await client.close()

@@ -14,7 +14,7 @@ import TopicLog
 
   private func connect(_ region: TestRegion, deduplicates: Bool) async throws -> WireClient {
     try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = deduplicates }
-    await region.broker.policiesChanged(.publicDefault)
+    await region.broker.policyUpdater.policiesChanged(.publicDefault)
     let client = try await region.link(as: "old") { $0.supportsReplDedupByLidAndEid = true }
     try await client.producer(topic, name: "pulsar.repl.old-->eu")
     return client
@@ -54,7 +54,7 @@ import TopicLog
       try await send(client, marker: true)
       let marker = try await client.receipt()
       #expect(marker.sequenceID == 42 && marker.highestSequenceID == 0x8000_0000_0000_0000)
-      let stats = try await region.broker.topicStats(try TopicName(topic), StatsOptions()).replication["old"]
+      let stats = try await region.broker.statistics.topicStats(try TopicName(topic), StatsOptions()).replication["old"]
       #expect(stats?.msgInCount == 1 && stats?.msgDuplicateCount == 1)
       try await send(client)
       #expect(try await client.receive(.sendError).sendError.error == .persistenceError)
@@ -77,11 +77,11 @@ import TopicLog
         #expect(try await client.receive(.error).error.error == .topicNotFound)
       }
       let parts = try TopicName("parts")
-      try await region.broker.createPartitionedTopic(parts, partitions: 1, properties: [:], isLocalOnly: true)
+      try await region.broker.creator.createPartitionedTopic(parts, partitions: 1, properties: [:], isLocalOnly: true)
       try await client.producer("\(parts.partition(1))", id: 2, name: "pulsar.repl.old-->eu")
-      let grown = try await region.broker.partitionedTopic(parts)
+      let grown = try await region.broker.resolver.partitionedMetadata(of: parts)
       #expect(grown?.partitions == 2 && grown?.remotePartitionLimit == 0)
-      try await region.broker.createTopic(TopicName(topic))
+      try await region.broker.creator.createTopic(TopicName(topic))
       try await client.producer(topic, name: "pulsar.repl.old-->eu")
       try await client.close()
     }
@@ -93,7 +93,7 @@ import TopicLog
       try await client.producer("persistent://public/default/__change_events", name: "pulsar.repl.old-->eu")
       for entry in 0..<3 { try await send(client, "7:\(entry)") }
       for entry in 0..<3 { #expect(try await receipt(client) == "7:\(entry)") }
-      #expect(try await region.broker.storedTopics(in: .publicDefault).isEmpty)
+      #expect(try await region.broker.catalog.storedTopics(in: .publicDefault).isEmpty)
       try await client.close()
     }
   }
@@ -104,9 +104,9 @@ import TopicLog
       let name = try TopicName("parts")
       for (index, count) in [(1, 2), (0, 2), (3, 4)] {
         try await client.producer(name.partition(index).description, id: UInt64(index), name: "pulsar.repl.old-->eu")
-        #expect(try await region.broker.partitions(of: name) == count)
+        #expect(try await region.broker.creator.partitions(of: name) == count)
       }
-      #expect(try await region.broker.listTopics(in: .publicDefault).count == 4)
+      #expect(try await region.broker.catalog.listTopics(in: .publicDefault).count == 4)
       try await client.close()
     }
   }
@@ -137,7 +137,7 @@ import TopicLog
         #expect(try await receipt(client) == position)
       }
       // Deduplication takes up where the cluster stands, also after a restart of the topic.
-      try await region.broker.unloadTopic(try TopicName(topic))
+      try await region.broker.operations.unloadTopic(try TopicName(topic))
       _ = try await client.receive(.closeProducer)
       try await client.close()
       let again = try await connect(region, deduplicates: true)
@@ -158,7 +158,7 @@ import TopicLog
       #expect(try await receipt(client) == "1:0 dropped")
       for deduplicates in [false, true] {
         try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = deduplicates }
-        await region.broker.policiesChanged(.publicDefault)
+        await region.broker.policyUpdater.policiesChanged(.publicDefault)
       }
       try await send(client, "1:0")
       #expect(try await receipt(client) == "1:0")

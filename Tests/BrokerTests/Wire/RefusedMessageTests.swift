@@ -53,7 +53,7 @@ import Testing
       try await client.send(
         SendCommand(producerID: 1, sequenceID: 100), try WireClient.entry("m") { $0.schemaVersion = schema })
       #expect(try await client.receipt().sequenceID == 100)
-      #expect(try await region.broker.topicInternalStats(try TopicName(topic)).numberOfEntries == 1)
+      #expect(try await region.broker.statistics.topicInternalStats(try TopicName(topic)).numberOfEntries == 1)
       try await client.close()
     }
   }
@@ -77,7 +77,7 @@ import Testing
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), entry)
       #expect(try await client.receive(.sendError).sendError.error == .serviceNotReady)
       let name = try TopicName(topic)
-      _ = try await region.broker.loadedTopic(name)?.services.schemas.versions(name)
+      _ = try await region.broker.topics.loadedTopic(name)?.services.schemas.versions(name)
       try await client.producer(topic, id: 2)
       try await client.send(SendCommand(producerID: 2, sequenceID: 0), entry)
       #expect(try await client.receipt().producerID == 2)
@@ -100,7 +100,7 @@ import Testing
         try await client.send(
           SendCommand(producerID: 1, sequenceID: UInt64(index), numMessages: command), entry)
         _ = try await client.receipt()
-        let after = try #require(try await region.broker.loadedTopic(name)?.onLoop { $0.localCounters.messages })
+        let after = try #require(try await region.broker.topics.loadedTopic(name)?.onLoop { $0.localCounters.messages })
         #expect(after - before == counted)
         before = after
       }
@@ -114,7 +114,7 @@ import Testing
       try await client.producer(topic)
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
       _ = try await client.receipt()
-      let loaded = try #require(region.broker.loadedTopic(try TopicName(topic)))
+      let loaded = try #require(region.broker.topics.loadedTopic(try TopicName(topic)))
       _ = try await loaded.log.terminate()
       try await client.send(SendCommand(producerID: 1, sequenceID: 1), try WireClient.entry("m"))
       _ = try await client.receive(.closeProducer)

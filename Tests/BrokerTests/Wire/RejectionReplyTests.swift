@@ -11,7 +11,7 @@ import Testing
   private static let topics: [String] = ["persistent://public/default/t", "non-persistent://public/default/t"]
 
   private func connect(_ region: TestRegion, as version: String, to topic: String) async throws -> WireClient {
-    let client = try await WireClient.connect(port: region.broker.pulsarPort ?? 0, version: version)
+    let client = try await WireClient.connect(port: region.broker.ports.pulsarPort ?? 0, version: version)
     try await client.producer(topic, name: "p")
     return client
   }
@@ -32,7 +32,7 @@ import Testing
   }
 
   private func accepted(_ region: TestRegion) async throws -> UInt64? {
-    try await region.broker.loadedTopic(TopicName(Self.topics[0]))?.onLoop { $0.localCounters.messages }
+    try await region.broker.topics.loadedTopic(TopicName(Self.topics[0]))?.onLoop { $0.localCounters.messages }
   }
 
   @Test(arguments: topics) func cPlusPlusAndJavaGetTheErrorThatFailsOneEntry(topic: String) async throws {

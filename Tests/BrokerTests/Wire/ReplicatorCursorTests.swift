@@ -31,7 +31,7 @@ import TopicLog
       try await client.producer(topic)
       try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("first"))
       _ = try await client.receipt()
-      let loaded = try #require(region.broker.loadedTopic(try TopicName(topic)))
+      let loaded = try #require(region.broker.topics.loadedTopic(try TopicName(topic)))
       #expect(try await loaded.onLoop { $0.log.cursors["pulsar.repl.us"]?.backlogEntries } == 1)
       #expect(try await loaded.onLoop { $0.log.cursors["pulsar.repl.us"]?.properties } == ["new": 1])
       // This one may have been sent the message before it was taken back.

@@ -21,7 +21,7 @@ import Testing
 
   @Test func partitionMetadataAndLookup() async throws {
     try await TestRegion.with { region in
-      try await region.broker.createPartitionedTopic(try TopicName("parts"), partitions: 3)
+      try await region.broker.creator.createPartitionedTopic(try TopicName("parts"), partitions: 3)
       let client = try await region.connect()
       #expect(try await partitions(client, "persistent://public/default/parts").partitions == 3)
       #expect(try await partitions(client, topic).partitions == 0)
@@ -34,7 +34,7 @@ import Testing
       try await client.send(ProtoBaseCommand(lookup))
       let response = try await client.receive(.lookupResponse).lookupTopicResponse
       #expect(response.response == .connect)
-      #expect(response.brokerServiceURL == "pulsar://127.0.0.1:\(region.broker.pulsarPort ?? 0)")
+      #expect(response.brokerServiceURL == "pulsar://127.0.0.1:\(region.broker.ports.pulsarPort ?? 0)")
       var list = ProtoCommandGetTopicsOfNamespace()
       list.requestID = 5
       list.namespace = "public/default"
@@ -53,12 +53,12 @@ import Testing
       (list.requestID, list.namespace) = (1, "public/default")
       // Each name takes 231 bytes, and a frame has at most 11,264.
       let names = try (10..<59).map { try TopicName("\($0)" + String(repeating: "x", count: 198)) }
-      for name in names.dropLast() { try await region.broker.createTopic(name, properties: [:]) }
+      for name in names.dropLast() { try await region.broker.creator.createTopic(name, properties: [:]) }
       try await client.send(ProtoBaseCommand(list))
       let topics = try await client.receive(.getTopicsOfNamespaceResponse).getTopicsOfNamespaceResponse.topics
       #expect(topics == names.dropLast().map(\.description))
 
-      try await region.broker.createTopic(names[48], properties: [:])
+      try await region.broker.creator.createTopic(names[48], properties: [:])
       try await client.send(ProtoBaseCommand(list))
       let error = try await client.receive(.error).error
       #expect(error.error == .notAllowedError && error.message.contains("maxMessageSize"))
@@ -163,7 +163,7 @@ import Testing
       try await client.ack(
         AckCommand(
           consumerID: 1, type: .cumulative, messageIDs: [MessageIDData(ledgerID: ids[0].ledgerID, entryID: -1)]))
-      try await region.broker.unloadTopic(try TopicName(topic))
+      try await region.broker.operations.unloadTopic(try TopicName(topic))
       var closed: Set<ProtoBaseCommand.TypeEnum> = []
       while closed.count < 2 { closed.insert(try await client.nextCommand().type) }
       #expect(closed == [.closeProducer, .closeConsumer])
@@ -191,7 +191,7 @@ import Testing
       unsubscribe.requestID = 13
       try await again.send(ProtoBaseCommand(unsubscribe))
       #expect(try await again.receive(.success).success.requestID == 13)
-      #expect(try await region.broker.subscriptions(of: try TopicName(topic)).isEmpty)
+      #expect(try await region.broker.subscriptions.subscriptions(of: try TopicName(topic)).isEmpty)
       try await again.close()
     }
   }
@@ -219,12 +219,12 @@ import Testing
       let name = try TopicName(topic)
       let client = try await region.connect()
       try await client.producer(topic)
-      await #expect { try await region.broker.deleteTopic(name, force: false) } throws: {
+      await #expect { try await region.broker.deleter.deleteTopic(name, force: false) } throws: {
         ($0 as? BrokerError)?.kind == .preconditionFailed
       }
-      try await region.broker.deleteTopic(name, force: true)
+      try await region.broker.deleter.deleteTopic(name, force: true)
       #expect(try await client.receive(.closeProducer).closeProducer.producerID == 1)
-      await #expect { try await region.broker.topicStats(name) } throws: {
+      await #expect { try await region.broker.statistics.topicStats(name) } throws: {
         ($0 as? BrokerError)?.kind == .topicNotFound
       }
       try await client.close()
@@ -237,7 +237,7 @@ import Testing
       try await client.producer(topic)
       try await client.close()
       await eventually(within: .seconds(5)) {
-        try await region.broker.listTopics(in: .publicDefault).isEmpty
+        try await region.broker.catalog.listTopics(in: .publicDefault).isEmpty
       }
     }
   }

@@ -12,8 +12,8 @@ struct StorageFailureTests {
   func producer() async throws {
     try await TestRegion.with { region in
       let name = try TopicName("t")
-      try await region.broker.createTopic(name)
-      try await region.broker.existingTopic(name).onLoop { topic in
+      try await region.broker.creator.createTopic(name)
+      try await region.broker.topics.existingTopic(name).onLoop { topic in
         topic.log.configuration.ledgerReplacementAttempts = 1
         topic.log.configuration.ledgerReplacementBackoff = .milliseconds(1)
       }

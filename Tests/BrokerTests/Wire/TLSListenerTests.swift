@@ -17,7 +17,7 @@ import Transport
         $0.tls = TLSConfiguration(
           certificateChainFile: files.certificateFile, privateKeyFile: files.privateKeyFile)
       }
-      let port = try #require(region.broker.pulsarTLSPort)
+      let port = try #require(region.broker.ports.pulsarTLSPort)
       let context = try TLSContext(
         TLSConfiguration(trustRootsFile: directory.file(CertificateAuthority.certificateFileName)), role: .client)
       let client = try await WireClient.connect(port: port, tls: context)

@@ -102,14 +102,14 @@ final class TestRegion: Sendable {
   }
 
   func connect(_ features: (inout WireClient.Features) -> Void = { _ in }) async throws -> WireClient {
-    try await WireClient.connect(port: broker.pulsarPort ?? 0, features)
+    try await WireClient.connect(port: broker.ports.pulsarPort ?? 0, features)
   }
 
   /// A connection over TLS of somebody whose certificate names `name`.
   func link(
     as name: String?, _ features: (inout WireClient.Features) -> Void = { _ in }
   ) async throws -> WireClient {
-    guard let certificates, let port = broker.pulsarTLSPort else {
+    guard let certificates, let port = broker.ports.pulsarTLSPort else {
       throw TestSupportError("The region takes no links.")
     }
     return try await WireClient.connect(port: port, tls: try certificates.client(name), features)

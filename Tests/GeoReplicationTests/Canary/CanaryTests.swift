@@ -21,7 +21,7 @@ extension GeoMesh {
   }
 
   fileprivate func canaryTopics(in region: String) async throws -> [TopicName] {
-    try await self[region].broker.storedTopics(in: CanaryName.namespace)
+    try await self[region].broker.catalog.storedTopics(in: CanaryName.namespace)
   }
 }
 
@@ -65,7 +65,7 @@ extension GeoMesh {
       let topics = try await mesh.canaryTopics(in: "us")
       try await mesh.expectDelivery(after: 130)
       #expect(try await mesh.canaryTopics(in: "eu") == topics && topics.count == 1)
-      #expect(mesh.regions.allSatisfy { $0.broker.loadedTopics.isEmpty })
+      #expect(mesh.regions.allSatisfy { $0.broker.topics.loadedTopics.isEmpty })
       try await mesh["us"].policies.setCanary(false, to: "eu")
       #expect(try await mesh.canary(after: 70) == nil)
       for region in mesh.names { #expect(try await mesh.canaryTopics(in: region) == []) }
@@ -112,7 +112,7 @@ extension GeoMesh {
       var batch = PublishBatch(producerName: "large", address: "", schema: .init(type: .none, data: []))
       batch.messages = [.init(payload: Array(repeating: 0, count: 1_500_000))]
       for remaining in [1, 0] {
-        _ = try await BatchPublisher(batch, to: .persistent(topic), of: broker).publish()
+        _ = try await broker.publisher.publish(batch, on: .persistent(topic))
         try await pause(for: .seconds(1))
         #expect(try await mesh.canaryTopics(in: "eu").count == remaining)
       }

@@ -81,7 +81,7 @@ import Transport
       // A region that the command does not reach learns the record over its links.
       _ = try await coordinator([eu]).release()
       try await TestProducer("released", to: topic, in: ap).send(1)
-      #expect(ap.broker.homeEpoch(of: namespace) == 2)
+      #expect(ap.broker.resolver.homeEpoch(of: namespace) == 2)
       try await relay.stop()
       for region in all { try await region.end() }
     }
@@ -106,7 +106,7 @@ import Transport
       try await failOver(to: pair.eu)
       try await pair.us.start()
       await expectFenced(pair.us)
-      #expect(pair.us.broker.home(of: namespace).region == "eu")
+      #expect(pair.us.broker.resolver.home(of: namespace).region == "eu")
     }
   }
 
@@ -115,7 +115,7 @@ import Transport
       try await failOver(to: pair.us, from: pair.eu)
       for region in [pair.eu, pair.us] { try await region.stop() }
       try await pair.us.start()
-      #expect(pair.us.broker.clientAccess(to: namespace, for: .producer) != .serve)
+      #expect(pair.us.broker.router.clientAccess(to: namespace, for: .producer) != .serve)
       try await TestProducer("p", to: topic, in: pair.us).send(1)
     }
   }
@@ -131,8 +131,10 @@ import Transport
       try await moved.send(6)
       #expect(try await published(in: pair.eu) == [5])
       try await cut(pair, false)
-      await eventually { try await pair.eu.stored(topic).count == 13 && pair.us.broker.homeEpoch(of: namespace) == 2 }
-      try await pair.eu.broker.unloadTopic(topic)
+      await eventually {
+        try await pair.eu.stored(topic).count == 13 && pair.us.broker.resolver.homeEpoch(of: namespace) == 2
+      }
+      try await pair.eu.broker.operations.unloadTopic(topic)
       try await moved.send(2)
       #expect(try await published(in: pair.eu) == [5, 6, 7])
       await eventually { try await divergence(pair).map { [$0.messages, $0.pendingMessages] } == [[7, 0]] }
@@ -174,9 +176,9 @@ import Transport
       try await pair.eu.start()
       try await cut(pair, false)
       await eventually {
-        try await pair.us.broker.existingTopic(topic).perform {
+        try await pair.us.broker.topics.existingTopic(topic).perform {
           ($0.runningReplicators["eu"] as? any DrainableReplicator)?.stallReason?.contains("are held") == true
-        } && pair.us.broker.homeEpoch(of: namespace) == 2
+        } && pair.us.broker.resolver.homeEpoch(of: namespace) == 2
       }
       let found = try await divergence(pair)
       try #require(found.map(\.pendingMessages) == [7, 3])
@@ -201,8 +203,8 @@ import Transport
         try await region.policies.createNamespace(shared, NamespacePolicies(replicationClusters: ["us", "eu"]))
       }
       _ = try await pair.eu.broker.failover.settle(home, of: shared)
-      await eventually { pair.us.broker.homeEpoch(of: shared) == 1 }
-      #expect(pair.us.broker.home(of: namespace) == NamespaceHome())
+      await eventually { pair.us.broker.resolver.homeEpoch(of: shared) == 1 }
+      #expect(pair.us.broker.resolver.home(of: namespace) == NamespaceHome())
     }
   }
 }

@@ -20,7 +20,7 @@ import Transport
         let count = try #require(pair.us.replication.traffic.first?.namespaces[GeoPair.namespace])
         #expect((round * 100_000..<round * 103_000).contains(Int(count.bytes)))
         #expect(count.wireBytes > 0 && count.wireBytes < count.bytes / 3)
-        if round == 1 { try await pair.us.broker.unloadTopic(topic) } else { try await pair.toEU.reset() }
+        if round == 1 { try await pair.us.broker.operations.unloadTopic(topic) } else { try await pair.toEU.reset() }
       }
       #expect(pair.eu.replication.traffic.first?.namespaces[GeoPair.namespace]?.bytes ?? 0 == 0)
     })

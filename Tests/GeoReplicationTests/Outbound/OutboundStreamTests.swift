@@ -77,7 +77,7 @@ import TopicLog
       try await TestProducer("app", to: topic, in: mesh["us"]).send(5, schema: schema)
       await eventually { try await mesh["eu"].stored(topic).count == 5 }
       let version = try #require(try await mesh["eu"].stored(topic).last?.schemaVersion)
-      #expect(try await mesh["eu"].broker.existingTopic(topic).schema(version: version) != nil)
+      #expect(try await mesh["eu"].broker.topics.existingTopic(topic).schema(version: version) != nil)
     }
   }
 
@@ -86,7 +86,7 @@ import TopicLog
       let name = try GeoPair.topic("audit")
       try await TestProducer("app", to: name, in: pair.us).send(1)
       await eventually { try await pair.eu.stored(name).count == 1 }
-      let topic = try #require(pair.us.broker.loadedTopic(name))
+      let topic = try #require(pair.us.broker.topics.loadedTopic(name))
       let entry = try #require(try await topic.log.lastEntry(after: .earliest) { _ in true })
       let violated = try await topic.eventLoop.submit {
         let replicator = try #require(topic.runningReplicators["eu"] as? Replicator)

@@ -105,7 +105,8 @@ extension GeoMesh {
         try await mesh.refill("us", topic: replaces ? topic : nil, replaces: replaces)
         #expect(try await texts(mesh["us"]) == numbered("sent", 0..<2) + numbered("dropped", 0..<10) + ["later-0"])
         #expect(await mesh.link(from: "eu", to: "us")?.gaps == 0)
-        #expect(try await mesh["us"].broker.existingTopic(topic).onLoop { $0.inboundGaps["eu"]?.records ?? [] } == [])
+        #expect(
+          try await mesh["us"].broker.topics.existingTopic(topic).onLoop { $0.inboundGaps["eu"]?.records ?? [] } == [])
       })
   }
 
@@ -145,17 +146,18 @@ extension GeoMesh {
     try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.schemaCompatibilityStrategy = .alwaysCompatible })
     { mesh in
       let (eu, empty) = (mesh["eu"].broker, try GeoMesh.topic("empty"))
-      try await eu.createPartitionedTopic(empty, partitions: 3)
+      try await eu.creator.createPartitionedTopic(empty, partitions: 3)
       for type in [ProtoSchema.TypeEnum.string, .int32, .int64] {
-        try await eu.postSchema(SchemaDefinition(type: type, data: []), to: empty)
+        try await eu.schemas.postSchema(SchemaDefinition(type: type, data: []), to: empty)
       }
       try await publish("p", 5, in: "us", mesh)
-      try await eu.createSubscription("s", on: topic)
+      try await eu.subscriptions.createSubscription("s", on: topic)
       try await mesh.rebuildHeld("us")
-      await eu.unloadNamespace(mesh.namespace)
+      await eu.operations.unloadNamespace(mesh.namespace)
       try await mesh.refill("us")
-      #expect(try await mesh["us"].broker.partitions(of: empty) == 3)
-      #expect(try await mesh["us"].broker.schemaVersions(of: empty).map(\.schema.type) == [.string, .int32, .int64])
+      #expect(try await mesh["us"].broker.creator.partitions(of: empty) == 3)
+      #expect(
+        try await mesh["us"].broker.schemas.schemaVersions(of: empty).map(\.schema.type) == [.string, .int32, .int64])
       #expect(try await SubscriptionCopy(mesh["us"]).backlog() == numbered("p", 0..<5))
     }
   }
@@ -163,7 +165,7 @@ extension GeoMesh {
   @Test func aRecreatedTopicIsReplacedOnlyOnRequestAndAfterItHasDrained() async throws {
     try await GeoMesh.with(["us-eu"], relays: false) { mesh in
       for name in mesh.names { try await publish(name, 10, in: name, mesh) }
-      try await mesh["us"].broker.deleteTopic(topic, force: true)
+      try await mesh["us"].broker.deleter.deleteTopic(topic, force: true)
       try await publish("later", 2, in: "eu", mesh)
       try await mesh.path(from: "us", to: "eu").setRefusing(true)
       try await mesh.path(from: "us", to: "eu").reset()
@@ -218,7 +220,7 @@ extension GeoMesh {
       if isRebuilt {
         try await mesh.rebuildHeld("us")
       } else {
-        try await mesh["us"].broker.deleteTopic(topic, force: true)
+        try await mesh["us"].broker.deleter.deleteTopic(topic, force: true)
       }
       let us = try SubscriptionCopy(mesh["us"])
       // A consumer has reconnected before the refill.
@@ -261,15 +263,15 @@ extension GeoMesh {
   @Test(arguments: [false, true]) func aRestoredTopicIsTheSourceOfTheNextRefill(relays: Bool) async throws {
     try await GeoMesh.with(["us-eu"], relays: relays) { mesh in
       for name in mesh.names { try await publish(name, 3, in: name, mesh) }
-      try await mesh["us"].broker.deleteTopic(topic, force: true)
-      await eventually { try await mesh["us"].broker.existingTopic(topic).perform { !$0.inboundGaps.isEmpty } }
+      try await mesh["us"].broker.deleter.deleteTopic(topic, force: true)
+      await eventually { try await mesh["us"].broker.topics.existingTopic(topic).perform { !$0.inboundGaps.isEmpty } }
       try await mesh.refill("us", topic: topic)
       try await publish("new", 2, in: "us", mesh)
       try await mesh.rebuildHeld("eu")
       try await mesh.refill("eu")
       for region in mesh.regions {
         #expect(try await sequences(region.stored(topic)) == ["us": [0, 1, 2], "eu": [0, 1, 2], "new": [0, 1]])
-        #expect(try await region.broker.existingTopic(topic).perform { $0.inboundGaps } == [:])
+        #expect(try await region.broker.topics.existingTopic(topic).perform { $0.inboundGaps } == [:])
       }
     }
   }
@@ -324,7 +326,7 @@ extension GeoMesh {
   @Test(arguments: [false, true]) func subscriptionsSurviveAnInterruptAfterTheDiscard(isCancelled: Bool) async throws {
     try await GeoMesh.with(["us-eu"], relays: false) { mesh in
       try await publish("e", 2, in: "eu", mesh)
-      try await mesh["us"].broker.createSubscription("s", on: topic)
+      try await mesh["us"].broker.subscriptions.createSubscription("s", on: topic)
       let site = mesh["us"].broker.refill
       _ = try await site.store(mesh.order("us", topic: topic).at(.preparing), in: mesh.namespace)
       #expect(try await site.perform([RefillStep(topic, .discard(order: 1))], in: mesh.namespace)[0].isDone)
@@ -332,7 +334,7 @@ extension GeoMesh {
       if isCancelled { _ = try await mesh.refiller(of: "us").cancel() }
       try await mesh.refill("us", topic: topic, replaces: true)
       #expect(try await SubscriptionCopy(mesh["us"]).backlog() == ["e-0", "e-1"])
-      #expect(try await SavedSubscriptions(of: topic, in: mesh["us"].broker.metadata).all() == [])
+      #expect(try await SavedSubscriptions(of: topic, in: mesh["us"].broker.context.metadata).all() == [])
     }
   }
 

@@ -89,7 +89,7 @@ private struct SlowSite: RefillSite {
       mesh in
       try await start(mesh).send(7)
       try await mesh.kill("us")
-      await mesh["ap"].broker.unloadNamespace(mesh.namespace)
+      await mesh["ap"].broker.operations.unloadNamespace(mesh.namespace)
       #expect(try await failOver(mesh, to: "eu") == [])
       #expect(try await mesh["eu"].stored(topic).count == 12 && orders(mesh) == 0)
       try await TestProducer("p", to: topic, in: mesh["eu"]).send(14)
@@ -108,7 +108,7 @@ private struct SlowSite: RefillSite {
       #expect(try await failOver(mesh, to: "eu", holds: true) == [])
       for name in ["ap", "eu"] { try await mesh.heal("us", name) }
       try await mesh.restart("us")
-      await eventually { mesh["us"].broker.home(of: mesh.namespace).region == "eu" }
+      await eventually { mesh["us"].broker.resolver.home(of: mesh.namespace).region == "eu" }
       let cuts = try await mesh["eu"].broker.failover.cuts(of: mesh.namespace)
       let divergence = try await mesh["us"].broker.failover.divergence(of: mesh.namespace, cuts: cuts)
       #expect(divergence.map { [$0.messages, $0.pendingMessages] } == [[3, 3]])

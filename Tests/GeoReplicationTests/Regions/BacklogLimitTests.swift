@@ -31,7 +31,9 @@ import TopicLog
 
   private func gaps(_ pair: GeoPair, _ topic: TopicName) async throws -> [ReplicationGap] {
     let own = await pair.link(from: pair.us)?.gapRecords?.map(\.gap) ?? []
-    await eventually { try await pair.eu.broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == own }
+    await eventually {
+      try await pair.eu.broker.topics.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == own
+    }
     return own
   }
 
@@ -57,7 +59,9 @@ import TopicLog
           }
           await backlog(pair, fallsTo: Self.limit)
         }
-        await eventually { try await pair.us.broker.existingTopic(busy).onLoop { $0.log.totalSize } < 2 * Self.limit }
+        await eventually {
+          try await pair.us.broker.topics.existingTopic(busy).onLoop { $0.log.totalSize } < 2 * Self.limit
+        }
 
         try await pair.toEU.setRefusing(false)
         await backlog(pair, fallsTo: 0)
@@ -65,7 +69,7 @@ import TopicLog
         #expect(try await pair.eu.stored(quiet).count == 3)
         let gaps = try await gaps(pair, busy)
         #expect(gaps.map(\.byBacklogLimit) == [true])
-        let noted = try await pair.eu.broker.existingTopic(busy).log.lastEntry(after: .earliest) {
+        let noted = try await pair.eu.broker.topics.existingTopic(busy).log.lastEntry(after: .earliest) {
           $0.position.entryID <= 2
         }
         let missing = try EntryHeader.parse(#require(noted).payload).brokerEntryMetadata?.origin?.missing
@@ -194,7 +198,7 @@ import TopicLog
         let got = try await mesh["eu"].stored(topic).map(\.sequence)
         #expect(got.count < 20 && got.suffix(9) == Array(23..<32)[...] && gaps?.count == 1)
         await eventually {
-          try await mesh["eu"].broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == gaps
+          try await mesh["eu"].broker.topics.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.records } == gaps
         }
       })
   }
@@ -209,13 +213,13 @@ import TopicLog
         await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
         try await mesh.cut("us", "ap")
         try await producer.send(5)
-        try await mesh["us"].broker.existingTopic(topic).skipReplication(3, to: "eu")
+        try await mesh["us"].broker.topics.existingTopic(topic).skipReplication(3, to: "eu")
         try await mesh.heal("us", "ap")
         await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
         #expect(try await mesh["eu"].stored(topic).map(\.sequence) == [0, 1, 5, 6])
         #expect(try await mesh["ap"].stored(topic).count == 7)
         await eventually {
-          try await mesh["eu"].broker.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.count } == 1
+          try await mesh["eu"].broker.topics.existingTopic(topic).onLoop { $0.inboundGaps["us"]?.count } == 1
         }
       })
   }
@@ -246,7 +250,7 @@ import TopicLog
         await eventually { try await pair.us.stored(name).count == 1 }
         try await pair.us.stop()
         try await pair.us.start()
-        let topic = try await pair.us.broker.existingTopic(name)
+        let topic = try await pair.us.broker.topics.existingTopic(name)
         let first = try await topic.onLoop { $0.log.lastConfirmed }
         try await producer.send(12, padding: padding)
         await eventually {

@@ -139,15 +139,15 @@ import Testing
       #expect(try await pair.eu.stored(blocked).map(\.sequence) == [0, 1, 2])
 
       // An operator gives it up: the rest arrives, and both sides know what is missing.
-      try await pair.us.broker.skip(1, of: "pulsar.repl.eu", on: blocked)
+      try await pair.us.broker.subscriptions.skip(1, of: "pulsar.repl.eu", on: blocked)
       await eventually { try await pair.eu.stored(blocked).map(\.sequence) == [0, 1, 2, 4, 5, 6] }
       await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
       let gap = try #require(await pair.link(from: pair.us)?.gapRecords?.first)
       #expect(gap.topic == blocked.description && gap.gap.reason == .skipped)
-      let there = try await pair.eu.broker.topicStats(blocked, StatsOptions()).replication["us"]?.inboundGaps
+      let there = try await pair.eu.broker.statistics.topicStats(blocked, StatsOptions()).replication["us"]?.inboundGaps
       #expect(there == [gap.gap])
       await #expect(throws: BrokerError.self) {
-        try await pair.us.broker.skip(1, of: "pulsar.repl.ap", on: blocked)
+        try await pair.us.broker.subscriptions.skip(1, of: "pulsar.repl.ap", on: blocked)
       }
     }
   }
@@ -160,21 +160,21 @@ import Testing
       try await producer.send(3)
       await eventually { try await pair.eu.stored(topic).count == 3 }
       await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
-      _ = try await pair.eu.broker.terminateTopic(topic)
+      _ = try await pair.eu.broker.operations.terminateTopic(topic)
       try await producer.send(2)
       await eventually {
         guard let link = await pair.link(from: pair.us), link.state == .blocked else { return false }
         return link.reason.contains("terminated")
       }
-      try await pair.us.broker.skip(1, of: "pulsar.repl.eu", on: topic)
+      try await pair.us.broker.subscriptions.skip(1, of: "pulsar.repl.eu", on: topic)
       await eventually { await pair.link(from: pair.us)?.behindMessages == 1 }
-      try await pair.us.broker.skip(5, of: "pulsar.repl.eu", on: topic)
+      try await pair.us.broker.subscriptions.skip(5, of: "pulsar.repl.eu", on: topic)
       await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
       let gaps = await pair.link(from: pair.us)?.gapRecords?.map(\.gap) ?? []
       #expect(gaps.count == 2 && gaps.allSatisfy { $0.reason == .skipped })
       guard linkProtocol == .automatic else { return }
       await eventually {
-        let there = try await pair.eu.broker.topicStats(topic, StatsOptions()).replication["us"]?.inboundGaps
+        let there = try await pair.eu.broker.statistics.topicStats(topic, StatsOptions()).replication["us"]?.inboundGaps
         return Set(there ?? []) == Set(gaps)
       }
       await eventually { await pair.link(from: pair.us)?.state == .ok }

@@ -25,7 +25,8 @@ import Testing
   private func delete(_ topic: TopicName, in region: GeoRegion, isPartitioned: Bool = false) async throws
     -> [GlobalDeletion.Outcome?]
   {
-    let progress = try await region.broker.deleteInAllRegions(topic, isPartitioned: isPartitioned, force: true)
+    let progress = try await region.broker.globalDeleter.deleteInAllRegions(
+      topic, isPartitioned: isPartitioned, force: true)
     return [progress.deletion.local] + progress.deletion.targets.map(\.outcome)
   }
 
@@ -35,8 +36,8 @@ import Testing
       let topic = try GeoPair.topic("doomed")
       let part = isPartitioned ? topic.partition(1) : topic
       if isPartitioned {
-        try await pair.us.broker.createPartitionedTopic(topic, partitions: 2)
-        await eventually { try await pair.eu.broker.exists(part) }
+        try await pair.us.broker.creator.createPartitionedTopic(topic, partitions: 2)
+        await eventually { try await pair.eu.broker.catalog.exists(part) }
       }
       try await fill(part, pair)
       try await cut(pair, true)
@@ -49,13 +50,13 @@ import Testing
       // The backlog's link returns first.
       try await pair.toUS.setRefusing(false)
       try await pause(for: .seconds(4))
-      #expect(try await pair.us.broker.listTopics(in: topic.namespace).isEmpty)
+      #expect(try await pair.us.broker.catalog.listTopics(in: topic.namespace).isEmpty)
       try await cut(pair, false)
-      await eventually { try await !pair.eu.broker.exists(part) }
+      await eventually { try await !pair.eu.broker.catalog.exists(part) }
       try await pause(for: .seconds(4))
       for region in [pair.us, pair.eu] {
-        #expect(try await region.broker.listTopics(in: topic.namespace).isEmpty)
-        #expect(try await region.broker.partitionedTopic(topic) == nil)
+        #expect(try await region.broker.catalog.listTopics(in: topic.namespace).isEmpty)
+        #expect(try await region.broker.resolver.partitionedMetadata(of: topic) == nil)
       }
       #expect(try await delete(topic, in: pair.us, isPartitioned: isPartitioned) == [.deleted, .deleted])
     }
@@ -69,7 +70,7 @@ import Testing
       try await cut(pair, true)
       _ = try await delete(topic, in: pair.us)
       try await pause(for: .seconds(1))
-      if creator == "eu" { try await pair.eu.broker.deleteTopic(topic, force: true) }
+      if creator == "eu" { try await pair.eu.broker.deleter.deleteTopic(topic, force: true) }
       try await TestProducer("new", to: topic, in: creator == "us" ? pair.us : pair.eu).send(3)
       try await cut(pair, false)
       for region in [pair.us, pair.eu] {
@@ -87,16 +88,17 @@ import Testing
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("used")
       try await fill(topic, pair)
-      try await pair.us.broker.createSubscription("s", on: topic, at: .earliest)
+      try await pair.us.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
       await #expect(throws: BrokerError.self) {
-        try await pair.us.broker.deleteInAllRegions(topic, isPartitioned: false, force: false)
+        try await pair.us.broker.globalDeleter.deleteInAllRegions(topic, isPartitioned: false, force: false)
       }
-      #expect(pair.us.broker.loader.deletions.all.isEmpty)
-      try await pair.us.broker.deleteSubscription("s", on: topic, force: false)
+      #expect(pair.us.broker.context.loader.deletions.all.isEmpty)
+      try await pair.us.broker.subscriptions.deleteSubscription("s", on: topic, force: false)
       await eventually {
-        try await pair.us.broker.deleteInAllRegions(topic, isPartitioned: false, force: false).deletion.isFinished
+        try await pair.us.broker.globalDeleter.deleteInAllRegions(topic, isPartitioned: false, force: false).deletion
+          .isFinished
       }
-      #expect(try await !pair.eu.broker.exists(topic))
+      #expect(try await !pair.eu.broker.catalog.exists(topic))
     }
   }
 
@@ -112,7 +114,7 @@ import Testing
       _ = try await delete(topic, in: pair.us)
       try await cut(pair, false)
       await eventually { try await delete(topic, in: pair.us) == [.deleted, isFed ? .deleted : .notReplicated] }
-      #expect(try await pair.eu.broker.exists(topic) == !isFed)
+      #expect(try await pair.eu.broker.catalog.exists(topic) == !isFed)
     }
   }
 }

@@ -41,7 +41,7 @@ import Testing
           consumer.acknowledgeCumulative(message.id)
           consumed = String(buffer: message.payload)
         }
-        await eventually { try await region.broker.topicStats(topic).subscriptions["s"]?.msgBacklog == 0 }
+        await eventually { try await region.broker.statistics.topicStats(topic).subscriptions["s"]?.msgBacklog == 0 }
       }
 
       try await exchange("first", in: pair.us)

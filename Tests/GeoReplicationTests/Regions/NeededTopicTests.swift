@@ -25,7 +25,9 @@ import Testing
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("needed")
       if isOneWay { try await pair.eu.policies.updateNamespace(topic.namespace) { $0.replicationClusters = ["eu"] } }
-      if need == .subscription { try await pair.us.broker.createSubscription("s", on: topic, at: .earliest) }
+      if need == .subscription {
+        try await pair.us.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
+      }
       try await TestProducer("app", to: topic, in: pair.us).send(10)
       await eventually { try await pair.eu.stored(topic).count == 10 }
       try await deleteSoon(in: pair.us, keepingRetention: need == .retention)
@@ -39,9 +41,11 @@ import Testing
       }
       #expect(try await pair.eu.stored(topic).count == 10)
 
-      if need == .subscription { try await pair.us.broker.deleteSubscription("s", on: topic, force: false) }
+      if need == .subscription {
+        try await pair.us.broker.subscriptions.deleteSubscription("s", on: topic, force: false)
+      }
       try await deleteSoon(in: pair.us)
-      for region in [pair.us, pair.eu] { await eventually { try await !region.broker.exists(topic) } }
+      for region in [pair.us, pair.eu] { await eventually { try await !region.broker.catalog.exists(topic) } }
     }
   }
 
@@ -56,9 +60,9 @@ import Testing
           inactiveTopicDeleteMode: "delete_when_no_subscriptions", maxInactiveDurationSeconds: 1,
           deleteWhileInactive: true)
       }
-      let source = try await pair.us.broker.existingTopic(topic)
+      let source = try await pair.us.broker.topics.existingTopic(topic)
       await eventually { try await source.onLoop { $0.runningReplicators["eu"]?.isResting == true } }
-      try await pair.eu.broker.unloadTopic(topic)
+      try await pair.eu.broker.operations.unloadTopic(topic)
       try await deleteSoon(in: pair.us)
       try await pause(for: .seconds(6))
       #expect(try await pair.us.stored(topic).count == 10)
@@ -68,13 +72,13 @@ import Testing
   @Test func everyPartitionStays() async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("parts")
-      try await pair.us.broker.createPartitionedTopic(topic, partitions: 2)
+      try await pair.us.broker.creator.createPartitionedTopic(topic, partitions: 2)
       try await TestProducer("app", to: topic.partition(0), in: pair.us).send(10)
       await eventually { try await pair.eu.stored(topic.partition(0)).count == 10 }
       try await deleteSoon(in: pair.us, keepingRetention: true)
       try await deleteSoon(in: pair.eu)
       try await pause(for: .seconds(8))
-      #expect(try await pair.eu.broker.exists(topic.partition(1)))
+      #expect(try await pair.eu.broker.catalog.exists(topic.partition(1)))
       #expect(try await pair.eu.stored(topic.partition(0)).count == 10)
     }
   }

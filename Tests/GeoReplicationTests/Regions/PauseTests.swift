@@ -82,7 +82,7 @@ extension GeoRegion {
         try await TestProducer("us", to: topic, in: us).send(3)
         try await expect(2, in: eu, seconds: 15)
         #expect(await mesh.link(from: "us", to: "eu")?.behindMessages == 3)
-        try await us.broker.deleteTopic(topic, force: true)
+        try await us.broker.deleter.deleteTopic(topic, force: true)
         try await TestProducer("new", to: topic, in: us).send(1)
         try await expect(2, in: eu, seconds: 5)
         try await us.policies.resumeReplication(Scope(topic: topic))
@@ -141,7 +141,7 @@ extension GeoRegion {
       try await expect(1, in: mesh["eu"])
       #expect(try await us.hold(toEU).warnings.count == 1)
       try await producer.send(5)
-      try await us.broker.existingTopic(topic).skipReplication(2, to: "eu")
+      try await us.broker.topics.existingTopic(topic).skipReplication(2, to: "eu")
       await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 3 }
       try await producer.send(20, padding: 100_000)
       try await expect(1, in: mesh["eu"], seconds: 10)

@@ -10,7 +10,7 @@ import Testing
       let topic = try GeoPair.topic("residency")
       let producer = TestProducer("app", to: topic, in: pair.us)
       try await producer.send(5)
-      let stats = try await pair.us.broker.topicStats(topic, StatsOptions()).replication["eu"]
+      let stats = try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).replication["eu"]
       #expect(stats?.msgDeniedCount == 5)
       #expect(stats?.connected == false)
       #expect(await pair.us.replication.lag().links.isEmpty)
@@ -60,7 +60,7 @@ import Testing
       try await pair.toEU.reset()
       try await TestProducer("app", to: topic, in: pair.us).send(20)
       await eventually { await pair.link(from: pair.us)?.behindMessages == 20 }
-      try await pair.us.broker.unloadTopic(topic)
+      try await pair.us.broker.operations.unloadTopic(topic)
       let gone = await pair.link(from: pair.us)
       #expect(gone?.topics == 1)
       #expect(gone?.behindMessages == 20)
@@ -80,10 +80,12 @@ import Testing
       await eventually { try await pair.eu.stored(topic).count == 5 }
       await eventually { await pair.link(from: pair.us)?.behindMessages == 0 }
       // There, everything is lost.
-      try await pair.eu.broker.deleteTopic(topic, force: true)
+      try await pair.eu.broker.deleter.deleteTopic(topic, force: true)
       func records() async throws -> (source: [ReplicationGap]?, destination: [ReplicationGap]?) {
-        let source = try await pair.us.broker.topicStats(topic, StatsOptions()).replication["eu"]?.gaps
-        return (source, try await pair.eu.broker.topicStats(topic, StatsOptions()).replication["us"]?.inboundGaps)
+        let source = try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).replication["eu"]?.gaps
+        return (
+          source, try await pair.eu.broker.statistics.topicStats(topic, StatsOptions()).replication["us"]?.inboundGaps
+        )
       }
       await eventually {
         let (source, destination) = try await records()

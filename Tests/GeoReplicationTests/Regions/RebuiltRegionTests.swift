@@ -69,7 +69,7 @@ import Transport
       for region in [us, eu] { try await configure(region, topic, .earliest, restsAfter: 1) }
       try await TestProducer("app", to: topic, in: us).send(10)
       await eventually { [eu] in try await eu.stored(topic).count == 10 }
-      let here = try await us.broker.existingTopic(topic)
+      let here = try await us.broker.topics.existingTopic(topic)
       await eventually { try await here.onLoop { $0.runningReplicators["eu"]?.isResting == true } }
 
       try await eu.end()

@@ -68,7 +68,7 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
       try await us.producer.send(2)
       await eu.wait(entries: 2)
       try await eu.subscribe(at: .latest, isReplicated: false)
-      try await us.region.broker.setReplicated(true, subscription: "s", on: us.name)
+      try await us.region.broker.subscriptions.setReplicated(true, subscription: "s", on: us.name)
       for copy in [us, eu] { try await copy.flush() }
       #expect(try await us.backlog() == ["us-0", "us-1"])
       #expect(try await us.stats()?.wouldSkip == true)
@@ -155,13 +155,13 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
         let (us, eu) = (try Copy(pair.us), try Copy(pair.eu))
         try await us.subscribe()
         try await us.flush()
-        try await eu.region.broker.setReplicated(false, subscription: "s", on: eu.name)
+        try await eu.region.broker.subscriptions.setReplicated(false, subscription: "s", on: eu.name)
         try await us.producer.send(8000)
         try await us.acknowledge(Set(stride(from: 0, to: 8000, by: 2).map { "us-\($0)" }))
         await eventually { try await us.stats()?.problem?.contains("turned off in eu") == true }
         await eu.wait(entries: 8000)
         #expect(try await eu.backlog().count == 8000)
-        try await eu.region.broker.setReplicated(true, subscription: "s", on: eu.name)
+        try await eu.region.broker.subscriptions.setReplicated(true, subscription: "s", on: eu.name)
         try await us.flush()
         let backlogs = [try await us.backlog(), try await eu.backlog()]
         #expect(backlogs[0].count == 4000 && backlogs[0] == backlogs[1])

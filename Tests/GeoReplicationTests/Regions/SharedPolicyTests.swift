@@ -53,7 +53,7 @@ import Testing
       await eventually { try await pair.eu.stored(topic).count == 1 }
       try await pair.us.policies.updateTopicPolicies(topic, isGlobal: true) { $0.replicationClusters = ["us"] }
       for region in [pair.us, pair.eu] {
-        let loaded = try #require(region.broker.loadedTopic(topic))
+        let loaded = try #require(region.broker.topics.loadedTopic(topic))
         await eventually(on: loaded.eventLoop) { loaded.policies.plan.remoteClusters.isEmpty }
       }
     }
@@ -64,21 +64,21 @@ import Testing
       await eventually { await pair.link(from: pair.us)?.connected == true }
       try await TestProducer("app", to: topic, in: pair.us).send(5)
       await eventually {
-        let stats = try await pair.eu.broker.topicStats(topic, StatsOptions())
+        let stats = try await pair.eu.broker.statistics.topicStats(topic, StatsOptions())
         return stats.msgInCounter == 5 && stats.replication["us"]?.msgInCount == 5 && stats.publishers.isEmpty
       }
-      let sent = try await pair.us.broker.topicStats(topic, StatsOptions()).replication["eu"]
+      let sent = try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).replication["eu"]
       #expect(sent?.msgOutCount == 5 && sent?.msgDropCount == 0)
       // They do not come back.
-      #expect(try await pair.us.broker.topicStats(topic, StatsOptions()).msgInCounter == 5)
+      #expect(try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).msgInCounter == 5)
       try await pair.toEU.setRefusing(true)
       try await pair.toEU.reset()
       await eventually { await pair.link(from: pair.us)?.connected == false }
       try await TestProducer("other", to: topic, in: pair.us).send(3)
       await eventually {
-        try await pair.us.broker.topicStats(topic, StatsOptions()).replication["eu"]?.msgDropCount == 3
+        try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).replication["eu"]?.msgDropCount == 3
       }
-      #expect(try await pair.eu.broker.topicStats(topic, StatsOptions()).msgInCounter == 5)
+      #expect(try await pair.eu.broker.statistics.topicStats(topic, StatsOptions()).msgInCounter == 5)
     }
   }
 }

@@ -80,12 +80,12 @@ import Testing
   @Test func partitionsAreMadeThereAsTheyAreHere() async throws {
     try await GeoPair.with { pair in
       let whole = try GeoPair.topic("parts")
-      try await pair.us.broker.createPartitionedTopic(whole, partitions: 2)
-      await eventually { try await pair.eu.broker.partitionedTopic(whole)?.partitions == 2 }
+      try await pair.us.broker.creator.createPartitionedTopic(whole, partitions: 2)
+      await eventually { try await pair.eu.broker.resolver.partitionedMetadata(of: whole)?.partitions == 2 }
       try await TestProducer("app", to: whole.partition(1), in: pair.us).send(10)
       await eventually { try await pair.eu.stored(whole.partition(1)).count == 10 }
-      try await pair.us.broker.updatePartitions(whole, to: 3)
-      await eventually { try await pair.eu.broker.partitionedTopic(whole)?.partitions == 3 }
+      try await pair.us.broker.creator.updatePartitions(whole, to: 3)
+      await eventually { try await pair.eu.broker.resolver.partitionedMetadata(of: whole)?.partitions == 3 }
     }
   }
 
@@ -124,7 +124,7 @@ import Testing
       try await producer.send(10)
       try await pair.us.policies.setReplicationClusters(topic.namespace, ["us", "eu"])
       await eventually {
-        try await pair.us.broker.topicStats(topic, StatsOptions()).replication["eu"]?.connected == true
+        try await pair.us.broker.statistics.topicStats(topic, StatsOptions()).replication["eu"]?.connected == true
       }
       try await producer.send(5)
       let expected: [UInt64] = start == .earliest ? Array(0..<15) : Array(10..<15)

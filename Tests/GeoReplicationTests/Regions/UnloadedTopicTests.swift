@@ -57,7 +57,9 @@ import Transport
   }
 
   /// The statistics of the topic while it is unloaded; nil while it is loaded.
-  private func idleStats(in region: GeoRegion) async -> TopicStats? { await region.broker.idleTopicStats()[topic] }
+  private func idleStats(in region: GeoRegion) async -> TopicStats? {
+    await region.broker.statistics.idleTopicStats()[topic]
+  }
 
   private func isCaughtUp(_ region: GeoRegion) async -> Bool {
     let lag = await region.replication.lag()
@@ -114,7 +116,7 @@ import Transport
       try await setLinks(of: pair, areUp: false)
       try await producer.send(5)
       try await always(seconds: 6, isNotCaughtUp)
-      try await pair.us.broker.unloadTopic(topic)
+      try await pair.us.broker.operations.unloadTopic(topic)
       try await always(seconds: 6, isNotCaughtUp)
       try await pair.us.stop()
       try await pair.us.start()
@@ -142,7 +144,7 @@ import Transport
         try await TestProducer("us", to: topic, in: pair.us).send(10)
         if addition == .liftedDenial { try await listEU() }
         await unloaded(in: pair.us)
-        #expect(try await !pair.eu.broker.exists(topic))
+        #expect(try await !pair.eu.broker.catalog.exists(topic))
         switch addition {
         case .namespace: try await change(pair.us) { $0.replicationClusters = ["us", "eu"] }
         case .topic: try await listEU()
@@ -158,10 +160,10 @@ import Transport
     try await withUnloadedTopic { pair, producer in
       try await change(pair.us) { $0.replicationClusters = ["us"] }
       await eventually { pair.us.broker.idleTopics[topic]?.summary?.visitedMs ?? 0 > 0 }
-      await eventually { pair.us.broker.idleUnservedCursors.isEmpty }
+      await eventually { pair.us.broker.inventory.idleUnservedCursors.isEmpty }
       #expect(await pair.us.replication.lag().namespaces.isEmpty)
       try await producer.send(5)
-      let cursors = try await pair.us.broker.existingTopic(topic).onLoop { $0.log.cursors.map(\.key) }
+      let cursors = try await pair.us.broker.topics.existingTopic(topic).onLoop { $0.log.cursors.map(\.key) }
       #expect(!cursors.contains(Topic.replicatorCursorName("eu")))
       await unloaded(in: pair.us)
       #expect(try await pair.eu.stored(topic).count == 10)
@@ -208,19 +210,19 @@ import Transport
 
   @Test func acknowledgementsOfAReplicatedSubscriptionArrive() async throws {
     try await withUnloadedTopic { pair in
-      try await pair.us.broker.createSubscription("s", on: topic, at: .earliest, isReplicated: true)
+      try await pair.us.broker.subscriptions.createSubscription("s", on: topic, at: .earliest, isReplicated: true)
     } body: { pair, _ in
       func waitForBacklog(of count: Int64, in region: GeoRegion) async {
         await eventually(within: .seconds(60)) { await idleStats(in: region)?.subscriptions["s"]?.msgBacklog == count }
       }
       await waitForBacklog(of: 10, in: pair.eu)
-      try await pair.us.broker.skip(3, of: "s", on: topic)
+      try await pair.us.broker.subscriptions.skip(3, of: "s", on: topic)
       await waitForBacklog(of: 7, in: pair.eu)
       await unloaded(in: pair.us, pair.eu)
 
       // Acknowledgements that could not be sent keep the topic loaded, and load it after a restart.
       try await setLinks(of: pair, areUp: false)
-      try await pair.eu.broker.skip(3, of: "s", on: topic)
+      try await pair.eu.broker.subscriptions.skip(3, of: "s", on: topic)
       try await always(seconds: 6) { pair.eu.broker.directory.isLoaded(topic) }
       try await pair.eu.stop()
       try await pair.eu.start()
@@ -231,7 +233,9 @@ import Transport
 
   @Test func messagesExpireAndRetentionEndsWithoutAClient() async throws {
     try await withUnloadedTopic { pair in
-      for region in [pair.us, pair.eu] { try await region.broker.createSubscription("s", on: topic, at: .earliest) }
+      for region in [pair.us, pair.eu] {
+        try await region.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
+      }
       try await change(pair.us, pair.eu) {
         $0.messageTTLInSeconds = 20
         $0.retentionPolicies = RetentionPolicies(retentionTimeInMinutes: 1, retentionSizeInMB: -1)
@@ -255,7 +259,7 @@ import Transport
   }
 
   private func replicateSubscription(_ pair: GeoPair) async throws {
-    try await pair.us.broker.createSubscription("s", on: topic, at: .earliest, isReplicated: true)
+    try await pair.us.broker.subscriptions.createSubscription("s", on: topic, at: .earliest, isReplicated: true)
   }
 
   private func failOver(to target: GeoRegion, from others: [GeoRegion]) async throws {
@@ -299,7 +303,7 @@ import Transport
       try await producer.send(3)
       try await setLinks(of: pair, areUp: true)
       await eventually(within: .seconds(60)) {
-        await isCaughtUp(pair.us) && pair.us.broker.homeEpoch(of: topic.namespace) == 1
+        await isCaughtUp(pair.us) && pair.us.broker.resolver.homeEpoch(of: topic.namespace) == 1
       }
       let cuts: [FailoverCut] = try await pair.eu.broker.failover.cuts(of: topic.namespace)
       #expect(try await pair.us.broker.failover.divergence(of: topic.namespace, cuts: cuts).map(\.messages) == [3])
@@ -337,10 +341,10 @@ import Transport
               deleteWhileInactive: true)
           }
         }
-        await eventually(within: .seconds(60)) { try await !pair.eu.broker.exists(topic) }
+        await eventually(within: .seconds(60)) { try await !pair.eu.broker.catalog.exists(topic) }
         await unloaded(in: pair.us)
       } else {
-        try await pair.eu.broker.deleteTopic(topic, force: true)
+        try await pair.eu.broker.deleter.deleteTopic(topic, force: true)
       }
       try await producer.send(1)
       await eventually { await isCaughtUp(pair.us) }
@@ -350,19 +354,21 @@ import Transport
 
   @Test func aCopyThatWouldSkipKeepsTheTopicLoaded() async throws {
     try await withUnloadedTopic { pair, _ in
-      try await pair.us.broker.createSubscription("s", on: topic, at: .earliest)
-      try await pair.eu.broker.createSubscription("s", on: topic, at: .latest)
-      try await pair.us.broker.setReplicated(true, subscription: "s", on: topic)
+      try await pair.us.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
+      try await pair.eu.broker.subscriptions.createSubscription("s", on: topic, at: .latest)
+      try await pair.us.broker.subscriptions.setReplicated(true, subscription: "s", on: topic)
       try await always(seconds: 15) { pair.us.broker.directory.isLoaded(topic) }
-      #expect(await pair.us.broker.loadedInventory().flatMap(\.inventory.copies).map(\.wouldSkip) == [true])
-      try await pair.us.broker.skipAll(of: "s", on: topic)
+      #expect(await pair.us.broker.inventory.loadedInventory().flatMap(\.inventory.copies).map(\.wouldSkip) == [true])
+      try await pair.us.broker.subscriptions.skipAll(of: "s", on: topic)
       await unloaded(in: pair.us, pair.eu)
     }
   }
 
   @Test func unloadedTopicsReportTheirQuorum() async throws {
     try await withUnloadedTopic { pair, _ in
-      func state() -> ReplicationQuorumStats? { pair.us.broker.idleInventory()[topic.namespace]?.quorums.first?.state }
+      func state() -> ReplicationQuorumStats? {
+        pair.us.broker.inventory.idleInventory()[topic.namespace]?.quorums.first?.state
+      }
       #expect(state() == nil)
       try await change(pair.us) { $0.replicationQuorum = ReplicationQuorum(regions: 2) }
       #expect(state()?.isInForce != true)
@@ -378,12 +384,13 @@ import Transport
     } body: { pair, _ in
       let broker: Broker = pair.us.broker
       func isStoredAsSettled() async throws -> Bool {
-        let log: StoredLog = try #require(await StoredLog.read(name: topic.storagePath, metadata: broker.metadata))
-        let policies: EffectivePolicies = try #require(broker.cachedEffectivePolicies(of: topic))
+        let log: StoredLog = try #require(
+          await StoredLog.read(name: topic.storagePath, metadata: broker.context.metadata))
+        let policies: EffectivePolicies = try #require(broker.resolver.cachedEffectivePolicies(of: topic))
         return IdleTopic(log, idleSinceMs: 0).settledReplicas(policies) != nil
       }
       #expect(try await isStoredAsSettled())
-      _ = try await broker.existingTopic(topic)
+      _ = try await broker.topics.existingTopic(topic)
       #expect(try await isStoredAsSettled() == isNew)
       if isNew { try await replicateSubscription(pair) }
       #expect(try await !isStoredAsSettled())
@@ -394,15 +401,15 @@ import Transport
     try await withUnloadedTopic { pair, _ in
       let broker: Broker = pair.eu.broker
       let lost: Set<OriginKey> = [OriginKey(region: "us", incarnation: pair.us.incarnation)]
-      func holdOne() async throws { try await broker.holdTopics(in: topic.namespace, among: .max, lost: lost) }
+      func holdOne() async throws { try await broker.holder.holdTopics(in: topic.namespace, among: .max, lost: lost) }
       for name in ["a", "b"] { try await TestProducer("eu", to: GeoPair.topic(name), in: pair.eu).send(1) }
       try index(3, IdleProfile(), in: pair.eu)
       await #expect(throws: BrokerError.self) { try await holdOne() }
       try index(3, IdleProfile(), IdleSummary(lastClosedMs: 7), in: pair.eu)
       try await holdOne()
-      #expect(broker.omittedThroughMs(in: topic.namespace) == 7 && broker.directory.isLoaded(topic))
-      try await broker.holdTopics(in: topic.namespace, among: 1, lost: lost)
-      #expect(broker.omittedThroughMs(in: topic.namespace) == nil)
+      #expect(broker.holder.omittedThroughMs(in: topic.namespace) == 7 && broker.directory.isLoaded(topic))
+      try await broker.holder.holdTopics(in: topic.namespace, among: 1, lost: lost)
+      #expect(broker.holder.omittedThroughMs(in: topic.namespace) == nil)
     }
   }
 
@@ -412,7 +419,7 @@ import Transport
       body: { pair in
         try await setLinks(of: pair, areUp: false)
         for name in ["a", "b", "idle"] { try await TestProducer("us", to: GeoPair.topic(name), in: pair.us).send(1) }
-        try await pair.us.broker.unloadTopic(topic)
+        try await pair.us.broker.operations.unloadTopic(topic)
         try await always(seconds: 10) {
           await pair.link(from: pair.us)?.behindMessages ?? .max >= 3 && !pair.us.broker.directory.isPresent(topic)
         }
@@ -436,7 +443,7 @@ import Transport
   @Test func summedTopicsReportTheAgeOfTheirBacklog() async throws {
     try await withUnloadedTopic(prepare: replicateSubscription) { pair, _ in
       try index(10_000, IdleProfile(), IdleSummary(), in: pair.us)
-      let sum: TopicStats? = try await pair.us.broker.idleTopicStats()[GeoPair.topic("__unloaded__")]
+      let sum: TopicStats? = try await pair.us.broker.statistics.idleTopicStats()[GeoPair.topic("__unloaded__")]
       #expect((2...60).contains(sum?.oldestBacklogMessageAgeSeconds ?? -1))
     }
   }

@@ -27,8 +27,8 @@ import Testing
         }
       }
       try await setInactivity(seconds: 1)
-      await eventually { try await !pair.eu.broker.exists(topic) }
-      await eventually { try await pair.us.broker.exists(topic) == isKeptInUS }
+      await eventually { try await !pair.eu.broker.catalog.exists(topic) }
+      await eventually { try await pair.us.broker.catalog.exists(topic) == isKeptInUS }
       try await setInactivity(seconds: 60)
       try await producer.send(5)
       await eventually { try await pair.eu.stored(topic).map(\.sequence) == Array(10..<15) }
@@ -40,10 +40,10 @@ import Testing
   @Test func itEndsWithSubscriptionsThatHaveEverything() async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("caught-up")
-      try await pair.eu.broker.createSubscription("s", on: topic, at: .earliest)
+      try await pair.eu.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
       try await TestProducer("app", to: topic, in: pair.us).send(10)
       await eventually { try await pair.eu.stored(topic).count == 10 }
-      try await pair.eu.broker.skipAll(of: "s", on: topic)
+      try await pair.eu.broker.subscriptions.skipAll(of: "s", on: topic)
       for region in [pair.us, pair.eu] {
         try await region.policies.updateNamespace(topic.namespace) {
           $0.retentionPolicies = nil
@@ -52,8 +52,8 @@ import Testing
             deleteWhileInactive: true)
         }
       }
-      await eventually { try await !pair.eu.broker.exists(topic) }
-      await eventually { try await !pair.us.broker.exists(topic) }
+      await eventually { try await !pair.eu.broker.catalog.exists(topic) }
+      await eventually { try await !pair.us.broker.catalog.exists(topic) }
     }
   }
 
@@ -69,24 +69,24 @@ import Testing
             deleteWhileInactive: region === pair.eu)
         }
       }
-      try await pair.eu.broker.createSubscription("s", on: topic, at: .earliest)
+      try await pair.eu.broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
       try await TestProducer("app", to: topic, in: pair.us).send(10)
       await eventually { try await pair.eu.stored(topic).count == 10 }
-      try await pair.eu.broker.skipAll(of: "s", on: topic)
+      try await pair.eu.broker.subscriptions.skipAll(of: "s", on: topic)
       try await deletesCaughtUp(in: pair.us)
-      let here = try await pair.us.broker.existingTopic(topic)
+      let here = try await pair.us.broker.topics.existingTopic(topic)
       await eventually { try await here.onLoop { $0.runningReplicators["eu"]?.isResting == true } }
       if byUnloading {
-        try await pair.eu.broker.unloadTopic(topic)
+        try await pair.eu.broker.operations.unloadTopic(topic)
       } else {
         for relay in [pair.toEU, pair.toUS] { try await relay.reset() }
       }
       try await deletesCaughtUp(in: pair.eu)
-      await eventually { try await !pair.eu.broker.exists(topic) }
+      await eventually { try await !pair.eu.broker.catalog.exists(topic) }
       // When the link breaks again, the topic is not made anew there.
       try await pair.toEU.reset()
       await eventually { try await here.onLoop { $0.runningReplicators["eu"]?.isResting == true } }
-      #expect(try await !pair.eu.broker.exists(topic))
+      #expect(try await !pair.eu.broker.catalog.exists(topic))
     }
   }
 }

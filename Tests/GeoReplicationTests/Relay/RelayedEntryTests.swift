@@ -33,7 +33,7 @@ import TopicLog
   }
 
   private func relays(in region: GeoRegion) async -> [RelayStats] {
-    await region.broker.loadedTopic(topic)?.perform { $0.relayStats } ?? []
+    await region.broker.topics.loadedTopic(topic)?.perform { $0.relayStats } ?? []
   }
 
   private func relayed(in mesh: GeoMesh) async -> Int64 {
@@ -52,7 +52,7 @@ import TopicLog
   }
 
   private func gaps(in region: GeoRegion) async throws -> [ReplicationGap.Reason?] {
-    try await region.broker.existingTopic(topic).perform { $0.inboundGaps["us"]?.records.map(\.reason) ?? [] }
+    try await region.broker.topics.existingTopic(topic).perform { $0.inboundGaps["us"]?.records.map(\.reason) ?? [] }
   }
 
   @Sendable private static func defaultTimeout(_ configuration: inout ReplicationConfiguration) {
@@ -97,7 +97,7 @@ import TopicLog
       try await producer.send(5)
       try await holds("eu", 0..<15, in: mesh, within: .seconds(5))
       try await mesh.heal("us", "eu")
-      await eventually { try await mesh["us"].broker.topicStats(topic).replication["eu"]?.connected == true }
+      await eventually { try await mesh["us"].broker.statistics.topicStats(topic).replication["eu"]?.connected == true }
       try await producer.send(5)
       try await holds("eu", 0..<20, in: mesh)
       await caughtUp(mesh)
@@ -113,7 +113,7 @@ import TopicLog
       try await holds("ap", 0..<25, in: mesh)
       try await mesh.kill("us")
       try await mesh.restart("ap")
-      try await mesh["ap"].broker.existingTopic(topic).log.trim()
+      try await mesh["ap"].broker.topics.existingTopic(topic).log.trim()
       try await mesh.restart("eu")
       try await holds("eu", 0..<25, in: mesh)
     }
@@ -155,7 +155,9 @@ import TopicLog
   @Test func aRelayObeysADenialThatOnlyTheOriginKnows() async throws {
     try await with(GeoMesh.hub) { mesh, producer in
       try await mesh["us"].policies.updateNamespace(mesh.namespace) { $0.residencyDeny = ["eu"] }
-      await eventually { await mesh["us"].broker.loadedTopic(topic)?.perform { $0.runningReplicators.count } == 1 }
+      await eventually {
+        await mesh["us"].broker.topics.loadedTopic(topic)?.perform { $0.runningReplicators.count } == 1
+      }
       try await producer.send(5)
       try await holds("ap", 0..<10, in: mesh)
       await caughtUp(mesh)
@@ -177,7 +179,7 @@ import TopicLog
 
   @Test func aDeletedTopicDoesNotGetItsHistoryBack() async throws {
     try await with(GeoMesh.hub) { mesh, producer in
-      try await mesh["eu"].broker.deleteTopic(topic, force: true)
+      try await mesh["eu"].broker.deleter.deleteTopic(topic, force: true)
       try await producer.send(3)
       try await holds("eu", 5..<8, in: mesh)
       #expect(try await gaps(in: mesh["eu"]) == [.deleted])
@@ -190,7 +192,7 @@ import TopicLog
       try await mesh.cut("ap", "eu")
       try await producer.send(3)
       await eventually { await mesh.link(from: "us", to: "ap")?.behindMessages == 0 }
-      try await mesh["ap"].broker.deleteTopic(topic, force: true)
+      try await mesh["ap"].broker.deleter.deleteTopic(topic, force: true)
       try await mesh.heal("ap", "eu")
       try await producer.send(1)
       try await holds("eu", 0..<9, in: mesh)
@@ -205,8 +207,8 @@ import TopicLog
       try await mesh.cut("us", "ap")
       try await mesh.heal("ap", "eu")
       try await holds("eu", 0..<8, in: mesh)
-      try await mesh["eu"].broker.deleteTopic(topic, force: true)
-      await eventually { mesh["eu"].broker.loadedTopic(topic) != nil }
+      try await mesh["eu"].broker.deleter.deleteTopic(topic, force: true)
+      await eventually { mesh["eu"].broker.topics.loadedTopic(topic) != nil }
       await eventually { await knowsOfDeletion(in: mesh["ap"]) }
       try await mesh.heal("us", "ap")
       try await holds("eu", 5..<8, in: mesh)
@@ -215,7 +217,7 @@ import TopicLog
   }
 
   private func knowsOfDeletion(in region: GeoRegion) async -> Bool {
-    await region.broker.loadedTopic(topic)?.perform {
+    await region.broker.topics.loadedTopic(topic)?.perform {
       ($0.relay as? RelayHost)?.table.marks["eu"]?.marks.values.allSatisfy { $0.watermark == Watermark() } == true
     }
       == true
@@ -226,7 +228,7 @@ import TopicLog
       try await mesh.cut("ap", "eu")
       try await producer.send(3)
       try await holds("ap", 0..<8, in: mesh)
-      try await mesh["us"].broker.skipAll(of: "pulsar.repl.eu", on: topic)
+      try await mesh["us"].broker.subscriptions.skipAll(of: "pulsar.repl.eu", on: topic)
       await eventually { await relays(in: mesh["ap"]).allSatisfy { $0.state == .caughtUp } }
       try await mesh.heal("ap", "eu")
       try await producer.send(1)
@@ -238,7 +240,7 @@ import TopicLog
   @Test func aQuorumCountsARegionBehindARelay() async throws {
     try await with(GeoMesh.hub) { mesh, producer in
       try await mesh.update { $0.replicationQuorum = ReplicationQuorum(regions: 3) }
-      await eventually { try await mesh["us"].broker.topicStats(topic).replicationQuorum?.isInForce == true }
+      await eventually { try await mesh["us"].broker.statistics.topicStats(topic).replicationQuorum?.isInForce == true }
       try await producer.send(5)
       #expect(try await mesh["eu"].stored(topic).count == 10)
     }

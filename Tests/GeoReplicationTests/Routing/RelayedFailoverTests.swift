@@ -32,7 +32,7 @@ import Testing
       try await us.acknowledge(["us-0", "us-2"])
       try await failOver(mesh, to: "eu")
       #expect(try await eu.backlog() == ["us-1", "us-3"])
-      let lookup = try await us.region.broker.remoteLookup(
+      let lookup = try await us.region.broker.router.remoteLookup(
         us.name, listener: nil, userAgent: "curl", isTLS: false, hasAuthorization: true)
       guard case .owner(let owner) = lookup else { throw TestSupportError("the standby did not ask the active region") }
       #expect(owner.serviceURL.hasSuffix(":\(eu.region.port)"))
@@ -55,7 +55,7 @@ import Testing
   @Test func aStartingSpokeAsksTheOtherSpokeBeforeItServes() async throws {
     try await GeoMesh.with(GeoMesh.hub) { mesh in
       func access() async -> ClientAccess {
-        await mesh["us"].broker.awaitClientAccess(to: mesh.namespace, for: .producer)
+        await mesh["us"].broker.router.awaitClientAccess(to: mesh.namespace, for: .producer)
       }
       try await failOver(mesh, to: "us")
       try await mesh.restart("us")
@@ -77,7 +77,8 @@ import Testing
       for copy in [us, eu] { await copy.wait(entries: 3) }
       let (id, expected) = (try await us.position("ap-1"), try await eu.position("ap-1"))
       await eventually {
-        try await eu.region.broker.resolve(id, in: eu.topic).map { $0.isExact && $0.position == expected } == true
+        try await eu.region.broker.idResolver.resolve(id, in: eu.topic).map { $0.isExact && $0.position == expected }
+          == true
       }
     }
   }

@@ -61,7 +61,7 @@ import TopicLog
       try await us.flush()
       // The relay's own copy is not needed.
       try await us.topic.subscriptionSync.flush(to: "ap")
-      try await mesh["ap"].broker.setReplicated(false, subscription: "s", on: us.name)
+      try await mesh["ap"].broker.subscriptions.setReplicated(false, subscription: "s", on: us.name)
       try await mesh.cut("ap", "eu")
       try await us.acknowledge(["us-0"])
       await eventually { try await us.stats()?.staleSeconds ?? 0 > 3 }

@@ -16,7 +16,7 @@ import Testing
 
   private func holders(_ mesh: GeoMesh) async throws -> [String] {
     var names: [String] = []
-    for region in mesh.regions where try await region.broker.exists(topic) { names.append(region.name) }
+    for region in mesh.regions where try await region.broker.catalog.exists(topic) { names.append(region.name) }
     return names
   }
 
@@ -48,7 +48,8 @@ import Testing
       if links == GeoMesh.triangle { try await mesh.cut("us", "eu") }
       _ = try await fill(mesh)
       try await pause(for: .seconds(2))
-      let progress = try await mesh["us"].broker.deleteInAllRegions(topic, isPartitioned: false, force: true)
+      let progress = try await mesh["us"].broker.globalDeleter.deleteInAllRegions(
+        topic, isPartitioned: false, force: true)
       #expect(progress.deletion.targets.map(\.outcome) == Array(repeating: .deleted, count: mesh.names.count - 1))
       try await pause(for: .seconds(8))
       #expect(try await holders(mesh) == [])
@@ -64,14 +65,15 @@ import Testing
       try await producer.send(5)
       try await TestProducer("backlog", to: topic, in: mesh["eu"]).send(5)
       try await pause(for: .seconds(1))
-      let progress = try await mesh["us"].broker.deleteInAllRegions(topic, isPartitioned: false, force: true)
+      let progress = try await mesh["us"].broker.globalDeleter.deleteInAllRegions(
+        topic, isPartitioned: false, force: true)
       #expect(progress.deletion.pending.map(\.region) == ["eu", "sa"])
       #expect(progress.reasons["eu"]?.contains("ap→sa") == true)
       if isCreatedAgain { try await TestProducer("new", to: topic, in: mesh["us"]).send(3) }
       try await pause(for: .seconds(4))
       try await mesh.heal("ap", "sa")
       await eventually {
-        mesh.regions.allSatisfy { $0.broker.loader.deletions.cached(topic)?.all.map(\.isFinished) == [true] }
+        mesh.regions.allSatisfy { $0.broker.context.loader.deletions.cached(topic)?.all.map(\.isFinished) == [true] }
       }
       try await pause(for: .seconds(8))
       guard isCreatedAgain else { return #expect(try await holders(mesh) == []) }
@@ -87,12 +89,12 @@ import Testing
   func anInactiveTopicIsDeletedOnceNoRegionNeedsIt(links: [String], isOneWay: Bool) async throws {
     try await GeoMesh.with(links) { mesh in
       if isOneWay { try await sendOnlyFromUS(mesh) }
-      try await mesh["eu"].broker.createSubscription("s", on: topic, at: .earliest)
+      try await mesh["eu"].broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
       let producer = try await fill(mesh)
       try await setInactivity(mesh, seconds: 1)
       try await pause(for: .seconds(10))
       #expect(try await holders(mesh) == mesh.names)
-      try await mesh["eu"].broker.deleteSubscription("s", on: topic, force: false)
+      try await mesh["eu"].broker.subscriptions.deleteSubscription("s", on: topic, force: false)
       await eventually(within: .seconds(60)) { try await holders(mesh) == [] }
       try await setInactivity(mesh, seconds: 60)
       try await producer.send(3)
@@ -107,14 +109,14 @@ import Testing
       let eu = try SubscriptionCopy(mesh["eu"])
       try await eu.subscribe(isReplicated: false)
       let producer = try await fill(mesh)
-      try await eu.region.broker.skipAll(of: "s", on: topic)
+      try await eu.region.broker.subscriptions.skipAll(of: "s", on: topic)
       try await mesh.cut("us", "ap")
       try await producer.send(1)
       try await setInactivity(mesh, seconds: 1, mode: "delete_when_subscriptions_caught_up")
       try await pause(for: .seconds(10))
       try await mesh.heal("us", "ap")
       await eventually { try await eu.backlog() == ["old-5"] }
-      try await eu.region.broker.skipAll(of: "s", on: topic)
+      try await eu.region.broker.subscriptions.skipAll(of: "s", on: topic)
       await eventually(within: .seconds(60)) { try await holders(mesh) == [] }
     }
   }
@@ -127,10 +129,10 @@ import Testing
       try await setInactivity(mesh, seconds: 1)
       try await pause(for: .seconds(10))
       let error = await #expect(throws: BrokerError.self) {
-        try await mesh["ap"].broker.deleteTopic(topic, force: false)
+        try await mesh["ap"].broker.deleter.deleteTopic(topic, force: false)
       }
       #expect(error?.message.contains("relays from us") == true)
-      try await mesh["eu"].broker.createSubscription("s", on: topic, at: .earliest)
+      try await mesh["eu"].broker.subscriptions.createSubscription("s", on: topic, at: .earliest)
       try await mesh.heal("ap", "eu")
       await eventually { try await mesh["eu"].stored(topic).map(\.sequence).suffix(5) == [5, 6, 7, 8, 9] }
     }
@@ -156,8 +158,8 @@ import Testing
       await eventually { await mesh.link(from: "us", to: "ap")?.connected == true }
       let producer = TestProducer("app", to: live, in: mesh["us"])
       try await producer.send(5)
-      await eventually { try await mesh["ap"].broker.topicStats(live).msgInCounter == 5 }
-      #expect(try await mesh["us"].broker.topicStats(live).replication["eu"] == nil)
+      await eventually { try await mesh["ap"].broker.statistics.topicStats(live).msgInCounter == 5 }
+      #expect(try await mesh["us"].broker.statistics.topicStats(live).replication["eu"] == nil)
       await #expect(throws: TestSupportError.self) {
         try await producer.send(1, within: .seconds(1)) { $0.replicateTo = ["ap", "eu"] }
       }

@@ -130,7 +130,7 @@ private func withUnknown(_ known: [String: Int64]) -> [String: Int64] { known.me
       let name = try GeoPair.topic("properties")
       let producer = TestProducer("app", to: name, in: pair.us)
       try await producer.send(1)
-      let topic = try #require(pair.us.broker.loadedTopic(name))
+      let topic = try #require(pair.us.broker.topics.loadedTopic(name))
       let (log, loop) = (topic.log, topic.eventLoop)
       let cursor = try #require(await loop.perform { log.cursors["pulsar.repl.eu"] })
       await loop.perform { cursor.properties = withUnknown(cursor.properties) }

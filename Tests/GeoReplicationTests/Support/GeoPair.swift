@@ -94,7 +94,7 @@ struct StoredMessage: Hashable, Sendable {
 extension GeoRegion {
   /// Everything that the topic holds, in order; nothing if it does not exist.
   func stored(_ topic: TopicName) async throws -> [StoredMessage] {
-    guard let loaded = try? await broker.existingTopic(topic) else { return [] }
+    guard let loaded = try? await broker.topics.existingTopic(topic) else { return [] }
     let log = loaded.log
     var messages: [StoredMessage] = []
     var from = Position.earliest

@@ -31,11 +31,11 @@ struct SubscriptionCopy: Sendable {
     producer = TestProducer(region.name, to: name, in: region)
   }
 
-  var topic: Topic { get async throws { try await region.broker.existingTopic(name) } }
+  var topic: Topic { get async throws { try await region.broker.topics.existingTopic(name) } }
   var subscription: Subscription { get async throws { try await topic.existingSubscription("s") } }
 
   func subscribe(at initial: InitialPosition = .earliest, isReplicated: Bool = true) async throws {
-    try await region.broker.createSubscription("s", on: name, at: initial, isReplicated: isReplicated)
+    try await region.broker.subscriptions.createSubscription("s", on: name, at: initial, isReplicated: isReplicated)
   }
 
   func entries() async throws -> [(text: String, position: Position)] {

@@ -15,7 +15,8 @@ import Verification
   init() throws { topic = try GeoMesh.topic("verified") }
 
   private func verify(_ mesh: GeoMesh, excluding: Set<String> = []) async throws -> VerifyReport {
-    var verifier = Verifier(sites: Dictionary(uniqueKeysWithValues: mesh.regions.map { ($0.name, $0.broker) }))
+    var verifier = Verifier(
+      sites: Dictionary(uniqueKeysWithValues: mesh.regions.map { ($0.name, $0.broker.verification) }))
     verifier.excluded = excluding
     return try await verifier.verify([topic])
   }
@@ -64,7 +65,7 @@ import Verification
       try await TestProducer("b", to: topic, in: mesh["eu"]).send(3)
       let report = try await verify(mesh)
       #expect(report.verdict == .equal && report.comparedMessages == 10 && report.outside.notReplicated == 3)
-      #expect(try await !mesh["ap"].broker.exists(topic), "verification creates no topic")
+      #expect(try await !mesh["ap"].broker.catalog.exists(topic), "verification creates no topic")
     }
   }
 
@@ -73,7 +74,7 @@ import Verification
       let producer = TestProducer("app", to: topic, in: mesh["us"])
       try await producer.send(10)
       await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
-      try await mesh["eu"].broker.deleteTopic(topic, force: true)
+      try await mesh["eu"].broker.deleter.deleteTopic(topic, force: true)
       try await producer.send(2)
       let report = try await verify(mesh)
       #expect(report.verdict == .explained && report.findings == ["eu gap 10"] && report.comparedMessages == 2)

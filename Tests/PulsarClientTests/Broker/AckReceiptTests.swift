@@ -15,7 +15,7 @@ import Testing
       var messages: [ReceivedMessage] = []
       for _ in 0..<6 { messages.append(try #require(try await consumer.receive(timeout: .seconds(10)))) }
       func backlog() async throws -> Int {
-        let stats = try await region.current.topicStats(.init("persistent://public/default/receipts"))
+        let stats = try await region.current.statistics.topicStats(.init("persistent://public/default/receipts"))
         return Int(stats.subscriptions["s"]?.msgBacklog ?? -1)
       }
       try await consumer.acknowledgeAndWait(messages[2])

@@ -8,7 +8,7 @@ import Testing
   @Test func partitionsThatAreAddedAreFound() async throws {
     try await ClientRegion.with { region, client in
       let topic = try TopicName("persistent://public/default/grows")
-      try await region.current.createPartitionedTopic(topic, partitions: 2)
+      try await region.current.creator.createPartitionedTopic(topic, partitions: 2)
       var producing = ProducerConfiguration()
       producing.autoUpdatePartitionsInterval = .milliseconds(50)
       producing.batchingEnabled = false
@@ -18,7 +18,7 @@ import Testing
       consuming.autoUpdatePartitionsInterval = nil
       let fixed = try await client.consumer(topic: "grows", subscription: "fixed", configuration: consuming)
       let producer = try await client.producer(topic: "grows", configuration: producing)
-      try await region.current.updatePartitions(topic, to: 4)
+      try await region.current.creator.updatePartitions(topic, to: 4)
       await eventually { producer.partitionCount == 4 }
       for number in 0..<20 { try await producer.send(Message("\(number)")) }
       var partitions: Set<Int32> = []

@@ -20,7 +20,7 @@ import Testing
   }
 
   private func backlog(_ region: ClientRegion, _ topic: String) async throws -> Int64 {
-    let stats = try await region.current.topicStats(.init("persistent://public/default/\(topic)"))
+    let stats = try await region.current.statistics.topicStats(.init("persistent://public/default/\(topic)"))
     return Int64(stats.subscriptions["s"]?.msgBacklog ?? -1)
   }
 

@@ -162,7 +162,7 @@ import Testing
 
   @Test func partitionsShareTheMessagesAndKeysStayInOrder() async throws {
     try await ClientRegion.with { region, client in
-      try await region.current.createPartitionedTopic(.init("persistent://public/default/parts"), partitions: 3)
+      try await region.current.creator.createPartitionedTopic(.init("persistent://public/default/parts"), partitions: 3)
       #expect(try await client.partitions(of: "parts") == 3)
       let consumer = try await client.consumer(topic: "parts", subscription: "s")
       let producer = try await client.producer(topic: "parts")

@@ -37,7 +37,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
   var hasSession: Bool { core != nil && region.metadata.holder(of: RegionKeys.sessions + name) === machine }
 
   func send(_ request: BrokerRequest, to other: BrokerSession) async throws -> [UInt8] {
-    try await call(other) { try await $0.core?.broker.answer(request) }
+    try await call(other) { try await $0.core?.broker.responder.answer(request) }
   }
 
   /// Stands for a call of another broker's admin port.

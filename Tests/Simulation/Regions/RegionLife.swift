@@ -57,7 +57,7 @@ final class RegionLife: @unchecked Sendable {
   }
 
   /// The plain topic, if its owner has loaded it.
-  var topic: Topic? { owner()?.core?.broker.loadedTopic(MeshShape.Kind.plain.name) }
+  var topic: Topic? { owner()?.core?.broker.topics.loadedTopic(MeshShape.Kind.plain.name) }
 
   /// A record as the metadata store has it.
   func read<Value: Decodable>(_ type: Value.Type, _ key: String) -> Value? {
@@ -103,7 +103,7 @@ final class RegionLife: @unchecked Sendable {
       }
       do {
         let subscription = kind == .moving ? FailoverScenario.subscription : Application.subscription
-        try await broker.createSubscription(subscription, on: topic, at: .earliest)
+        try await broker.subscriptions.createSubscription(subscription, on: topic, at: .earliest)
       } catch let error as BrokerError where error.kind == .conflict {
         continue
       }

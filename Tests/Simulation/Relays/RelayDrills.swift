@@ -144,7 +144,7 @@ struct RelayDrills {
   private func deleteTopic() throws {
     mesh.history.allowsGapRecords = true
     far.application?.machine.crash()
-    try far.operateAndWait("delete the topic") { try await $0.deleteTopic(RelayOperator.topic, force: true) }
+    try far.operateAndWait("delete the topic") { try await $0.deleter.deleteTopic(RelayOperator.topic, force: true) }
     far.application = Application(far)
     try steps.expect(steps.publish(in: us), in: far)
   }

@@ -141,7 +141,7 @@ final class RelayOperator: @unchecked Sendable {
   }
 
   func reload(_ region: RegionLife) throws {
-    try region.operateAndWait("unload the topic") { try await $0.unloadTopic(Self.topic) }
+    try region.operateAndWait("unload the topic") { try await $0.operations.unloadTopic(Self.topic) }
   }
 
   // MARK: Releases

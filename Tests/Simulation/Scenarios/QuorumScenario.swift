@@ -78,7 +78,8 @@ final class QuorumScenario: Scenario, @unchecked Sendable {
     stage.after(stage.milliseconds(20...400)) {
       switch event {
       case .resend: for wire in region.application?.machine.wires ?? [] { wire.sever() }
-      case .reload: region.operate("unload the topic") { try await $0.unloadTopic(MeshShape.Kind.plain.name) }
+      case .reload:
+        region.operate("unload the topic") { try await $0.operations.unloadTopic(MeshShape.Kind.plain.name) }
       case .crash: region.owner()?.crash(for: .milliseconds(100))
       case .gap: for other in unreachable { region.skipReplication(to: other) }
       }

@@ -95,7 +95,7 @@ extension RegionLife {
   /// An operator drops the plain topic's replication backlog for a region, which leaves a gap there.
   func skipReplication(to other: String, then done: @escaping () -> Void = {}) {
     operate("skip the replication backlog for \(other)") { [self] broker in
-      guard let topic = broker.loadedTopic(MeshShape.Kind.plain.name) else { return }
+      guard let topic = broker.topics.loadedTopic(MeshShape.Kind.plain.name) else { return }
       // A gap in the only relay would block the regions after it until a refill.
       guard shape.layout ?? .full == .full || other == shape.regions.last else { return }
       let last = try await topic.onLoop { $0.log.lastConfirmed }

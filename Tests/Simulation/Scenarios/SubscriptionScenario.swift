@@ -53,7 +53,8 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
   func start() throws {
     let isReplicated = event != .subscriberAtLatest
     try primary.operateAndWait("create the subscription") {
-      try await $0.createSubscription(Self.name, on: Self.topic, at: .earliest, isReplicated: isReplicated)
+      try await $0.subscriptions.createSubscription(
+        Self.name, on: Self.topic, at: .earliest, isReplicated: isReplicated)
     }
     if isReplicated { try stage.run(atMost: .seconds(10)) { divergence } }
     stage.after(.zero) { self.move() }
@@ -206,7 +207,9 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
     if event == .subscriberAtLatest {
       stage.after(stage.milliseconds(0...500)) { [self] in
         primary.operate("replicate the subscription") {
-          guard let topic = $0.loadedTopic(Self.topic) else { throw BrokerError.notReady("the topic is not loaded") }
+          guard let topic = $0.topics.loadedTopic(Self.topic) else {
+            throw BrokerError.notReady("the topic is not loaded")
+          }
           try await topic.setReplicated(true, subscription: Self.name)
         } then: {
           self.publishedBeforeReplication = self.records.count
@@ -231,14 +234,16 @@ final class SubscriptionScenario: Scenario, @unchecked Sendable {
     do {
       switch event {
       case .gap: break
-      case .subscriberAtLatest: try await broker.createSubscription(name, on: topic, at: .latest, isReplicated: true)
-      case .expiry: try await broker.expireMessages(through: .latest, isExcluded: false, of: name, on: topic)
-      case .seekBack: try await broker.resetCursor(name, on: topic, to: .earliest)
-      case .seekForward: try await broker.resetCursor(name, on: topic, to: .latest)
-      case .skip: try await broker.skipAll(of: name, on: topic)
+      case .subscriberAtLatest:
+        try await broker.subscriptions.createSubscription(name, on: topic, at: .latest, isReplicated: true)
+      case .expiry:
+        try await broker.subscriptions.expireMessages(through: .latest, isExcluded: false, of: name, on: topic)
+      case .seekBack: try await broker.subscriptions.resetCursor(name, on: topic, to: .earliest)
+      case .seekForward: try await broker.subscriptions.resetCursor(name, on: topic, to: .latest)
+      case .skip: try await broker.subscriptions.skipAll(of: name, on: topic)
       case .unsubscribe:
         guard !hasConsumers else { throw BrokerError.notReady("a consumer is connected") }
-        try await broker.deleteSubscription(name, on: topic, force: true)
+        try await broker.subscriptions.deleteSubscription(name, on: topic, force: true)
       }
     } catch let error as BrokerError {
       let isDoneAlready = error.kind == (event == .unsubscribe ? .subscriptionNotFound : .conflict)

@@ -70,7 +70,7 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
   private func checkRoamingBacklogs() throws {
     for region in mesh.regions {
       try region.operateAndWait("read the statistics of unloaded topics") { [stage] broker in
-        let stats = await broker.idleTopicStats()[MeshShape.Kind.plain.name]?.subscriptions[Self.roaming]
+        let stats = await broker.statistics.idleTopicStats()[MeshShape.Kind.plain.name]?.subscriptions[Self.roaming]
         guard stats?.msgBacklog != 0 else { return }
         stage.fail("R11: \(region.name) has unloaded a copy with a backlog of \(stats?.msgBacklog ?? -1)")
       }

@@ -122,7 +122,7 @@ struct BrowseRoutes {
       guard let index = topic.partition else { return count }
       if index < count { return nil }
     }
-    guard try await services.topicHost.exists(topic) else { throw BrokerError.topicNotFound(topic) }
+    guard try await services.topicHost.catalog.exists(topic) else { throw BrokerError.topicNotFound(topic) }
     return nil
   }
 

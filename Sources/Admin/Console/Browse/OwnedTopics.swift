@@ -29,7 +29,7 @@ struct OwnedTopics: Sendable {
       if lags[status.topic].map({ $0.urgency < lag.urgency }) ?? true { lags[status.topic] = lag }
     }
     if !query.isBlockedOnly {
-      let unsettled: [TopicName] = try services.topicHost.unsettledTopics(
+      let unsettled: [TopicName] = try services.topicHost.inventory.unsettledTopics(
         to: selection.to, limit: TopicRanking.maximumCount, in: selection.includes)
       for name in unsettled where selection.includes(name) && lags[name] == nil { lags[name] = RowLag(state: .unknown) }
     }
@@ -40,7 +40,9 @@ struct OwnedTopics: Sendable {
     let broker: Broker = try services.topicHost
     var failures: [TopicName: String] = [:]
     for name in query.topics where query.loads {
-      do { _ = try await broker.loadIfExists(name) } catch { failures[name] = "Failed to load \(name): \(error)" }
+      do { _ = try await broker.topics.loadIfExists(name) } catch {
+        failures[name] = "Failed to load \(name): \(error)"
+      }
     }
     let names: Set<TopicName> = Set(query.topics)
     let statuses: [TopicName: [ReplicatorStatus]] = Dictionary(
@@ -65,13 +67,13 @@ struct OwnedTopics: Sendable {
 
   func messages(_ query: MessagePeek) async throws -> ListPage<MessagePreview> {
     let broker: Broker = try services.topicHost
-    guard try await broker.loadIfExists(query.topic) else { return ListPage(items: []) }
-    guard let log = broker.browser(of: query.topic) else {
+    guard try await broker.topics.loadIfExists(query.topic) else { return ListPage(items: []) }
+    guard let log = broker.messages.browser(of: query.topic) else {
       throw BrokerError.notReady("Topic \(query.topic) is being unloaded: try again")
     }
     var query: MessagePeek = query
     if query.startsAtClientID, let id = query.start?.position {
-      query.start?.position = try await broker.position(ofID: id, in: log)
+      query.start?.position = try await broker.messages.position(ofID: id, in: log)
     }
     return try await query.read(log)
   }
@@ -87,9 +89,9 @@ struct OwnedTopics: Sendable {
       unknown: name, to: query.to, services.policies, reason: "the backlog has not been measured yet")
     var options: StatsOptions = StatsOptions()
     (options.excludeConsumers, options.subscriptionBacklogSize) = (!query.includesStats, query.includesStats)
-    let snapshot: TopicSnapshot? = await broker.snapshot(of: name, options)
+    let snapshot: TopicSnapshot? = await broker.statistics.snapshot(of: name, options)
     var isUnusedPartition: Bool = false
-    if query.includesStats, snapshot?.stats == nil { isUnusedPartition = try await !broker.exists(name) }
+    if query.includesStats, snapshot?.stats == nil { isUnusedPartition = try await !broker.catalog.exists(name) }
     let stats: TopicStats? = isUnusedPartition ? TopicStats() : snapshot?.stats
     (facts.owner, facts.isLoaded) = (snapshot == nil ? nil : services.brokerID(), snapshot?.isLoaded)
     (facts.usage, facts.stats) = (stats.map(TopicFacts.Usage.init), query.includesStats ? stats : nil)
@@ -102,7 +104,9 @@ struct OwnedTopics: Sendable {
         facts.replicators[index].outMessagesPerSecond = forwarder.msgRateOut
       }
     }
-    if let subscription = query.subscription, let cursor = await broker.browser(of: name)?.positions(of: subscription) {
+    if let subscription = query.subscription,
+      let cursor = await broker.messages.browser(of: name)?.positions(of: subscription)
+    {
       (facts.markDeletePosition, facts.readPosition) = ("\(cursor.markDelete)", "\(cursor.read)")
     }
     return facts
@@ -110,7 +114,7 @@ struct OwnedTopics: Sendable {
 
   /// The first entry that the destination lacks.
   private func blockingMessage(_ status: ReplicatorStatus, _ broker: Broker) async throws -> Position? {
-    guard status.backlog?.messages != 0, let log = broker.browser(of: status.topic),
+    guard status.backlog?.messages != 0, let log = broker.messages.browser(of: status.topic),
       let cursor = await log.positions(of: LogBrowser.cursorName(to: status.to))
     else { return nil }
     let key: BlockedCursor = BlockedCursor(topic: status.topic, to: status.to, markDelete: cursor.markDelete)

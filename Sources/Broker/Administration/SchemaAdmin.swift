@@ -1,0 +1,60 @@
+import Catalog
+import Schemas
+import Topics
+
+/// Reads and changes the schemas of topics, under their policies. Thread-safe.
+public final class SchemaAdmin: Sendable {
+  private let context: BrokerContext
+  private let resolver: PolicyResolver
+
+  init(context: BrokerContext, resolver: PolicyResolver) {
+    (self.context, self.resolver) = (context, resolver)
+  }
+
+  /// The topic's schema, or one version of it. Throws `schemaNotFound`.
+  public func schema(of name: TopicName, version: Int64? = nil) async throws -> SchemaRecord {
+    _ = try await resolver.namespacePolicies(name.namespace)
+    let record: SchemaRecord?
+    if let version {
+      record = try await context.schemas.get(name, version: version)
+    } else {
+      record = try await context.schemas.latest(name)
+    }
+    guard let record else { throw BrokerError(.schemaNotFound, "Schema not found for topic \(name)") }
+    return record
+  }
+
+  /// Every version of the topic's schema, oldest first.
+  public func schemaVersions(of name: TopicName) async throws -> [SchemaRecord] {
+    _ = try await resolver.namespacePolicies(name.namespace)
+    return try await context.schemas.versions(name)
+  }
+
+  /// Registers a schema, also where producers may not bring a new one; one that is known keeps its version. Throws
+  /// `incompatibleSchema`.
+  @discardableResult
+  public func postSchema(_ schema: SchemaDefinition, to name: TopicName) async throws -> SchemaRecord {
+    try await schemaAdmission(of: name).register(schema, from: .upload)
+  }
+
+  func schemaAdmission(of name: TopicName) async throws -> SchemaAdmission {
+    let policies = try await resolver.effectivePolicies(name, resolver.namespacePolicies(name.namespace))
+    return SchemaAdmission(topic: name, schemas: context.schemas, policies: policies)
+  }
+
+  /// Deletes the topic's schema: marks it as deleted, or with `force` removes all versions. Returns the mark's version.
+  @discardableResult
+  public func deleteSchema(of name: TopicName, force: Bool) async throws -> Int64? {
+    _ = try await resolver.namespacePolicies(name.namespace)
+    return try await context.schemas.delete(name, force: force)
+  }
+
+  /// Why a schema could not be registered and the strategy in force; the reason is nil if it could.
+  public func schemaObjection(
+    to schema: SchemaDefinition, of name: TopicName
+  ) async throws -> (reason: String?, strategy: SchemaCompatibilityStrategy) {
+    let strategy: SchemaCompatibilityStrategy = try await schemaAdmission(of: name).strategy
+    let reason = try await context.schemas.objection(name, to: schema, strategy: strategy)
+    return (reason, strategy)
+  }
+}

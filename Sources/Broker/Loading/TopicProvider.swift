@@ -1,0 +1,212 @@
+import Catalog
+import EventLoops
+import Ownership
+import Telemetry
+import Topics
+
+/// Loads topics on demand, each on one event loop, and closes them when the broker gives them up. Thread-safe.
+package final class TopicProvider: Sendable {
+  private struct Observer {
+    var onInactive: (@Sendable (LoadedTopic) -> Void)?
+  }
+
+  private let context: BrokerContext
+  private let directory: TopicDirectory
+  private let idleTopics: IdleTopics
+  private let counters: BrokerCounters
+  private let resolver: PolicyResolver
+  private let replication: ReplicationAccess
+  private let peers: PeerClient
+  private let catalog: TopicCatalog
+  private let indexer: IdleIndexer
+  private let policyUpdater: PolicyUpdater
+  private let loadQueue: TopicLoadQueue
+  private let topicNumber: ManagedAtomic<Int> = ManagedAtomic(0)
+  private let observer: NIOLockedValueBox<Observer> = NIOLockedValueBox(Observer())
+
+  init(
+    context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, counters: BrokerCounters,
+    resolver: PolicyResolver, replication: ReplicationAccess, peers: PeerClient, catalog: TopicCatalog,
+    indexer: IdleIndexer, policyUpdater: PolicyUpdater, on loop: any EventLoop
+  ) {
+    (self.context, self.directory) = (context, directory)
+    (self.idleTopics, self.counters, self.resolver) = (idleTopics, counters, resolver)
+    (self.replication, self.peers) = (replication, peers)
+    (self.catalog, self.indexer, self.policyUpdater) = (catalog, indexer, policyUpdater)
+    loadQueue = TopicLoadQueue(on: loop)
+  }
+
+  /// Calls `handler` on the loop of a topic that its policies want deleted.
+  func handleInactiveTopics(_ handler: @escaping @Sendable (LoadedTopic) -> Void) {
+    observer.withLockedValue { $0.onInactive = handler }
+  }
+
+  /// Fails the queued loads and all later ones.
+  func stopLoading() {
+    directory.close()
+    loadQueue.close()
+  }
+
+  /// The topic, loaded if it is not. `isReplicator` lets another region's entries create it whatever the rules for
+  /// clients are.
+  func topic(
+    _ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false
+  ) async throws -> LoadedTopic {
+    try resolver.requireNotBeingDeleted(name)
+    if let loaded = directory.loaded(name) { return loaded }
+    // Outside of the directory: a handover waits for all that is in there.
+    try await context.ownership?.acquire(name)
+    return try await directory.get(name) { [self] in
+      try await counters.counting(\.topicLoads) {
+        try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      }
+    }
+  }
+
+  /// The topic that a producer or consumer asks for. A client of this region has priority over all other loads. A replicator
+  /// has none, because another region reopens all its streams at once after a takeover.
+  func sessionTopic(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false) async throws -> LoadedTopic {
+    guard !isReplicator, !directory.isLoaded(name) else {
+      return try await topic(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+    }
+    return try await loadQueue.prioritizing(name) { try await topic(name, createIfMissing: createIfMissing) }
+  }
+
+  /// A persistent topic that exists.
+  func existingTopic(_ name: TopicName) async throws -> Topic {
+    guard case .persistent(let topic) = try await topic(name, createIfMissing: false) else {
+      throw BrokerError(.notAllowed, "\(name) is not persistent")
+    }
+    return topic
+  }
+
+  /// The topic, loaded if necessary; nil if it does not exist. It never creates a partition that is being deleted.
+  func storedTopic(_ name: TopicName) async throws -> Topic? {
+    if let topic = loadedTopic(name) { return topic }
+    guard !directory.isPresent(name) else { throw BrokerError.notReady("Topic \(name) is being loaded or closed") }
+    return try await catalog.exists(name) ? try await existingTopic(name) : nil
+  }
+
+  /// The loaded topic itself, for replication and tests; nil if it is not loaded or not persistent.
+  package func loadedTopic(_ name: TopicName) -> Topic? {
+    guard case .persistent(let topic)? = directory.loaded(name) else { return nil }
+    return topic
+  }
+
+  /// Names of the topics that are loaded.
+  package var loadedTopics: [TopicName] { directory.all.map(\.name).sorted() }
+
+  /// Loads a topic, and returns false if it does not exist. Unlike other calls, it does not create an unused partition.
+  package func loadIfExists(_ name: TopicName) async throws -> Bool {
+    if directory.loaded(name) != nil { return true }
+    guard try await catalog.exists(name) else { return false }
+    try await context.ownership?.acquire(name)
+    _ = try await topic(name, createIfMissing: false)
+    return true
+  }
+
+  /// Makes a topic exist. As an operator asks for it, it does not matter whether clients may create topics.
+  func open(_ name: TopicName) async throws {
+    if try await peers.passOn(.open, for: name) { return }
+    _ = try await topic(name, createIfMissing: true, isReplicator: true)
+  }
+
+  /// Loads a topic, and takes it out of the index of unloaded topics. A load that fails may have changed what is stored.
+  func loadIndexed(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+    do {
+      let loaded: LoadedTopic = try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      idleTopics.forget(name)
+      return loaded
+    } catch {
+      switch (error as? BrokerError)?.kind {
+      case .topicNotFound: idleTopics.forget(name)
+      case .notReady, .persistence, .metadata, nil: indexer.discover(name)
+      default: break
+      }
+      throw error
+    }
+  }
+
+  /// Topics take turns among themselves: the group's own turn also moves for each task and connection, and skips loops in step.
+  private func nextTopicLoop() -> any EventLoop {
+    let loops = Array(context.group.makeIterator())
+    return loops[topicNumber.wrappingIncrementThenLoad(ordering: .relaxed) % loops.count]
+  }
+
+  private func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+    let ticket: LoadSchedule.Ticket? = name.isPersistent ? try await loadQueue.enter(name) : nil
+    defer { if let ticket { loadQueue.leave(ticket) } }
+    let revision = resolver.policyRevision
+    let namespace = try await resolver.namespacePolicies(name.namespace)
+    try context.ownership?.require(name)
+    let record = try await catalog.requireExistence(
+      name, namespace, createIfMissing: createIfMissing, isReplicator: isReplicator)
+    let effective = try await resolver.effectivePolicies(name, namespace)
+    let loop = nextTopicLoop()
+    guard name.isPersistent else {
+      let topic = NonPersistentTopic(
+        name: name, policies: effective, configuration: context.configuration, schemas: context.schemas,
+        replicatorFactory: replication.replicatorFactory, on: loop, logger: context.logger)
+      loop.execute {
+        topic.onInactive = { [weak self] in self?.reportInactive(.nonPersistent($0)) }
+        topic.start()
+      }
+      return .nonPersistent(topic)
+    }
+    let topic = try await context.loader.load(name, record: record, policies: effective, on: loop) {
+      [ownership = context.ownership] in
+      try await ownership?.confirm(name)
+    }
+    let factory = replication.replicatorFactory
+    try await topic.onLoop { topic in
+      topic.onUnusable = { [weak self] topic, error in
+        guard let self else { return }
+        context.logger.warning(
+          "unloading topic after an error", metadata: ["topic": "\(topic.name)", "reason": "\(error)"])
+        Task(on: topic.eventLoop) { await self.unload(topic) }
+      }
+      topic.onInactive = { [weak self] in self?.reportInactive(.persistent($0)) }
+      topic.start(replicatorFactory: factory)
+    }
+    // Before the first message can be published: a cursor that is made later might miss some.
+    do {
+      try await topic.startReplicators()
+    } catch {
+      await topic.close()
+      throw error
+    }
+    // Policies that changed while the topic was being loaded.
+    if resolver.policyRevision != revision { await policyUpdater.refresh(.persistent(topic)) }
+    return .persistent(topic)
+  }
+
+  private func reportInactive(_ topic: LoadedTopic) { observer.withLockedValue { $0.onInactive }?(topic) }
+
+  private func unload(_ topic: Topic) async {
+    guard case .persistent(let loaded)? = directory.loaded(topic.name), loaded === topic else { return }
+    await directory.remove(topic.name) { await self.indexer.close($0) }
+  }
+
+  func closeAtOnce(_ names: [TopicName]) async {
+    await withTaskGroup(of: Void.self) { group in
+      for name in names { group.addTask { await self.directory.remove(name) { await $0.close() } } }
+    }
+  }
+
+  /// Waits for `close`, but not for ever. What has not closed in time is recovered by who opens it next.
+  func closingInTime(_ close: @escaping @Sendable () async -> Void) async {
+    let (ended, end) = AsyncStream.makeStream(of: Void.self)
+    let closing = Task(on: context.group.next()) {
+      await close()
+      end.finish()
+    }
+    let limit = Task(on: context.group.next()) {
+      try await pause(for: context.configuration.shutdownTimeout)
+      context.logger.warning("timed out closing topics; their next owner will recover them")
+      closing.cancel()
+      end.finish()
+    }
+    for await _ in ended {}
+    limit.cancel()
+  }
+}

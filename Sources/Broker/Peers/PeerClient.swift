@@ -1,0 +1,74 @@
+import Catalog
+import Ownership
+import Topics
+
+/// Sends requests to the other brokers of the region, where ``PeerResponder`` answers them. Thread-safe.
+package final class PeerClient: Sendable {
+  struct Reply<Value: Codable>: Codable {
+    var value: Value?
+    var error: BrokerError?
+  }
+
+  private let context: BrokerContext
+  private let resolver: PolicyResolver
+  private let transport: (any BrokerPeers)?
+
+  init(context: BrokerContext, resolver: PolicyResolver, transport: (any BrokerPeers)?) {
+    (self.context, self.resolver) = (context, resolver)
+    self.transport = transport
+  }
+
+  package func ask<Value: Codable>(_ broker: BrokerSession, _ request: BrokerRequest) async throws -> Value {
+    let reply = try await PolicyJSON.decode(
+      Reply<Value>.self, from: transport?.send(request, to: broker) ?? [], what: "response from \(broker.broker)")
+    guard let value = reply.value else {
+      throw reply.error ?? BrokerError(.internalError, "Broker \(broker.broker) returned an empty response")
+    }
+    return value
+  }
+
+  /// The answer of the topic's owner; nil if that is this broker, or if only the topic's partitions have owners.
+  func askOwner<Value: Codable>(of name: TopicName, _ order: BrokerRequest.Order) async throws -> Value? {
+    guard let ownership = context.ownership, !ownership.owns(name) else { return nil }
+    if !context.policies.isBeingDeleted(name) { _ = try await resolver.namespacePolicies(name.namespace) }
+    if name.partition == nil, try await resolver.partitionedMetadata(of: name) != nil { return nil }
+    while let owner = try await ownership.remoteOwner(of: name) {
+      do {
+        return try await ask(owner, .topic(name: name, order: order)) as Value
+      } catch let error as BrokerError where error.kind == .notReady {
+        switch order {
+        // A new partition must get its subscriptions, and nobody would ask again.
+        case .open, .subscribe: guard await ownership.outlasts(owner, of: name) else { throw error }
+        default: guard ownership.successor(of: name)?.id != owner.id else { throw error }
+        }
+
+      }
+    }
+    try await ownership.acquire(name)
+    return nil
+  }
+
+  /// Returns whether another broker has carried the order out.
+  func passOn(_ order: BrokerRequest.Order, for name: TopicName) async throws -> Bool {
+    try await askOwner(of: name, order) ?? false
+  }
+
+  /// The topics of a namespace that other brokers have loaded. Afterwards each of them knows whether the namespace is being deleted.
+  func loadedElsewhere(in namespace: NamespaceName) async throws -> [TopicName] {
+    var names: [TopicName] = []
+    for other in context.ownership?.others ?? [] {
+      names += try await ask(other, .names(namespace: namespace)) as [TopicName]
+    }
+    return names
+  }
+
+  /// Nil for a broker that does not answer, or that runs an earlier release.
+  func otherBacklogShares() async -> [BacklogLimitEnforcer.Shares?] {
+    await withTaskGroup(of: BacklogLimitEnforcer.Shares?.self) { group in
+      for other in context.ownership?.others ?? [] {
+        group.addTask { try? await self.ask(other, .replicationBacklogs) as BacklogLimitEnforcer.Shares }
+      }
+      return await group.reduce(into: []) { $0.append($1) }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import Catalog
+import EventLoops
+import LinkWire
+import Ownership
+
+/// Decides which region and which broker serve a client. Thread-safe.
+public final class ClientRouter: Sendable {
+  /// Below the 30 s after which clients give up a request.
+  private static let longestParking: TimeAmount = .seconds(20)
+
+  /// How a standby answers an HTTP lookup.
+  package enum RemoteLookup: Sendable {
+    case redirect(region: String, adminURL: String)
+    case owner(BrokerAddress)
+  }
+
+  private let context: BrokerContext
+  private let homeExchange: HomeExchange
+  private let counters: BrokerCounters
+  private let resolver: PolicyResolver
+  private let replication: ReplicationAccess
+  private let ports: BrokerPorts
+  private let linkAdmission: LinkAdmission
+
+  init(
+    context: BrokerContext, homeExchange: HomeExchange, counters: BrokerCounters, resolver: PolicyResolver,
+    replication: ReplicationAccess, ports: BrokerPorts, linkAdmission: LinkAdmission
+  ) {
+    (self.context, self.homeExchange) = (context, homeExchange)
+    (self.counters, self.resolver) = (counters, resolver)
+    (self.replication, self.ports, self.linkAdmission) = (replication, ports, linkAdmission)
+  }
+
+  /// Where the topic is served. Throws `namespaceNotFound`.
+  public func lookup(_ name: TopicName, listener: String? = nil, isAuthoritative: Bool = false) async throws
+    -> BrokerAddress
+  {
+    try await counters.counting(\.lookups) {
+      // Any broker can receive a canary.
+      if CanaryName(name) != nil { return try ports.listeners.address(for: listener) }
+      _ = try await resolver.namespacePolicies(name.namespace)
+      let owner = try await context.ownership?.remoteOwner(of: name, isAuthoritative: isAuthoritative)
+      return try (owner?.listeners ?? ports.listeners).address(for: listener)
+    }
+  }
+
+  package func clientAccess(to namespace: NamespaceName, for client: ClientAccess.Client) -> ClientAccess {
+    // In this order: a peer counts as heard only after its records are stored.
+    let (wait, now) = (homeExchange.startupWait, NIODeadline.now())
+    let home = resolver.home(of: namespace)
+    let access = home.access(for: client, in: context.policies.localCluster)
+    guard access == .serve, wait.isRunning(at: now),
+      let peer = wait.awaited(among: resolver.destinations(of: namespace), home, at: now)
+    else { return access }
+    return .wait(reason: "the broker has just started, and is asking region \(peer) whether it has taken over")
+  }
+
+  /// Parks a request while the answer is to wait, for a limited time. A client that is refused backs off exponentially.
+  package func awaitClientAccess(to namespace: NamespaceName, for client: ClientAccess.Client) async -> ClientAccess {
+    let deadline = NIODeadline.now() + Self.longestParking
+    while true {
+      let seen = homeExchange.changes.count
+      let access = clientAccess(to: namespace, for: client)
+      guard case .wait = access, .now() < deadline, !Task.isCancelled else { return access }
+      // The wait after a start ends without a signal.
+      await homeExchange.changes.wait(since: seen, until: .now() + .milliseconds(250))
+    }
+  }
+
+  /// Returns nil if the lookup is answered with a local broker.
+  ///
+  /// A lookup from Java may be that of a replicator or an admin tool. Java clients get TOPIC_MIGRATED when they connect.
+  /// - Parameter hasAuthorization: HTTP libraries drop that header at a redirect to another host, so this broker asks in their place.
+  package func remoteLookup(
+    _ topic: TopicName, listener: String?, userAgent: String, isTLS: Bool, hasAuthorization: Bool
+  ) async throws -> RemoteLookup? {
+    guard case .redirect(let region, let address) = clientAccess(to: topic.namespace, for: .consumer),
+      !ClientLibrary(version: userAgent).isUsedByReplicators
+    else { return nil }
+    let url = isTLS ? address.webServiceURLTLS : address.webServiceURL
+    if !hasAuthorization, !url.isEmpty {
+      var chance = Chance()
+      return .redirect(region: region, adminURL: RedirectURL.oneHost(of: url, choice: chance.next()))
+    }
+    var message = LinkTopicOwner()
+    message.topic = topic.description
+    if let listener { message.listener = listener }
+    do {
+      guard let reply = try await replication.messenger?.route(message, to: region) else { return nil }
+      return .owner(
+        BrokerAddress(
+          serviceURL: reply.service, serviceURLTLS: reply.secureService, webServiceURL: reply.admin,
+          webServiceURLTLS: reply.secureAdmin))
+    } catch {
+      throw BrokerError.notReady("Failed to look up \(topic) in the active region \(region): \(error)")
+    }
+  }
+
+  func receive(_ message: LinkTopicOwner, from sender: LinkSender) async throws -> LinkTopicOwnerReply {
+    let topic = try TopicName(message.topic)
+    try linkAdmission.requireReplicator(sender, into: topic.namespace)
+    let owner = try await lookup(topic, listener: message.hasListener ? message.listener : nil)
+    var reply = LinkTopicOwnerReply()
+    (reply.service, reply.secureService) = (owner.serviceURL, owner.serviceURLTLS)
+    (reply.admin, reply.secureAdmin) = (owner.webServiceURL, owner.webServiceURLTLS)
+    return reply
+  }
+
+  /// Waits for a failover in progress, and throws unless this region then serves the client.
+  func admit(_ client: ClientAccess.Client, to namespace: NamespaceName) async throws {
+    if let refusal = await awaitClientAccess(to: namespace, for: client).refusal(in: namespace) { throw refusal }
+  }
+}
+
+extension ClientAccess {
+  /// A retryable error, so that the client looks the topic up again.
+  func refusal(in namespace: NamespaceName) -> BrokerError? {
+    switch self {
+    case .serve: return nil
+    case .wait(let reason): return .notReady("Namespace \(namespace) is not available: \(reason)")
+    case .redirect(let region, let address):
+      let urls = address.urls.prefix(2).filter { !$0.isEmpty }.joined(separator: " or ")
+      return .notReady("Namespace \(namespace) is active in region \(region): connect to \(urls)")
+    }
+  }
+}
