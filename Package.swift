@@ -214,9 +214,8 @@ let targets: [Target] = [
     name: "meridian",
     dependencies: named(
       [
-        "Admin", "AdminAPI", "AdminClient", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands",
-        "Commands", "Failover", "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MeshOperations", "MetadataStore",
-        "Region", "Statistics", "Transport", "Verification",
+        "Admin", "AdminAPI", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands", "Commands", "Inputs",
+        "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Region", "Transport",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests
