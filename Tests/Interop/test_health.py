@@ -87,6 +87,17 @@ def test_a_gap_warns_at_both_ends_until_one_accepts_it(sites):
     expect_lag(sites, 0, "2 gaps")
 
 
+def test_the_destination_reports_a_gap_without_its_origin_after_a_restart(sites):
+    us, eu = sites.all
+    drop_messages(sites, "t")
+    eventually(lambda: eu.admin("GET", "persistent/acme/orders/t/stats")["replication"]["us"]["inboundGaps"])
+    us.stop()
+    eu.stop()
+    eu.start()
+    (inbound,) = eventually(lambda: eu.admin("GET", "/meridian/v1/mesh/reports")["local"]["inboundGaps"], within=60)
+    assert (inbound["from"], inbound["example"]["topic"]) == ("us", "persistent://acme/orders/t")
+
+
 def test_a_skip_needs_no_acceptance(sites):
     publish(sites, "t", 1)
     eventually(lambda: sites.eu.admin("GET", "persistent/acme/orders/t/stats")["msgInCounter"] == 1)

@@ -70,7 +70,9 @@ import Testing
     for same in [seen, seen + [gap(.skipped, at: 9)], [seen[0]], [seen[1]]] {
       #expect(lag(source(["a/b": same]), eu).verdict() == .ok)
     }
-    for more in [seen + [gap(at: 2)], [gap(at: 8)], [seen[0], drop(through: 6)]] {
+    for more in [
+      seen + [gap(at: 2)], [gap(at: 8)], [gap(at: 2)], [gap(at: 7, through: 6)], [seen[0], drop(through: 6)],
+    ] {
       #expect(lag(source(["a/b": more], hasTallies: hasTallies), eu).verdict() == .warning)
     }
   }
@@ -106,6 +108,58 @@ import Testing
     us.markAcceptedGaps(others: [])
     let relayed = try RegionStatus(decoding: us.encoded())
     #expect(relayed.isTruncated && lag(relayed).verdict() == (open == 0 ? .ok : .warning))
+  }
+
+  @Test func aReplacedGapWarnsAmongMany() throws {
+    let seen = (10..<300).map { gap(at: $0) }
+    let eu = try region(accepting: source(["a/b": seen]))
+    #expect(lag(source(["a/b": seen.reversed()]), eu).verdict() == .ok)
+    #expect(lag(source(["a/b": [gap(at: 1)] + seen.dropFirst()]), eu).verdict() == .warning)
+  }
+
+  /// Region eu, with each gap in a topic of its own.
+  private func destination(_ gaps: [ReplicationGap], from origin: String = "us") throws -> RegionStatus {
+    var eu = Fixture.status("eu")
+    eu.inboundGaps = InboundGaps.uniting(
+      try gaps.enumerated().flatMap { index, gap -> [InboundGaps] in
+        var (stored, properties) = (ReplicationGaps(), [String: Int64]())
+        stored.add(gap)
+        stored.write(into: &properties, region: origin)
+        return InboundGaps.all(of: try TopicName("persistent://a/b/t\(index)"), in: properties)
+      })
+    return try RegionStatus(decoding: eu.encoded())
+  }
+
+  @Test(arguments: ["us", "gone", "eu"]) func aGapThatOnlyTheDestinationRecordedWarns(origin: String) throws {
+    let us = source([:])
+    var eu = try destination([gap(), gap(.skipped, at: 2)], from: origin)
+    #expect(lag(us, eu).verdict() == .warning)
+    #expect(lag(us, eu).filtered(link: nil, namespace: "a/c").destinationGaps.isEmpty)
+    let reports = try #require(Fixture.answer(eu, relaying: [(us, 10)]).reports)
+    #expect(MeshFindings(reports, doctor: [], tenants: ["a"]).gaps.map(\.count) == [1])
+    #expect(MeshFindings(reports, doctor: [], tenants: ["other"]).gaps.isEmpty)
+    #expect(FailoverSituation(try NamespaceName("a/b"), to: "eu", reports: [reports]).findings.map(\.code) == [.gap])
+
+    let accepted = try Fixture.view(eu).acceptances(on: LinkName(from: origin, to: "eu"), namespace: "a/b")
+    #expect(accepted.map(\.isValid) == [true])
+    var accepting = us
+    accepting.acceptedGaps = accepted
+    #expect(lag(accepting, eu).verdict() == (origin == "us" ? .ok : .warning))
+    eu.acceptedGaps = accepted
+    #expect(lag(us, eu).verdict() == .ok)
+    eu.inboundGaps = try destination([gap(through: 6)], from: origin).inboundGaps
+    #expect(lag(us, eu).verdict() == .warning)
+  }
+
+  @Test func aGapAtBothEndsIsCountedAndAcceptedOnce() throws {
+    let us = source(["a/b": [gap()]])
+    var eu = try destination([gap()])
+    #expect(LinkGaps.all(in: lag(us, eu)).map(\.count) == [1])
+    eu.acceptedGaps = try region(accepting: us).acceptedGaps
+    #expect(lag(Fixture.status("us", incarnation: 2, to: ["eu"]), eu).verdict() == .ok)
+    eu.inboundGaps = try destination([gap(), gap(at: 2)]).inboundGaps
+    #expect(LinkGaps.all(in: lag(us, eu)).map(\.count) == [2])
+    #expect(lag(us, eu).verdict() == .warning)
   }
 
   @Test func brokersOfTwoReleasesAddUp() {

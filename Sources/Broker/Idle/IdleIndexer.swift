@@ -162,7 +162,8 @@ final class IdleIndexer: Sendable {
       profile: IdleProfile(
         subscriptions: topic.subscriptions.count, replicatedSubscriptions: topic.replicatedSubscriptions(effective),
         keepsMessages: inventory.keepsMessages, destinations: effective.plan.remoteClusters, quorum: topic.quorum),
-      summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors)
+      summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors,
+      inboundGaps: inventory.inboundGaps)
     if let replicas = replication.replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
       record.profile.replicas = replicas
       record.profile.isReadyForFailover = !topic.mustEnterEpoch(effective)

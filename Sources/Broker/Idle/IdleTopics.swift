@@ -2,6 +2,7 @@ import Bytes
 import Catalog
 import EventLoops
 import Ownership
+import Statistics
 import Topics
 
 /// The index of the stored topics that this broker owns and has not loaded. Thread-safe.
@@ -28,6 +29,8 @@ final class IdleTopics: Sendable {
     var dueMs: Int64? = 0
     /// The regions that have a replication cursor but are not in the policy.
     var unservedCursors: [String] = []
+    /// Nil until the metadata has been read; the index then keeps the gaps that it knows.
+    var inboundGaps: [InboundGaps]?
   }
 
   private struct State {
@@ -35,6 +38,7 @@ final class IdleTopics: Sendable {
     var listings: [NamespaceName: Listing] = [:]
     var rules: [NamespaceName: IdleRules] = [:]
     var unservedCursors: [TopicName: [String]] = [:]
+    var inboundGaps: [TopicName: [InboundGaps]] = [:]
     /// The reads of metadata in progress. Any other change of the topic's record discards the result of its read.
     var looks: [TopicName: UInt64] = [:]
     var nextLook: UInt64 = 0
@@ -54,7 +58,9 @@ final class IdleTopics: Sendable {
     mutating func set(_ name: TopicName, _ record: Record?) {
       looks[name] = nil
       unservedCursors[name] = record.flatMap { $0.unservedCursors.isEmpty ? nil : $0.unservedCursors }
+      if let gaps = record?.inboundGaps { inboundGaps[name] = gaps.isEmpty ? nil : gaps }
       guard let record else {
+        inboundGaps[name] = nil
         namespaces[name.namespace]?.remove(Name(name.localName))
         return
       }
@@ -150,6 +156,8 @@ final class IdleTopics: Sendable {
 
   var unservedCursors: [TopicName: [String]] { state.withLockedValue { $0.unservedCursors } }
 
+  var inboundGaps: [InboundGaps] { Array(state.withLockedValue { $0.inboundGaps }.values.joined()) }
+
   var listings: [NamespaceName: Listing] { state.withLockedValue { $0.listings } }
 
   /// - Parameter listing: nil has the namespace listed again.
@@ -195,6 +203,7 @@ final class IdleTopics: Sendable {
       state.listings = state.listings.filter { namespaces.contains($0.key) }
       state.rules = state.rules.filter { namespaces.contains($0.key) }
       state.unservedCursors = state.unservedCursors.filter { namespaces.contains($0.key.namespace) }
+      state.inboundGaps = state.inboundGaps.filter { namespaces.contains($0.key.namespace) }
     }
   }
 

@@ -96,6 +96,8 @@ package final class BrokerInventory: Sendable {
 
   /// For each unloaded topic that has any, the regions with a replication cursor that no policy lists.
   package var idleUnservedCursors: [TopicName: [String]] { idleTopics.unservedCursors }
+
+  package var idleInboundGaps: [InboundGaps] { idleTopics.inboundGaps }
 }
 
 extension IdleProfile {

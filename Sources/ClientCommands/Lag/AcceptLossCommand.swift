@@ -32,7 +32,9 @@ struct AcceptLossCommand: AsyncParsableCommand {
     guard (region == nil) != (link == nil) else { throw ValidationError("specify either <region> or --link") }
     guard namespace == nil || link != nil else { throw ValidationError("--namespace requires --link") }
     let name: LinkName? = try link.map { text in
-      guard let name = LinkName(text) else { throw ValidationError("invalid --link: expected from:to, such as us:eu") }
+      guard let name = LinkName(text, allowsLoop: true) else {
+        throw ValidationError("invalid --link: expected from:to, such as us:eu")
+      }
       return name
     }
     ProgressLine.begin("Asking the regions", json: false)

@@ -75,7 +75,8 @@ struct ConfigurationChecks {
         .policyDrift, .notice, of: .init(namespace: drift.namespace),
         drift.description(values: policies[drift.namespace] ?? [:]),
         remedy: "If this is not intended, keep the policies in sync: meridian replication enable \(drift.namespace) "
-          + "--regions \(drift.states.keys.sorted().joined(separator: ",")) --from REGION")
+          + "--regions \(drift.states.keys.sorted().joined(separator: ",")) --from REGION"
+      ).with(.drift(drift))
     }
   }
 }

@@ -5,6 +5,8 @@ extension Finding {
     case report, truncatedReport, silentSource, linkLag, namespaceLag, link, path, linkWarning, canary, pause
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift
+    /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
+    case lastKnownCertificate
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked

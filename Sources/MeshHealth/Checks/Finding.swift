@@ -1,3 +1,5 @@
+import Transport
+
 /// The result of one check of a mesh. Its texts can come from other regions, so renderers escape them.
 package struct Finding: Sendable, Equatable {
   package enum Severity: Sendable, Comparable {
@@ -25,6 +27,13 @@ package struct Finding: Sendable, Equatable {
     }
   }
 
+  /// The facts behind a finding, for the console's tables.
+  enum Evidence: Sendable, Equatable {
+    case gaps(LinkGaps)
+    case drift(PolicyDrift)
+    case certificate(CertificateEnd)
+  }
+
   private static let shownItems: Int = 10
 
   package let code: Code
@@ -37,6 +46,7 @@ package struct Finding: Sendable, Equatable {
   package let remedy: String
   /// A short form for summaries.
   let headline: String?
+  private(set) var evidence: Evidence?
 
   package init(
     _ code: Code, _ severity: Severity, of subject: Subject = Subject(), _ text: String, items: [String] = [],
@@ -44,6 +54,12 @@ package struct Finding: Sendable, Equatable {
   ) {
     (self.code, self.severity, self.subject, self.text) = (code, severity, subject, text)
     (self.items, self.remedy, self.headline) = (items, severity == .ok ? "" : remedy, headline)
+  }
+
+  func with(_ evidence: Evidence) -> Finding {
+    var finding: Finding = self
+    finding.evidence = evidence
+    return finding
   }
 
   /// As the plan of an operation prints it.

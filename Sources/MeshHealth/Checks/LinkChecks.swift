@@ -11,8 +11,7 @@ struct LinkChecks {
     let current: [MeshLag.Link] = relevant.filter(\.isCurrent)
     var all: [Finding] = lag.links.map(backlog) + current.map(state)
     all += current.compactMap { LinkCanary($0.lag, from: $0.from)?.finding(thresholds) }
-    // The gaps in an old report still exist.
-    all += relevant.filter { $0.isCurrent || $0.lag.gaps > 0 }.map { LinkGaps($0, namespace: lag.namespace).finding }
+    all += LinkGaps.all(in: lag).map(\.finding)
     all += Dictionary(grouping: current, by: \.from).sorted { $0.key < $1.key }.flatMap { pauses(of: $0.key, $0.value) }
     return all + relevant.flatMap(warnings)
   }

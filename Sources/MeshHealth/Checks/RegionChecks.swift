@@ -19,7 +19,7 @@ struct RegionChecks {
             "the lag report of \(region.name) was relayed by another region and omits some namespaces",
             remedy: "Query the region directly to see all of them."))
       }
-      if region.isCurrent { all += (region.certificates ?? []).map { certificate($0, of: region.name) } }
+      all += (region.certificates ?? []).map { certificate($0, of: region.name, isCurrent: region.isCurrent) }
     }
     return all
       + lag.silentSources.filter { !$0.description.isEmpty }.map {
@@ -27,16 +27,18 @@ struct RegionChecks {
       }
   }
 
-  private func certificate(_ end: CertificateEnd, of region: String) -> Finding {
+  private func certificate(_ end: CertificateEnd, of region: String, isCurrent: Bool) -> Finding {
     let left: Double = (Double(end.expiresAtMs) - Double(lag.asOfMs)) / 1000
     let days: Int64 = Int64(left / 86_400)
     let state: String = left <= 0 ? "has expired" : "expires in \(Humanize.seconds(left))"
+    let code: Finding.Code = days < CertificateEnd.overdueDays ? .certificate : .certificateRenewal
     return Finding(
-      days < CertificateEnd.overdueDays ? .certificate : .certificateRenewal,
+      isCurrent ? code : .lastKnownCertificate,
       .init(thresholds.judge(end, nowMs: lag.asOfMs)), of: .init(region: region),
       "\(end.file) expires in \(Humanize.counted(days, "day"))",
       remedy: "Issue a new certificate with `meridian certs issue`; it is reloaded without a restart.",
-      headline: "\(region): the certificate in \(end.file) \(state)")
+      headline: "\(region): the certificate in \(end.file) \(state)"
+    ).with(.certificate(end))
   }
 
   private static func report(of region: MeshLag.Region) -> String {

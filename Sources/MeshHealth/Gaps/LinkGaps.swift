@@ -1,42 +1,65 @@
 import Statistics
 
-/// The gaps of one link, or of one namespace on it.
-struct LinkGaps {
-  private let link: MeshLag.Link
-  private let tallies: [GapTally]
-  private let records: [TopicGap]
+/// The gaps of one link, or of one namespace on it, whichever end reports them.
+struct LinkGaps: Equatable {
+  let name: LinkName
+  let isCurrent: Bool
+  private(set) var count: Int
+  private(set) var records: [TopicGap]
+  private var tallies: [GapTally]
 
-  init(_ link: MeshLag.Link, namespace: String?) {
-    self.link = link
+  static func all(in lag: MeshLag) -> [LinkGaps] {
+    var inbound: [LinkName: [DestinationGaps]] = Dictionary(grouping: lag.destinationGaps, by: \.link)
+    // The gaps in an old report still exist.
+    let linked: [LinkGaps] = lag.relevantLinks.filter { $0.isCurrent || $0.lag.gaps > 0 }.map { link in
+      let name: LinkName = LinkName(from: link.from, to: link.lag.to)
+      return LinkGaps(name, link, inbound.removeValue(forKey: name) ?? [], namespace: lag.namespace)
+    }
+    return linked
+      + inbound.sorted { "\($0.key)" < "\($1.key)" }.map { LinkGaps($0.key, nil, $0.value, namespace: lag.namespace) }
+  }
+
+  private init(_ name: LinkName, _ link: MeshLag.Link?, _ inbound: [DestinationGaps], namespace: String?) {
+    self.name = name
+    isCurrent = link?.isCurrent != false && inbound.allSatisfy(\.isCurrent)
     // A gap of an unknown namespace can belong to this one.
-    tallies = link.lag.gapTallies.filter { namespace == nil || $0.namespace == nil || $0.namespace == namespace }
-    records = (link.lag.gapRecords ?? []).filter { namespace == nil || $0.namespace == namespace }
+    tallies = (link?.lag.gapTallies ?? []).filter {
+      namespace == nil || $0.namespace == nil || $0.namespace == namespace
+    }
+    records = (link?.lag.gapRecords ?? []).filter { namespace == nil || $0.namespace == namespace }
+    count = tallies.reduce(0) { $0 &+ $1.count }
+    for part in inbound {
+      let reported: GapTally? = tallies.first { $0.namespace == part.gaps.namespace }
+      count &+= reported?.uncovered(in: part.gaps) ?? part.gaps.unintended
+      if let example = part.example, !records.contains(example) { records.append(example) }
+    }
+    tallies += inbound.map(\.gaps)
   }
 
   var finding: Finding {
-    guard !tallies.isEmpty else { return Finding(.gap, .ok, of: link.subject, "none") }
-    let count: Int = tallies.reduce(0) { $0 &+ $1.count }
-    let text: String =
-      "\(link.lag.to) is permanently missing messages from \(link.from): \(Humanize.counted(count, "gap"))"
+    let subject: Finding.Subject = .init(region: name.from, to: name.to)
+    guard !tallies.isEmpty else { return Finding(.gap, .ok, of: subject, "none") }
+    let text: String = "\(name.to) is permanently missing messages from \(name.from): \(Humanize.counted(count, "gap"))"
     let items: [String] = records.map { record in
       let gap: ReplicationGap = record.gap
       return "\(record.topic)  after \(gap.fromLedgerId):\(gap.fromEntryId) through "
-        + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(Self.cause(of: gap, to: link.lag.to))  "
+        + "\(gap.throughLedgerId):\(gap.throughEntryId)  \(Self.cause(of: gap, to: name.to))  "
         + (ISO8601.string(ms: gap.recordedAtMs) ?? "?")
     }
     return Finding(
-      .gap, tallies.contains(where: \.isOpen) ? .warning : .notice, of: link.subject, text, items: items,
+      .gap, tallies.contains(where: \.isOpen) ? .warning : .notice, of: subject, text, items: items,
       remedy: remedy,
-      headline: text + (items.count < count && !items.isEmpty ? "; the last \(items.count) are listed below" : ""))
+      headline: text + (items.count < count && !items.isEmpty ? "; the last \(items.count) are listed below" : "")
+    ).with(.gaps(self))
   }
 
   private var remedy: String {
-    let open: [String?] = tallies.filter(\.isOpen).map(\.namespace)
+    let open: [String?] = Set(tallies.filter(\.isOpen).map(\.namespace)).sorted { $0 ?? "" < $1 ?? "" }
     guard !open.isEmpty else { return "An operator has accepted this loss, or caused it with a command." }
     let names: String = open.prefix(3).map { $0 ?? "unlisted namespaces" }.joined(separator: ", ")
     let option: String? = open.count == 1 ? open[0].map { " --namespace \($0)" } : nil
     return "`meridian verify` shows what is missing in \(names)\(open.count > 3 ? " and \(open.count - 3) more" : ""). "
-      + "To accept the loss, run: meridian accept-loss --link \(link.subject.link)\(option ?? "")"
+      + "To accept the loss, run: meridian accept-loss --link \(name)\(option ?? "")"
   }
 
   static func cause(of gap: ReplicationGap, to: String) -> String {

@@ -19,6 +19,7 @@ public struct LagDocument: Encodable, Sendable {
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
   let blockedRelays: [BlockedRelay]?
+  let destinationGaps: [DestinationGaps]?
   let quorums: [RegionQuorum]?
   let subscriptions: MeshSubscriptions?
 
@@ -33,6 +34,7 @@ public struct LagDocument: Encodable, Sendable {
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays
+    destinationGaps = lag.destinationGaps.isEmpty ? nil : lag.destinationGaps
     quorums = lag.quorums.isEmpty ? nil : lag.quorums
     subscriptions = lag.subscriptions
   }

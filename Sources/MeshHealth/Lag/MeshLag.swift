@@ -110,6 +110,7 @@ public struct MeshLag: Sendable, Equatable {
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
   var blockedRelays: [BlockedRelay] = []
+  var destinationGaps: [DestinationGaps] = []
   var quorums: [RegionQuorum] = []
   /// Nil unless they were asked for.
   var subscriptions: MeshSubscriptions?
@@ -131,6 +132,7 @@ public struct MeshLag: Sendable, Equatable {
       }
       copy.losses = losses.filter { $0.missingIn == link.to && [$0.origin, $0.heldBy].contains(link.from) }
       copy.blockedRelays = blockedRelays.filter { $0.to == link.to && [$0.origin, $0.relay].contains(link.from) }
+      copy.destinationGaps = destinationGaps.filter { $0.from == link.from && $0.to == link.to }
       copy.withheld = withheld.filter { $0.from == link.from && $0.to == link.to }
       copy.quorums = quorums.filter {
         let awaited = $0.quorum.state.waitingFor
@@ -145,6 +147,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.routes.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }
       copy.blockedRelays.removeAll { $0.namespace != namespace }
+      copy.destinationGaps.removeAll { $0.gaps.namespace != namespace }
       copy.withheld.removeAll { $0.namespace != namespace }
       copy.quorums.removeAll { $0.quorum.namespace != namespace }
       copy.notices.removeAll { $0.namespace != namespace }

@@ -77,7 +77,7 @@ package struct MeshSummary {
     }
     let links: [MeshLag.Link] = lag.links.filter { $0.from == region.name }
     let note: String = region.answered ? "" : " (relayed); \(problem ?? "no answer")"
-    let own: [Finding] = findings.with(.linkLag, .canary, .gap).filter { $0.subject.region == region.name }
+    let own: [Finding] = findings.with(.linkLag, .canary, .gap).filter { links.map(\.subject).contains($0.subject) }
     guard let worst = own.worstFirst.first, let link = links.first(where: { $0.subject == worst.subject }) else {
       return Row(verdict: .ok, cells: [name, "-", "-", "-", "no outbound links" + note])
     }

@@ -81,7 +81,10 @@ package struct MeshView: Sendable {
     }
     addUnasked(relays, answers)
     let statuses: [RegionStatus] = members.compactMap(\.status)
-    for index in members.indices { members[index].status?.markAcceptedGaps(others: statuses) }
+    for index in members.indices {
+      members[index].status?.removeInboundGaps(reportedBy: statuses)
+      members[index].status?.markAcceptedGaps(others: statuses)
+    }
     let broken: BrokenPaths = BrokenPaths(current: currentStatuses)
     for index in members.indices where members[index].region.isCurrent {
       members[index].status = members[index].status.map(broken.marking)
@@ -150,6 +153,7 @@ package struct MeshView: Sendable {
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
     lag.blockedRelays = blockedRelays
+    lag.destinationGaps = DestinationGaps.all(in: members)
     lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)

@@ -8,9 +8,12 @@ package struct LinkName: Hashable, Sendable, CustomStringConvertible {
 
 extension LinkName {
   /// Nil unless the text has two different names. The arrow that `meridian lag` prints is accepted too.
-  package init?(_ text: String) {
+  package init?(_ text: String) { self.init(text, allowsLoop: false) }
+
+  /// - Parameter allowsLoop: accepts `us:us`, which stands for a region's own history.
+  package init?(_ text: String, allowsLoop: Bool) {
     let ends: [Substring] = text.split(separator: text.contains("→") ? "→" : ":", omittingEmptySubsequences: false)
-    guard ends.count == 2, !ends.contains(""), ends[0] != ends[1] else { return nil }
+    guard ends.count == 2, !ends.contains(""), allowsLoop || ends[0] != ends[1] else { return nil }
     self.init(from: String(ends[0]), to: String(ends[1]))
   }
 }

@@ -18,13 +18,14 @@ package struct MeshFindings: Encodable, Sendable {
     let count: Int
     let records: [Record]
 
-    init(of link: MeshLag.Link) {
-      (from, to, isCurrent, count) = (link.from, link.lag.to, link.isCurrent, link.lag.gaps)
-      records = (link.lag.gapRecords ?? []).map {
+    init?(of finding: Finding) {
+      guard case .gaps(let link) = finding.evidence else { return nil }
+      (from, to, isCurrent, count) = (link.name.from, link.name.to, link.isCurrent, link.count)
+      records = link.records.map {
         Record(
           topic: $0.topic, after: "\($0.gap.fromLedgerId):\($0.gap.fromEntryId)",
           through: "\($0.gap.throughLedgerId):\($0.gap.throughEntryId)", recordedAtMs: $0.gap.recordedAtMs,
-          reason: LinkGaps.cause(of: $0.gap, to: link.lag.to))
+          reason: LinkGaps.cause(of: $0.gap, to: link.name.to))
       }
     }
   }
@@ -34,6 +35,11 @@ package struct MeshFindings: Encodable, Sendable {
     let regions: [String]
     let policies: [String]
     let text: String
+
+    init?(of finding: Finding) {
+      guard case .drift(let drift) = finding.evidence else { return nil }
+      (namespace, regions, policies, text) = (drift.namespace, drift.states.keys.sorted(), drift.groups, finding.text)
+    }
   }
 
   struct Certificate: Encodable {
@@ -42,6 +48,12 @@ package struct MeshFindings: Encodable, Sendable {
     let expiresAtMs: Int64
     let isCurrent: Bool
     let level: String
+
+    init?(of finding: Finding) {
+      guard case .certificate(let end) = finding.evidence, let name = finding.subject.region else { return nil }
+      (region, file, expiresAtMs) = (name, end.file, end.expiresAtMs)
+      (isCurrent, level) = (finding.code != .lastKnownCertificate, finding.severity.verdict.name)
+    }
   }
 
   private static let limits: (doctor: Int, drift: Int) = (500, 200)
@@ -64,22 +76,13 @@ package struct MeshFindings: Encodable, Sendable {
     let lag: MeshLag = scoped?.lag(asOfMs: asOfMs) ?? view.lag(asOfMs: asOfMs)
     let order: [DoctorRow.Status] = [.fail, .notice, .ok]
     doctor = Array(order.flatMap { status in checks.filter { $0.status == status } }.prefix(Self.limits.doctor))
-    gaps = lag.links.filter { $0.lag.gaps > 0 }.map(Gaps.init)
-    let differing: [PolicyDrift] = PolicyDrift.find(
-      in: view.currentStatuses.filter { status in lag.regions.contains { $0.name == status.region } }
-    ).filter { scoped?.shows($0.namespace) != false }
-    drift = differing.prefix(Self.limits.drift).map {
-      Drift(
-        namespace: $0.namespace, regions: $0.states.keys.sorted(), policies: $0.groups,
-        text: $0.description(values: [:]))
-    }
-    certificates = lag.regions.flatMap { region in
-      (region.certificates ?? []).map {
-        Certificate(
-          region: region.name, file: $0.file, expiresAtMs: $0.expiresAtMs, isCurrent: region.isCurrent,
-          level: LagThresholds().judge($0, nowMs: lag.asOfMs).name)
-      }
-    }.sorted { $0.expiresAtMs < $1.expiresAtMs }
+    var facts: HealthFacts = HealthFacts(lag)
+    facts.statuses = view.currentStatuses.filter { status in lag.regions.contains { $0.name == status.region } }
+    let findings: [Finding] = Finding.all(in: facts)
+    gaps = findings.compactMap(Gaps.init)
+    let differing: [Drift] = findings.compactMap(Drift.init).filter { scoped?.shows($0.namespace) != false }
+    drift = Array(differing.prefix(Self.limits.drift))
+    certificates = findings.compactMap(Certificate.init).sorted { $0.expiresAtMs < $1.expiresAtMs }
     unknownRegions = OverviewRegion.all(in: lag, reports: reports, showsAddresses: false).filter { !$0.isCurrent }.map(
       \.name)
     omitted = checks.count - doctor.count + differing.count - drift.count

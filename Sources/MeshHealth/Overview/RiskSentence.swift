@@ -64,7 +64,8 @@ struct RiskSentence {
 
   private var missing: String? {
     let names: Set<String> = Set(
-      lag.losses.map(\.missingIn) + lag.withheld.map(\.to) + lag.links.filter { $0.lag.gaps > 0 }.map(\.lag.to))
+      lag.losses.map(\.missingIn) + lag.withheld.map(\.to)
+        + LinkGaps.all(in: lag).filter { $0.count > 0 }.map(\.name.to))
     return names.isEmpty ? nil : "some messages are already missing in \(Self.list(names.sorted(), "and"))"
   }
 

@@ -37,6 +37,7 @@ struct TenantView {
     lag.notices = all.notices.filter { shows($0.namespace) }
     lag.withheld = all.withheld.filter { shows($0.namespace) }
     lag.blockedRelays = all.blockedRelays.filter { shows($0.namespace) }
+    lag.destinationGaps = all.destinationGaps.filter { shows($0.gaps.namespace ?? "") }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
     return lag
   }

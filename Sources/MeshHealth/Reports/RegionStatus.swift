@@ -15,6 +15,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var acceptedLosses: [AcceptedLoss] = []
   /// The newest first. Nil if the region has stored none.
   package var acceptedGaps: [AcceptedGaps]?
+  /// Without those that their origins report. Nil if there are none.
+  package var inboundGaps: [InboundGaps]?
   package var unservedCursors: [UnservedCursor] = []
   /// The worst first. Nil if a broker's release does not report them, or if they did not fit ``maximumSize``.
   package var subscriptions: [SubscriptionLag]?
@@ -39,6 +41,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     var regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
+    for inbound in inboundGaps ?? [] {
+      regions.append(inbound.from)
+      names.append(inbound.gaps.namespace ?? "")
+    }
     for blocked in blockedRelays ?? [] {
       regions += [blocked.origin, blocked.to]
       names.append(blocked.namespace)
@@ -83,8 +89,9 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
-    // The links already show which of the region's own gaps are accepted.
-    acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.to == region }.prefix(limit)) }
+    inboundGaps = inboundGaps.map { Array($0.sorted { $0.gaps.isOpen && !$1.gaps.isOpen }.prefix(max(1, limit))) }
+    // The gaps in this report already show whether they are accepted.
+    acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.reporter != region }.prefix(limit)) }
     unservedCursors = Array(unservedCursors.prefix(limit))
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {

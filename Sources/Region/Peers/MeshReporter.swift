@@ -3,6 +3,7 @@ import Catalog
 import EventLoops
 import GeoReplication
 import MeshHealth
+import Statistics
 import Telemetry
 
 /// Builds the status of this region and keeps those of the others, so that this broker can answer for the whole mesh.
@@ -161,6 +162,8 @@ final class MeshReporter: MeshReporting {
     status.isComplete = isComplete && parts.count == others.count
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
     status.acceptedGaps = own.book.acceptedGaps
+    status.inboundGaps = InboundGaps.uniting(surveys.flatMap { $0.inboundGaps ?? [] })
+    status.removeInboundGaps(reportedBy: own.book.statuses.filter(\.isFresh).map(\.status))
     status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)

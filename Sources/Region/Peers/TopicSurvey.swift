@@ -3,6 +3,7 @@ import Broker
 import Catalog
 import EventLoops
 import MeshHealth
+import Statistics
 import Telemetry
 import Topics
 
@@ -23,6 +24,7 @@ final class TopicSurvey: Sendable {
     var subscriptions: [SubscriptionLag]?
     var quorums: [NamespaceQuorum]?
     var blockedRelays: [BlockedRelay]?
+    var inboundGaps: [InboundGaps]?
   }
 
   /// What is known about the other regions at the time of a survey.
@@ -72,6 +74,7 @@ final class TopicSurvey: Sendable {
     var result = Result()
     let idle: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
     result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
+    result.inboundGaps = InboundGaps.uniting(loaded.flatMap(\.inventory.inboundGaps) + broker.inventory.idleInboundGaps)
     result.blockedRelays = BlockedRelay.uniting(
       loaded.flatMap { _, topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }

@@ -1,16 +1,18 @@
 import Catalog
 
-/// The gaps of one namespace on one link, in a fixed size that still shows when a gap is added or grows.
+/// The gaps of one namespace on one link, in a bounded size that still shows when a gap is added or grows.
 package struct GapTally: Codable, Sendable, Equatable {
+  private static let maximumFingerprints: Int = 256
+
   /// Nil for the gaps whose namespace the report does not give.
   package let namespace: String?
   package private(set) var count: Int = 0
   /// The gaps that are not known to come from an operator's command.
   package private(set) var unintended: Int = 0
-  /// When the newest of those was recorded; 0 if none has a record.
-  private var newestMs: Int64 = 0
-  /// The sum of a hash of where each drop of the backlog limit ends. Such a gap keeps its time while it grows.
-  private var dropDigest: UInt32 = 0
+  /// One for each record of those, in order; nil if there are too many.
+  private var fingerprints: [UInt32]? = []
+  /// The sum of all fingerprints.
+  private var digest: UInt32 = 0
   package var isAccepted: Bool?
 
   /// - Parameters:
@@ -19,23 +21,33 @@ package struct GapTally: Codable, Sendable, Equatable {
   package init(namespace: String?, records: [ReplicationGap] = [], unlisted: Int = 0, intended: Int = 0) {
     self.namespace = namespace
     (count, unintended) = (records.count &+ unlisted, unlisted &- min(unlisted, intended))
-    for gap in records where !gap.isIntended {
-      unintended &+= 1
-      newestMs = max(newestMs, gap.recordedAtMs)
-      guard gap.byBacklogLimit == true else { continue }
-      let end: Int64 = gap.throughLedgerId &* 0x9E37_79B1 &+ gap.throughEntryId
-      dropDigest &+= UInt32(truncatingIfNeeded: end &+ gap.recordedAtMs)
+    let own: [UInt32] = records.filter { !$0.isIntended }.map(\.fingerprint)
+    unintended &+= own.count
+    digest = own.reduce(0, &+)
+    list(own)
+  }
+
+  /// Nil gives up the list.
+  fileprivate mutating func list(_ more: [UInt32]?) {
+    guard let known = fingerprints, let more, known.count + more.count <= Self.maximumFingerprints else {
+      fingerprints = nil
+      return
     }
+    fingerprints = (known + more).sorted()
   }
 
   /// Whether it waits for an operator.
   package var isOpen: Bool { unintended > 0 && isAccepted != true }
 
-  /// Whether `later` has no loss that this tally lacks.
-  package func covers(_ later: GapTally) -> Bool {
-    // Without a time, fewer gaps can still be other gaps.
-    let hasNoMore: Bool = later.newestMs == 0 ? later.unintended == unintended : later.unintended <= unintended
-    return hasNoMore && later.newestMs <= newestMs && [0, dropDigest].contains(later.dropDigest)
+  /// Whether `later` is known to have no loss that this tally lacks. Times and counts cannot show that: clocks differ, and
+  /// gaps disappear with their topics.
+  package func covers(_ later: GapTally) -> Bool { uncovered(in: later) == 0 }
+
+  /// How many unintended gaps of `other` are not known to be among these. Without fingerprints, it is an estimate.
+  package func uncovered(in other: GapTally) -> Int {
+    if other.unintended == unintended, other.digest == digest { return 0 }
+    guard let own = fingerprints, let theirs = other.fingerprints else { return max(1, other.unintended &- unintended) }
+    return other.unintended &- Set(theirs).intersection(own).count
   }
 
   /// One tally for each namespace; nil if there are none.
@@ -45,14 +57,26 @@ package struct GapTally: Codable, Sendable, Equatable {
   }
 
   /// Accepted parts add only to the count.
-  fileprivate static func sum(of parts: [GapTally], as namespace: String?) -> GapTally {
+  static func sum(of parts: [GapTally], as namespace: String?) -> GapTally {
     parts.reduce(into: GapTally(namespace: namespace)) { sum, part in
       sum.count &+= part.count
       guard part.isOpen else { return }
       sum.unintended &+= part.unintended
-      sum.newestMs = max(sum.newestMs, part.newestMs)
-      sum.dropDigest &+= part.dropDigest
+      sum.digest &+= part.digest
+      sum.list(part.fingerprints)
     }
+  }
+}
+
+extension ReplicationGap {
+  /// The same at both ends of a link and in every process. It changes when the gap grows.
+  fileprivate var fingerprint: UInt32 {
+    var hash: UInt64 = 0
+    for field in [fromLedgerId, fromEntryId, throughLedgerId, throughEntryId, recordedAtMs] {
+      hash = (hash ^ UInt64(bitPattern: field)) &* 0x9E37_79B9_7F4A_7C15
+      hash ^= hash >> 32
+    }
+    return UInt32(truncatingIfNeeded: hash)
   }
 }
 
@@ -70,7 +94,9 @@ extension LinkLag {
     let all: [GapTally] = gapTallies
     let named: [GapTally] = all.filter { $0.namespace != nil }.sorted { $0.isOpen && !$1.isOpen }
     let rest: [GapTally] = all.filter { $0.namespace == nil } + named.dropFirst(limit)
-    let kept: [GapTally] = Array(named.prefix(limit)) + (rest.isEmpty ? [] : [GapTally.sum(of: rest, as: nil)])
+    var unnamed: GapTally = GapTally.sum(of: rest, as: nil)
+    unnamed.list(nil)
+    let kept: [GapTally] = Array(named.prefix(limit)) + (rest.isEmpty ? [] : [unnamed])
     (gapRecords, gapsByNamespace) = (nil, kept.isEmpty ? nil : kept)
   }
 }

@@ -23,6 +23,7 @@ package struct TopicInventory: Sendable {
   package let keepsMessages: Bool
   /// The regions that have a replication cursor but no replicator.
   package let unservedCursors: [String]
+  package let inboundGaps: [InboundGaps]
   package var origins: [Origin] = []
   /// The oldest stored entry; it changes when the log is trimmed.
   package var firstEntry: OriginPosition?
@@ -48,7 +49,8 @@ extension IdleTopic {
       name: name, keepsMessages: hasRetention || !subscriptions.isEmpty || log.cursors[CompactionCursor.name] != nil,
       unservedCursors: log.cursors.compactMap { Topic.cluster(ofCursor: $0.key) }.filter {
         plan?.remoteClusters.contains($0) == false
-      })
+      },
+      inboundGaps: InboundGaps.all(of: name, in: log.cursors[Topic.progressCursorName]?.properties ?? [:]))
   }
 }
 
@@ -68,6 +70,7 @@ extension Topic {
       unservedCursors: log.cursors.values.compactMap { Self.cluster(ofCursor: $0.name) }.filter {
         !sharedPolicies.value.plan.remoteClusters.contains($0) && !replicators.clusters.contains($0)
       },
+      inboundGaps: InboundGaps.all(of: name, in: progressCursor.properties),
       origins: watermarks.persisted.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, position in
         .init(
           key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs,
