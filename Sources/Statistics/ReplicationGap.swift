@@ -50,8 +50,9 @@ public struct ReplicationGap: Codable, Hashable, Sendable {
   /// The last entry of the gap.
   package var through: Position { Position(ledgerID: throughLedgerId, entryID: throughEntryId) }
 
-  /// Whether an operator's command caused it.
-  var isIntended: Bool { reason == .deleted || reason == .skipped && byBacklogLimit != true }
+  /// Whether an operator's command is known to have caused it. `deleted` is only inferred from a missing topic, which lost
+  /// metadata causes too.
+  var isIntended: Bool { reason == .skipped && byBacklogLimit != true }
 
   /// A gap of its parts.
   public init(

@@ -58,8 +58,8 @@ import Testing
   }
 
   @Test func onlyACommandAcceptsItsOwnGap() {
-    for own in [gap(.skipped), gap(.deleted)] { #expect(lag(source(["a/b": [own]])).verdict() == .ok) }
-    for other in [gap(), gap(nil), gap(.startsAtLatest), drop(through: 5)] {
+    #expect(lag(source(["a/b": [gap(.skipped)]])).verdict() == .ok)
+    for other in [gap(), gap(nil), gap(.deleted), gap(.startsAtLatest), drop(through: 5)] {
       #expect(lag(source(["a/b": [other, gap(.skipped, at: 2)]])).verdict() == .warning)
     }
   }
