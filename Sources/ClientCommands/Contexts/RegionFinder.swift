@@ -23,7 +23,7 @@ enum RegionFinder {
   private static let printedNotes: NIOLockedValueBox<Set<String>> = NIOLockedValueBox([])
 
   /// A stored context, or else a region of the local mesh in the default directory.
-  static func region(named name: String) throws -> RegionEndpoint? { try resolver().region(named: name) }
+  static func region(named name: String) throws -> RegionEndpoint? { try resolver().member(named: name) }
 
   /// An explicit admin address, with the identity that applies to it. `name` never selects credentials for another address.
   static func region(name: String?, adminURL: String) throws -> RegionEndpoint {

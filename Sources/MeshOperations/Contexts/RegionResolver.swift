@@ -135,6 +135,17 @@ package struct RegionResolver {
     }
   }
 
+  /// A region that `join` or `leave` gives by name. Throws if that would select the local mesh despite an explicit address.
+  package func member(named name: String) throws -> RegionEndpoint? {
+    guard let region: RegionEndpoint = try region(named: name) else { return nil }
+    if try contexts()[name] == nil, let local = try mesh(), !variables.adminURLs.allSatisfy(local.contains) {
+      throw MeshError(
+        "\(name) is a region of the local mesh, but \(RegionAddress.admin.variable) points elsewhere: "
+          + "unset the variable, or give the region as \(name)=URL")
+    }
+    return region
+  }
+
   /// A peer of the selected regions. The local mesh can have the same names as another mesh, so the two are not mixed.
   package func peer(named name: String, of selected: [RegionEndpoint]) throws -> RegionEndpoint? {
     guard data == nil else { return try region(named: name) }

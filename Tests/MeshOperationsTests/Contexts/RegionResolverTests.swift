@@ -144,6 +144,15 @@ import Testing
     for url in ["", "https://localhost:2", "http://localhost:1,other:2"] { #expect(!mesh.contains(url)) }
   }
 
+  @Test func aNameDoesNotSelectTheLocalMeshAgainstAnExplicitAddress() throws {
+    func member(_ name: String, with url: String) throws -> String? {
+      try Setup(variables: ["MERIDIAN_ADMIN_URL": url], isMeshRunning: true).resolver.member(named: name)?.adminURL
+    }
+    #expect(try member("ap", with: "http://mesh:1") == "http://mesh:2")
+    #expect(try member("us", with: eu) == us)
+    #expect(throws: MeshError.self) { try member("ap", with: eu) }
+  }
+
   @Test func peersComeFromTheSelectedMesh() throws {
     func peer(_ name: String, of url: String) throws -> String? {
       try Setup(isMeshRunning: true).resolver.peer(named: name, of: [RegionEndpoint(adminURL: url)])?.adminURL
