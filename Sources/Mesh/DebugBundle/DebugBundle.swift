@@ -98,7 +98,7 @@ package struct DebugBundle: Sendable {
     async let checks: [DoctorRow] = Doctor(mesh, listener: nil, isStrict: false).run()
     let lag: MeshLag = await mesh.collector().collect(withSubscriptions: true) { WallClock.nowMs() }
     let links: LinkSurvey = await survey
-    let findings: [Finding] = await checks
+    let findings: [DoctorRow] = await checks
     // No text is wrapped, because a secret that spans two lines would not be recognized.
     let style: LagScreen.Style = .init(color: false, unicode: false, namespaces: 100, history: true, columns: nil)
     let doctor: [String] = findings.flatMap { finding -> [String] in
