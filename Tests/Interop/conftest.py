@@ -8,9 +8,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 from meridian import Mesh, Region  # noqa: E402
 
-# These start first, longest first, so that no worker is left with a long file while the others are idle.
+# These start first, so that no worker is left with a long file while the others are idle. The files that run Java are spread
+# out, because several virtual machines that start at once starve each other.
 LONGEST_FILES = """
-    pulsar_mesh functions failover_drills failover_clients access pulsar_subscriptions offload brokers faults docs
+    pulsar_mesh brokers offload faults failover_drills docs upgrade functions operator limits failover_clients cli
+    observability access tls browser_mesh pulsar_subscriptions refill lag failover_command relays replicated_subscriptions
 """.split()
 
 

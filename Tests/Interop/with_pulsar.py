@@ -41,6 +41,8 @@ class Cluster(Site):
             lambda: self.process.poll() is not None or self.admin("GET", "namespaces/public/default"), 300, every=0.3
         )
         assert self.process.poll() is None, pathlib.Path(log.name).read_text()[-3000:]
+        # The health check loads a topic. On a busy machine, Pulsar needs longer for its first one than a command waits.
+        eventually(lambda: self.call("GET", "brokers/health").ok, 300, every=0.3)
 
 
 class Example(Topology):
