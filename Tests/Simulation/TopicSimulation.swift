@@ -26,9 +26,10 @@ public final class TopicSimulation {
 
   /// Sums up the log.
   public var digest: UInt64 { stage.digest }
-  /// What happened how often; a fault that never came counts 0.
+  /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
-    stage.tally.counts.merging(Fault.allCases.map { ($0.rawValue, 0) }, uniquingKeysWith: +)
+    let required: [String] = Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
+    return stage.tally.counts.merging(required.map { ($0, 0) }, uniquingKeysWith: +)
   }
 
   var regions: [RegionLife] { history.lives.filter { !$0.isLost } }
@@ -71,6 +72,7 @@ public final class TopicSimulation {
     }
     try stage.run(atMost: .seconds(60)) { history.missing ?? unsettled ?? history.policies.divergence(of: regions) }
     try scenario?.finish()
+    if scenario == nil, stage.dice.percent(30) { try FailedLedgerDrill.run(in: self) }
     stage.tally.note("turns", stage.world.turns)
     stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
   }

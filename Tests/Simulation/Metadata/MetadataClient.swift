@@ -8,6 +8,8 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   var isCut = false
   /// Calls that fail, of a hundred: half of them before, half after they were carried out.
   var failures = 0
+  /// While it does, every `put` fails without effect. Reads and leases still work.
+  var refusesWrites: Bool = false
   /// Requests so far.
   private(set) var calls = 0
   private let server: MetadataServer
@@ -47,7 +49,10 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   func put(_ key: String, _ value: [UInt8], expected: ExpectedVersion, lease: MetadataLease?) async throws
     -> MetadataVersion
   {
-    try await call { try $0.change(key, to: value, expected: expected, lease: lease?.id) }
+    try await call {
+      guard !self.refusesWrites else { throw MetadataError.storage("no answer") }
+      return try $0.change(key, to: value, expected: expected, lease: lease?.id)
+    }
   }
 
   func delete(_ key: String, expected: ExpectedVersion) async throws {

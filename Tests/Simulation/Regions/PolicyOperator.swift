@@ -8,6 +8,8 @@ import EventLoops
 /// Each role is granted once and revoked at most once, so a role that reappears is a fault whatever the clocks say.
 final class PolicyOperator: @unchecked Sendable {
   private static let name = "sim/synced"
+  /// Granted before sync was enabled, so only its revocation has a stamp.
+  private static let oldRole: String = "role-0"
 
   private let stage: Stage
   private var roles = 0
@@ -23,7 +25,12 @@ final class PolicyOperator: @unchecked Sendable {
   /// Does what a superuser does once in each region. It may be interrupted and repeated.
   static func setUp(_ policies: PolicyStore, regions: [String]) async throws {
     let namespace = try NamespaceName(name)
-    if policies.cachedPolicies(for: namespace) == nil { try await policies.createNamespace(namespace) }
+    if policies.cachedPolicies(for: namespace) == nil {
+      var initial: NamespacePolicies = NamespacePolicies(replicationClusters: [policies.localCluster])
+      initial.authPolicies = AuthPolicies()
+      initial.authPolicies?.namespaceAuth[oldRole] = ["consume"]
+      try await policies.createNamespace(namespace, initial)
+    }
     try await PolicySyncStore(policies).enable(namespace, regions: regions)
   }
 
@@ -53,6 +60,7 @@ final class PolicyOperator: @unchecked Sendable {
       run("revoke \(role)") { [self] in
         try await policies.updateNamespace(namespace) { $0.authPolicies?.namespaceAuth[role] = nil }
         stage.tally.note("revocations")
+        if role == Self.oldRole { stage.tally.note(.oldGrantRevoked) }
         confirmed.append((region, role, false))
       }
     default:
