@@ -298,7 +298,7 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
-        "LinkWire", "PulsarClient",
+        "Admin", "AdminClient", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient", "Verification",
         "Failover", "PulsarWire", "Region", "Statistics", "TopicLog", "Topics", "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(

@@ -85,6 +85,8 @@ final class History {
   }
   /// Of each topic and link, the debt with the lowest known position.
   private var firstDebts: [(record: Record, to: String, position: Position)]?
+  /// Until the regions are joined, they owe each other nothing.
+  private var isApart: Bool
   private let stage: Stage
   private let shape: MeshShape
 
@@ -93,6 +95,7 @@ final class History {
     self.shape = shape
     policies = PolicyOperator(stage)
     hasApplications = shape.scenario != .unloading
+    isApart = shape.operation?.startsApart == true
   }
 
   func add(_ kind: MeshShape.Kind, from origin: RegionLife, by publisher: Machine, only: [String]?) -> Record {
@@ -104,8 +107,15 @@ final class History {
       record.gaps = Set(shape.regions.suffix(1))
       if exclusion == .inForce { record.denied = record.gaps }
     }
+    if isApart { record.gaps = Set(regions).subtracting([origin.name]) }
     records.append(record)
     return record
+  }
+
+  /// From now on, every message must reach all of its regions.
+  func join() {
+    isApart = false
+    for record in records { record.gaps = [] }
   }
 
   func forgetDebts(of life: RegionLife) { debts.removeAll { $0.record.origin === life } }

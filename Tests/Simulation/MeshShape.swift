@@ -44,9 +44,14 @@ struct MeshShape {
   private(set) var layout: Layout?
   private(set) var relay: RelayTopology?
   var plot: RelayPlot?
+  private(set) var operation: OperationPlot?
+  /// Whether brokers run their admin servers and exchange mesh reports. Few seeds do, because it costs CPU time.
+  private(set) var hasAdmin: Bool = false
 
   /// A rebuilt region would not know the policies that a plot has changed.
-  var allowsRebuilds: Bool { keepsEverything && [nil, .faultsOnly, .barrier, .savedNotes, .latePolicy].contains(plot) }
+  var allowsRebuilds: Bool {
+    keepsEverything && operation == nil && [nil, .faultsOnly, .barrier, .savedNotes, .latePolicy].contains(plot)
+  }
 
   /// How long faults and messages keep coming, in milliseconds. Unloading needs pauses between the messages.
   var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
@@ -89,6 +94,14 @@ struct MeshShape {
   /// The mesh of a seed.
   init(seed: UInt64, _ dice: Dice) {
     self.init(dice, scenario: ScenarioKind(seed: seed))
+    hasAdmin = scenario == .operations || seed % 24 == 11
+    // An operation makes dozens of requests in a row, and should get far while the faults last.
+    if hasAdmin { roundTrip = min(roundTrip, .milliseconds(40)) }
+    if scenario == .operations {
+      operation = OperationPlot(seed: seed)
+      keepsEverything = operation != .gap
+      if operation == .gap { entriesPerLedger = 3 }
+    }
     guard scenario == .relays || [7, 9, 22].contains(seed % 36) else { return }
     let layout = dice.pick(Layout.allCases)
     let count = dice.pick(scenario == .relays && layout != .full ? [3, 4, 4, 5] : [3, 3, 4])
@@ -113,6 +126,20 @@ struct MeshShape {
 
   func linkURL(of region: String) -> String { "pulsar+ssl://\(hosts(of: region, port: 6651))" }
 
+  func adminURL(of region: String) -> String { "http://\(hosts(of: region, port: AdminHost.port))" }
+
+  /// A region's record of itself, which only operations read.
+  func ownRecord(of region: String) -> ClusterData {
+    var record: ClusterData = ClusterData()
+    guard hasAdmin else { return record }
+    (record.serviceUrl, record.brokerServiceUrlTls) = (adminURL(of: region), linkURL(of: region))
+    record.brokerServiceUrl = "pulsar://\(hosts(of: region, port: 6650))"
+    return record
+  }
+
+  /// The regions that `region` is set up with, including itself.
+  func initialRegions(of region: String) -> [String] { operation?.startsApart == true ? [region] : regions }
+
   /// All brokers of a region, as clients and links are given them.
   func hosts(of region: String, port: Int) -> String {
     (1...brokers).map { "\(region)-broker-\($0):\(port)" }.joined(separator: ",")
@@ -120,7 +147,7 @@ struct MeshShape {
 
   /// What an operator sets in `region`.
   func policies(_ kind: Kind, in region: String) -> NamespacePolicies {
-    var policies = NamespacePolicies(replicationClusters: regions)
+    var policies = NamespacePolicies(replicationClusters: initialRegions(of: region))
     policies.deduplicationEnabled = true
     policies.relay = relay
     if kind == .plain { policies.replicationQuorum = quorum }

@@ -2,6 +2,20 @@
 enum Milestone: String, CaseIterable {
   case failedLedger = "failed ledger drills"
   case oldGrantRevoked = "grants from before sync revoked"
+
+  case unansweredRequest = "admin requests unanswered"
+  case killedCommand = "operation killed"
+  case join = "operation join"
+  case enable = "operation enable"
+  case refill = "operation refill"
+  case gapAccepted = "operation accept gaps"
+  case verifiedEqual = "operation verify (equal)"
+  case verifiedDifferent = "operation verify (different)"
+  case verifiedDuringFaults = "operation verify (during faults)"
+  case plannedFailover = "operation failover (planned)"
+  case forcedFailover = "operation failover (forced)"
+  case refusedFailover = "operation failover (refused)"
+  case cancelledFailover = "operation failover (cancelled itself)"
 }
 
 extension Tally {

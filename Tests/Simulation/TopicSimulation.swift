@@ -139,10 +139,11 @@ public final class TopicSimulation {
     cut(region.name, other, for: time)
   }
 
-  /// The region loses everything, and is set up again under its name.
-  func rebuild(_ region: RegionLife) {
+  /// The region loses everything, and is set up again under its name unless it stays empty.
+  func rebuild(_ region: RegionLife, staysEmpty: Bool = false) {
     region.lose()
     let next = RegionLife(region.name, shape, internet, history)
+    next.isSetUp = staysEmpty
     next.application = Application(next)
   }
 

@@ -215,6 +215,28 @@ FAILOVER: list[Mistake] = [
     ("a forced failover saves no cut", "TopicFence", "let cuts = home.region == local", "@ && !ON"),
 ]
 
+FAILOVER_SAFETY: list[Mistake] = [
+    ("safety: a failover ignores the problems of its plan", "FailoverOperation", "plan.hasProblems,", "@ !ON,"),
+    ("safety: a failover does not check subscriptions again", "FailoverOperation", "guard !isForced,", "@ !ON,"),
+    (
+        "safety: a failed failover is not cancelled",
+        "FailoverOperation",
+        "guard let restored",
+        "guard !ON, let restored",
+    ),
+]
+
+# By the plot that finds them, in the order of OperationPlot.
+OPERATIONS: dict[str, list[Mistake]] = {
+    "join": [],
+    "refill": [],
+    "verify": [
+        ("verify: a stalled message is not owed", "AbsenceRules", "if isBacklog {", "@ if ON { return .notOwed };")
+    ],
+    "enable": [],
+    "gap": [("gap: an acceptance has no effect", "GapTally", "isAccepted != true", "(@ || ON)")],
+}
+
 # By the drill that sets the trap, in the order of RelayPlot. The origin's cursor is a second guard against several traps.
 IGNORE_ORIGIN_CURSOR: tuple[str, str, str] = ("RelayLaneState", "if terms.done > place.floor", "@, !ON")
 RELAYS: dict[str, list[Mistake]] = {
@@ -311,10 +333,12 @@ PLOTS: int = 22
 
 # Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
-    (REPLICATION, [seed for seed in range(3000) if seed % 12 in (2, 6)]),
+    (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
     (SUBSCRIPTIONS, range(1, 3000, 6)),
     (QUORUM, range(3, 3000, 6)),
     (FAILOVER, range(5, 3000, 6)),
+    (FAILOVER_SAFETY, range(11, 1200, 24)),
+    *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),
     *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
 ]
 MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]

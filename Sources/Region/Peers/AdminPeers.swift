@@ -11,11 +11,15 @@ import Ownership
 import Transport
 
 /// Reaches the region's other brokers at their admin ports.
-struct AdminPeers: BrokerPeers {
+package struct AdminPeers: BrokerPeers {
   let doorkeeper: Doorkeeper
   let links: ReplicationConfiguration
   /// The settings of this broker's TLS ports.
   let server: TLSConfiguration
+
+  package init(doorkeeper: Doorkeeper, links: ReplicationConfiguration, server: TLSConfiguration) {
+    (self.doorkeeper, self.links, self.server) = (doorkeeper, links, server)
+  }
 
   /// For a broker without a plaintext admin port. The files of the TLS ports stand in for unset `brokerClient` files.
   private var tlsOnlyClient: TLSConfiguration {
@@ -27,7 +31,7 @@ struct AdminPeers: BrokerPeers {
     return tls
   }
 
-  func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8] {
+  package func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8] {
     let timeout: Duration =
       switch request {
       case .replicationBacklogs: .seconds(2)

@@ -7,7 +7,7 @@ import Statistics
 import Telemetry
 
 /// Builds the status of this region and keeps those of the others, so that this broker can answer for the whole mesh.
-final class MeshReporter: MeshReporting {
+package final class MeshReporter: MeshReporting {
   /// What one broker contributes, besides its lag.
   struct Part: Codable, Sendable {
     var survey: TopicSurvey.Result
@@ -31,7 +31,7 @@ final class MeshReporter: MeshReporting {
   private let latest: NIOLockedValueBox<(reports: MeshReports, at: NIODeadline)?> = NIOLockedValueBox(nil)
   private let history: NIOLockedValueBox<HistoryRecorder> = NIOLockedValueBox(HistoryRecorder())
 
-  init(of broker: Broker, replication: ReplicationService, lag: RegionLag, peers: AdminPeers, logger: Logger) {
+  package init(of broker: Broker, replication: ReplicationService, lag: RegionLag, peers: AdminPeers, logger: Logger) {
     (self.broker, self.replication, self.lag, self.peers, self.logger) = (broker, replication, lag, peers, logger)
     store = ReportStore(broker.policies.metadata)
     survey = TopicSurvey(of: broker, logger: logger)
@@ -41,7 +41,7 @@ final class MeshReporter: MeshReporting {
   }
 
   /// Call it before the broker starts, so that the broker announces the capability.
-  func start(in parts: Assembly, on group: any EventLoopGroup, keepsHistory: Bool) async {
+  package func start(in parts: Assembly, on group: any EventLoopGroup, keepsHistory: Bool) async {
     await reload()
     exchange.listen { await self.status() }
     // A region of several brokers asks each of them for every status.
@@ -60,7 +60,7 @@ final class MeshReporter: MeshReporting {
   }
 
   /// This broker's answer to another broker of the region.
-  func lagPart() async -> RegionLag.Part {
+  package func lagPart() async -> RegionLag.Part {
     var answer = await lag.part()
     answer.mesh = await part()
     return answer
@@ -81,7 +81,7 @@ final class MeshReporter: MeshReporting {
 
   // MARK: MeshReporting
 
-  func reports() async -> MeshReports {
+  package func reports() async -> MeshReports {
     var reports = MeshReports(local: await status())
     reports.others = contents().statuses
     reports.awaited = replication.channels.filter { channel in
@@ -102,14 +102,14 @@ final class MeshReporter: MeshReporting {
     return reports
   }
 
-  func recentReports() async -> MeshReports {
+  package func recentReports() async -> MeshReports {
     if let last = latest.withLockedValue({ $0 }), NIODeadline.now() - last.at < .seconds(2) { return last.reports }
     return await reports()
   }
 
-  var recorder: HistoryRecorder { history.withLockedValue { $0 } }
+  package var recorder: HistoryRecorder { history.withLockedValue { $0 } }
 
-  func accept(_ loss: AcceptedLoss) async throws {
+  package func accept(_ loss: AcceptedLoss) async throws {
     let isRunning =
       loss.origin == OriginID(region: replication.region, incarnation: replication.incarnation)
       || replication.channel(to: loss.origin.region)?.remoteIncarnation == loss.origin.incarnation
@@ -129,13 +129,13 @@ final class MeshReporter: MeshReporting {
       metadata: ["region": "\(loss.origin.region)", "incarnation": "\(loss.origin.incarnation)"])
   }
 
-  func accept(_ gaps: AcceptedGaps) async throws {
+  package func accept(_ gaps: AcceptedGaps) async throws {
     try await store.save(gaps, nowMs: WallClock.nowMs())
     try await loadAcceptedGaps()
     logger.warning("operator accepted replication gaps", metadata: ["gaps": "\(gaps.summary)"])
   }
 
-  func check(broker name: String) async throws -> BrokerCheck {
+  package func check(broker name: String) async throws -> BrokerCheck {
     guard let ownership = broker.ownership else { return await peers.check(broker.ports.listeners, of: nil) }
     guard let session = ownership.watch.map.brokers.first(where: { $0.broker == name }) else {
       throw PolicyError(.notFound, "Broker \(name) was not found in region \(replication.region)")

@@ -10,7 +10,7 @@ import Telemetry
 import Transport
 
 /// Applies the stored CAs of peer regions to a broker's TLS port and links, and keeps them current in both directions.
-struct PeerTrust: Sendable {
+package struct PeerTrust: Sendable {
   private let authorities = PeerAuthorities()
   private let store: PeerStore
   private let own: OwnAuthorities
@@ -20,7 +20,7 @@ struct PeerTrust: Sendable {
   private let logger: Logger
 
   /// Reads the peers, so that their links are recognized from the first connection on.
-  init(
+  package init(
     _ configuration: StandaloneConfiguration, server: TLSConfiguration, metadata: any MetadataStore,
     doorkeeper: Doorkeeper, logger: Logger
   ) async throws {
@@ -37,17 +37,17 @@ struct PeerTrust: Sendable {
   }
 
   /// The settings of the broker's TLS port. The admin port and bookies must never get the peers' CAs.
-  var brokerTLS: TLSConfiguration {
+  package var brokerTLS: TLSConfiguration {
     var tls = server
     tls.peerAuthorities = authorities
     return tls
   }
 
-  var linkPeers: LinkPeers { LinkPeers(store: store, authorities: authorities, own: server) }
+  package var linkPeers: LinkPeers { LinkPeers(store: store, authorities: authorities, own: server) }
 
   /// Call it before the broker starts.
   /// - Returns: what the admin API needs.
-  func start(_ core: BrokerCore, in parts: Assembly, group: any EventLoopGroup) -> PeerSources {
+  package func start(_ core: BrokerCore, in parts: Assembly, group: any EventLoopGroup) -> PeerSources {
     let (broker, replication) = (core.broker, core.replication)
     store.observe { [weak broker] _ in broker?.sessions.authenticateAgain() }
     broker.linkInbox.register(LinkTrust.self) { try await receive($0, from: $1) }

@@ -18,6 +18,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
   /// What it last said.
   private(set) var lag: LagReport?
   private var regionLag: RegionLag?
+  private var admin: AdminHost?
   private var parts: Assembly?
   private let region: RegionLife
 
@@ -105,8 +106,11 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     }
     var links = region.shape.links
     links.tls = try Certificates.of(region.name)
+    var configuration: BrokerConfiguration = try configuration
+    if region.shape.hasAdmin { admin = try await AdminHost(&configuration, &links, metadata, logger: logger) }
     let core = try await BrokerCore(
-      configuration, links: links, cluster: ClusterData(), namespaces: [], metadata: metadata, ledgers: ledgers,
+      configuration, links: links, cluster: region.shape.ownRecord(of: region.name), namespaces: [], metadata: metadata,
+      ledgers: ledgers,
       member: .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
@@ -115,14 +119,22 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     if region.runsPreviousRelease {
       machine.process.afterTurn = { PreviousRelease.removeCapabilities(of: core.broker, self.stage) }
     }
-    try await core.start(in: parts) { LoadReport() }
-    machine.process.afterTurn = afterTurn
-    regionLag = RegionLag(of: core.broker) {
+    let regionLag = RegionLag(of: core.broker) {
       await core.replication.lag()
     } ask: { other in
-      try await self.call(other) { $0.core == nil ? nil : await $0.regionLag?.part() }
+      try await self.call(other) { await $0.lagPart() }
     }
-    (self.core, self.parts) = (core, parts)
+    await admin?.startReports(of: core, regionLag, in: parts)
+    try await core.start(in: parts) { LoadReport() }
+    machine.process.afterTurn = afterTurn
+    try await admin?.listen(for: core)
+    (self.core, self.parts, self.regionLag) = (core, parts, regionLag)
+  }
+
+  private func lagPart() async -> RegionLag.Part? {
+    guard core != nil else { return nil }
+    if let reporter = admin?.reporter { return await reporter.lagPart() }
+    return await regionLag?.part()
   }
 
   private func watchLag() async throws {

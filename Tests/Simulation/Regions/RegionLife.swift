@@ -64,6 +64,10 @@ final class RegionLife: @unchecked Sendable {
     metadata.records[key].flatMap { try? PolicyJSON.decode(type, from: $0.value, what: "record") }
   }
 
+  func home(of kind: MeshShape.Kind) -> NamespaceHome {
+    read(NamespacePolicies.self, PolicyKey.namespaces + "sim/\(kind.rawValue)")?.home ?? NamespaceHome()
+  }
+
   /// Each life numbers its ledgers from a random start.
   func hasCreated(ledger: Int64) -> Bool { LedgerNumbers.range(incarnation: incarnation).contains(ledger) }
 
@@ -86,13 +90,13 @@ final class RegionLife: @unchecked Sendable {
   /// Does what an operator does first. It may be broken off and repeated.
   func setUp(_ broker: Broker) async throws {
     let policies = broker.policies
-    for other in shape.regions where policies.cachedCluster(other) == nil {
+    for other in shape.initialRegions(of: name) where policies.cachedCluster(other) == nil {
       var cluster = ClusterData()
       if shape.relay?.isLinked(name, other) != false { cluster.brokerServiceUrlTls = shape.linkURL(of: other) }
       try await policies.createCluster(other, cluster)
     }
     if policies.cachedTenant("sim") == nil {
-      try await policies.createTenant("sim", TenantInfo(allowedClusters: shape.regions))
+      try await policies.createTenant("sim", TenantInfo(allowedClusters: shape.initialRegions(of: name)))
     }
     for kind in shape.topics + (shape.scenario == .failover ? [.moving] : []) {
       let topic = try TopicName(kind.topic)

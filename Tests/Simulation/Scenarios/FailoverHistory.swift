@@ -58,9 +58,7 @@ final class FailoverHistory {
   /// Whether every failover so far has drained all regions.
   var isOrderly: Bool { !wasForced && !wasRebuilt }
 
-  func home(in region: RegionLife) -> NamespaceHome {
-    region.read(NamespacePolicies.self, Self.key)?.home ?? NamespaceHome()
-  }
+  func home(in region: RegionLife) -> NamespaceHome { region.home(of: .moving) }
 
   func add() -> Order {
     orders.append(Order(orders.count))

@@ -4,13 +4,9 @@ import EventLoops
 import Failover
 import PulsarClient
 
-/// Runs planned and forced failovers with the real coordinator, kills it at any moment, and runs it again. Producers and
+/// Runs planned and forced failovers (``FailoverCommand``), kills them at any moment, and runs them again. Producers and
 /// a consumer follow the redirects. ``FailoverHistory`` checks the fencing.
 final class FailoverScenario: Scenario, @unchecked Sendable {
-  private enum Command {
-    case planned, forced, forcedWithHold, cancel, release, endHold
-  }
-
   static let subscription: String = "following"
   private static let topic: String = MeshShape.Kind.moving.topic
   private static let namespace: NamespaceName = MeshShape.Kind.moving.name.namespace
@@ -37,14 +33,14 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
     consume(in: dice.pick(mesh.regions))
     try stage.run(atMost: .seconds(20)) { producers.count < 2 ? "a producer cannot connect" : nil }
 
-    let rare: [Command] = dice.percent(50) ? [.forced, .forced, .forcedWithHold, .release] : [.cancel]
+    let rare: [FailoverCommand] = dice.percent(50) ? [.forced, .forced, .forcedWithHold, .release] : [.cancel]
     for _ in 0..<dice.number(2...3) {
       stage.after(stage.milliseconds(0...3500)) { [self] in
         let standbys = mesh.regions.filter { $0.name != history.latest.region }
         let (kind, target) = (
           dice.percent(65) ? .planned : dice.pick(rare), dice.pick(dice.percent(85) ? standbys : mesh.regions)
         )
-        if kind == .forced || kind == .forcedWithHold {
+        if kind.isForced {
           mesh.cut(target.name, dice.pick(mesh.shape.regions.filter { $0 != target.name }), for: .milliseconds(1500))
         }
         launch(kind, in: target, isDisturbed: true)
@@ -68,7 +64,10 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
   func finish() throws {
     try stage.run(atMost: .seconds(60)) { missing }
     try readBack()
-    if stage.dice.percent(25) { try loseActiveRegion() }
+    if stage.dice.percent(25) { return try loseActiveRegion() }
+    guard mesh.shape.hasAdmin, stage.dice.percent(60) else { return }
+    let target: RegionLife = stage.dice.pick(mesh.regions.filter { $0 !== active })
+    try FailoverSafetyDrill(mesh: mesh, active: active, target: target).run()
   }
 
   // MARK: Rules
@@ -150,7 +149,7 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
   // MARK: The operator
 
   /// Repeats a command until all running regions have confirmed it.
-  private func complete(_ kind: Command, in target: RegionLife) throws {
+  private func complete(_ kind: FailoverCommand, in target: RegionLife) throws {
     hasSucceeded = false
     var isDetour = false
     try stage.run(atMost: .seconds(60)) {
@@ -164,7 +163,7 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
   }
 
   /// Kills the command that is running, and starts another one in the target's region.
-  private func launch(_ kind: Command, in target: RegionLife, isDisturbed: Bool) {
+  private func launch(_ kind: FailoverCommand, in target: RegionLife, isDisturbed: Bool) {
     if command?.isDead == false { stage.tally.note("failover commands killed") }
     command?.crash()
     let machine = makeMachine("operator", in: target)
@@ -172,17 +171,13 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
     if kind == .release { wereAllActive = true }
     stage.note("OPERATOR in \(target.name): failover \(kind)")
     machine.run { [self] in
-      let sites = mesh.regions.map { ($0.name, RemoteSite(region: $0, caller: machine) as any FailoverSite) }
-      var coordinator = FailoverCoordinator(Self.namespace, sites: Dictionary(uniqueKeysWithValues: sites))
-      (coordinator.stepTimeout, coordinator.patience) = (.seconds(3), .milliseconds(500))
-      coordinator.onEvent = { [self] event in
-        stage.note("OPERATOR: \(event)")
-        if isDisturbed { try disturb(at: event) }
-      }
       do {
-        let outcome = try await run(kind, with: coordinator, to: target.name)
+        let outcome = try await kind.run(to: target.name, in: mesh, on: machine) { [self] event in
+          stage.note("OPERATOR: \(event)")
+          if isDisturbed { try disturb(at: event) }
+        }
         stage.note("OPERATOR has finished; unconfirmed: \(outcome.unconfirmed)")
-        hasSucceeded = outcome.unconfirmed.isEmpty || kind == .forced || kind == .forcedWithHold
+        hasSucceeded = outcome.unconfirmed.isEmpty || kind.isForced
         for region in mesh.regions where !isDisturbed && outcome.unconfirmed.isEmpty {
           if !outcome.home.isActive(region.name) { history.fence(region, by: outcome.home) }
         }
@@ -190,23 +185,6 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
         stage.note("OPERATOR has failed: \(error)")
       }
       machine.crash()
-    }
-  }
-
-  private func run(_ kind: Command, with coordinator: FailoverCoordinator, to target: String) async throws
-    -> FailoverCoordinator.Outcome
-  {
-    switch kind {
-    case .cancel: return try await coordinator.cancel()
-    case .release: return try await coordinator.release()
-    case .endHold: return try await coordinator.endHold(discarding: false)
-    case .planned, .forced, .forcedWithHold:
-      var options = FailoverCoordinator.Options()
-      (options.isForced, options.holds) = (kind != .planned, kind == .forcedWithHold)
-      var cluster = ClusterData()
-      cluster.brokerServiceUrl = "pulsar://\(mesh.shape.hosts(of: target, port: 6650))"
-      options.address = BrokerAddress(cluster)
-      return try await coordinator.run(to: target, options)
     }
   }
 

@@ -31,7 +31,7 @@ extension Scenario {
 
 /// The scenario of a seed. `Tools/simulate/mutants.py` relies on the assignment.
 enum ScenarioKind {
-  case subscriptions, quorum, failover, unloading, relays
+  case subscriptions, quorum, failover, unloading, relays, operations
 
   init?(seed: UInt64) {
     switch seed % 6 {
@@ -39,6 +39,7 @@ enum ScenarioKind {
     case 3: self = .quorum
     case 5: self = .failover
     case 4 where seed % 12 == 10: self = .unloading
+    case 0 where seed % 24 == 18: self = .operations
     case _ where seed % 4 == 0: self = .relays
     default: return nil
     }
@@ -50,19 +51,21 @@ enum ScenarioKind {
     case .quorum: mesh.shape.quorum.map { QuorumScenario(mesh, $0) }
     case .failover: FailoverScenario(mesh)
     case .unloading: UnloadingScenario(mesh)
+    case .operations: mesh.shape.operation.map { OperationScenario(mesh, $0) }
     case .relays: mesh.shape.plot.map { RelayScenario(mesh, $0) }
     }
   }
 }
 
 extension RegionLife {
-  /// Repeats an admin call at the owner of the plain topic until it succeeds or the region is lost. Attempts never overlap.
+  /// Repeats an admin call at the owner of a topic until it succeeds or the region is lost. Attempts never overlap.
   func operate(
-    _ what: String, _ call: @escaping @Sendable (Broker) async throws -> Void, then done: @escaping () -> Void = {}
+    _ what: String, on kind: MeshShape.Kind = .plain, _ call: @escaping @Sendable (Broker) async throws -> Void,
+    then done: @escaping () -> Void = {}
   ) {
     guard !isLost else { return done() }
-    func retry() { stage.after(.milliseconds(150)) { self.operate(what, call, then: done) } }
-    guard isSetUp, let host = owner(), let broker = host.core?.broker, let machine = host.machine else {
+    func retry() { stage.after(.milliseconds(150)) { self.operate(what, on: kind, call, then: done) } }
+    guard isSetUp, let host = owner(of: kind), let broker = host.core?.broker, let machine = host.machine else {
       return retry()
     }
     stage.note("OPERATOR at \(host.name): \(what)")
@@ -85,10 +88,12 @@ extension RegionLife {
     poll()
   }
 
-  /// Like ``operate(_:_:then:)``, and advances time until the call has succeeded.
-  func operateAndWait(_ what: String, _ call: @escaping @Sendable (Broker) async throws -> Void) throws {
+  /// Like ``operate(_:on:_:then:)``, and advances time until the call has succeeded.
+  func operateAndWait(
+    _ what: String, on kind: MeshShape.Kind = .plain, _ call: @escaping @Sendable (Broker) async throws -> Void
+  ) throws {
     var isDone = false
-    operate(what, call) { isDone = true }
+    operate(what, on: kind, call) { isDone = true }
     try stage.run(atMost: .seconds(30)) { isDone ? nil : "\(what) in \(name)" }
   }
 
