@@ -56,7 +56,7 @@ case "${1:-}" in
     ;;
   "")
     debug=(swift build --build-tests)
-    if [ -n "${CI:-}" ]; then debug+=(--disable-index-store -debug-info-format none); fi
+    if [ -n "${CI:-}" ]; then debug+=(-debug-info-format none); fi
     run "release build" scripts/build.sh || finish
     # These tests mostly wait, so the rest is compiled in their idle time. Errors appear when the builds are repeated.
     { chrt --idle 0 scripts/build.sh Simulator && chrt --idle 0 "${debug[@]}"; } >/dev/null 2>&1 &
