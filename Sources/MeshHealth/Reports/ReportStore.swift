@@ -39,6 +39,7 @@ package struct ReportStore: Sendable {
   package func save(_ gaps: AcceptedGaps, nowMs: Int64) async throws {
     try await metadata.update(Self.gaps + gaps.key) { stored in
       let known: AcceptedGaps? = stored.flatMap {
+        // An unreadable record is replaced.
         try? PolicyJSON.decode(AcceptedGaps.self, from: $0.value, what: $0.key)
       }
       var record: AcceptedGaps = gaps
