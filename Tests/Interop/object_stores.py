@@ -135,6 +135,12 @@ EAGER = {
 }
 
 
+def wait_for_rollover(region, topic):
+    """A full ledger accepts entries until the next one is ready, so a fast producer would get fewer ledgers."""
+    path, most = f"persistent/{topic}/internalStats", EAGER["managedLedgerMaxEntriesPerLedger"]
+    eventually(lambda: region.admin("GET", path)["currentLedgerEntries"] < most, what="the full ledger is replaced")
+
+
 class OffloadingRegion(Region):
     def __init__(self, directory, variables=None, **settings):
         super().__init__(directory)

@@ -13,7 +13,7 @@ import pytest
 import requests
 from guarded import bearer
 from meridian import eventually, quiet
-from object_stores import EAGER, OffloadingRegion, s3_server
+from object_stores import EAGER, OffloadingRegion, s3_server, wait_for_rollover
 from processes import run
 from sites import Sites
 from verification import verify
@@ -51,6 +51,7 @@ def publish(region, topic, count=35, size=100):
         producer = client.create_producer(f"persistent://{topic}", batching_enabled=False)
         for payload in payloads:
             producer.send(payload)
+            wait_for_rollover(region, topic)
     return payloads
 
 

@@ -12,7 +12,7 @@ import pytest
 import requests
 from guarded import bearer
 from meridian import BINARY, Mesh, eventually
-from object_stores import EAGER
+from object_stores import EAGER, wait_for_rollover
 from sites import Sites
 from verification import differences, verify
 
@@ -34,6 +34,7 @@ def test_offloaded_compacted_partitioned_batched_and_chunked_messages(sites):
         cold = client.create_producer("acme/orders/cold", batching_enabled=False, schema=pulsar.schema.StringSchema())
         for number in range(35):
             cold.send(str(number), partition_key=str(number % 3))
+            wait_for_rollover(us, "acme/orders/cold")
         client.create_producer("acme/orders/größe %", chunking_enabled=True).send(os.urandom(6 << 20))
     sites.run("produce", "acme/orders/parts", "--count=5000", "--size=50", "--compression=zstd", "--context=us")
     sites.run("produce", "acme/orders/cold", "from eu", "--context=eu")
