@@ -46,6 +46,8 @@ import Testing
     let verdict = isAccepted ? "OK" : "WARN"
     #expect(lag(us).verdict().name == verdict)
     #expect(MeshSummary(lag(us), style: .init(color: false, unicode: false)).lines[0].hasPrefix("MESH  \(verdict)"))
+    let screen = LagScreen(lag: lag(us), verdict: lag(us).verdict(), style: .init(color: false, unicode: false))
+    #expect(screen.lines.contains { $0.hasSuffix("eu would lack nothing besides its gaps.") })
     for tenants: Set<String>? in [nil, ["a"]] {
       let overview = MeshOverview(reports, tenants: tenants)
       #expect(overview.verdict == verdict && overview.links.map(\.verdict.name) == [verdict])

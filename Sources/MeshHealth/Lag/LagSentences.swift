@@ -112,6 +112,7 @@ struct LagSentences {
   /// For each source region, what its destinations would lose if it failed.
   private var exposure: [String] {
     let bySource = Dictionary(grouping: backlogs, by: \.link.from)
+    let gapped: [LinkName] = LinkGaps.all(in: lag).filter { $0.count > 0 }.map(\.name)
     return lag.regions.compactMap { region in
       guard let backlogs = bySource[region.name] else { return nil }
       let age = Humanize.seconds(region.ageSeconds ?? 0)
@@ -129,9 +130,10 @@ struct LagSentences {
         guard let seconds = backlog.seconds, let messages = backlog.messages else {
           return "\(to) \(verb) an unknown number of messages"
         }
-        guard messages > 0 else { return "\(to) \(verb) nothing" }
+        let gaps: String = gapped.contains(LinkName(from: region.name, to: to)) ? " besides its gaps" : ""
+        guard messages > 0 else { return "\(to) \(verb) nothing\(gaps)" }
         return "\(to) \(verb) at most \(Humanize.counted(messages, "message")) "
-          + "(\(Humanize.seconds(seconds)), \(Humanize.bytes(Double(backlog.bytes ?? 0))))"
+          + "(\(Humanize.seconds(seconds)), \(Humanize.bytes(Double(backlog.bytes ?? 0))))\(gaps)"
       }
       let condition = region.via == nil ? "If \(region.name) fails now" : "If \(region.name) had failed \(age) ago"
       return "\(condition), \(parts.joined(separator: "; "))."
