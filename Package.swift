@@ -220,8 +220,11 @@ let targets: [Target] = [
 
   // Tests
   .target(
+    name: "SimulatedStore", dependencies: ["Bytes", "EventLoops", "ObjectStore"], path: "Tests/SimulatedStore",
+    swiftSettings: strict),
+  .target(
     name: "TestSupport",
-    dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "ObjectStore", "Telemetry", "Transport"],
+    dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "SimulatedStore", "Telemetry", "Transport"],
     path: "Tests/TestSupport",
     swiftSettings: strict),
   tests("Bytes", []),
@@ -299,7 +302,8 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient", "Verification",
-        "Failover", "PulsarWire", "Region", "Statistics", "TopicLog", "Topics", "Transport",
+        "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
+        "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
   .executableTarget(
     name: "Simulator", dependencies: ["Simulation", "Telemetry"], path: "Tests/Simulator", swiftSettings: strict),

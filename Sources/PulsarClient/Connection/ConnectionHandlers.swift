@@ -30,7 +30,7 @@ public protocol ConnectionConsumer: AnyObject {
 }
 
 /// A producer or consumer that follows TOPIC_MIGRATED. Replication streams do not.
-protocol MigrationFollower: AnyObject {
+package protocol MigrationFollower: AnyObject {
   /// Later lookups go to `region`. The broker closes the producer or consumer next.
   func migrated(to region: ServiceAddress)
 }

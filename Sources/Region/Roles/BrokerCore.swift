@@ -7,6 +7,7 @@ import GeoReplication
 import Ledgers
 import MetadataStore
 import Telemetry
+import TopicLog
 
 /// All of a broker that messages pass through: policies, sessions, topics and replicators.
 package struct BrokerCore: Sendable {
@@ -33,11 +34,12 @@ package struct BrokerCore: Sendable {
   ///   - namespaces: are made unless they exist.
   ///   - member: nil where no second broker can reach the metadata.
   ///   - offload: nil for a broker without tiered storage.
+  ///   - archives: takes the place of the object stores that policies specify.
   package init(
     _ configuration: BrokerConfiguration, links: ReplicationConfiguration, cluster: ClusterData,
     namespaces: [NamespaceName],
     metadata: any MetadataStore, ledgers: LedgerClient, member: Member?,
-    offload: TieredStorageConfiguration? = nil, in parts: Assembly,
+    offload: TieredStorageConfiguration? = nil, archives: (any LedgerArchives)? = nil, in parts: Assembly,
     group: any EventLoopGroup, logger: Logger
   ) async throws {
     var configuration = configuration
@@ -62,7 +64,7 @@ package struct BrokerCore: Sendable {
     parts.add("tiered storage") { [tieredStorage] in try await tieredStorage?.close() }
     broker = Broker(
       configuration: configuration, metadata: metadata, ledgers: ledgers, policies: policies, group: group,
-      ownership: ownership, peers: member?.peers, archives: tieredStorage,
+      ownership: ownership, peers: member?.peers, archives: archives ?? tieredStorage,
       logger: logger)
 
     broker.setReplicatorFactory(replication)
