@@ -17,6 +17,8 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case topicOwner = 12
   case relay = 13
   case routed = 14
+  case orderTurn = 20
+  case owedEntries = 21
 }
 
 /// A request that one region sends to another over a link.

@@ -54,6 +54,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case homeSinceMs = "meridian.home/since"
   case cutLedger = "meridian.home/*/ledger"
   case cutEntry = "meridian.home/*/entry"
+  case logEpoch = "meridian.log.epoch"
+  case admittedEpoch = "meridian.order.*"
   case quorumRegions = "meridian.quorum.regions"
   case quorumMaxLagMs = "meridian.quorum.maxLagMs"
   case quorumLedger = "meridian.quorum.ledger"

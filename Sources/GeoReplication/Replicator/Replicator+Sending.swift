@@ -148,6 +148,7 @@ extension Replicator {
         let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
+        stamp.publishEpoch = summary.localEpoch
         guard let entry = OrdinaryEntry(bytes, summary), stream.canExtendRun(with: entry, stamped: stamp),
           !hasGaps || !state.remote.gaps.isSkipped(position),
           previous == position.predecessor
@@ -198,6 +199,7 @@ extension Replicator {
         previousLedgerID: previous.ledgerID, previousEntryID: previous.entryID, storedAtMs: facts.storedAtMs)
       origin?.hasChain = true
       origin?.grantEpoch = grantEpoch
+      origin?.publishEpoch = header.brokerEntryMetadata?.localEpoch ?? 0
       origin?.missing = chain.missing(
         between: previous, and: position, gaps: state.remote.gaps, isFirst: facts.localMessages == facts.messages)
     }

@@ -1234,6 +1234,150 @@ public struct LinkRoutedReply: Message {
   }
 }
 
+/// Asks whether a stream may send the entries of a failover epoch. Sent on the stream's connection. Reply: OrderTurnReply.
+public struct LinkOrderTurn: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  /// A TurnRequest, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _topic == nil { return "OrderTurn.topic" }
+    if _body == nil { return "OrderTurn.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("OrderTurn.topic")
+      case 18: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _body)
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkOrderTurnReply: Message {
+  /// What the stream must wait for. Absent if it may send.
+  public var obstacle: String { get { _obstacle ?? "" } set { _obstacle = newValue } }
+  public var hasObstacle: Bool { _obstacle != nil }
+  public mutating func clearObstacle() { _obstacle = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _obstacle: String?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _obstacle = try reader.string("OrderTurnReply.obstacle")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(10, _obstacle)
+  }
+}
+
+/// Asks which origins' entries a region has yet to send to a destination. Reply: OwedEntriesReply.
+public struct LinkOwedEntries: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var destination: String { get { _destination ?? "" } set { _destination = newValue } }
+  public var hasDestination: Bool { _destination != nil }
+  public mutating func clearDestination() { _destination = nil }
+  public var destinationIncarnation: UInt64 { get { _destinationIncarnation ?? 0 } set { _destinationIncarnation = newValue } }
+  public var hasDestinationIncarnation: Bool { _destinationIncarnation != nil }
+  public mutating func clearDestinationIncarnation() { _destinationIncarnation = nil }
+  /// The receiver passes the question on to this region, which the destination cannot reach.
+  public var region: String { get { _region ?? "" } set { _region = newValue } }
+  public var hasRegion: Bool { _region != nil }
+  public mutating func clearRegion() { _region = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _destination: String?
+  private var _destinationIncarnation: UInt64?
+  private var _region: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "OwedEntries.topic" }
+    if _destination == nil { return "OwedEntries.destination" }
+    if _destinationIncarnation == nil { return "OwedEntries.destination_incarnation" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("OwedEntries.topic")
+      case 18: _destination = try reader.string("OwedEntries.destination")
+      case 24: _destinationIncarnation = try reader.uint64()
+      case 34: _region = try reader.string("OwedEntries.region")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(34, _region)
+    writer.uint64(24, _destinationIncarnation)
+    writer.string(18, _destination)
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkOwedEntriesReply: Message {
+  /// An OwedEntries, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _body == nil { return "OwedEntriesReply.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(10, _body)
+  }
+}
+
 /// Sent to the broker that owns the topic. Reply: RelayReply.
 public struct LinkRelay: Message {
   /// A topic or one partition.

@@ -15,6 +15,15 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   public var origin: OriginStamp?
   /// The topic, on the first entry of each ledger: whose a ledger is can be told when its metadata are lost.
   public var topic: String?
+  /// The failover epoch of an entry that was published in this region.
+  public var localEpoch: UInt16 = 0
+  /// The highest epoch in the log, if the entry was stored after entries of a later epoch than its own. Otherwise 0.
+  public var overtakenBy: UInt16 = 0
+
+  /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
+  public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
+  /// The highest epoch of the log's entries up to this one.
+  public var logEpoch: Int { max(publishEpoch, Int(overtakenBy)) }
 
   /// Creates the metadata.
   public init(
@@ -67,6 +76,8 @@ extension BrokerEntryMetadataView {
         var nested = try reader.nested()
         metadata.origin = try OriginStamp.decode(&nested, merging: metadata.origin)
       case 8026: metadata.topic = try reader.byteString().text
+      case 8032: metadata.localEpoch = try reader.epoch()
+      case 8040: metadata.overtakenBy = try reader.epoch()
       default: try reader.skip(tag)
       }
     }
@@ -81,6 +92,8 @@ extension BrokerEntryMetadataView {
     if let localBytes { size += ProtobufSize.field(8008, localBytes) }
     if let origin { size += ProtobufSize.delimited(8018, origin.encodedSize) }
     if let topic { size += ProtobufSize.field(8026, topic) }
+    if localEpoch != 0 { size += ProtobufSize.field(8032, UInt64(localEpoch)) }
+    if overtakenBy != 0 { size += ProtobufSize.field(8040, UInt64(overtakenBy)) }
     return size
   }
 
@@ -94,5 +107,7 @@ extension BrokerEntryMetadataView {
       origin.write(to: &writer)
     }
     if let topic { writer.field(8026, topic) }
+    if localEpoch != 0 { writer.field(8032, UInt64(localEpoch)) }
+    if overtakenBy != 0 { writer.field(8040, UInt64(overtakenBy)) }
   }
 }

@@ -662,6 +662,14 @@ public struct ProtoBrokerEntryMetadata: Message {
   public var meridianTopic: String { get { _meridianTopic ?? "" } set { _meridianTopic = newValue } }
   public var hasMeridianTopic: Bool { _meridianTopic != nil }
   public mutating func clearMeridianTopic() { _meridianTopic = nil }
+  /// The failover epoch in which a local entry was published.
+  public var meridianLocalEpoch: UInt32 { get { _meridianLocalEpoch ?? 0 } set { _meridianLocalEpoch = newValue } }
+  public var hasMeridianLocalEpoch: Bool { _meridianLocalEpoch != nil }
+  public mutating func clearMeridianLocalEpoch() { _meridianLocalEpoch = nil }
+  /// Set on an entry that is stored after entries of a later epoch: the highest epoch in the log.
+  public var meridianOvertakenBy: UInt32 { get { _meridianOvertakenBy ?? 0 } set { _meridianOvertakenBy = newValue } }
+  public var hasMeridianOvertakenBy: Bool { _meridianOvertakenBy != nil }
+  public mutating func clearMeridianOvertakenBy() { _meridianOvertakenBy = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _brokerTimestamp: UInt64?
@@ -670,6 +678,8 @@ public struct ProtoBrokerEntryMetadata: Message {
   private var _meridianLocalBytes: UInt64?
   private var _meridianOrigin: Boxed<ProtoMeridianOrigin>?
   private var _meridianTopic: String?
+  private var _meridianLocalEpoch: UInt32?
+  private var _meridianOvertakenBy: UInt32?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -680,6 +690,8 @@ public struct ProtoBrokerEntryMetadata: Message {
       case 8008: _meridianLocalBytes = try reader.uint64()
       case 8018: try reader.message(&_meridianOrigin)
       case 8026: _meridianTopic = try reader.byteString().text
+      case 8032: _meridianLocalEpoch = try reader.uint32()
+      case 8040: _meridianOvertakenBy = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -688,6 +700,8 @@ public struct ProtoBrokerEntryMetadata: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint32(8040, _meridianOvertakenBy)
+    writer.uint32(8032, _meridianLocalEpoch)
     writer.string(8026, _meridianTopic)
     writer.message(8018, _meridianOrigin)
     writer.uint64(8008, _meridianLocalBytes)
@@ -733,6 +747,10 @@ public struct ProtoMeridianOrigin: Message {
   public var grantEpoch: Int64 { get { _grantEpoch ?? 0 } set { _grantEpoch = newValue } }
   public var hasGrantEpoch: Bool { _grantEpoch != nil }
   public mutating func clearGrantEpoch() { _grantEpoch = nil }
+  /// The failover epoch in which the entry was published. In meridian_resume: the last epoch that needs no OrderTurn.
+  public var publishEpoch: UInt32 { get { _publishEpoch ?? 0 } set { _publishEpoch = newValue } }
+  public var hasPublishEpoch: Bool { _publishEpoch != nil }
+  public mutating func clearPublishEpoch() { _publishEpoch = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _region: String?
@@ -744,6 +762,7 @@ public struct ProtoMeridianOrigin: Message {
   private var _storedAtMs: Int64?
   private var _hasChain: Bool?
   private var _grantEpoch: Int64?
+  private var _publishEpoch: UInt32?
 
   public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -758,6 +777,7 @@ public struct ProtoMeridianOrigin: Message {
       case 64: _hasChain = try reader.bool()
       case 74: try reader.message(&self.missing)
       case 80: _grantEpoch = try reader.int64()
+      case 88: _publishEpoch = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -766,6 +786,7 @@ public struct ProtoMeridianOrigin: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint32(88, _publishEpoch)
     writer.int64(80, _grantEpoch)
     for value in self.missing.reversed() { writer.message(74, value) }
     writer.bool(64, _hasChain)

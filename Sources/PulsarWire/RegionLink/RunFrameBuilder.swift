@@ -10,6 +10,7 @@ package struct RunFrameBuilder {
     let start: Int
     let ledgerID: Int64
     let grantEpoch: Int64
+    let publishEpoch: UInt16
     var entryID: Int64
     var storedAtMs: Int64
   }
@@ -65,7 +66,8 @@ package struct RunFrameBuilder {
       if isSmall, runLimit > 0, let origin, origin.hasChain {
         command.firstEntrySize = UInt32(parts.readableBytes)
         run = Run(
-          start: frames.writerIndex, ledgerID: origin.ledgerID, grantEpoch: origin.grantEpoch, entryID: origin.entryID,
+          start: frames.writerIndex, ledgerID: origin.ledgerID, grantEpoch: origin.grantEpoch,
+          publishEpoch: origin.publishEpoch, entryID: origin.entryID,
           storedAtMs: origin.storedAtMs)
       }
       PulsarFrameEncoder.encode(command, payloadLength: parts.readableBytes, into: &frames)
@@ -89,7 +91,7 @@ package struct RunFrameBuilder {
     guard let run else { return false }
     return origin.hasChain && origin.missing == nil && origin.grantEpoch == run.grantEpoch
       && origin.ledgerID == run.ledgerID && origin.entryID > run.entryID && origin.previousLedgerID == run.ledgerID
-      && origin.previousEntryID == run.entryID
+      && origin.previousEntryID == run.entryID && origin.publishEpoch == run.publishEpoch
   }
 
   /// Whether the open run has room for the entry, and the receiver's number for its schema version is known.

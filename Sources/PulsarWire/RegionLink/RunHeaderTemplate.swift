@@ -8,8 +8,9 @@ package struct RunHeaderTemplate {
 
   /// - Parameter first: the metadata of an earlier entry of the run, whose stamp is `origin`.
   package init(after first: BrokerEntryMetadataView, origin: OriginStamp) {
-    let outer: BrokerEntryMetadataView = BrokerEntryMetadataView(
+    var outer: BrokerEntryMetadataView = BrokerEntryMetadataView(
       brokerTimestampMs: first.brokerTimestampMs, localMessages: first.localMessages, localBytes: first.localBytes)
+    outer.overtakenBy = first.overtakenBy
     split = outer.encodedSize
     shared.writeWithUnsafeMutableBytes(minimumWritableBytes: split + origin.region.utf8.count + 64) { room in
       var writer: ProtobufWriter = ProtobufWriter(room)
@@ -20,6 +21,7 @@ package struct RunHeaderTemplate {
       writer.field(40, origin.ledgerID)
       writer.field(64, true)
       if origin.grantEpoch != 0 { writer.field(80, origin.grantEpoch) }
+      if origin.publishEpoch != 0 { writer.field(88, UInt64(origin.publishEpoch)) }
       return writer.count
     }
   }

@@ -124,5 +124,9 @@ extension StandaloneConfiguration {
       "failoverPeerWaitSeconds", \.broker.failoverPeerWait, .seconds(1), 0,
       "Maximum time, in seconds, that a starting broker of a namespace's active region keeps clients waiting while it "
         + "asks the other regions whether one has taken over."),
+    .duration(
+      "failoverOrderWaitSeconds", \.broker.failoverOrderWait, .seconds(1), 0,
+      "Maximum time, in seconds, that a topic holds back replicated messages from after a failover while it lacks "
+        + "earlier messages of a region that is down."),
   ]
 }

@@ -129,6 +129,10 @@ package struct TopicLoader: Sendable {
     let (progress, position) = try await replay(log, from: cursor, policies)
     let epoch = try await topicEpoch(name)
     return try await log.eventLoop.submit {
+      var progress: TopicProgress = progress
+      let savedEpoch: Int64 = cursor.properties[.logEpoch] ?? 0
+      if progress.logEpoch > savedEpoch { cursor.properties[.logEpoch] = progress.logEpoch }
+      progress.logEpoch = max(progress.logEpoch, savedEpoch)
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),

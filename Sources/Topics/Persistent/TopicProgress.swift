@@ -27,6 +27,8 @@ struct TopicProgress: Sendable {
   /// Counters after the last entry confirmed.
   var counters = TopicCounters()
   var judge: PublishJudge
+  /// The highest failover epoch in the log. It is saved in the cursor's properties, not in the snapshot.
+  var logEpoch: Int64 = 0
 
   private static let format: UInt8 = 2
   /// Without the times of watermarks.
@@ -73,6 +75,7 @@ extension TopicProgress {
   mutating func replay(_ entry: LogEntry, deduplicates: Bool) {
     guard let header = try? EntryHeader.parse(entry.payload) else { return }
     if let broker = header.brokerEntryMetadata {
+      logEpoch = max(logEpoch, Int64(broker.logEpoch))
       if let index = broker.index { counters.nextIndex = UInt64(bitPattern: index) &+ 1 }
       if let messages = broker.localMessages { counters.localMessages = UInt64(bitPattern: messages) }
       if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }

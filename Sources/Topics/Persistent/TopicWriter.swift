@@ -27,6 +27,8 @@ struct TopicWriter: Sendable {
   var counters: TopicCounters { topic.writerState.progress.counters }
   /// The counters after the last entry that was handed to the log.
   var pushedCounters: TopicCounters { topic.writerState.progress.pushedCounters }
+  /// The highest failover epoch of the entries that were handed to the log.
+  var logEpoch: Int { Int(topic.writerState.progress.logEpoch) }
   var origins: OriginWatermarks { topic.writerState.progress.judge.origins }
 
   func lastSequenceID(of producer: String) -> Int64 {
@@ -50,6 +52,8 @@ struct TopicWriter: Sendable {
     let deduplicates = topic.policies.isDeduplicationEnabled && producer.spec.isDeduplicated
     var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
     var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    if isOfClient, let fence = topic.fence { header.localEpoch = UInt16(clamping: fence.home.epoch) }
+    header.overtakenBy = enter(header.localEpoch)
     for index in 0..<run.count {
       let send = run.sends[index]
       guard !producer.isClosed else {
@@ -118,6 +122,7 @@ struct TopicWriter: Sendable {
       {
       case .store:
         header.origin = mark.origin
+        header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
         stamp(&pending, &header, isLocal: false)
         entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
         accepted.append(pending)
@@ -166,6 +171,15 @@ struct TopicWriter: Sendable {
   }
 
   // MARK: Storing
+
+  /// Entries of this failover epoch are about to be stored. Returns the later epoch that the log has reached, or 0.
+  private func enter(_ epoch: UInt16) -> UInt16 {
+    let reached: UInt16 = topic.writerState.progress.logEpoch
+    guard epoch > reached else { return epoch < reached ? reached : 0 }
+    topic.writerState.progress.logEpoch = epoch
+    topic.progressCursor.properties[.logEpoch] = Int64(epoch)
+    return 0
+  }
 
   /// Counts an entry in, and puts the counters into the broker's header.
   private func stamp(_ pending: inout PendingPublish, _ header: inout BrokerEntryMetadataView, isLocal: Bool) {

@@ -174,6 +174,9 @@ public struct BrokerConfiguration: Sendable {
   /// How long after its start a broker of an active region waits to hear whether another region has taken over
   /// (`failoverPeerWaitSeconds`).
   public var failoverPeerWait: Duration = .seconds(10)
+  /// How long the messages of a later epoch wait for the earlier ones of a region that does not answer
+  /// (`failoverOrderWaitSeconds`).
+  public var failoverOrderWait: Duration = .seconds(30)
   /// How long a graceful stop waits for topics to close.
   public var shutdownTimeout: Duration = .seconds(5)
 
