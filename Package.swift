@@ -169,7 +169,7 @@ let targets: [Target] = [
     "MeshOperations",
     [
       "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "HTTP", "Inputs", "JSONCoding",
-      "LogModel", "MeshHealth", "Statistics", "Transport", "Verification",
+      "LogModel", "MeshHealth", "PulsarClient", "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 12

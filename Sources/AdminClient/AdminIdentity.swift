@@ -8,6 +8,9 @@ package struct AdminIdentity: Sendable {
   /// If set, it carries the requests and decides their credentials.
   private(set) var transport: (any AdminTransport)?
 
+  /// Whether the client opens its own connections.
+  package var isDirect: Bool { transport == nil }
+
   package init(over transport: any AdminTransport) {
     self.init()
     self.transport = transport

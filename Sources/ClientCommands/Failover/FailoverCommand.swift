@@ -17,6 +17,11 @@ struct FailoverCommand: ParsableCommand {
       FailoverDivergenceCommand.self,
     ])
 
+  /// Lets a script pass `--yes` to every command that changes a failover.
+  struct UnneededConsent: ParsableArguments {
+    @Flag(help: "Accepted for scripts. This command does not ask for confirmation.") var yes: Bool = false
+  }
+
   struct Cancel: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
       commandName: "cancel", abstract: "Abandon a failover that was interrupted.",
@@ -28,6 +33,7 @@ struct FailoverCommand: ParsableCommand {
         """)
 
     @OptionGroup var scope: FailoverScope
+    @OptionGroup var consent: UnneededConsent
     @OptionGroup var options: FailoverOptions
 
     func run() async throws { try await change(.cancel, scope, options) }
@@ -44,6 +50,7 @@ struct FailoverCommand: ParsableCommand {
         """)
 
     @OptionGroup var scope: FailoverScope
+    @OptionGroup var consent: UnneededConsent
     @OptionGroup var options: FailoverOptions
 
     func run() async throws { try await change(.release, scope, options) }

@@ -1,6 +1,7 @@
 import AdminClient
 import Catalog
 import Commands
+import Credentials
 import Glibc
 import Inputs
 import MeshOperations
@@ -63,11 +64,22 @@ struct FailoverTarget: ParsableArguments {
       discussion: "Default: the URLs of the target's context, unless they are loopback; then its own cluster record.",
       valueName: "url"))
   var serviceURLs: [String] = []
+  @Option(
+    name: .customLong("as"),
+    help: ArgumentHelp(
+      "Also authenticate in the target and check permissions with this application's token. Publishes nothing.",
+      valueName: "token-file"))
+  var application: PathArgument?
+  @Flag(help: "Treat warnings as problems. They never stop a forced failover.") var strict: Bool = false
 
   func operations(
     _ scope: FailoverScope, in mesh: FailoverMesh, configure: (inout FailoverOperation) -> Void = { _ in }
   ) throws -> [FailoverOperation] {
     let target = try mesh.region(to)
+    let credential: ClientCredential? = try application.flatMap {
+      try ClientCredential(plugin: "token", parameters: "file://\($0.absolute)")
+    }
+    try credential?.checkLocally()
     let namespaces = try scope.namespaces(in: mesh).filter { namespace in
       if !scope.all || mesh.members(of: namespace, around: target.name).count > 1 { return true }
       Output.note("Note: skipping \(namespace), which \(target.name) does not share with another Meridian region\n")
@@ -77,6 +89,7 @@ struct FailoverTarget: ParsableArguments {
     return namespaces.map { namespace in
       var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
       (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
+      (operation.isStrict, operation.application) = (strict, credential)
       configure(&operation)
       return operation
     }

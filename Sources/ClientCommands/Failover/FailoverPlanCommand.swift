@@ -8,10 +8,14 @@ struct FailoverPlanCommand: AsyncParsableCommand {
     commandName: "plan", abstract: "Show what a failover would put at risk, and what would stop clients.",
     discussion: """
       Prints the messages that the target does not have yet, in seconds, messages and
-      bytes. Checks grants, subscriptions, retention, links and the replication quorum.
-      Changes nothing. Exits 1 if `failover run` would refuse to start.
+      bytes. Checks grants, subscriptions, history, retention, links and the replication
+      quorum, and connects to the address that clients would be sent to. Lists what it
+      checked and what it could not check. Changes nothing.
 
-      Example: meridian failover plan acme/orders --to eu
+      Exits 1 if it finds a problem. With --strict, it also exits 1 for any warning;
+      with --as, for a warning about the address, the credentials or a failed check.
+
+      Example: meridian failover plan acme/orders --to eu --as shop.token
       """)
 
   @OptionGroup var scope: FailoverScope
@@ -19,8 +23,11 @@ struct FailoverPlanCommand: AsyncParsableCommand {
   @OptionGroup var options: FailoverOptions
 
   func run() async throws {
-    let plans: [FailoverPlan] = try await target.operations(scope, in: options.connect()).plans()
+    let operations: [FailoverOperation] = try await target.operations(scope, in: options.connect())
+    let plans: [FailoverPlan] = try await operations.plans()
     if options.json { try scope.printJSON(plans) } else { print(Array(plans.map(\.lines).joined(separator: [""]))) }
-    if plans.contains(where: { $0.refusal != nil || $0.hasProblems }) { throw ExitCode(1) }
+    if zip(operations, plans).contains(where: { $1.refusal != nil || $1.hasProblems || $0.rejectsWarnings(of: $1) }) {
+      throw ExitCode(1)
+    }
   }
 }

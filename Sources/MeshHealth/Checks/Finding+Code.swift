@@ -4,7 +4,7 @@ extension Finding {
     // From the regions' reports.
     case report, truncatedReport, silentSource, linkLag, namespaceLag, link, path, linkWarning, canary, pause
     case certificate, certificateRenewal, gap, loss, relayedLoss, blockedRelay, quorumState, backlogLimit
-    case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift
+    case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate
 
@@ -14,6 +14,7 @@ extension Finding {
     // Before a failover.
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
+    case clientAddress, credentials, application
 
     // From the plan of another operation.
     case operation

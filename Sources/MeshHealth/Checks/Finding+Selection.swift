@@ -3,7 +3,7 @@ extension [Finding] {
 
   func atLeast(_ severity: Finding.Severity) -> [Finding] { filter { $0.severity >= severity } }
 
-  var worstFirst: [Finding] { sorted { $0.severity > $1.severity } }
+  package var worstFirst: [Finding] { sorted { $0.severity > $1.severity } }
 
   /// The verdict of `meridian lag`, the start screen and the console.
   /// - Parameter onlyNamespaces: counts the lag of namespaces instead of that of whole links.

@@ -62,6 +62,10 @@ package struct Finding: Sendable, Equatable {
     return finding
   }
 
+  package func rated(_ severity: Severity) -> Finding {
+    Finding(code, severity, of: subject, text, items: items, remedy: remedy, headline: headline)
+  }
+
   /// As the plan of an operation prints it.
   package var lines: [String] {
     lines(after: severity == .critical ? "Problem: " : severity > .notice ? "Warning: " : "Notice: ")

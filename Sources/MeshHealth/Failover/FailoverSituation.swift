@@ -45,9 +45,13 @@ package struct FailoverSituation: Sendable {
     let lag: MeshLag = view.lag(asOfMs: reports.first?.local.report.asOfMs ?? 0)
     var facts: HealthFacts = HealthFacts(lag.filtered(link: nil, namespace: namespace.description))
     facts.failover = self
+    // Consumers would pass over the messages that the target lacks, although a refill can still fetch them.
+    let stopsAtLoss: Bool = !isForced && target?.survey.home.region != to
     return Finding.all(in: facts).with(
       .incomplete, .linkDown, .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip,
-      .staleSubscription, .noRetention, .noWayBack, .quorum, .pulsarCluster, .otherSurvivor, .refill, .gap
-    ).filter { $0.subject.to == to }.atLeast(.warning).worstFirst
+      .staleSubscription, .noRetention, .noWayBack, .quorum, .pulsarCluster, .otherSurvivor, .refill, .gap, .loss,
+      .relayedLoss, .blockedRelay
+    ).filter { $0.subject.to == to }.atLeast(.warning)
+      .map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }.worstFirst
   }
 }

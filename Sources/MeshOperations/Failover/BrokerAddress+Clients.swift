@@ -3,6 +3,8 @@ import Catalog
 import Inputs
 
 extension BrokerAddress {
+  var serviceURLs: [String] { [serviceURL, serviceURLTLS].filter { !$0.isEmpty } }
+
   /// A cluster record can have internal names, so the addresses of the operator's context take precedence. Loopback
   /// addresses do not, because they may be tunnels that no client can use.
   func seen(from endpoint: RegionEndpoint) throws -> BrokerAddress {

@@ -1,5 +1,6 @@
 import AdminClient
 import Catalog
+import EventLoops
 import Failover
 import Inputs
 import MeshHealth
@@ -7,11 +8,13 @@ import MeshHealth
 /// Which regions share which namespaces, as they reported it when a failover command started.
 package struct FailoverMesh: Sendable {
   private let answers: RegionAnswers<FailoverRegion>
+  let group: any EventLoopGroup
 
   private var regions: [FailoverRegion] { answers.all }
 
   /// - Parameter timeout: for the first answers only. Later calls load topics and wait for brokers.
   package init(_ set: RegionSet, timeout: Duration) async throws {
+    group = set.group
     answers = try await RegionAnswers(set, for: .failover, timeout: timeout) {
       try await FailoverRegion(asking: $0, $1)
     }

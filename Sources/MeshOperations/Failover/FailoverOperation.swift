@@ -1,4 +1,5 @@
 import Catalog
+import Credentials
 import EventLoops
 import Failover
 import MeshHealth
@@ -22,6 +23,10 @@ package struct FailoverOperation: MeshOperation {
   /// Whether to run although the namespace has already failed over without a hold, as one of many can have.
   package var toleratesMissedHold: Bool = false
   package var ignoresProblems: Bool = false
+  /// Whether warnings count as problems.
+  package var isStrict: Bool = false
+  /// The credential of an application that must be able to follow.
+  package var application: ClientCredential?
   /// Where clients reach the target, if the operator says so.
   package var serviceURLs: [String] = []
   package var stepTimeout: Duration = .seconds(30)
@@ -37,7 +42,16 @@ package struct FailoverOperation: MeshOperation {
   }
 
   package func plan() async throws -> FailoverPlan {
-    try await FailoverPlan(namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs)
+    try await FailoverPlan(
+      namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
+      application: application)
+  }
+
+  /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
+  package func rejectsWarnings(of plan: FailoverPlan) -> Bool {
+    guard !isStrict else { return plan.hasWarnings }
+    let codes: [Finding.Code] = [.clientAddress, .credentials, .application, .unchecked]
+    return application != nil && plan.findings.contains { $0.severity >= .warning && codes.contains($0.code) }
   }
 
   /// Why a run would refuse the plan; empty if it would start.
@@ -45,6 +59,9 @@ package struct FailoverOperation: MeshOperation {
     var reason: String? = plan.refusal
     if reason == nil, plan.hasProblems, !ignoresProblems {
       reason = "the plan reports problems. Correct them, or add --ignore-problems."
+    }
+    if reason == nil, !isForced, !ignoresProblems, rejectsWarnings(of: plan) {
+      reason = "the plan reports warnings. Correct them, or omit \(isStrict ? "--strict" : "--as")."
     }
     if holds, !toleratesMissedHold, let refusal = plan.holdRefusal { reason = refusal }
     guard let reason else { return [] }
@@ -96,10 +113,10 @@ package struct FailoverOperation: MeshOperation {
     return coordinator
   }
 
-  /// Whether a copy would skip messages is known only once the target has confirmed it.
+  /// Subscriptions can be created or rewound after the plan, until their consumers are closed.
   private func recheck(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
-    guard !isForced, !ignoresProblems, plan.findings.contains(where: { $0.code == .staleSubscription }) else { return }
-    let skipping: [Finding] = try await plan.skippingSubscriptions(in: mesh)
+    guard !isForced, !ignoresProblems else { return }
+    let skipping: [Finding] = try await plan.skippingSubscriptions(in: mesh, timeout: stepTimeout)
     guard !skipping.isEmpty else { return }
     progress(FailoverProgress(event: nil, lines: skipping.flatMap(\.lines)))
     throw MeshError("consumers would skip messages")

@@ -13,9 +13,17 @@ extension FailoverPlan: OperationPlan {
   package var progressLines: [String] { Self.events(from: home, to: to).map(text) }
 
   package var clientLines: [String] {
-    let urls = [address.serviceURL, address.serviceURLTLS].filter { !$0.isEmpty }.joined(separator: " or ")
+    let urls = address.serviceURLs.joined(separator: " or ")
     return ["Clients are sent to \(urls)"]
       + (needsCredentials ? ["  They keep their credentials and trusted CAs, which must work in \(to) too."] : [])
+  }
+
+  /// The list of what was checked, and the list of what was not.
+  package var checkLines: [[String]] {
+    [
+      ["Checked:"] + checked.map { "    \($0)" },
+      ["Not checked:"] + unchecked.map { "    \($0.subject): \($0.reason ?? "")" },
+    ].filter { $0.count > 1 }
   }
 
   /// Why `--hold` cannot be used.
@@ -28,10 +36,10 @@ extension FailoverPlan: OperationPlan {
     var lines: [String] = ["Failover of \(namespace) to \(to)", "Now: \(home.statusText)"]
     lines += unreachable.map { "Unreachable: \($0): \($1)" }.sorted()
     lines += atRisk.flatMap { $0.lines("At risk in") }
-    lines += clientLines
+    lines += clientLines + checkLines.joined()
     if let refusal { lines.append("Problem: \(refusal)") }
     lines += findings.flatMap(\.lines)
-    return lines + (refusal == nil && findings.isEmpty ? ["No problems found."] : [])
+    return lines + (refusal == nil && !hasWarnings ? ["No problems found. This covers only what was checked."] : [])
   }
 
   package static func steps(from home: NamespaceHome, to target: String) -> [String] {

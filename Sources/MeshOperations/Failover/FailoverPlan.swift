@@ -1,6 +1,8 @@
 import Access
 import AdminClient
 import Catalog
+import Credentials
+import EventLoops
 import Failover
 import Inputs
 import MeshHealth
@@ -21,13 +23,17 @@ package struct FailoverPlan: Encodable, Sendable {
   package private(set) var findings: [Finding] = []
   /// Whether the target authenticates its clients.
   package private(set) var needsCredentials: Bool = false
+  package private(set) var checked: [String] = []
+  package private(set) var unchecked: [PlanCheck] = []
 
   package var hasProblems: Bool { findings.contains { $0.severity == .critical } }
+  var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
 
   /// Changes nothing.
   /// - Parameter serviceURLs: where clients reach the target, if the operator says so.
   package init(
-    _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String]
+    _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
+    application: ClientCredential? = nil
   ) async throws {
     let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
@@ -47,6 +53,7 @@ package struct FailoverPlan: Encodable, Sendable {
     let members = Set(survey.states.keys).union(unreachable.keys)
     var situation: FailoverSituation = FailoverSituation(
       namespace, to: to, isForced: isForced, reports: members.sorted().compactMap { mesh[$0]?.reports })
+    var known: [String: FailoverFacts] = [:]
     for name in members.sorted() where name != to {
       var facts: FailoverFacts?
       defer { atRisk.append(target.risk(of: namespace, from: name, facts: facts)) }
@@ -56,6 +63,7 @@ package struct FailoverPlan: Encodable, Sendable {
       }
       do {
         facts = try await source.facts(of: namespace, to: to)
+        known[name] = facts
         guard let facts, home.isActive(name), survey.states[name]?.destinations.isEmpty == false else { continue }
         situation.add(.topics(facts), of: name)
         let own: NamespacePolicies = try await source.client.get(AdminPath.namespace(namespace))
@@ -66,6 +74,7 @@ package struct FailoverPlan: Encodable, Sendable {
         }
         situation.add(refusals, of: name)
       } catch {
+        known[name] = nil
         situation.add(.failure("\(error)"), of: name)
       }
     }
@@ -76,7 +85,28 @@ package struct FailoverPlan: Encodable, Sendable {
       targetFacts = FailoverFacts(topics: [], clients: [], problems: ["\(error)"])
     }
     situation.target = .init(survey: survey, facts: targetFacts, policies: policies)
-    findings = situation.findings
+    known[to] = targetFacts
+    let inspection: FailoverInspection = FailoverInspection(
+      namespace: namespace, target: target,
+      sources: survey.states.keys.sorted().filter { $0 != target.name }.compactMap { mesh[$0] }, survey: survey,
+      address: address, isForced: isForced, settings: settings, policies: policies, facts: known,
+      application: application, group: mesh.group)
+    let checks: [PlanCheck] = await coverage(of: members, inspection) + inspection.run()
+    findings = (situation.findings + checks.flatMap(\.findings)).worstFirst
+    (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
+  }
+
+  /// What the findings of a ``FailoverSituation`` cover.
+  private func coverage(of members: Set<String>, _ inspection: FailoverInspection) -> [PlanCheck] {
+    func check(_ subject: String, in region: String) -> PlanCheck {
+      guard let facts = inspection.facts[region] else { return .unchecked(subject, because: "it did not answer") }
+      return facts.problems.isEmpty ? .checked(subject) : .unchecked(subject, because: "some topics did not answer")
+    }
+    let left: [String] = members.sorted().filter {
+      $0 != to && home.isActive($0) && inspection.survey.states[$0]?.destinations.isEmpty != true
+    }
+    return left.map { check("the topics, subscriptions and grants of \($0)", in: $0) }
+      + [check("the links, history, retention and replication quorum of \(to)", in: to)]
   }
 
   /// The error with what to do about it.
@@ -88,13 +118,20 @@ package struct FailoverPlan: Encodable, Sendable {
     }
   }
 
-  /// The subscriptions whose consumers would skip messages, fetched again.
-  package func skippingSubscriptions(in mesh: FailoverMesh) async throws -> [Finding] {
+  /// The topics and subscriptions whose consumers would skip messages, fetched again.
+  func skippingSubscriptions(in mesh: FailoverMesh, timeout: Duration) async throws -> [Finding] {
     var situation: FailoverSituation = FailoverSituation(namespace, to: to)
+    let deadline: NIODeadline = .now() + TimeAmount(timeout)
     for name in atRisk.map(\.region) where home.isActive(name) {
-      situation.add(.topics(try await mesh.region(name).facts(of: namespace, to: to)), of: name)
+      var facts: FailoverFacts = try await mesh.region(name).facts(of: namespace, to: to)
+      while let problem = facts.problems.first {
+        guard .now() < deadline else { throw MeshError("failed to check the subscriptions of \(name): \(problem)") }
+        try await pause(for: .milliseconds(100))
+        facts = try await mesh.region(name).facts(of: namespace, to: to)
+      }
+      situation.add(.topics(facts), of: name)
     }
-    return situation.findings.filter { $0.code == .wouldSkip }
+    return situation.findings.filter { $0.severity == .critical }
   }
 
   /// An upper bound of what a forced failover has left behind: it includes the messages collected from other survivors.

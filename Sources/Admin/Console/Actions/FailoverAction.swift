@@ -37,6 +37,7 @@ struct FailoverAction: Sendable {
     plan.add(.info, ["Now: \(failover.home.statusText)"])
     describe(failover.atRisk, failover.findings.filter { $0.code != .otherSurvivor || !lost.isEmpty }, move, in: &plan)
     plan.add(.info, failover.clientLines)
+    for list in failover.checkLines { plan.add(.info, list) }
     if move.isForced { operation.beforeActivation = { try await requireUsableOrLost(failover.atRisk.map(\.region)) } }
     plan.perform { [operation] progress in try await operation.run(failover) { progress($0.lines) }.lines }
   }

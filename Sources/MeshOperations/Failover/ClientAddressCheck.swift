@@ -1,0 +1,75 @@
+import AdminClient
+import Catalog
+import Credentials
+import EventLoops
+import MeshHealth
+import PulsarClient
+import PulsarWire
+import Telemetry
+import Transport
+
+/// Connects to every host of the URLs that clients are sent to.
+enum ClientAddressCheck {
+  private static let maximumHosts: Int = 32
+
+  static func check(_ plan: FailoverInspection) async throws -> [PlanCheck] {
+    guard plan.mayConnect else {
+      return [.unchecked("the client address", because: "only `meridian failover plan` connects to it")]
+    }
+    return try await plan.address.serviceURLs.concurrentMap { url -> PlanCheck in
+      let all: [ServiceAddress] = try hosts(of: url)
+      guard all.count <= maximumHosts else { throw MeshError("the URL has more than \(maximumHosts) hosts") }
+      let problems: [String] = await all.concurrentMap { await problem(with: $0, plan) }.compactMap { $0 }
+      let warning: Finding = plan.finding(
+        .clientAddress, .warning, "clients may not reach \(plan.target.name) at \(url)", items: problems,
+        remedy: "Correct the address with --service-url, unless clients have other routes or CAs than this machine.")
+      return .checked("a connection to \(url) from this machine", problems.isEmpty ? [] : [warning])
+    }
+  }
+
+  static func routes(_ plan: FailoverInspection) -> [PlanCheck] {
+    [.unchecked("the network routes and trusted CAs of applications", because: "they can differ on each host")]
+  }
+
+  private static func hosts(of url: String) throws -> [ServiceAddress] {
+    let address: ServiceAddress = try ServiceAddress(url)
+    return [ServiceAddress(host: address.host, port: address.port, isTLS: address.isTLS)]
+      + address.others.map { ServiceAddress(host: $0.host, port: $0.port, isTLS: address.isTLS) }
+  }
+
+  private static func lists(_ urls: [String?], _ host: ServiceAddress) -> Bool {
+    urls.contains { url in url.flatMap { try? hosts(of: $0) }?.contains(host) == true }
+  }
+
+  private static func problem(with host: ServiceAddress, _ plan: FailoverInspection) async -> String? {
+    func has(_ region: FailoverRegion) -> Bool {
+      lists((plan.survey.states[region.name]?.address.serviceURLs ?? []) + [region.client.endpoint.serviceURL], host)
+    }
+    if !has(plan.target), let other = plan.sources.first(where: has) {
+      return "\(host) is the address of region \(other.name)"
+    }
+    let (endpoint, loop): (RegionEndpoint, any EventLoop) = (plan.target.client.endpoint, plan.group.any())
+    var options: ConnectionOptions = ConnectionOptions()
+    options.connectionTimeout = plan.isForced ? .seconds(2) : .seconds(5)
+    // The operator's token goes only to the address that it was stored for.
+    if lists([endpoint.serviceURL], host) {
+      options.authenticationSupplier = endpoint.identity.credential?.authentication
+    }
+    do {
+      if host.isTLS {
+        options.tls = try await NIOThreadPool.singleton.runIfActive {
+          try TLSContext(endpoint.identity.tls, role: .client)
+        }
+      }
+      let connection: PulsarConnection = try await PulsarConnection.connect(
+        to: host, options: options, on: loop, logger: Logger(label: "failover")
+      ).get()
+      loop.execute { connection.close() }
+      return nil
+    } catch PulsarClientError.broker(.authenticationError, _) where options.authenticationSupplier == nil {
+      return nil
+    } catch {
+      return "\(error)"
+    }
+  }
+}
