@@ -28,8 +28,12 @@ package struct FailoverState: Codable, Hashable, Sendable {
   /// The region that answers.
   package var region: String
   package var home: NamespaceHome
-  /// Where clients reach the answering region, by its own cluster record.
+  /// Where clients reach the answering region: its public address, or else that in its own cluster record.
   package var address: BrokerAddress
+  /// True if `address` is the configured public address.
+  package var isAddressPublic: Bool?
+  /// True while the region is closed to clients.
+  package var isClosed: Bool?
   /// The regions that it replicates the namespace to.
   package var destinations: [String]
   /// The destinations that run Apache Pulsar, and so cannot be fenced.

@@ -24,6 +24,8 @@ struct AdminResponder: Sendable {
   var isTLS = false
   /// Nil in a process without a broker.
   var console: ConsoleSite?
+  /// The error for the HTTP lookups of client libraries while the region is closed to them.
+  var closedRefusal: @Sendable () -> BrokerError? = { nil }
   private let warnings: NIOLockedValueBox<WarningThrottle> = NIOLockedValueBox(WarningThrottle())
 
   /// Answers one request.
@@ -73,6 +75,11 @@ struct AdminResponder: Sendable {
       let parameters: [String: String] = route.decodingSubscription(
         in: matched, userAgent: request.head.headers["User-Agent"] ?? "")
       let (what, permission) = ("\(method) \(request.head.target.prefix { $0 != "?" })", route.permission(parameters))
+      if route.action == .lookUp, let refusal = closedRefusal(),
+        request.head.headers["User-Agent"]?.lowercased().hasPrefix("pulsar") == true
+      {
+        return .failure(code: refusal.code, refusal.message)
+      }
       let who = request.sender
       var principal = Principal(address: who.address)
       do throws(BrokerError) {

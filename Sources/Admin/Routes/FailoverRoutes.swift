@@ -71,6 +71,7 @@ struct FailoverRoutes {
   /// What Java's `ControlledClusterFailover` polls: the active region, or this one if all are active.
   private func serviceURL(_ request: AdminRequest) async throws -> String {
     let namespace = try request.namespace
+    if try broker.router.isClosed(for: namespace) { throw try broker.clientGate.refusal }
     // A region that has just returned must not call the clients back before it has heard from the others.
     if try broker.resolver.home(of: namespace).transition == nil {
       _ = try await broker.router.awaitClientAccess(to: namespace, for: .producer)

@@ -48,7 +48,8 @@ public final class AdminServer: Sendable {
     let responder = AdminResponder(
       routes: routes, doorkeeper: configuration.doorkeeper, policies: policies,
       maximumBodySize: configuration.maximumBodySize, logger: logger,
-      console: ConsoleSite(disabledBy: configuration.consoleEnabled ? nil : "the broker setting consoleEnabled=false"))
+      console: ConsoleSite(disabledBy: configuration.consoleEnabled ? nil : "the broker setting consoleEnabled=false"),
+      closedRefusal: { [gate = sources.member?.clientGate] in gate?.isClosed == true ? gate?.refusal : nil })
     var listeners: [AdminListener] = []
     var tlsContext: TLSContext?
     do {

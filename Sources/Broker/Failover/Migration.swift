@@ -1,6 +1,7 @@
 import Access
 import Catalog
 import Failover
+import FoundationEssentials
 import Inputs
 import LinkWire
 import Telemetry
@@ -83,7 +84,7 @@ package struct Migration: Sendable {
   }
 
   /// Clients may reach a cluster at other URLs than links do, so URLs that match no cluster stand for the only destination.
-  private func target(at url: ClusterUrl?, among destinations: Set<String>) throws -> (String, BrokerAddress) {
+  private func target(at url: ClusterUrl?, among destinations: Set<String>) throws -> (String, BrokerAddress?) {
     func address(_ cluster: String) -> BrokerAddress { BrokerAddress(policies.cachedCluster(cluster) ?? ClusterData()) }
     let wanted = BrokerAddress(
       ClusterData(
@@ -98,7 +99,22 @@ package struct Migration: Sendable {
         "Migration requires replication to the new cluster, and a migration URL that identifies it; messages are "
           + "replicated to \(destinations.isEmpty ? "no cluster" : destinations.sorted().joined(separator: ", "))")
     }
-    return (target, urls.isEmpty ? address(target) : wanted)
+    return (target, urls.isEmpty ? nil : wanted)
+  }
+
+  /// The target's public address, or else the one that links use.
+  private func clientAddress(of target: String, in namespace: NamespaceName) async throws -> BrokerAddress {
+    if let messenger = broker.replication.messenger,
+      case .meridian(let capabilities) = broker.replication.peer(target, in: namespace, messenger),
+      capabilities.supports(.migration)
+    {
+      let reply: LinkHome = try await messenger.route(LinkHome(NamespaceHome(), of: namespace), to: target)
+      if reply.hasPublicAddress {
+        let json: [UInt8] = Array(reply.publicAddress.prefix(16 << 10))
+        return try PolicyJSON.decode(BrokerAddress.self, from: json, what: "public address of \(target)")
+      }
+    }
+    return BrokerAddress(policies.cachedCluster(target) ?? ClusterData())
   }
 
   /// Unlike the command line, these calls show no plan, so they refuse whatever would make a consumer miss messages.
@@ -122,9 +138,9 @@ package struct Migration: Sendable {
     }
   }
 
-  private func move(_ namespace: NamespaceName, to target: String, at address: BrokerAddress) async throws {
+  private func move(_ namespace: NamespaceName, to target: String, at address: BrokerAddress?) async throws {
     var options = FailoverCoordinator.Options()
-    options.address = address
+    options.address = if let address { address } else { try await clientAddress(of: target, in: namespace) }
     let coordinator = coordinator(namespace, target: target)
     do {
       _ = try await coordinator.run(to: target, options)
@@ -182,6 +198,11 @@ package struct Migration: Sendable {
         .notAllowed,
         "Region \(sender.region) may not change the active region of \(namespace): \(local) does not replicate to it")
     }
-    return try await LinkHome(broker.failover.store(home, of: namespace, learnedFrom: sender.region), of: namespace)
+    let stored: NamespaceHome = try await broker.failover.store(home, of: namespace, learnedFrom: sender.region)
+    var reply: LinkHome = try LinkHome(stored, of: namespace)
+    if let address = broker.initialConfiguration.publicAddress {
+      reply.publicAddress = Data(try PolicyJSON.encode(address))
+    }
+    return reply
   }
 }

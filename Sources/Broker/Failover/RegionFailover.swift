@@ -23,7 +23,8 @@ package struct RegionFailover: FailoverSite {
   }
 
   package func state(of namespace: NamespaceName) async throws -> FailoverState {
-    state(of: namespace, try await storedHome(of: namespace))
+    try await broker.clientGate.refresh()
+    return state(of: namespace, try await storedHome(of: namespace))
   }
 
   package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
@@ -147,10 +148,13 @@ package struct RegionFailover: FailoverSite {
   private func state(of namespace: NamespaceName, _ home: NamespaceHome, pending: [String] = []) -> FailoverState {
     var state = FailoverState(
       namespace: namespace.description, region: local, home: home,
-      address: BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData()),
+      address: broker.initialConfiguration.publicAddress
+        ?? BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData()),
       destinations: broker.resolver.destinations(of: namespace).sorted())
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
+    if broker.initialConfiguration.publicAddress != nil { state.isAddressPublic = true }
+    if broker.clientGate.isClosed { state.isClosed = true }
     let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)
     state.pauses = pauses.isEmpty ? nil : pauses
     return state

@@ -49,10 +49,18 @@ public final class ClientRouter: Sendable {
     let (wait, now) = (homeExchange.startupWait, NIODeadline.now())
     let home = resolver.home(of: namespace)
     let access = home.access(for: client, in: context.policies.localCluster)
+    if access == .serve, context.clientGate.isClosed { return .wait(reason: context.clientGate.reason) }
     guard access == .serve, wait.isRunning(at: now),
       let peer = wait.awaited(among: resolver.destinations(of: namespace), home, at: now)
     else { return access }
     return .wait(reason: "the broker has just started, and is asking region \(peer) whether it has taken over")
+  }
+
+  /// Whether a closed region has nothing to tell a client. Once it knows the active region, it redirects like any standby.
+  package func isClosed(for namespace: NamespaceName?) -> Bool {
+    guard context.clientGate.isClosed else { return false }
+    if let namespace, case .redirect = clientAccess(to: namespace, for: .consumer) { return false }
+    return true
   }
 
   /// Parks a request while the answer is to wait, for a limited time. A client that is refused backs off exponentially.
@@ -61,7 +69,9 @@ public final class ClientRouter: Sendable {
     while true {
       let seen = homeExchange.changes.count
       let access = clientAccess(to: namespace, for: client)
-      guard case .wait = access, .now() < deadline, !Task.isCancelled else { return access }
+      guard case .wait = access, .now() < deadline, !Task.isCancelled, !context.clientGate.isClosed else {
+        return access
+      }
       // The wait after a start ends without a signal.
       await homeExchange.changes.wait(since: seen, until: .now() + .milliseconds(250))
     }

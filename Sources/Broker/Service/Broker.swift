@@ -108,6 +108,7 @@ public final class Broker: Sendable {
   public var policies: PolicyStore { context.policies }
   /// Nil if this is the only broker that can reach the metadata.
   package var ownership: BundleOwnership? { context.ownership }
+  package var clientGate: ClientGate { context.clientGate }
 
   // MARK: Parts without state, built on demand
 
@@ -193,22 +194,32 @@ public final class Broker: Sendable {
     sessions.start(producerNamePrefix: "\(configuration.clusterName)-\(life)")
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
+    try await clientGate.load()
+    let isClosed: Bool = clientGate.isClosed
     canaryTopics.start(self)
     (replication.replicatorFactory as? any CanarySource)?.sendCanaries(from: canaryTopics)
     homeExchange.prepare(self)
     registerLinkHandlers()
-    do {
-      try await ports.startListening { [weak self] connection, isTLS, listener in
-        self.map {
-          ClientSession(broker: $0, connection: connection, isTLS: isTLS, listener: listener, logger: $0.context.logger)
-        }
+    let accept: BrokerPorts.Accept = { [weak self] connection, isTLS, listener in
+      self.map {
+        ClientSession(broker: $0, connection: connection, isTLS: isTLS, listener: listener, logger: $0.context.logger)
       }
+    }
+    do {
+      try await ports.startListening(onlyForLinks: isClosed, accept)
     } catch {
       await ports.stopListening()
       linkInbox.close()
       throw error
     }
     startTasks()
+    if isClosed {
+      let opening: Task<Void, Never> = Task(on: context.group.next()) { [context, ports] in
+        await context.clientGate.whenOpen(logger: context.logger) { try await ports.startListening(accept) }
+        if Task.isCancelled { await ports.stopListening() }
+      }
+      tasks.withLockedValue { $0.append(opening) }
+    }
     context.logger.info(
       "broker started",
       metadata: [

@@ -17,6 +17,7 @@ final class BrokerContext: Sendable {
   let group: any EventLoopGroup
   /// Nil where no second broker can reach the metadata: then all topics are this one's.
   let ownership: BundleOwnership?
+  let clientGate: ClientGate
   let logger: Logger
 
   init(
@@ -26,6 +27,7 @@ final class BrokerContext: Sendable {
     (self.policies, self.metadata, self.group) = (policies, metadata, group)
     (self.ownership, self.logger) = (ownership, logger)
     schemas = SchemaRegistry(metadata: metadata)
+    clientGate = ClientGate(of: configuration.clusterName, in: metadata)
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
       cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, archives: archives,

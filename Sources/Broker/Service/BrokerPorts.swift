@@ -12,9 +12,13 @@ public final class BrokerPorts: Sendable {
   private struct Ports {
     var plain: Listener?
     var tls: Listener?
-    var more: [Listener] = []
+    /// By their index in `bindAddresses`.
+    var more: [Int: Listener] = [:]
     var tlsContext: TLSContext?
   }
+
+  /// The listener that `meridian join` selects.
+  private static let linkListener: String = "mesh"
 
   private let context: BrokerContext
   private let ports: NIOLockedValueBox<Ports> = NIOLockedValueBox(Ports())
@@ -24,10 +28,17 @@ public final class BrokerPorts: Sendable {
   }
 
   /// The plain port, once the broker has started.
-  public var pulsarPort: Int? { ports.withLockedValue { $0.plain?.port } }
+  public var pulsarPort: Int? {
+    ports.withLockedValue { $0.plain?.port } ?? Self.fixed(context.configuration.brokerServicePort)
+  }
 
   /// The TLS port, once the broker has started.
-  public var pulsarTLSPort: Int? { ports.withLockedValue { $0.tls?.port } }
+  public var pulsarTLSPort: Int? {
+    ports.withLockedValue { $0.tls?.port } ?? Self.fixed(context.configuration.brokerServicePortTLS)
+  }
+
+  /// A closed region advertises ports on which it does not listen yet.
+  private static func fixed(_ port: Int?) -> Int? { port == 0 ? nil : port }
 
   /// Reads the TLS files again if they changed; new connections use the new ones. Returns whether they changed.
   public func reloadCertificates() throws -> Bool {
@@ -52,24 +63,35 @@ public final class BrokerPorts: Sendable {
       internalName: context.configuration.internalListenerName)
   }
 
-  func startListening(_ accept: @escaping Accept) async throws {
-    if let port = context.configuration.brokerServicePort {
+  /// Opens the ports that are not open yet.
+  /// - Parameter onlyForLinks: leaves out the ports that links do not need. `AutoClusterFailover` takes a region for healthy as
+  ///   soon as its port accepts a TCP connection.
+  func startListening(onlyForLinks: Bool = false, _ accept: @escaping Accept) async throws {
+    let open: Ports = ports.withLockedValue { $0 }
+    let hasLinkPort: Bool = context.configuration.bindAddresses.contains { $0.isTLS && $0.name == Self.linkListener }
+    func isWanted(isTLS: Bool, as name: String? = nil) -> Bool {
+      !onlyForLinks || isTLS && (!hasLinkPort || name == Self.linkListener)
+    }
+    if let port = context.configuration.brokerServicePort, open.plain == nil, isWanted(isTLS: false) {
       let listener = try await listen(context.configuration.bindAddress, port, isTLS: false, accept: accept)
       ports.withLockedValue { $0.plain = listener }
     }
-    if let port = context.configuration.brokerServicePortTLS {
+    if let port = context.configuration.brokerServicePortTLS, open.tls == nil, isWanted(isTLS: true) {
       let listener = try await listen(context.configuration.bindAddress, port, isTLS: true, accept: accept)
       ports.withLockedValue { $0.tls = listener }
     }
-    for address in context.configuration.bindAddresses {
+    for (index, address) in context.configuration.bindAddresses.enumerated()
+    where open.more[index] == nil && isWanted(isTLS: address.isTLS, as: address.name) {
       let listener = try await listen(
         address.host, address.port, isTLS: address.isTLS, as: address.name, accept: accept)
-      ports.withLockedValue { $0.more.append(listener) }
+      ports.withLockedValue { $0.more[index] = listener }
     }
   }
 
   func stopListening() async {
-    for listener in ports.withLockedValue({ [$0.plain, $0.tls] + $0.more }) { await listener?.close().settled() }
+    for listener in ports.withLockedValue({ [$0.plain, $0.tls] + Array($0.more.values) }) {
+      await listener?.close().settled()
+    }
   }
 
   private func listen(_ host: String, _ port: Int, isTLS: Bool, as name: String? = nil, accept: @escaping Accept)

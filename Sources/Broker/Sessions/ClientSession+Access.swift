@@ -28,8 +28,14 @@ extension ClientSession {
   var doorkeeper: Doorkeeper { broker.initialConfiguration.doorkeeper }
 
   func require(_ permission: Permission) throws {
-    try doorkeeper.require(permission, of: identity.principal, by: broker.policies)
+    if isShutOut, broker.router.isClosed(for: permission.namespace) { throw broker.clientGate.refusal }
+    do { try doorkeeper.require(permission, of: identity.principal, by: broker.policies) } catch {
+      throw isShutOut ? broker.clientGate.refusal : error
+    }
   }
+
+  /// Whether this is a client of a closed region, which may still lack its grants and the keys of other regions.
+  private var isShutOut: Bool { broker.clientGate.isClosed && identity.introduction?.declaredRegion == nil }
 
   func introduce(_ command: ProtoCommandConnect) {
     guard identity.introduction == nil else { return abort("client sent CONNECT twice") }
@@ -77,7 +83,7 @@ extension ClientSession {
       return after(.seconds(1)) { $0.authenticate() }
     } catch {
       if client == nil { broker.counters.count(\.connectionsRefused) }
-      send(.error(.max, error))
+      send(.error(.max, isShutOut ? broker.clientGate.refusal : error))
       // A stranger must not fill the log.
       return abort("\(error)", level: .debug)
     }

@@ -29,8 +29,9 @@ extension ClientSession {
     return broker.policies.clusters().contains { admission.refusal(of: nil, pulsarCluster: $0) == nil }
   }
 
-  /// This region's address in its cluster record, unless that is a broker's and the client cannot reach brokers directly.
+  /// The public address, or else that in the cluster record, unless that is a broker's that the client cannot reach.
   private var regionAddress: BrokerAddress? {
+    if let address = broker.initialConfiguration.publicAddress { return address }
     guard let record = broker.policies.cachedCluster(broker.initialConfiguration.clusterName) else { return nil }
     let address = BrokerAddress(record)
     guard client?.isProxied == true || listener != nil else { return address }

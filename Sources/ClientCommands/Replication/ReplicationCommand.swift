@@ -10,7 +10,7 @@ struct ReplicationCommand: ParsableCommand {
     subcommands: [
       ReplicationEnableCommand.self, ReplicationDisableCommand.self, ReplicationStatusCommand.self,
       ReplicationPauseCommand.self, ReplicationResumeCommand.self, ReplicationPausesCommand.self,
-      ReplicationRefillCommand.self, ReplicationCostCommand.self, Override.self,
+      ReplicationRefillCommand.self, ReplicationOpenCommand.self, ReplicationCostCommand.self, Override.self,
     ])
 
   struct Override: AdminChange {

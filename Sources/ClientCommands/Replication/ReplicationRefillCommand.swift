@@ -16,7 +16,8 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
       the links, tenant, namespace, policies, topics, schemas and subscriptions that
       are missing. The region refuses producers until the refill ends. Repeat the
       command to continue an interrupted refill. It needs a superuser credential for
-      each region.
+      each region. A region that was started with --closed opens to clients when its
+      last namespace is refilled.
 
       Examples:
         meridian replication refill acme/orders --region us
@@ -48,6 +49,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   var replicatedSubscriptionsOnly: Bool = false
   @Option(help: ArgumentHelp("How long to wait without progress before exiting with an error.", valueName: "duration"))
   var maxStall: String = "5m"
+  @Flag(help: "Do not open a region that was started with --closed.") var keepClosed: Bool = false
   @Flag(help: "End the refill in progress, and admit producers. Restored messages stay.") var cancel: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
@@ -108,6 +110,7 @@ struct ReplicationRefillCommand: AsyncParsableCommand {
   private func refill(_ request: RefillRequest) async throws -> RefillReport {
     var operation: RefillOperation = RefillOperation(request, of: region, in: try mesh.regionSet())
     operation.stallTimeout = try RegionTimeout.positive("--max-stall", maxStall)
+    operation.keepsClosed = keepClosed
     let proposal: RefillRequest.Proposal = try await operation.plan()
     var report: RefillReport = RefillReport(request, region: proposal.plan.order.region)
     report.add(proposal)

@@ -893,10 +893,15 @@ public struct LinkHome: Message {
   public var record: Data { get { _record ?? Data() } set { _record = newValue } }
   public var hasRecord: Bool { _record != nil }
   public mutating func clearRecord() { _record = nil }
+  /// Only in a reply: the receiver's public address for clients, as JSON, if it has one.
+  public var publicAddress: Data { get { _publicAddress ?? Data() } set { _publicAddress = newValue } }
+  public var hasPublicAddress: Bool { _publicAddress != nil }
+  public mutating func clearPublicAddress() { _publicAddress = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _namespace: String?
   private var _record: Data?
+  private var _publicAddress: Data?
 
   public var missingField: String? {
     if _namespace == nil { return "Home.namespace" }
@@ -909,6 +914,7 @@ public struct LinkHome: Message {
       switch tag {
       case 10: _namespace = try reader.string("Home.namespace")
       case 18: _record = try reader.bytes()
+      case 122: _publicAddress = try reader.bytes()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -917,6 +923,7 @@ public struct LinkHome: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.bytes(122, _publicAddress)
     writer.bytes(18, _record)
     writer.string(10, _namespace)
   }

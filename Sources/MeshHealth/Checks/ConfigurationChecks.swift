@@ -4,7 +4,7 @@ struct ConfigurationChecks {
   /// The shared policy values that could be read, by namespace and region.
   let policies: [String: [String: [String: String]]]
 
-  var findings: [Finding] { [incomplete, statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 } }
+  var findings: [Finding] { [incomplete, closed, statuses.flatMap(cursors), relays, oneSided, drift].flatMap { $0 } }
 
   private var incomplete: [Finding] {
     statuses.filter { !$0.isComplete }.map {
@@ -12,6 +12,15 @@ struct ConfigurationChecks {
         .unchecked, .notice, of: .init(region: $0.region),
         "the region's report does not cover all topics, so gaps, quorums, cursors and retention were not fully checked",
         remedy: "Check that all of its brokers are up and upgraded, and run the command again.")
+    }
+  }
+
+  private var closed: [Finding] {
+    statuses.filter { $0.isClosed == true }.map {
+      Finding(
+        .closed, .warning, of: .init(region: $0.region), "the region is closed to clients until its refill ends",
+        remedy: "Refill each namespace with `meridian replication refill`, or run "
+          + "`meridian replication open --region \($0.region)`.")
     }
   }
 

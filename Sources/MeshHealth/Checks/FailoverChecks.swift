@@ -31,6 +31,11 @@ struct FailoverChecks {
       known.survey.unreachable[$0] == nil && outage(from: target, to: $0) == nil
     }
     checkTarget(known.facts, known.policies, available: available + 1)
+    if known.survey.states[target]?.isClosed == true {
+      add(
+        isForced ? .warning : .critical, .closed, "\(target) is closed to clients until its refill ends",
+        remedy: "Refill its other namespaces, or open it: meridian replication open --region \(target)")
+    }
     if let order = known.policies.refill, order.purpose == .refill {
       add(
         order.region == target && known.survey.home.region != target ? .critical : .warning, .refill,

@@ -7,6 +7,8 @@ extension Finding {
     case retention, withheld, subscriptions, cursor, relayTopology, oneSided, policyDrift, missingClients
     /// From an old report. The certificate may have been renewed since, so it is part of no verdict.
     case lastKnownCertificate
+    /// A rebuilt region does not admit clients yet.
+    case closed
 
     // From the inspection of a region.
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked

@@ -52,6 +52,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .link, .path, .canary: "\(finding.code.rawValue) to \(to)"
     case .gap: "gaps to \(to)"
     case .linkWarning: "sync to \(to)"
+    case .closed: "open to clients"
     case .address: "names and ports"
     case .objectStore: "object store"
     case .certificate, .certificateRenewal: "certificate"

@@ -24,6 +24,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var quorums: [NamespaceQuorum]?
   /// Nil if a broker's release does not support relays.
   package var blockedRelays: [BlockedRelay]?
+  /// True while a rebuilt region is closed to clients.
+  package var isClosed: Bool?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.

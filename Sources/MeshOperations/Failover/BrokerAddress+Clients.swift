@@ -1,6 +1,14 @@
 import AdminClient
 import Catalog
+import Failover
 import Inputs
+
+extension FailoverState {
+  /// Where clients reach the answering region. The operator's own route counts only if the region has no public address.
+  func clientAddress(seenFrom endpoint: RegionEndpoint) throws -> BrokerAddress {
+    try isAddressPublic == true ? address : address.seen(from: endpoint)
+  }
+}
 
 extension BrokerAddress {
   var serviceURLs: [String] { [serviceURL, serviceURLTLS].filter { !$0.isEmpty } }

@@ -41,7 +41,7 @@ package struct FailoverPlan: Encodable, Sendable {
     }
     (self.namespace, to, home, unreachable) = (namespace, target.name, survey.home, survey.unreachable)
     let current = survey.home.region == target.name ? survey.home.address : nil
-    address = try (current ?? state.address.seen(from: target.client.endpoint)).replacing(serviceURLs)
+    address = try (current ?? state.clientAddress(seenFrom: target.client.endpoint)).replacing(serviceURLs)
     do { try survey.check(to: to, isForced: isForced) } catch { refusal = Self.explain(error, namespace) }
 
     let settings: [String: String] = try await target.client.settings()

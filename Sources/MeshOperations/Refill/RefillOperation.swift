@@ -7,6 +7,9 @@ package struct RefillOperation: MeshOperation {
   /// How long to wait without any progress.
   package var stallTimeout: Duration = .seconds(300)
 
+  /// Whether a target that has started closed to clients stays so after its last namespace.
+  package var keepsClosed: Bool = false
+
   private let request: RefillRequest
   private let target: String
   private let regions: RegionSet
@@ -23,7 +26,7 @@ package struct RefillOperation: MeshOperation {
     return try await request.propose(for: client, others: others.available, unavailable: others.unavailable)
   }
 
-  /// Returns what the refill has left out.
+  /// Returns what the refill has left out, and whether it has opened the target to clients.
   package func run(
     _ proposal: RefillRequest.Proposal, progress: @escaping @Sendable (RefillCoordinator.Progress) -> Void
   ) async throws -> [String] {
@@ -33,11 +36,29 @@ package struct RefillOperation: MeshOperation {
     coordinator.onProgress = { progress($0) }
     do {
       try await proposal.setup.apply()
-      return try await coordinator.run(proposal.plan)
+      let notes: [String] = try await coordinator.run(proposal.plan)
+      return try await notes + openIfComplete(after: proposal)
     } catch {
       let isSuperseded: Bool = (error as? FailoverError)?.kind == .superseded
       throw MeshError(lines: ["\(error)"] + (isSuperseded ? [] : [proposal.unfinished]))
     }
+  }
+
+  /// Returns what to tell the operator about a target that was closed to clients.
+  private func openIfComplete(after proposal: RefillRequest.Proposal) async throws -> [String] {
+    let name: String = proposal.plan.order.region
+    guard request.topic == nil, let region = proposal.regions.first(where: { $0.name == name }) else { return [] }
+    try await RegionOpening.noteRefilled(request.namespace, in: region)
+    var opening: RegionOpening = RegionOpening(target, in: regions)
+    opening.ignored = request.omitted + proposal.plan.order.lostRegions
+    let plan: RegionOpening.Plan = try await opening.plan()
+    guard plan.isClosed else { return [] }
+    guard plan.findings.isEmpty, !keepsClosed else {
+      return plan.findings.map(\.text)
+        + ["\(name) stays closed to clients. To open it now, run: meridian replication open --region \(name)"]
+    }
+    try await opening.run(plan) { _ in }
+    return ["\(name) is now open to clients"]
   }
 }
 

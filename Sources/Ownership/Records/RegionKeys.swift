@@ -9,6 +9,8 @@ package enum RegionKeys {
   package static let sessions = "/region/brokers/sessions/"
   package static let owners = "/region/brokers/owners/"
   static let rules = "/region/brokers/rules"
+  /// Exists while the region is closed to clients.
+  package static let closure: String = "/region/brokers/closure"
   /// Changes all the time, and is read when it is needed.
   package static let loads = "/region/load/"
   /// Each running broker's values of the settings that must be the same on all of them.

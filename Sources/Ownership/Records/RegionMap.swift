@@ -14,6 +14,7 @@ package struct RegionMap: Sendable {
   var tables: [NamespaceName: OwnerTable] = [:]
   var leadership: Leader?
   package internal(set) var rules = PlacementRules()
+  package private(set) var isClosedToClients: Bool = false
   /// Of deleted keys too: answers overtake each other, and an older one must not bring a key back.
   private(set) var versions: [String: MetadataVersion] = [:]
   /// The version of each table in which a session last gained a range. A session sees each of its own losses, because it
@@ -57,6 +58,8 @@ package struct RegionMap: Sendable {
     if let known = versions[key], record == nil ? version < known : version <= known { return false }
     if key == RegionKeys.leader {
       leadership = try record?.decoded()
+    } else if key == RegionKeys.closure {
+      isClosedToClients = record != nil
     } else if key == RegionKeys.rules {
       rules = try PlacementRules(record)
     } else if key.hasPrefix(RegionKeys.sessions) {

@@ -159,6 +159,7 @@ package final class MeshReporter: MeshReporting {
     let destinations = namespaces.destinations
     status.report.links.removeAll { !$0.connected && $0.topics == 0 && !destinations.contains($0.to) }
     status.sampledAtMs = sampledAtMs
+    if broker.clientGate.isClosed { status.isClosed = true }
     status.isComplete = isComplete && parts.count == others.count
     (status.contacts, status.acceptedLosses) = (own.book.contacts, own.book.acceptedLosses)
     status.acceptedGaps = own.book.acceptedGaps

@@ -31,6 +31,7 @@ struct BrokerRole: Sendable {
       over: configuration.choosingFreePorts(group: group), metadata: metadata, logger: logger)
     let configuration: StandaloneConfiguration = dynamic.current
     try await RegionName.record(configuration.clusterName, in: metadata, logger: logger)
+    if configuration.startsClosed { try await ClientGate.closeIfNew(metadata, logger: logger) }
     let doorkeeper = try configuration.accessSettings.start(in: parts, logger: logger)
     for line in StartNotice.warnings(configuration) + SecurityWarnings.all(in: configuration) {
       logger.warning("\(line)")

@@ -52,8 +52,10 @@ package struct ProxyProcess: Sendable {
       parts.add("the broker watch") { watch.stop() }
       let service = ProxyService(options, watch: watch, brokerTLS: back, logger: logger)
       try await open(port, tlsPort, front) { port, tls in
-        let listener = try await service.listen(host: bindAddress, port: port, tls: tls, group: group)
-        parts.add("port \(port)") { await listener.close().settled() }
+        let listener: ClientPort = try await ClientPort(following: watch, on: group.next(), logger: logger) {
+          try await service.listen(host: bindAddress, port: port, tls: tls, group: group)
+        }
+        parts.add("port \(port)") { await listener.close() }
       }
       try await open(adminPort, adminTLSPort, front) { port, tls in
         var http = HTTPServerConfiguration().sharing(options.arrivals)

@@ -43,6 +43,14 @@ extension StandaloneConfiguration {
     .path("dataDirectory", \.dataDirectory, "Directory in which all data is stored."),
     .host("bindAddress", \.bindAddress, "Listen address for all ports."),
     .host("advertisedAddress", \.advertisedAddress, "Host name or IP address advertised to clients."),
+    RegionSetting(
+      "publicServiceUrls",
+      "URLs at which applications reach this region, such as those of its proxy. A failover sends clients to them.",
+      show: { PublicAddressText.text($0.broker.publicAddress) },
+      read: { $0.broker.publicAddress = try PublicAddressText.read($1) }),
+    .flag(
+      "startClosed", \.startsClosed,
+      "If the region starts without metadata, keep it closed to clients until `meridian replication refill` ends."),
     .port(
       "brokerServicePort", \.brokerServicePort, "Plaintext port for Pulsar clients; disabled if empty or set to off."),
     .port(

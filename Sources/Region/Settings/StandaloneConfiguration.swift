@@ -87,6 +87,8 @@ public struct StandaloneConfiguration: Sendable {
   }
   /// Whether the operator has said that it is meant to run without authentication.
   package var isKnownToBeOpen = false
+  /// Whether a region without metadata stays closed to clients until it is refilled.
+  package var startsClosed: Bool = false
   /// Called when an operator stops the broker through the admin API; nil refuses such requests.
   package var requestShutdown: (@Sendable () -> Void)?
   /// The configuration file.

@@ -25,6 +25,8 @@ public struct BrokerConfiguration: Sendable {
   public var replicationRequiresClientCertificate: Bool = true
   /// The host name that clients are told to connect to (`advertisedAddress`).
   public var advertisedAddress: String = "127.0.0.1"
+  /// Where other regions send the clients of this one (`publicServiceUrls`); nil: the address in its cluster record.
+  package var publicAddress: BrokerAddress?
   /// Addresses for clients in different networks.
   package var advertisedListeners: [ListenerAddress] = []
   /// The one for the region's own processes; empty: the first.

@@ -27,6 +27,13 @@ struct BrokerOptions: ParsableArguments {
   var advertisedListeners: String?
   @Option(help: "Comma-separated additional ports, each bound to one listener, as name:pulsar://address:port.")
   var bindAddresses: String?
+  @Option(
+    name: .customLong("public-urls"),
+    help: ArgumentHelp(
+      "Comma-separated URLs at which applications reach this region; a failover sends clients to them.",
+      valueName: "urls"))
+  var publicURLs: String?
+  @Flag(help: "Keep a rebuilt, empty region closed to clients until its refill ends.") var closed: Bool = false
   @Option(name: .customLong("tls-cert"), help: "Certificate chain of the TLS port (PEM).") var certificate: String?
   @Option(name: .customLong("tls-key"), help: "Private key of the TLS port (PEM).") var privateKey: String?
   @Option(name: .customLong("tls-trust"), help: "CA certificates used to verify clients (PEM).")
@@ -60,6 +67,10 @@ struct BrokerOptions: ParsableArguments {
       settings.broker.bindAddresses = try Self.listeners(
         "--bind-addresses", bindAddresses, ListenerAddress.pulsarSchemes)
     }
+    if let publicURLs {
+      settings.broker.publicAddress = try Arguments.read("--public-urls", publicURLs, PublicAddressText.read)
+    }
+    if closed { settings.startsClosed = true }
     if let certificate {
       settings.tlsCertificateFilePath = try Arguments.read("--tls-cert", certificate, PathText.read)
     }
