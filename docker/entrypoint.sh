@@ -17,6 +17,12 @@
 #   MESH_CERTS          directory of a CA that several regions share, used if TLS_CERT is not set. Every region can then
 #                       read the CA's key, which `certificates` avoids.
 #
+# `broker` reads these too. Unlike flags, they let an earlier image start with the same Compose files.
+#
+#   PUBLIC_URLS         URLs to which a failover sends this region's clients, separated by commas (PROXY_URLS)
+#   PROXY_URLS          the published URLs of the region's proxy (none)
+#   START_CLOSED        true keeps a region that starts without metadata closed to clients until its refill ends (false)
+#
 # `certificates` writes REGION's certificate, its key and the CA certificate to /certs, and checks every day whether they are
 # due for renewal. The CA is in /authority and is created if it does not exist. `certificates once` exits after the first
 # check. CERT_NAMES lists additional host names for the certificate, separated by commas.
@@ -26,6 +32,15 @@ ulimit -c 0
 
 region=${REGION:-standalone}
 advertised=${ADVERTISED_ADDRESS:-localhost}
+public=${PUBLIC_URLS:-${PROXY_URLS:-}}
+case ${START_CLOSED:-false} in
+  true) closed=--closed ;;
+  false) closed="" ;;
+  *)
+    echo "invalid START_CLOSED \"$START_CLOSED\": expected true or false" >&2
+    exit 64
+    ;;
+esac
 
 # Prints the value of the setting $1 in the configuration file.
 configured() {
@@ -70,7 +85,7 @@ case "${1:-standalone} ${2:-}" in
   "secrets "*) exec "$(dirname "$0")/secrets.sh" "${2:-}" ;;
   "broker "*)
     shift
-    exec meridian broker ${MERIDIAN_CONFIG:+--config "$MERIDIAN_CONFIG"} "$@"
+    exec meridian broker ${MERIDIAN_CONFIG:+--config "$MERIDIAN_CONFIG"} ${public:+--public-urls "$public"} $closed "$@"
     ;;
   "bookie run")
     shift 2
@@ -119,5 +134,5 @@ exec meridian standalone --data "$data" ${MERIDIAN_CONFIG:+--config "$MERIDIAN_C
   ${REGION:+--cluster "$REGION"} ${ADVERTISED_ADDRESS:+--advertised-address "$ADVERTISED_ADDRESS"} \
   ${PULSAR_PORT+--pulsar-port "${PULSAR_PORT:-off}"} ${PULSAR_TLS_PORT:+--pulsar-tls-port "$PULSAR_TLS_PORT"} \
   ${ADMIN_PORT+--admin-port "${ADMIN_PORT:-off}"} ${ADMIN_TLS_PORT:+--admin-tls-port "$ADMIN_TLS_PORT"} \
-  ${LOG_LEVEL:+--log-level "$LOG_LEVEL"} \
+  ${LOG_LEVEL:+--log-level "$LOG_LEVEL"} ${public:+--public-urls "$public"} $closed \
   ${TLS_CERT:+--tls-cert "$TLS_CERT"} ${TLS_KEY:+--tls-key "$TLS_KEY"} ${TLS_TRUST:+--tls-trust "$TLS_TRUST"} "$@"

@@ -66,6 +66,10 @@ services:
     <<: *service
     profiles: [broker]
     mem_limit: ${BROKER_MEMORY:-2g}
+    environment:
+      MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
+      PUBLIC_URLS: ${PUBLIC_URLS:-}
+      START_CLOSED: ${START_CLOSED:-false}
     command: >-
       broker --config /etc/meridian/broker.conf --cluster ${REGION} --advertised-address ${ADDRESS} --bind-address ${ADDRESS}
       --metadata-store-url etcd:https://${MACHINE_1}:2379,${MACHINE_2}:2379,${MACHINE_3}:2379

@@ -69,6 +69,10 @@ x-broker-config: &broker-config ${BROKER_CONFIG:-./broker.conf}:/etc/meridian/br
 x-broker: &broker
   <<: *service
   mem_limit: ${BROKER_MEMORY:-2g}
+  environment:
+    MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
+    PUBLIC_URLS: ${PUBLIC_URLS:-}
+    START_CLOSED: ${START_CLOSED:-false}
   depends_on:
     certs: { condition: service_completed_successfully }
     bookie-1: { condition: service_healthy }

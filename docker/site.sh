@@ -3,6 +3,10 @@
 #
 #   docker/site.sh up REGION ADDRESS     start the site; ADDRESS is the DNS name or IPv4 address that others connect to
 #   docker/site.sh up                    start it again with the saved settings; running containers are kept
+#   docker/site.sh up ... --closed       start a rebuilt site closed to clients, until its refill ends
+#   docker/site.sh backup FILE           save the site's keys, settings and metadata; keep the file private
+#   docker/site.sh restore FILE          restore the keys and settings, to rebuild a site that has lost its messages
+#   docker/site.sh restore FILE --metadata    also restore the metadata, for a stopped site whose bookies have their data
 #   docker/site.sh token ROLE [LIFETIME] print a token for an application, valid for 30d by default
 #   docker/site.sh renew                 replace all certificates and the superuser's token, without a restart
 #   docker/site.sh meridian ARGUMENTS    run the CLI inside the site as its superuser, e.g. meridian doctor
@@ -10,7 +14,7 @@
 #   docker/site.sh monitor REGION ADDRESS CA_FILE [TOKEN_FILE]   make this site's Prometheus scrape another site; without the
 #                                        token from its share-metrics, only its link and broker totals
 #   docker/site.sh roll                  replace one container at a time, e.g. for an upgrade
-#   docker/site.sh down [-v]             stop the site; -v also deletes its data, its CA and its token key
+#   docker/site.sh down [-v]             stop the site; -v also deletes its data, keys and settings
 #   docker/site.sh compose ARGUMENTS     run any Compose command, e.g. compose logs broker-1
 #
 # The settings are saved in site/site.env, and the operator's credentials in site/credentials. `up` and `roll` also save the
@@ -18,6 +22,7 @@
 set -euo pipefail
 . "$(dirname "$0")/cluster.sh"
 . "$docker_dir/monitoring.sh"
+. "$docker_dir/backup.sh"
 
 site_dir=${SITE_DIR:-$(dirname "$docker_dir")/site}
 [[ $site_dir == /* ]] || site_dir=$PWD/$site_dir
@@ -120,6 +125,20 @@ Console: https://$address:$(port ADMIN_TLS_PORT 8443)/console/
 STEPS
 }
 
+report_closure() { # whether this command has asked for a closed start
+  [ "$(setting START_CLOSED)" = true ] || return 0
+  if ! docker exec "$(container "$region" proxy)" bash -c ': </dev/tcp/127.0.0.1/6651' 2>/dev/null; then
+    cat <<STEPS
+
+Site $region is closed to clients. It opens when you have refilled each namespace from your workstation:
+  meridian replication refill NAMESPACE --region $region
+To open it without a refill: meridian replication open --region $region
+STEPS
+  elif [ "$1" = true ]; then
+    fail "$region is open to clients: --closed applies only to a site that starts without data"
+  fi
+}
+
 share_metrics() { # lifetime
   local token
   token=$(create_token "$(setting AUTHORITY_VOLUME)" "$image" monitor "$1")
@@ -172,6 +191,12 @@ shift
 case $command in
   -h | --help | help) print_help ;;
   up)
+    arguments=()
+    for argument in "$@"; do
+      if [ "$argument" = --closed ]; then export START_CLOSED=true; else arguments+=("$argument"); fi
+    done
+    wants_closed=${START_CLOSED:-false}
+    set -- ${arguments[@]+"${arguments[@]}"}
     [ $# -eq 0 ] || [ $# -eq 2 ] || usage_error "up expects a region and an address, e.g. up us us.example.com"
     [ $# -eq 0 ] || configure "$1" "$2"
     load
@@ -183,6 +208,18 @@ case $command in
     start_cluster "$region"
     export_credentials
     print_next_steps
+    report_closure "$wants_closed"
+    ;;
+  backup)
+    [[ $# -eq 1 && $1 != -* ]] || usage_error "backup expects a file name, e.g. backup us.backup"
+    load
+    back_up "$1"
+    ;;
+  restore)
+    if [ $# -eq 2 ] && [ "$1" = --metadata ]; then set -- "$2" "$1"; fi
+    [[ $# -eq 1 && $1 != -* || $# -eq 2 && $2 == --metadata ]] ||
+      usage_error "restore expects a file name and optionally --metadata, e.g. restore us.backup"
+    restore "$@"
     ;;
   token)
     [ $# -eq 1 ] || [ $# -eq 2 ] || usage_error "token expects a role and optionally a lifetime, e.g. token shop 90d"
@@ -198,7 +235,7 @@ case $command in
     ;;
   meridian)
     load
-    run_cli "$region" "$@"
+    if [ "${1:-}" = metadata ]; then metadata_command "${@:2}"; else run_cli "$region" "$@"; fi
     ;;
   share-metrics)
     [ $# -le 1 ] || usage_error "share-metrics expects at most the lifetime of the token, e.g. share-metrics 90d"
@@ -223,7 +260,7 @@ case $command in
     load
     stop_cluster "$region" "$@"
     if [ $# -gt 0 ]; then
-      rm -rf "$settings" "$site_dir/broker-metrics.conf" "$site_dir/credentials" "$site_dir/prometheus"
+      rm -rf "$settings" "$site_dir"/{broker-metrics,restored-broker,restored-bookie}.conf "$site_dir/credentials" "$site_dir/prometheus"
       echo "$region: data, keys and settings deleted"
     fi
     ;;

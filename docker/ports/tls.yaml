@@ -7,6 +7,9 @@ services:
       - ${PUBLISH_ADDRESS:-127.0.0.1}:${PORTS-1}${ADMIN_TLS_PORT:-8443}:8443
 
   broker-1:
+    environment: &proxy
+      PROXY_URLS: "pulsar+ssl://${ADVERTISED_ADDRESS:-localhost}:${PORTS-1}${PULSAR_TLS_PORT:-6651},\
+        https://${ADVERTISED_ADDRESS:-localhost}:${PORTS-1}${ADMIN_TLS_PORT:-8443}"
     command: "--bind-addresses mesh:pulsar+ssl://0.0.0.0:7651
       --advertised-listeners internal:pulsar://broker-1.${REGION}.internal:6650,\
       internal:pulsar+ssl://broker-1.${REGION}.internal:6651,\
@@ -17,6 +20,7 @@ services:
       - ${PUBLISH_ADDRESS:-127.0.0.1}:${PORTS-1}${BROKER_1_ADMIN_TLS_PORT:-8444}:8443
 
   broker-2:
+    environment: *proxy
     command: "--bind-addresses mesh:pulsar+ssl://0.0.0.0:7651
       --advertised-listeners internal:pulsar://broker-2.${REGION}.internal:6650,\
       internal:pulsar+ssl://broker-2.${REGION}.internal:6651,\

@@ -1,0 +1,188 @@
+# Functions of site.sh that back up and restore a site. A backup is a gzipped tar file with these members:
+#
+#   site.env, prometheus/      the settings
+#   broker.conf, bookie.conf   the configuration files in use
+#   keys.tar                   the CAs, the token keys and the certificates
+#   metadata.dump              the output of `meridian metadata dump`
+# shellcheck shell=bash
+
+etcd_url=etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379
+
+# Runs a script in the site's network. Its function `metadata` is `meridian metadata` with a certificate that etcd accepts.
+with_etcd() { # script, arguments...
+  docker run --rm -i --no-healthcheck --log-driver none --network "$(project "$region")_region" \
+    -v "$(project "$region")_proxy-certs:/certs:ro" --entrypoint sh "$image" -ec '
+      metadata() {
+        meridian metadata "$@" --metadata-trust /certs/inside/ca.crt --metadata-cert /certs/inside/proxy.crt \
+          --metadata-key /certs/inside/proxy.key
+      }
+      '"$1" sh "${@:2}"
+}
+
+# Runs a program with the volumes of the keys and certificates. Its output is not logged, because it can contain them.
+with_keys() { # program, arguments...
+  local role mounts=(-v "$(setting AUTHORITY_VOLUME):/authority" -v "$(project "$region")_admin:/secrets/admin")
+  for role in etcd bookie broker proxy; do mounts+=(-v "$(project "$region")_$role-certs:/secrets/$role"); done
+  docker run --rm -i --no-healthcheck --log-driver none --network none "${mounts[@]}" --entrypoint "$1" "$image" "${@:2}"
+}
+
+has_messages() {
+  local volume
+  for volume in "$(project "$region")"_ledgers-{1,2,3,4}; do
+    docker volume inspect "$volume" >/dev/null 2>&1 || continue
+    [ -z "$(docker run --rm --no-healthcheck --network none -v "$volume:/data:ro" --entrypoint ls "$image" /data)" ] || return 0
+  done
+  return 1
+}
+
+# Sets `staging` to a private directory that is removed when the script ends.
+make_staging() {
+  staging=$(mktemp -d)
+  trap 'rm -rf "$staging"' EXIT
+}
+
+# Writes the output of a command to a file that only its owner can read. If the command fails, an earlier file is kept.
+write_private() { # file, command...
+  local new
+  [ ! -e "$1" ] || [ -f "$1" ] || fail "cannot write $1: expected the name of a regular file"
+  new=$(mktemp -- "$1.XXXXXX" 2>/dev/null) || fail "cannot write $1: check that its directory exists and is writable"
+  if ! "${@:2}" >"$new" </dev/null; then
+    rm -f -- "$new"
+    fail "$region: failed to write $1"
+  fi
+  mv -- "$new" "$1"
+}
+
+dump_metadata() { # file, URL
+  is_running "$region" || fail "$region is not running, so its metadata cannot be read; run \`$0 up\` first"
+  write_private "$1" with_etcd 'metadata dump --from "$1" dump >/dev/null; cat dump' "$2"
+}
+
+# `site.sh meridian metadata`. A dump goes to a file on this host, and needs no --from.
+metadata_command() { # arguments...
+  local url=$etcd_url files=()
+  case " $* " in
+    "  " | *" --help "* | *" -h "*) run_cli "$region" metadata "$@" ;;
+    " dump "* | " restore "*)
+      local verb=$1
+      while shift && [ $# -gt 0 ]; do
+        case $1 in
+          --from=* | --to=*) url=${1#*=} ;;
+          --from | --to)
+            [ $# -gt 1 ] || usage_error "$1 expects a URL"
+            shift && url=$1
+            ;;
+          -*) usage_error "unknown option $(printf %q "$1"): the site's own certificates are used for etcd" ;;
+          *) files+=("$1") ;;
+        esac
+      done
+      [ ${#files[@]} -eq 1 ] || usage_error "metadata $verb expects a file on this host, e.g. meridian metadata $verb $region.dump"
+      if [ "$verb" = dump ]; then
+        dump_metadata "${files[0]}" "$url"
+        echo "$region: metadata written to ${files[0]}"
+      else
+        [ -f "${files[0]}" ] || fail "cannot read ${files[0]}"
+        load_metadata "$url" <"${files[0]}"
+      fi
+      ;;
+    *) with_etcd 'metadata "$@"' "$@" </dev/null ;;
+  esac
+}
+
+load_metadata() { with_etcd 'cat >dump; metadata restore --to "$1" dump' "$1"; }
+
+# The path of a configuration file that the settings select; empty for the default file.
+configuration_file() { # variable
+  local file
+  file=$(setting "$1")
+  [[ -z $file || $file == /* ]] || file=$docker_dir/$file
+  echo "$file"
+}
+
+back_up() { # file
+  local pair file
+  make_staging
+  dump_metadata "$staging/metadata.dump" "$etcd_url"
+  # The lock keeps a renewal from replacing a certificate but not yet its key.
+  with_keys flock /authority/.lock tar -cC / authority secrets >"$staging/keys.tar" </dev/null
+  cp "$settings" "$staging"
+  if [ -d "$site_dir/prometheus" ]; then cp -Rp "$site_dir/prometheus" "$staging"; fi
+  for pair in broker:BROKER_CONFIG bookie:BOOKIE_CONFIG; do
+    file=$(configuration_file "${pair#*:}")
+    cp "${file:-$docker_dir/${pair%:*}.conf}" "$staging/${pair%:*}.conf"
+  done
+  write_private "$1" tar -czf - -C "$staging" .
+  echo "$region: keys, settings and metadata written to $1. Keep it private, and copy it to another machine."
+}
+
+restore_settings() {
+  local pair role file
+  mkdir -p "$site_dir/prometheus"
+  chmod go-rwx "$site_dir"
+  if [ -d "$staging/prometheus" ]; then cp -Rp "$staging/prometheus/." "$site_dir/prometheus"; fi
+  cp "$staging/site.env" "$settings"
+  for pair in broker:BROKER_CONFIG bookie:BOOKIE_CONFIG; do
+    role=${pair%:*} file=$(configuration_file "${pair#*:}")
+    if cmp -s "${file:-$docker_dir/$role.conf}" "$staging/$role.conf"; then continue; fi
+    put_readable "$site_dir/restored-$role.conf" <"$staging/$role.conf"
+    save "${pair#*:}" "$site_dir/restored-$role.conf"
+    echo "$region: the ${role}s' configuration is now in $site_dir/restored-$role.conf"
+  done
+  save_environment
+}
+
+# Keys that are present are never replaced: they can be the only copy, or have newer revocations.
+restore_keys() {
+  local present
+  # Compose creates the volumes, so that they belong to the project.
+  quietly compose "$region" run --rm -T --entrypoint true certs || fail "$region: failed to create the volumes"
+  present=$(with_keys sh -c '[ -e /authority/.restoring ] || [ ! -e /authority/ca.crt ] || cat /authority/ca.crt' </dev/null)
+  if [ -z "$present" ]; then
+    with_keys sh -ec ': >/authority/.restoring; tar -xpC /; rm /authority/.restoring' <"$staging/keys.tar"
+    echo "$region: keys restored"
+  elif [ "$present" = "$(tar -xOf "$staging/keys.tar" authority/ca.crt)" ]; then
+    echo "$region: the site already has the keys of the backup"
+  else
+    fail "$region has a different CA than the backup. To replace this site and its data, run \`$0 down -v\` first"
+  fi
+}
+
+restore_metadata() {
+  issue_secrets "$region"
+  start_services "$region" "3 etcd members" etcd-{1,2,3}
+  if ! load_metadata "$etcd_url" <"$staging/metadata.dump"; then
+    stop_cluster "$region"
+    fail "$region: failed to restore the metadata. To discard what etcd has, run \`docker volume rm $(project "$region")_etcd-{1,2,3}\`"
+  fi
+  echo "$region: metadata restored. Run \`$0 up\`, and then re-attach the ledgers that \`meridian ledgers orphaned\` lists."
+}
+
+restore() { # file, [--metadata]
+  local member
+  [ -f "$1" ] && [ -r "$1" ] || fail "cannot read $1"
+  make_staging
+  tar -xzpf - --no-same-owner -C "$staging" <"$1" 2>/dev/null || fail "$1 is damaged, or was not written by \`site.sh backup\`"
+  for member in site.env broker.conf bookie.conf keys.tar metadata.dump; do
+    [ -f "$staging/$member" ] || fail "$1 was not written by \`site.sh backup\`: $member is missing"
+  done
+  region=$(env_value "$staging/site.env" REGION)
+  check_region_name "$region"
+  [ ! -f "$settings" ] || [ "$(setting REGION)" = "$region" ] ||
+    fail "$1 is a backup of region $region, but $site_dir belongs to region $(setting REGION)"
+  require_docker
+  if is_running "$region"; then fail "$region is running; stop it with \`$0 down\` first"; fi
+  if [ -f "$settings" ]; then echo "$region: keeping the settings in $settings"; else restore_settings; fi
+  load
+  require_image "$image"
+  [ $# -eq 1 ] || has_messages ||
+    fail "the bookies of $region have no data, so the metadata would refer to lost messages; restore without --metadata, and refill"
+  restore_keys
+  if [ $# -eq 2 ]; then
+    restore_metadata
+  elif has_messages; then
+    echo "$region: run \`$0 up\`. If the metadata is lost too, first repeat this command with --metadata."
+  else
+    save START_CLOSED true
+    echo "$region: run \`$0 up --closed\`. The refill then restores the namespaces and their messages from the other sites."
+  fi
+}
