@@ -152,7 +152,8 @@ let targets: [Target] = [
   floor(
     "GeoReplication",
     [
-      "Access", "AdminClient", "Catalog", "Credentials", "Failover", "JSONCoding", "LinkWire", "MetadataStore",
+      "Access", "AdminClient", "Catalog", "Compaction", "Credentials", "Failover", "JSONCoding", "LinkWire",
+      "MetadataStore",
       "Protobuf", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics", "Transport",
     ] + ground, exclude: ["Protos"], early),
 

@@ -12,8 +12,10 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let compression: LinkCapabilities = LinkCapabilities(rawValue: 1 << 62)
   /// A stream may lead to the internal topic of a link canary.
   package static let canary: LinkCapabilities = LinkCapabilities(rawValue: 1 << 61)
+  /// A stream may carry the entries of a compacted view.
+  package static let compactedViews: LinkCapabilities = LinkCapabilities(rawValue: 1 << 60)
   /// The extensions of streams. Every broker of this release accepts them.
-  package static let streams: LinkCapabilities = [.runs, .compression, .canary]
+  package static let streams: LinkCapabilities = [.runs, .compression, .canary, .compactedViews]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

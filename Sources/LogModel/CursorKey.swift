@@ -17,6 +17,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   /// The compacted view's first ledger, under Pulsar's name. Absent while the view is empty.
   case viewLedger = "CompactedTopicLedger"
   case compactionUnfinished = "meridian.compaction.unfinished"
+  /// Present if the log was already trimmed when the cursor was created.
+  case compactionBeganLate = "meridian.compaction.late"
 
   // MARK: A replicator's cursor
 
@@ -33,6 +35,11 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case startEntry = "meridian.start.entry"
   case chainLedger = "meridian.chain.ledger"
   case chainEntry = "meridian.chain.entry"
+  case chainCompactedLedger = "meridian.chain.compacted.ledger"
+  case chainCompactedEntry = "meridian.chain.compacted.entry"
+  /// The cursor's position while that is in the compacted view.
+  case sentViewLedger = "meridian.view.ledger"
+  case sentViewEntry = "meridian.view.entry"
   case missingLedger = "meridian.missing.*.ledger"
   case missingEntry = "meridian.missing.*.entry"
 

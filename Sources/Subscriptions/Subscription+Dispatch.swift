@@ -159,6 +159,7 @@ extension Subscription {
       _ = cursor.acknowledge(position)
       return nil
     }
+    if facts.mayBeCompacted, !skipCompactedOut(of: entries[index], messages: facts.messages) { return nil }
     guard let remaining = cursor.remainingBatchBits(position) else {
       return Offer(facts: facts, messages: facts.messages, isPartlyAcknowledged: false)
     }

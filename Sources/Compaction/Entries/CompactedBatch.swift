@@ -15,4 +15,15 @@ package enum CompactedBatch {
     for index in indexes { bits[Int(index) / 64] |= 1 << Int64(index % 64) }
     return bits
   }
+
+  /// The same for an entry of the log, where a refill stores such batches. A producer's own list is ignored.
+  package static func checkedBits(of entry: ByteBuffer, messages: Int) -> [Int64]? {
+    guard let bits: [Int64] = remainingBits(of: entry, messages: messages),
+      case .batch(let batch) = EntryContents(entry)
+    else { return nil }
+    let isTrue: Bool = batch.messages.enumerated().allSatisfy { index, message in
+      message.isCompactedOut != (index / 64 < bits.count && bits[index / 64] & (1 << Int64(index % 64)) != 0)
+    }
+    return isTrue ? bits : nil
+  }
 }

@@ -22,6 +22,8 @@ package final class TopicCompaction: @unchecked Sendable {
   /// When ``check(threshold:)`` last found something due, or a run last failed.
   package private(set) var lastCheckMs: Int64 = 0
 
+  let scanners: IdleScanners = IdleScanners()
+
   private let configuration: CompactionConfiguration
   /// Limits how many topics of a broker are compacted at once, and with that the memory of their key tables.
   private let slots: ConcurrencyLimit
@@ -102,6 +104,11 @@ package final class TopicCompaction: @unchecked Sendable {
     start(threshold: threshold)
   }
 
+  /// Creates the cursor, so that no message is trimmed before it is compacted.
+  package func retainLog() async throws {
+    try await withTaskExecutorPreference(log.eventLoop) { try await openCursor() }
+  }
+
   /// Returns when the current run has ended.
   package func finish() async {
     await log.eventLoop.perform { self.task }?.value
@@ -158,8 +165,10 @@ package final class TopicCompaction: @unchecked Sendable {
 
   private func openCursor() async throws {
     guard cursor == nil else { return }
+    var properties: [String: Int64] = [:]
+    if log.trimmedThrough > .earliest { properties[.compactionBeganLate] = 1 }
     // Nobody reads through it: the tail cache need not wait.
-    try await log.openCursor(CompactionCursor.name, initial: .earliest).isActive = false
+    try await log.openCursor(CompactionCursor.name, initial: .earliest, properties: properties).isActive = false
   }
 
   private func begin() async throws {

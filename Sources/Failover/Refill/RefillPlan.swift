@@ -89,6 +89,15 @@ package struct RefillPlan: Sendable {
       guard let obstacle = senders.obstacle(to: origin, in: topic, order) else { continue }
       return "--replace would lose the messages from \(origin.region) in \(topic.name): \(obstacle)"
     }
+    if let table = own.table, own.entries > 0 {
+      // Each source sends its own messages, and any of them can send the rest.
+      let isHeld: Bool = topic.sources.values.contains { $0.covers(table) }
+      if let source = topic.ordered.first(where: { !$0.value.covers(table) && (!isHeld || $0.value.localMessages > 0) })
+      {
+        return "--replace would lose keys of the compacted topic \(topic.name): \(source.key) has trimmed messages "
+          + "that only \(target) keeps, or runs a release that cannot send them"
+      }
+    }
     guard own.localMessages > 0 else { return nil }
     guard own.destinations.contains(where: order.sources.contains) else {
       return "\(target) does not replicate \(topic.name) to a source, so --replace would lose its messages"

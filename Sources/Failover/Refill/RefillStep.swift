@@ -90,6 +90,16 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     }
   }
 
+  /// What topic compaction keeps of a copy.
+  package struct Table: Codable, Hashable, Sendable {
+    /// Whether messages were trimmed before compaction could keep them.
+    package var beganLate: Bool
+
+    package init(beganLate: Bool) { self.beganLate = beganLate }
+  }
+
+  /// Nil if the copy is not compacted, or its region cannot send a compacted view.
+  package var table: Table?
   /// Of the partitioned topic; 0 if there is none.
   package var partitions: Int = 0
   package var entries: Int64 = 0
@@ -113,6 +123,9 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var subscriptions: [Subscription] = []
 
   package init() {}
+
+  /// Whether the copy has trimmed no message that `other` may keep.
+  func covers(_ other: Table) -> Bool { start != nil || table.map { !$0.beganLate || other.beganLate } == true }
 
   /// Whether the copy has never stored a message.
   package var isUnused: Bool { localMessages == 0 && entries == 0 && watermarks.isEmpty }

@@ -490,6 +490,9 @@ struct CodedPlace: Message {
   mutating func clearFloor() { _floor = nil }
   var generation: Int64 = 0
   var orderID: Int64 = 0
+  var viewThrough: CodedPosition { get { _viewThrough?.value ?? CodedPosition() } set { _viewThrough = Boxed(newValue) } }
+  var hasViewThrough: Bool { _viewThrough != nil }
+  mutating func clearViewThrough() { _viewThrough = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _origin: Boxed<CodedOrigin>?
@@ -499,6 +502,7 @@ struct CodedPlace: Message {
   private var _anchor: Boxed<CodedWatermark>?
   private var _delivered: Boxed<CodedWatermark>?
   private var _floor: Boxed<CodedPosition>?
+  private var _viewThrough: Boxed<CodedPosition>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -513,6 +517,7 @@ struct CodedPlace: Message {
       case 66: try reader.message(&_floor)
       case 72: self.generation = try reader.int64()
       case 80: self.orderID = try reader.int64()
+      case 90: try reader.message(&_viewThrough)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -521,6 +526,7 @@ struct CodedPlace: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(90, _viewThrough)
     if self.orderID != 0 { writer.int64(80, self.orderID) }
     if self.generation != 0 { writer.int64(72, self.generation) }
     writer.message(66, _floor)

@@ -1,3 +1,4 @@
+import Compaction
 import Bytes
 import EventLoops
 import PulsarClient
@@ -107,7 +108,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     guard entries > 0 else { return .limited(.dispatchRate) }
     guard let paced = refillThrottle.reserve(for: topic, on: link, resume: resume) else { return .limited(.refillRate) }
     guard window > 0 else { return .limited(.window) }
-    let backlog: Int = Int(topic.log.sizeInBytes(from: first))
+    let backlog: Int = Int(topic.history.sizeInBytes(from: first))
     guard let allowed = writer.allowance(backlog: unsentBytes() ?? backlog) else { return .limited(.window) }
     guard let reserved = share.reserve(backlog: backlog, weight: topic.policies.replicationWeight) else {
       return .queued
@@ -125,11 +126,11 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     // Entries that are read ahead would leave the cache before a waiting stream's next turn.
     let readAhead: Bool = size.entries > 1 && !share.hasWaited && writer.pacer?.hasWaited != true
     guard let compression = writer.compression, let limit = compression.readLimit else {
-      return topic.log.read(
+      return topic.history.read(
         from: first, maxEntries: size.entries, maxBytes: size.bytes, readAhead: readAhead, completion: completion)
     }
     let pacer: CompressionPacer = compression.pacer
-    topic.log.read(from: first, maxEntries: size.entries, maxBytes: min(size.bytes, limit), readAhead: readAhead) {
+    topic.history.read(from: first, maxEntries: size.entries, maxBytes: min(size.bytes, limit), readAhead: readAhead) {
       result in
       // The small reads of topics that are caught up do not wait for backlogs.
       guard case .success(let entries) = result, entries.byteCount > limit / 16 else { return completion(result) }

@@ -1,3 +1,5 @@
+import Compaction
+import LinkWire
 import Access
 import EventLoops
 import PulsarClient
@@ -92,13 +94,17 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
 
   func open(_ acceptance: RelayAcceptance, over link: Link, on connection: PulsarConnection) {
     guard !isStopped, let incarnation = connection.peer?.incarnation, state.accept(acceptance) else { return }
+    guard !state.isInView || connection.linkCapabilities.contains(.compactedViews) else {
+      return fail("region \(route.destination) must be upgraded before it can receive a compacted view")
+    }
     stream?.close()
     let stream: OutboundStream = OutboundStream(of: self, origin: route.origin.region, over: link, on: connection)
     self.stream = stream
     window = LinkWindow(bounds: configuration.replicator.window)
     window.begin(roundTrip: link.status.pathRoundTrip)
     link.openStream(
-      of: topic.name, partitions: 0, onlyExisting: true, origin: route.origin, producerID: stream.producerID,
+      of: topic.name, partitions: 0, onlyExisting: true, isCompacted: topic.isCompacted, origin: route.origin,
+      producerID: stream.producerID,
       epoch: 0, on: connection
     ).whenComplete { [self] result in
       guard self.stream === stream else { return }
@@ -168,6 +174,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     guard !isReading else { return }
     let now: NIODeadline = .now()
     let (local, stamp): (Position, OriginStamp) = topic.end(of: route.origin)
+    state.noteView(through: topic.history.viewThrough)
     state.advance(to: RelayLaneState.End(local: local, origin: Watermark(stamp)), now: now)
     if failure != nil, state.isCaughtUp { failure = nil }
     if !state.wantsToRead(isEager: isEager, now: now) || isBackingOff || !startRead(through: local) {
@@ -177,14 +184,15 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
 
   /// Returns false if the lane has no use for the link's budget at the moment.
   private func startRead(through end: Position) -> Bool {
-    let (log, after): (TopicLog, Position) = (topic.log, state.lastRead)
-    guard let first = log.firstPosition(atOrAfter: log.position(after: after)) else {
+    let (history, after): (TopicHistory, Position) = (topic.history, state.lastRead)
+    guard let first = history.first(after: after) else {
       state.pass(end)
       return false
     }
     guard let stream else {
       isReading = true
-      log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) { [self] in
+      history.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
+        [self] in
         finishRead($0, after: after, on: nil)
       }
       return true
@@ -216,6 +224,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
 
   private func take(_ entries: LogEntries, on stream: OutboundStream?) throws {
     guard stream?.admits(entries) != false else { return }
+    if entries.isEmpty { state.passView() }
     let now: NIODeadline = .now()
     for index in entries.indices {
       let proceeds: Bool = try entries.withBytes(at: index) {
@@ -309,8 +318,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   }
 
   var backlogBytes: Int64 {
-    let log: TopicLog = topic.log
-    return log.firstPosition(atOrAfter: log.position(after: state.place.scan.read)).map(log.sizeInBytes) ?? 0
+    let history: TopicHistory = topic.history
+    return history.first(after: state.place.scan.read).map(history.sizeInBytes) ?? 0
   }
 
   /// - Parameters:

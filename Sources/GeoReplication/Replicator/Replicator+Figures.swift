@@ -1,3 +1,4 @@
+import Compaction
 import Statistics
 import EventLoops
 
@@ -16,7 +17,8 @@ extension Replicator {
     stats.msgThroughputOut = rates.bytes
     stats.msgOutCount = figures.sent.totalMessages
     stats.bytesOutCount = figures.sent.totalBytes
-    stats.replicationBacklog = cursor.backlogEntries
+    stats.replicationBacklog =
+      cursor.backlogEntries + topic.history.viewBacklog(from: state.acknowledged.successor).entries
     stats.pause = obstructingPause
     let isOpen = state.stage.flow != nil
     stats.connected = isOpen || isResting || following.isIndirect && !sample(now: .now()).isBlocked

@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import Catalog
 import EventLoops
@@ -30,9 +31,7 @@ extension Replicator {
 
   private var localOrigin: OriginKey { OriginKey(region: link.region, incarnation: link.incarnation) }
   private var mayFollow: Bool { stream == nil && state.stage.purpose != nil && state.skipOrder == nil }
-  private var firstUnread: Position? {
-    topic.log.firstPosition(atOrAfter: topic.log.position(after: state.acknowledged))
-  }
+  private var firstUnread: Position? { topic.history.first(after: state.acknowledged) }
 
   /// Nil until the latest skip is durable. After a crash, the region's watermark would otherwise count as proof that it stores
   /// the entries which relays have skipped.
@@ -141,11 +140,17 @@ extension Replicator {
     var expected: Watermark?
     if let watermark {
       if watermark.position <= before || watermark.position < log.firstPosition ?? .earliest
-        || log.lastConfirmed == .earliest
+        || watermark.position <= log.trimmedThrough || log.lastConfirmed == .earliest
       {
         state.follow(watermark.position, incarnation: state.remote.incarnation)
         saveProperties()
         relay?.schedule()
+        if let end = unreadViewEnd, watermark.position > before {
+          noteViewIsSent(through: end)
+          passView(through: watermark.position)
+          following.lastProgress = .now()
+          return passUnowed(confirming: nil)
+        }
       } else if log.contains(watermark.position) {
         expected = watermark
       } else {
@@ -154,13 +159,14 @@ extension Replicator {
     }
     guard let first = expected?.position ?? firstUnread, expected != nil || first != following.owed else { return }
     following.isBusy = true
-    log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
+    topic.history.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
       [weak self, expected] result in
       guard let self else { return }
       following.isBusy = false
-      guard mayFollow, state.acknowledged == before, case .success(let entries) = result, !entries.isEmpty else {
+      guard mayFollow, state.acknowledged == before, case .success(let entries) = result else {
         return relay?.schedule() ?? ()
       }
+      guard !entries.isEmpty else { return unreadViewEnd.map(passView) ?? relay?.schedule() ?? () }
       pass(entries, from: expected)
       relayChanged()
     }
@@ -188,7 +194,7 @@ extension Replicator {
     following.owed = nil
     for entry in entries where entry.position > state.acknowledged {
       guard case .skip(let facts) = decide(filter.judge(entry), entry) else {
-        following.owed = entry.position
+        following.owed = firstUnread
         break
       }
       audit.passed(facts.position)
@@ -219,7 +225,7 @@ extension Replicator {
       state.follow(nil, incarnation: incarnation)
       perform(
         state.resume(
-          watermark: known, firstAvailable: log.firstPosition,
+          watermark: known, firstAvailable: firstAvailable,
           trimmed: max(log.trimmedThrough, topic.restoredThrough ?? .earliest), head: log.lastConfirmed,
           owed: owed ?? .backlog(.deleted), nowMs: WallClock.nowMs()))
       saveProperties()

@@ -1,3 +1,4 @@
+import Compaction
 import Catalog
 import EventLoops
 import PulsarWire
@@ -72,6 +73,10 @@ extension Replicator {
     let promise: EventLoopPromise<ReplicatorState.Owed?> = eventLoop.makePromise(of: ReplicatorState.Owed?.self)
     // Without a stream, a relay or a refill can still deliver the restored entries first.
     let hasRestored: Bool = stream != nil && topic.restoredThrough != nil
+    guard topic.history.viewThrough == nil else {
+      promise.succeed(.history(isWhole: !hasRestored))
+      return promise.futureResult
+    }
     topic.log.read(from: .earliest, maxEntries: 1, maxBytes: 1) { result in
       switch result {
       case .failure(let error): promise.fail(error)
@@ -86,7 +91,7 @@ extension Replicator {
   /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
   func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?) {
     following.orderID = refillID ?? 0
-    guard watermark == nil else { return }
+    if let watermark { return noteGapInView(after: watermark) }
     if owed == nil { state.forgetStored() }
     if case .history? = owed, refillID != nil { state.oweHistory() }
   }
@@ -119,7 +124,7 @@ extension Replicator {
     logger.debug("replication stream opened", metadata: ["watermark": "\(watermark.map(\.description) ?? "none")"])
     perform(
       state.opened(
-        epoch: stream.epoch, watermark: watermark, firstAvailable: topic.log.firstPosition,
+        epoch: stream.epoch, watermark: watermark, firstAvailable: firstAvailable,
         trimmed: max(topic.log.trimmedThrough, topic.restoredThrough ?? .earliest), head: topic.log.lastConfirmed,
         keepsWatermark: stream.mode == .watermark,
         owed: owed ?? .backlog(.deleted), roundTrip: link.status.pathRoundTrip,

@@ -64,6 +64,9 @@ extension Replicator {
     record.write(into: &properties, region: link.remote, savedGaps: gapsInCursor)
     gapsInCursor = record.remote.gaps
     LateStart(properties: properties)?.write(into: &properties, cursor: state.acknowledged)
+    let isInView: Bool = state.acknowledged < topic.log.trimmedThrough && (isSavedInView || unreadViewEnd != nil)
+    if isInView || isSavedInView { properties[.sentViewLedger, .sentViewEntry] = isInView ? state.acknowledged : nil }
+    isSavedInView = isInView
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
   }
 

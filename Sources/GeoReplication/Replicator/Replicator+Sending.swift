@@ -1,3 +1,4 @@
+import Compaction
 import Topics
 import EventLoops
 import PulsarWire
@@ -34,9 +35,8 @@ extension Replicator {
   private func startRead(on stream: OutboundStream) -> Bool {
     guard state.stage.flow == .sending else { return false }
     let log = topic.log
-    guard state.lastRead < log.lastConfirmed,
-      let first = log.firstPosition(atOrAfter: log.position(after: state.lastRead))
-    else {
+    if let end = unreadViewEnd, !enterView(through: end, on: stream), self.stream !== stream { return false }
+    guard state.lastRead < log.lastConfirmed, let first = topic.history.first(after: state.lastRead) else {
       figures.limiter = .none
       finishSkipping(isAtEnd: true)
       return false
@@ -65,15 +65,20 @@ extension Replicator {
   }
 
   private func read(from first: Position, _ size: OutboundStream.Reservation, on stream: OutboundStream) {
+    let viewEnd: Position? = unreadViewEnd
     stream.read(from: first, size) { [weak self] result in
       guard let self, self.stream === stream, state.epoch == stream.epoch else { return }
       state.readEnded()
       switch result {
       case .failure(let error): fail(stream.epoch, "failed to read the local log: \(error)")
       case .success(let entries):
-        if let violation = audit.read(after: state.lastRead, requested: first, first: entries.first?.position) {
+        // The view was deleted during the read.
+        guard viewEnd == nil || topic.history.viewThrough != nil else { return pump() }
+        let found: Position? = viewEnd == nil ? entries.first?.position : nil
+        if let violation = audit.read(after: state.lastRead, requested: first, first: found) {
           return stop(violating: violation)
         }
+        if let viewEnd, entries.isEmpty { passView(through: viewEnd) }
         if stream.admits(entries) { send(entries, on: stream) }
         pump()
       }

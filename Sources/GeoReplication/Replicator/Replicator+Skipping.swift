@@ -1,3 +1,4 @@
+import Compaction
 import Catalog
 import EventLoops
 import Telemetry
@@ -37,12 +38,13 @@ extension Replicator {
   func skipUnseen(while isCurrent: @escaping () -> Bool, completion: @escaping () -> Void) {
     let log = topic.log
     guard state.acknowledged < log.lastConfirmed,
-      let first = log.firstPosition(atOrAfter: log.position(after: state.acknowledged))
+      let first = topic.history.first(after: state.acknowledged)
     else {
       finishSkipping(isAtEnd: true)
       return completion()
     }
-    log.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 4 << 20) { [weak self] result in
+    topic.history.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 4 << 20, readAhead: true) {
+      [weak self] result in
       guard let self, isCurrent() else { return }
       guard case .success(let entries) = result, !entries.isEmpty else { return completion() }
       chain.reading(from: first)

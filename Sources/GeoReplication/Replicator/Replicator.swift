@@ -1,3 +1,4 @@
+import Compaction
 import Topics
 import Statistics
 import Bytes
@@ -26,6 +27,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   var state: ReplicatorState
   var audit: CursorAudit
   var chain: ChainNotes
+  /// Whether the cursor's properties have a position in the compacted view, where the cursor itself cannot be.
+  var isSavedInView: Bool
   /// The gaps that this replicator last wrote to the cursor's properties.
   var gapsInCursor: ReplicationGaps?
   private(set) var stream: OutboundStream?
@@ -61,12 +64,14 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     logger[metadataKey: "topic"] = "\(topic.name)"
     logger[metadataKey: "to"] = "\(link.remote)"
     self.logger = logger
-    audit = CursorAudit(cursor: cursor.markDelete)
+    let inView: Position? = cursor.properties[.sentViewLedger, .sentViewEntry]
+    isSavedInView = inView != nil
+    audit = CursorAudit(cursor: inView ?? cursor.markDelete)
     let saved: ReplicatorRecord = ReplicatorRecord(properties: cursor.properties, region: link.remote)
     chain = ChainNotes(properties: cursor.properties)
     let nowMs = WallClock.nowMs()
     state = ReplicatorState(
-      markDelete: cursor.markDelete, lastStored: saved.lastStored, head: topic.log.lastConfirmed,
+      markDelete: inView ?? cursor.markDelete, lastStored: saved.lastStored, head: topic.log.lastConfirmed,
       dropped: saved.dropped, remote: saved.remote,
       epoch: UInt64(max(0, nowMs)) << 16, configuration: configuration.replicator, now: .now(), nowMs: nowMs)
   }
@@ -221,7 +226,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         state.connected(to: connection.peer?.incarnation)
         link.openStream(
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
-          onlyExisting: state.stage.isReportingIdle, producerID: stream.producerID, epoch: epoch, on: connection
+          onlyExisting: state.stage.isReportingIdle, isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
+          producerID: stream.producerID, epoch: epoch, on: connection
         ).whenComplete { [weak self] result in
           guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }
           switch result {
@@ -332,14 +338,14 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   private func lookAtOldest() {
     let (log, start): (TopicLog, Position) = (topic.log, state.acknowledged)
     guard !isStopped, !isPeeking, state.inFlightCount == 0, start < log.lastConfirmed,
-      let first = log.firstPosition(atOrAfter: log.position(after: start)),
+      let first = topic.history.first(after: start),
       state.figures(head: head, now: .now()).map({ $0.messages > 0 && first != peekedAt }) ?? true
     else { return }
     isPeeking = true
-    log.read(from: first, maxEntries: 1, maxBytes: 1) { [weak self] result in
+    topic.history.read(from: first, maxEntries: 1, maxBytes: 1, readAhead: true) { [weak self] result in
       guard let self else { return }
       let entry: LogEntry? = try? result.get().first
-      guard let entry, let count = EntryFilter.countersBefore(entry)?.messages,
+      guard let entry, entry.position > log.trimmedThrough, let count = EntryFilter.countersBefore(entry)?.messages,
         EntryFilter.place(of: entry).localMessages == count, head.localMessages > count
       else { return noteOldest(entry, cursor: start, first: first) }
       // The entry is another region's. The first local one is the last that has the same count before it.

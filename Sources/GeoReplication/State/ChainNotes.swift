@@ -8,12 +8,15 @@ import TopicLog
 struct ChainNotes: Sendable {
   /// Nothing is known about the entries up to here, because this cursor has not read them. Nil before its first read.
   private(set) var start: Position?
+  /// The entries up to here were read from the compacted view.
+  var compactedThrough: Position?
   /// In log order: for each region, the last entry for it that was skipped between two sent entries.
   private var skipped: Deque<(region: String, position: Position)> = []
   private var lastLocalMessages: UInt64?
 
   init(properties: [String: Int64]) {
     start = properties[.chainLedger, .chainEntry]
+    compactedThrough = properties[.chainCompactedLedger, .chainCompactedEntry]
     let saved: [(String, Position)] = properties.parts(of: .missingEntry).compactMap { region in
       properties[.missingLedger, .missingEntry, for: region].map { (region, $0) }
     }
@@ -24,6 +27,7 @@ struct ChainNotes: Sendable {
   mutating func write(to properties: inout [String: Int64], cursor: Position, lastStored: Position?) {
     while let first = skipped.first, first.position <= lastStored ?? .earliest { skipped.removeFirst() }
     properties[.chainLedger, .chainEntry] = start
+    if let compactedThrough { properties[.chainCompactedLedger, .chainCompactedEntry] = compactedThrough }
     for region in properties.parts(of: .missingEntry) { properties[.missingLedger, .missingEntry, for: region] = nil }
     for note in skipped {
       guard note.position <= cursor else { break }
@@ -64,7 +68,10 @@ struct ChainNotes: Sendable {
       unknown = max(unknown, min(end, Position(ledgerID: gap.throughLedgerId, entryID: gap.throughEntryId)))
     }
     var notes = unknown > previous ? [Self.note(MissingEntries.everyRegion, unknown)] : []
-    if isFirst, unknown > previous { notes.append(Self.note(MissingEntries.topicStart, unknown)) }
+    let removed: Position = min(end, compactedThrough ?? .earliest)
+    if removed > previous { notes.append(Self.note(MissingEntries.compacted, removed)) }
+    let startsView: Bool = previous == .earliest && removed > previous && gaps.records.isEmpty
+    if isFirst || startsView, unknown > previous { notes.append(Self.note(MissingEntries.topicStart, unknown)) }
     for index in firstIndex(after: max(previous, unknown))..<skipped.count {
       notes.append(Self.note(skipped[index].region, skipped[index].position))
     }

@@ -55,6 +55,8 @@ public struct MessageFacts: Hashable, Sendable {
   @usableFromInline private(set) var schemaVersionPlace = Place()
   private(set) var uuidPlace = Place()
   package private(set) var hasReplicateTo = false
+  /// Whether the metadata lists the messages that compaction has kept of the batch. Untrusted.
+  package private(set) var listsCompactedBatch: Bool = false
   /// Whether the message has at least one property.
   public private(set) var hasProperties = false
 
@@ -141,6 +143,9 @@ public struct MessageFacts: Hashable, Sendable {
       case 224: totalChunkMessageSize = try reader.int32()
       case 232: chunkID = try reader.int32()
       case 240: nullPartitionKey = try reader.bool()
+      case 248:
+        try reader.skip(tag)
+        listsCompactedBatch = true
       default: try reader.skip(tag)
       }
     }

@@ -7,6 +7,8 @@ public struct MissingEntries: Hashable, Sendable {
   /// The `region` of a note that repeats the position of an ``everyRegion`` note, to say that the origin has published nothing
   /// up to there since it created the topic.
   public static let topicStart: String = "^"
+  /// The `region` of a note about entries that topic compaction has removed. No region is owed them.
+  package static let compacted: String = "~"
   /// The most bytes that the notes of one entry may take, so that the largest entry still fits into a frame.
   package static let maximumBytes: Int = 128
 

@@ -10,4 +10,6 @@ public enum ReplicatorStreamProperty {
   public static let gapReasons = "meridian.gap-reasons"
   /// Present if the stream only says that nothing more comes: a topic that does not exist is not made for that.
   public static let onlyExisting = "meridian.only-existing"
+  /// The topic is compacted in the sender's region. A copy that starts with this stream keeps its log for compaction too.
+  package static let compacted: String = "meridian.compacted"
 }

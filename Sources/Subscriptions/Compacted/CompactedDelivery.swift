@@ -34,9 +34,11 @@ final class CompactedDelivery {
   /// The messages of a batch that are neither acknowledged nor compacted out; nil for all.
   func remainingBits(of entry: LogEntry, messages: Int) -> [Int64]? {
     let unacknowledged: [Int64]? = cursor.remainingBatchBits(entry.position)
-    guard entry.position <= compaction.view.horizon,
-      let kept: [Int64] = CompactedBatch.remainingBits(of: entry.payload, messages: messages)
-    else { return unacknowledged }
+    let kept: [Int64]? =
+      entry.position <= compaction.view.horizon
+      ? CompactedBatch.remainingBits(of: entry.payload, messages: messages)
+      : CompactedBatch.checkedBits(of: entry.payload, messages: messages)
+    guard let kept else { return unacknowledged }
     return unacknowledged.map { zip($0, kept).map { $0 & $1 } } ?? kept
   }
 

@@ -63,6 +63,12 @@ extension Subscription {
     budget -= taken
   }
 
+  /// Hides the removed messages of a batch from a consumer of the log. Returns whether any message is left to deliver.
+  func skipCompactedOut(of entry: LogEntry, messages: Int) -> Bool {
+    guard let kept: [Int64] = CompactedBatch.checkedBits(of: entry.payload, messages: messages) else { return true }
+    return cursor.acknowledge(entry.position, batchAckSet: kept, batchSize: messages) == .partial
+  }
+
   /// A read found that the view has nothing more up to `horizon`.
   func reachedEnd(ofViewAt horizon: Position) {
     guard readAhead.next <= horizon else { return }

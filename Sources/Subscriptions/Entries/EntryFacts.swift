@@ -16,6 +16,8 @@ package struct EntryFacts {
   package var isChunk = false
   var isFirstChunk = false
   var isLastChunk = false
+  /// Whether it may be a batch from another region's compacted view.
+  var mayBeCompacted: Bool = false
   /// The hash of the key; 0 unless asked for.
   var keyHash: UInt16 = 0
 
@@ -73,6 +75,7 @@ extension EntryFacts {
     publishTimeMs = metadata.publishTimeMs
     deliverAtMs = metadata.deliverAtTimeMs ?? 0
     isMarker = metadata.markerType != nil
+    mayBeCompacted = metadata.listsCompactedBatch
     isChunk = metadata.isChunk
     if isChunk {
       isFirstChunk = metadata.chunkID ?? 0 == 0

@@ -12,7 +12,7 @@ import TopicLog
 /// not count towards quotas or limits.
 struct TopicCompactor: Sendable {
   struct State {
-    fileprivate var compaction: TopicCompaction?
+    fileprivate(set) var compaction: TopicCompaction?
   }
 
   private let topic: Topic
@@ -68,6 +68,18 @@ struct TopicCompactor: Sendable {
   /// Starts a compaction. Throws ``BrokerError``.
   func compact() async throws {
     try await withCompaction { try await $0.request() }
+  }
+
+  /// Keeps the log for compaction, without starting one. Throws ``BrokerError``.
+  func retainLog() async throws {
+    try await withCompaction { try await $0.retainLog() }
+  }
+
+  /// Whether a new copy must keep its log too. A threshold that was never reached is left to that region's own policies.
+  var isRequiredOfCopies: Bool {
+    guard let current, hasCursor else { return false }
+    return current.view.horizon > .earliest || topic.sharedPolicies.value.compactionThreshold <= 0
+      || topic.refillOrder != nil
   }
 
   /// Deletes the `__compaction` subscription together with the compacted view. Throws ``BrokerError``.

@@ -46,6 +46,10 @@ extension Topic {
 
   // MARK: Compaction
 
+  /// On the loop.
+  package var history: TopicHistory { TopicHistory(log, compactorState.compaction) }
+  /// Whether a new copy in another region must keep its log for compaction. On the loop.
+  package var isCompacted: Bool { compactor.isRequiredOfCopies }
   package func compact() async throws { try await compactor.compact() }
   package func compactionStatus() async -> CompactionStatus { await compactor.status() }
   package func lastCompactedMessageID() async throws -> MessageIDData { try await compactor.lastMessageID() }

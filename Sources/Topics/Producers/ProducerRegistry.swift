@@ -67,6 +67,12 @@ struct ProducerRegistry: Sendable {
         throw BrokerError(.metadata, "The topic epoch could not be saved: \(error)")
       }
     }
+    if spec.metadata[ReplicatorStreamProperty.compacted] != nil, let resume = grant.resume, resume.ledgerID < 0 {
+      do { try await topic.compactor.retainLog() } catch {
+        try await removeProducer(grant.producer)
+        throw error
+      }
+    }
     if grant.producer.hasUnsavedGap {
       do { try await topic.progressCursor.flush() } catch {
         try await removeProducer(grant.producer)

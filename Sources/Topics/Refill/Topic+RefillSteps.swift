@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import Catalog
 import EventLoops
@@ -21,7 +22,7 @@ extension Topic {
   package func describeForRefill() async throws -> RefillTopic {
     try await inTask { topic in
       var copy: RefillTopic = topic.refillFacts
-      if copy.entries > 0, let first = try await topic.read(from: .earliest, maxEntries: 1).first,
+      if topic.log.totalEntries > 0, let first = try await topic.read(from: .earliest, maxEntries: 1).first,
         let stamp = try EntryHeader.parse(first.payload).brokerEntryMetadata?.origin
       {
         let position: Position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
@@ -35,6 +36,10 @@ extension Topic {
             name: subscription.name, properties: subscription.properties,
             report: report.map { Data($0.encoded).base64EncodedString() }))
       }
+      // A replaced copy stays compacted, even if no source is.
+      if copy.table != nil, topic.inboundRefill?.topic != nil {
+        copy.subscriptions.append(.init(name: CompactionCursor.name, properties: [:], report: nil))
+      }
       try topic.requireOpen()
       return copy
     }
@@ -44,6 +49,11 @@ extension Topic {
     var copy: RefillTopic = RefillTopic()
     (copy.entries, copy.bytes) = (Int64(log.totalEntries), log.sizeInBytes(from: .earliest))
     (copy.start, copy.end) = (log.trimmedThrough > .earliest ? nil : log.firstPosition, log.lastConfirmed)
+    if let cursor = compactor.current?.cursor {
+      copy.table = RefillTopic.Table(beganLate: cursor.properties[.compactionBeganLate] != nil)
+      let view: (entries: Int64, bytes: Int64) = history.viewBacklog(from: .earliest)
+      (copy.entries, copy.bytes) = (copy.entries + view.entries, copy.bytes + view.bytes)
+    }
     copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
     for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
@@ -133,6 +143,8 @@ extension Topic {
       if case .busy = reply { throw BrokerError.notReady("Subscription \(subscription.name) is busy") }
       guard case .refused(let reason) = reply else { return nil }
       note = "the position of subscription \(subscription.name) was not restored: \(reason)"
+    } else if subscription.name == CompactionCursor.name {
+      try await compactor.retainLog()
     } else {
       _ = try await subscriptions.open(subscription.name, initial: .earliest, properties: subscription.properties)
     }

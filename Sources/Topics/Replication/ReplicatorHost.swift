@@ -1,3 +1,4 @@
+import Compaction
 import Bytes
 import Catalog
 import EventLoops
@@ -93,7 +94,11 @@ final class ReplicatorHost: @unchecked Sendable {
     let initial = starts[cluster] ?? wanted
     starts[cluster] = initial
     // A cluster that is named again may have been sent what is there.
-    return (initial, log.firstPosition == nil ? factory.cursorProperties : [:])
+    var properties: [String: Int64] = log.firstPosition == nil ? factory.cursorProperties : [:]
+    if case .earliest = initial, topic.history.viewThrough != nil, topic.localCounters.messages > 0 {
+      properties[.sentViewLedger, .sentViewEntry] = .earliest
+    }
+    return (initial, properties)
   }
 
   /// Stops all; their cursors stay.

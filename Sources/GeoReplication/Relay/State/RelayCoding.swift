@@ -24,6 +24,7 @@ extension RelayRecord {
       (place.scan.read, place.scan.last, place.floor) = (saved.lastRead.value, saved.last.value, saved.floor.value)
       (place.scan.anchor, place.delivered) = (saved.anchor.value, saved.delivered.value)
       (place.generation, place.orderID) = (saved.generation, saved.orderID)
+      if saved.hasViewThrough { place.viewThrough = saved.viewThrough.value }
       place.incarnation = saved.destination.incarnation == 0 ? nil : saved.destination.incarnation
       if !saved.notes.isEmpty {
         place.scan.notes = saved.notes.reduce(into: RelayScan.Notes()) { $0.add($1.region, $1.position.value) }
@@ -42,6 +43,7 @@ extension RelayRecord {
       (saved.lastRead, saved.last, saved.floor) = (place.scan.read.coded, place.scan.last.coded, place.floor.coded)
       (saved.anchor, saved.delivered) = (place.scan.anchor.coded, place.delivered.coded)
       (saved.generation, saved.orderID) = (place.generation, place.orderID)
+      if let end = place.viewThrough { saved.viewThrough = end.coded }
       for (region, position) in place.scan.notes?.last ?? [:] {
         saved.notes.append(.with { ($0.region, $0.position) = (region, position.coded) })
       }

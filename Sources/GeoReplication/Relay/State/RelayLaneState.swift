@@ -69,6 +69,8 @@ struct RelayLaneState: Sendable {
   /// An earlier end, to which the lane jumps when the destination has reached it.
   private var checkpoint: End?
   private var stalledSince: NIODeadline?
+  /// The position through which the compacted view stands in for the log.
+  private var viewEnd: Position?
   private var acceptance: RelayAcceptance?
   /// The grant's version when the destination was found to have deleted entries that the origin has not seen confirmed.
   private var deletionSeenAt: Int64?
@@ -80,6 +82,7 @@ struct RelayLaneState: Sendable {
   }
 
   var lastRead: Position { ahead.read }
+  var isInView: Bool { ahead.read < viewEnd ?? .earliest }
   var oldestSentAt: NIODeadline? { inFlight.first?.sentAt }
   var isCaughtUp: Bool { inFlight.isEmpty && ahead.read >= end.local }
   private var lastSent: Position { inFlight.last?.entry.position ?? place.delivered.position }
@@ -148,6 +151,7 @@ struct RelayLaneState: Sendable {
   mutating func confirm(_ watermark: Watermark, of incarnation: UInt64, expected: Position) -> Bool {
     let isRebuilt: Bool = place.incarnation ?? incarnation != incarnation
     place.incarnation = incarnation
+    defer { if watermark.position == .earliest { place.viewThrough = viewEnd } }
     guard isRebuilt || watermark.position < min(expected, place.delivered.position) else {
       raise(to: watermark)
       return false
@@ -168,6 +172,16 @@ struct RelayLaneState: Sendable {
     apply(permit)
     return true
   }
+
+  /// The view replaces the trimmed log only for a destination that starts empty, and only while the log keeps the rest. Any
+  /// other destination can hold keys whose deletions the view no longer has.
+  mutating func noteView(through new: Position?) {
+    viewEnd = new
+    if new == nil || isInView && place.viewThrough != new { place.viewThrough = nil }
+  }
+
+  /// The view has no further entry.
+  mutating func passView() { pass(viewEnd ?? .earliest) }
 
   /// Moves over what need not be read.
   mutating func advance(to new: End, now: NIODeadline) {
@@ -208,6 +222,7 @@ struct RelayLaneState: Sendable {
 
   private mutating func restart(at watermark: Watermark) {
     (place.scan, place.delivered, place.floor) = (RelayScan(), watermark, .earliest)
+    place.viewThrough = nil
     close()
     (ahead, halt, checkpoint, deletionSeenAt) = (place.scan, nil, nil, nil)
   }
@@ -234,7 +249,9 @@ struct RelayLaneState: Sendable {
       ahead.reach(entry, at: local)
       return passed()
     }
-    let notes: RelayScan.Notes? = ahead.notes(including: stamp)
+    let isCompacted: Bool =
+      viewEnd != nil && (previous == .earliest || place.viewThrough != nil) && (stamp.hasChain || isInView)
+    let notes: RelayScan.Notes? = ahead.notes(including: stamp, isCompacted: isCompacted)
     // The destination's last entry must be in this chain, or among the entries that the chain leaves out.
     let isExplained: Bool = ahead.last >= previous || notes?.last.values.contains { $0 >= previous } == true
     guard isExplained, !ahead.anchor.contradicts(place.delivered) else { return halted(.diverged) }
@@ -254,6 +271,8 @@ struct RelayLaneState: Sendable {
       return halted(.barrier(next: entry.position, offer: offer))
     }
     guard flow == .open else { return halted(.offering(entry.position)) }
+    // After one recorded gap, the rest of the view follows without further barriers.
+    if isInView, previous == .earliest || entry.position == acceptance?.passing { place.viewThrough = viewEnd }
     return .send(previous: previous, missing: notes?.missing(between: previous, and: entry.position))
   }
 

@@ -42,15 +42,23 @@ struct RelayScan: Sendable, Equatable {
   /// The last entry that was read and that the destination's watermark covers.
   var anchor: Watermark = Watermark()
 
-  /// The collected notes together with those of the origin's next entry. A hole in the relay's own chain may hide anything.
-  func notes(including stamp: OriginStamp) -> Notes? {
+  /// The collected notes together with those of the origin's next entry. A hole in the relay's own chain may hide anything,
+  /// unless `isCompacted` says that the compacted view stands in for it.
+  func notes(including stamp: OriginStamp, isCompacted: Bool = false) -> Notes? {
     let previous: Position =
       stamp.hasChain
       ? Position(ledgerID: stamp.previousLedgerID, entryID: stamp.previousEntryID)
       : Watermark(stamp).position.predecessor
     guard previous > last || stamp.missing != nil else { return notes }
     var all: Notes = notes ?? Notes()
-    if previous > last { all.add(MissingEntries.everyRegion, previous) }
+    if previous > last {
+      all.add(isCompacted ? MissingEntries.compacted : MissingEntries.everyRegion, previous)
+      // As at any start, a refill first asks whether another source has earlier entries.
+      if isCompacted, last == .earliest {
+        all.add(MissingEntries.everyRegion, previous)
+        all.add(MissingEntries.topicStart, previous)
+      }
+    }
     for note in stamp.missing ?? [] { all.add(note.region, Position(ledgerID: note.ledgerID, entryID: note.entryID)) }
     return all
   }
@@ -80,4 +88,6 @@ struct RelayPlace: Sendable, Equatable {
   var incarnation: UInt64?
   /// The last refill that made the relay start again.
   var orderID: Int64 = 0
+  /// The end of the compacted view that the destination receives in place of the trimmed log.
+  var viewThrough: Position?
 }
