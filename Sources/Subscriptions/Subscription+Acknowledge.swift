@@ -98,7 +98,7 @@ extension Subscription {
     counters.lastAckedMs = nowMs
     guard cursor.markDelete != markDeleteBefore else { return }
     counters.lastMarkDeleteAdvancedMs = nowMs
-    if activeCompacted == nil { CompactedStart.set(nil, of: cursor) }
+    if activeCompacted == nil { leaveView(readsLog: true) }
   }
 
   /// A reader's next entries are about to be trimmed: it goes on with the first that is left.
@@ -114,7 +114,7 @@ extension Subscription {
   func cursorAdvanced(from before: Position) {
     guard cursor.markDelete != before else { return }
     counters.lastMarkDeleteAdvancedMs = wallClockMs()
-    CompactedStart.set(nil, of: cursor)
+    leaveView(readsLog: false)
     if usesShared { shared.acknowledgedThrough(cursor.markDelete) }
     if cursor.markDelete >= readAhead.frontier { readAhead.rewind(to: log.position(after: cursor.markDelete)) }
     if isTerminated { checkEndOfTopic() }

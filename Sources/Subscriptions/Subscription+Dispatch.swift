@@ -215,6 +215,8 @@ extension Subscription {
       return compacted.reader.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
         [weak self] result in
         guard let self, request.epoch == readAhead.epoch else { return }
+        let latest: Position = compacted.compaction.view.horizon
+        if request.from <= latest { replica?.readView(through: latest, nowMs: wallClockMs()) }
         received(result, for: request)
         if case .success(let entries) = result, entries.isEmpty { reachedEnd(ofViewAt: horizon) }
       }

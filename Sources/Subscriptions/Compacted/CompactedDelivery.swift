@@ -53,32 +53,14 @@ final class CompactedDelivery {
   }
 
   /// Moves the cursor over everything before the first entry that the consumer has yet to acknowledge or receive.
-  /// Returns the spans that it passed without an acknowledgement, if the subscription is replicated.
-  func settle(frontier: Position, isReplicated: Bool) -> [PositionSpan] {
+  /// Returns whether the subscription may have moved.
+  func settle(frontier: Position) -> Bool {
+    let before: (markDelete: Position, start: Position?) = (cursor.markDelete, start)
     unacknowledged.removeAll(before: min(start ?? .latest, cursor.markDelete.successor))
     unacknowledged.removeAcknowledged(orWhere: isAcknowledged)
     let next: Position = unacknowledged.first ?? frontier
-    var passed: [PositionSpan] = []
-    if let done: Position = cursor.log.position(before: next) {
-      if isReplicated { passed = unacknowledgedSpans(through: done) }
-      cursor.acknowledgeCumulative(done)
-    }
+    if let done: Position = cursor.log.position(before: next) { cursor.acknowledgeCumulative(done) }
     start = start.flatMap { max($0, next) <= cursor.markDelete ? max($0, next) : nil }
-    return passed
-  }
-
-  /// A batch that is acknowledged only in part counts as unacknowledged.
-  private func unacknowledgedSpans(through end: Position) -> [PositionSpan] {
-    var spans: [PositionSpan] = []
-    var after: Position = cursor.markDelete
-    while after < end {
-      var last: Position = end
-      if let next: Position = cursor.firstIndividualAcknowledgement(atOrAfter: after.successor), next <= end {
-        last = cursor.isAcknowledged(next) ? cursor.log.position(before: next) ?? after : next
-      }
-      spans.append(PositionSpan(after: after, last: last))
-      after = cursor.endOfAcknowledged(after: last)
-    }
-    return spans
+    return before.markDelete != cursor.markDelete || before.start != nil
   }
 }

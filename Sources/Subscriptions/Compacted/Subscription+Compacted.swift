@@ -12,7 +12,7 @@ extension Subscription {
 
   /// The mark-delete position as a `readCompacted` consumer sees it.
   package var compactedMarkDelete: Position {
-    guard let start: Position = compacted?.start else { return markDelete }
+    guard let start: Position = CompactedStart.position(of: cursor) else { return markDelete }
     return min(markDelete, Position(ledgerID: start.ledgerID, entryID: max(0, start.entryID) - 1))
   }
 
@@ -80,10 +80,15 @@ extension Subscription {
   /// Acknowledges the entries that compaction removed between those that the consumer has acknowledged.
   func settleCompacted() {
     guard let compacted: CompactedDelivery = activeCompacted else { return }
-    let passed: [PositionSpan] = compacted.settle(frontier: readAhead.frontier, isReplicated: replica != nil)
-    // Other regions compact by themselves, and may still need these entries.
-    if !passed.isEmpty { replica?.passedCompacted(passed) }
+    if compacted.settle(frontier: readAhead.frontier) { replica?.passedCompacted() }
     if isTerminated { checkEndOfTopic() }
+  }
+
+  /// Skips the entries that remain only in the view.
+  func leaveView(readsLog: Bool) {
+    guard CompactedStart.position(of: cursor) != nil else { return }
+    CompactedStart.set(nil, of: cursor)
+    replica?.leftView(readsLog: readsLog)
   }
 
   /// Whether a reader that trimming overtakes continues in the view.

@@ -182,6 +182,10 @@ struct CodedReport: Message {
   var properties: Data = Data()
   /// The receiver saves its cursor before it replies.
   var wantsSave: Bool = false
+  /// The subscription reads the compacted view, so a copy that has the view excludes nothing.
+  var readsView: Bool = false
+  /// The subscription started in the compacted view, but its consumer reads the log. The start has moved past the view.
+  var skippedView: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -200,6 +204,8 @@ struct CodedReport: Message {
       case 56: self.isResync = try reader.bool()
       case 66: self.properties = try reader.bytes()
       case 72: self.wantsSave = try reader.bool()
+      case 80: self.readsView = try reader.bool()
+      case 88: self.skippedView = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -208,6 +214,8 @@ struct CodedReport: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.skippedView { writer.bool(88, self.skippedView) }
+    if self.readsView { writer.bool(80, self.readsView) }
     if self.wantsSave { writer.bool(72, self.wantsSave) }
     if !self.properties.isEmpty { writer.bytes(66, self.properties) }
     if self.isResync { writer.bool(56, self.isResync) }
@@ -315,6 +323,11 @@ struct CodedRecord: Message {
   var hasStartLimit: Bool { _startLimit != nil }
   mutating func clearStartLimit() { _startLimit = nil }
   var hasPassedUnacknowledged: Bool = false
+  /// ReplicaRecord.ViewStage.
+  var viewStage: UInt32 = 0
+  var viewHorizon: CodedPosition { get { _viewHorizon?.value ?? CodedPosition() } set { _viewHorizon = Boxed(newValue) } }
+  var hasViewHorizon: Bool { _viewHorizon != nil }
+  mutating func clearViewHorizon() { _viewHorizon = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -325,6 +338,7 @@ struct CodedRecord: Message {
   private var _lastLocal: Boxed<CodedPosition>?
   private var _acknowledged: Boxed<CodedMessages>?
   private var _startLimit: Boxed<CodedMessages>?
+  private var _viewHorizon: Boxed<CodedPosition>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -343,6 +357,8 @@ struct CodedRecord: Message {
       case 74: try reader.message(&self.early)
       case 82: try reader.message(&_startLimit)
       case 88: self.hasPassedUnacknowledged = try reader.bool()
+      case 96: self.viewStage = try reader.uint32()
+      case 106: try reader.message(&_viewHorizon)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -351,6 +367,8 @@ struct CodedRecord: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(106, _viewHorizon)
+    if self.viewStage != 0 { writer.uint32(96, self.viewStage) }
     if self.hasPassedUnacknowledged { writer.bool(88, self.hasPassedUnacknowledged) }
     writer.message(82, _startLimit)
     for value in self.early.reversed() { writer.message(74, value) }

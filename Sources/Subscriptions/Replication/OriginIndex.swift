@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import EventLoops
 import TopicLog
@@ -15,15 +16,24 @@ package final class OriginIndex: @unchecked Sendable {
   let log: TopicLog
   let local: OriginKey
   private let holdings: () -> Holdings
+  private let contents: () -> (history: TopicHistory, localMessages: UInt64)?
   private var blocks: [Position: (block: OriginBlock, lastUse: UInt64)] = [:]
   private var weight: Int = 0
   private var uses: UInt64 = 0
   private var followed: Position
   private var isFollowing: Bool = false
 
-  package init(log: TopicLog, local: OriginKey, holdings: @escaping () -> Holdings) {
+  package init(
+    log: TopicLog, local: OriginKey, holdings: @escaping () -> Holdings,
+    contents: @escaping () -> (history: TopicHistory, localMessages: UInt64)? = { nil }
+  ) {
+    self.contents = contents
     (self.log, self.local, self.holdings, followed) = (log, local, holdings, log.lastConfirmed)
   }
+
+  var history: TopicHistory { contents()?.history ?? TopicHistory(log, nil) }
+  /// Whether the topic has ever stored an entry of this region.
+  var hasLocalEntries: Bool { contents()?.localMessages != 0 || restoredThrough != nil }
 
   /// The end of the log, with the local region among the watermarks.
   var head: (position: Position, watermarks: OriginVector, foreignMessages: Int64) {

@@ -7,6 +7,16 @@ import TopicLog
 /// The cursor itself holds the acknowledgements after its mark-delete position. Those before it are translated to origin
 /// positions here, because their entries are going to be trimmed.
 struct ReplicaRecord: Hashable, Sendable {
+  /// Where the subscription is in the part of the compacted view that precedes its anchor. The numbers are stored.
+  enum ViewStage: UInt32, Sendable {
+    /// It did not start there.
+    case outside = 0
+    case reading = 1
+    case passed = 2
+    /// Its consumer reads the log, so its start has moved to the anchor.
+    case skipped = 3
+  }
+
   /// Of each origin. Consuming in order makes one span, and one more for each gap or expiry.
   static let maximumSpans: Int = 4096
   /// Of each reporter's early acknowledgements.
@@ -24,6 +34,9 @@ struct ReplicaRecord: Hashable, Sendable {
   private(set) var acknowledged: MessageSet = MessageSet()
   /// By reporter, acknowledgements that are not applied yet, mostly because their entries have not arrived.
   private(set) var early: [String: MessageSet] = [:]
+  var viewStage: ViewStage = .outside
+  /// The horizon of the last compacted view that a consumer has read in this region.
+  var viewHorizon: Position?
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
@@ -58,21 +71,34 @@ struct ReplicaRecord: Hashable, Sendable {
     return next
   }
 
-  mutating func resolve(anchor vector: OriginVector) {
-    (start, excluded, startLimit) = (start ?? vector.lowered(to: startLimit ?? vector), vector, nil)
+  /// - Parameter inView: the messages before the subscription's place in the compacted view, if it has one.
+  mutating func resolve(anchor vector: OriginVector, inView: OriginVector? = nil) {
+    let own: OriginVector = vector.lowered(to: inView ?? vector)
+    (start, excluded, startLimit) = (start ?? own.lowered(to: startLimit ?? own), vector, nil)
+    if inView != nil { viewStage = .reading }
+  }
+
+  /// Adds acknowledgements of entries before the anchor. Returns those that count.
+  mutating func acknowledge(inView set: MessageSet) -> MessageSet {
+    var added: MessageSet = set
+    added.remove(through: start ?? [:])
+    acknowledged.formUnion(added)
+    acknowledged.keepNewest(spans: Self.maximumSpans)
+    return added
+  }
+
+  /// Moves the start past a view that the subscription's consumer does not read. Returns whether the start has moved.
+  @discardableResult
+  mutating func skipView(through vector: OriginVector) -> Bool {
+    let old: OriginVector? = start
+    start = start?.merging(vector, uniquingKeysWith: max)
+    return start != old
   }
 
   /// Expiry or eviction has moved the mark-delete position.
   mutating func expire(after: Position, through last: Position) {
     expired.insert(after: after, through: last)
     hasPassedUnacknowledged = true
-  }
-
-  /// The cursor has passed entries that compaction removed. Beyond the limit, the last span grows instead, so the
-  /// acknowledgements in between are not reported.
-  mutating func passCompacted(_ span: PositionSpan) {
-    let isFull: Bool = expired.spans.count >= Self.maximumSpans
-    expire(after: isFull ? min(span.after, expired.last ?? span.after) : span.after, through: span.last)
   }
 
   /// Moves `translated` over entries that expired; returns whether there were any.
@@ -156,6 +182,8 @@ extension ReplicaRecord {
     (coded.translated, coded.lastLocal) = (CodedPosition(translated), CodedPosition(lastLocal))
     (coded.expired, coded.acknowledged) = (expired.bounds, acknowledged.coded)
     coded.hasPassedUnacknowledged = hasPassedUnacknowledged
+    coded.viewStage = viewStage.rawValue
+    if let viewHorizon { coded.viewHorizon = CodedPosition(viewHorizon) }
     if let startLimit { coded.startLimit = MessageSet(through: startLimit).coded }
     coded.early = early.sorted { $0.key < $1.key }.map { reporter, set in
       .with { ($0.reporter, $0.messages) = (reporter, set.coded) }
@@ -173,6 +201,8 @@ extension ReplicaRecord {
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)
     (expired, acknowledged, early) = (try SpanSet(bounds: coded.expired), try MessageSet(coded.acknowledged), [:])
     hasPassedUnacknowledged = coded.hasPassedUnacknowledged
+    viewStage = ViewStage(rawValue: coded.viewStage) ?? .passed
+    if coded.hasViewHorizon { viewHorizon = coded.viewHorizon.position }
     if coded.hasStartLimit { startLimit = try MessageSet(coded.startLimit).ends }
     for part in coded.early { early[part.reporter] = try MessageSet(part.messages) }
   }

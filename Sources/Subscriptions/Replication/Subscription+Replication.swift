@@ -45,7 +45,9 @@ extension Subscription {
   }
 
   func resumeAfterRemoteAcknowledgements() {
-    if cursor.markDelete >= readAhead.frontier { readAhead.rewind(to: log.position(after: cursor.markDelete)) }
+    if cursor.markDelete >= readAhead.frontier, activeCompacted?.start == nil {
+      readAhead.rewind(to: log.position(after: cursor.markDelete))
+    }
     if !consumers.isEmpty { scheduleRound() }
   }
 }

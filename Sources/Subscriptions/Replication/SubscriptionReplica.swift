@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import EventLoops
 import TopicLog
@@ -18,6 +19,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   let index: OriginIndex
   private weak var subscription: Subscription?
   private let cursor: TopicCursor
+  private lazy var view: ViewReplica = ViewReplica(index)
   private var savedRevision: UInt64?
   private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
 
@@ -48,13 +50,22 @@ package final class SubscriptionReplica: @unchecked Sendable {
     InitialPosition, CursorReplication
   ) {
     let last = try await index.lastPosition(within: progress.start)
-    return (.at(last.advanced(by: 1)), ReplicaRecord.initial(progress.generation, start: progress.start))
+    let inView: Position? = try await ViewSearch(index).first(beyond: progress.start)
+    return (.at(inView ?? last.advanced(by: 1)), ReplicaRecord.initial(progress.generation, start: progress.start))
   }
 
   package var generation: SubscriptionGeneration { record.generation }
   /// The index is not needed up to here.
   package var translated: Position { record.translated }
   package var hasEarlyAcknowledgements: Bool { !record.early.isEmpty }
+
+  /// Whether the subscription continues in the compacted view, or its consumer would.
+  var readsView: Bool {
+    subscription?.activeConsumer?.options.wantsCompacted ?? (viewStart != nil || record.viewHorizon != nil)
+  }
+  /// Whether the cursor still has entries that a consumer was not sent because compaction had removed them.
+  var isWithinView: Bool { record.viewHorizon.map { viewStart != nil || cursor.markDelete < $0 } ?? false }
+  var viewStart: Position? { CompactedStart.position(of: cursor) }
 
   // MARK: From the subscription
 
@@ -70,10 +81,30 @@ package final class SubscriptionReplica: @unchecked Sendable {
     reporter.changed()
   }
 
-  func passedCompacted(_ spans: [PositionSpan]) {
-    for span in spans { record.passCompacted(span) }
+  /// A consumer is about to receive entries of the view with this horizon.
+  func readView(through horizon: Position, nowMs: Int64) {
+    guard record.viewHorizon != horizon else { return }
+    // The record does not cover the view, so the copies start after it.
+    if record.excluded != nil, record.viewStage == .outside, viewStart != nil, cursor.markDelete == record.anchor {
+      wasReset(nowMs: nowMs)
+    }
+    record.viewHorizon = horizon
     save()
+  }
+
+  /// A `readCompacted` consumer has passed entries, including those that compaction removed.
+  func passedCompacted() {
+    if record.viewStage == .reading || record.excluded == nil { view.consumedBefore = viewStart }
     reporter.changed()
+  }
+
+  /// The subscription has left the rest of the view unread. That is not an acknowledgement.
+  /// - Parameter readsLog: whether the reason is a consumer of the log, as opposed to expiry.
+  func leftView(readsLog: Bool) {
+    guard record.viewStage == .reading else { return }
+    record.viewStage = readsLog && generation.region == index.local.region ? .skipped : .passed
+    if record.viewStage == .skipped { record.skipView(through: record.excluded ?? [:]) }
+    save()
   }
 
   /// The cursor was just reset. Both changes are saved in one record.
@@ -113,8 +144,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let revision = revision
     if record.excluded == nil {
       let vector = try await index.vector(at: record.anchor)
+      var inView: OriginVector = [:]
+      if record.start == nil, let place = viewStart { inView = try await view.vector(before: place) }
       try require(revision)
-      if record.excluded == nil { record.resolve(anchor: vector) }
+      if record.excluded == nil { record.resolve(anchor: vector, inView: viewStart == nil ? nil : inView) }
       save()
     }
     record.forgetReused(index.head.watermarks)
@@ -129,6 +162,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let (revision, target) = (revision, cursor.markDelete)
     try await prepare()
     defer { save() }
+    if record.viewStage == .reading { try await translateView(revision: revision) }
     for _ in 0..<256 {
       while record.skipExpired() {}
       guard record.translated < target else { return true }
@@ -143,6 +177,19 @@ package final class SubscriptionReplica: @unchecked Sendable {
       reporter.add(record.translate(block?.runs ?? [], through: last, local: index.local))
     }
     return record.translated >= target
+  }
+
+  private func translateView(revision: UInt64) async throws {
+    var consumed: OriginVector = record.excluded ?? [:]
+    if viewStart == nil {
+      record.viewStage = .passed
+    } else {
+      guard let place = view.consumedBefore else { return }
+      consumed = consumed.lowered(to: try await view.vector(before: place))
+      try require(revision)
+      if view.consumedBefore == place { view.consumedBefore = nil }
+    }
+    reporter.add(record.acknowledge(inView: MessageSet(through: consumed)))
   }
 
   // MARK: Refills
@@ -182,11 +229,18 @@ package final class SubscriptionReplica: @unchecked Sendable {
     case .newer:
       let revision = revision
       let last = try await index.lastPosition(within: progress.start)
-      try restart(progress.generation, start: progress.start, after: last, revision: revision)
+      let inView: Position? = try await ViewSearch(index).first(beyond: progress.start)
+      try restart(progress.generation, start: progress.start, after: last, inView: inView, revision: revision)
       isRestarted = true
     }
     let revision = revision
     var rest = progress.acknowledged
+    if progress.skippedView, progress.generation == generation, subscription?.counters.out.totalMessages == 0,
+      record.skipView(through: progress.start)
+    {
+      rest.formUnion(MessageSet(through: progress.start))
+      save()
+    }
     rest.remove(through: try await apply(rest, of: region))
     let isKept = record.addEarly(rest, from: region)
     if !rest.isEmpty {
@@ -197,7 +251,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if progress.wantsSave { try await cursor.flush() }
     try require(revision)
     if isRestarted, !progress.isResync { return .resync }
-    return isKept ? .applied(backlogEntries: cursor.backlogEntries, excluded: record.excluded ?? [:]) : .busy
+    var excluded: OriginVector = record.excluded ?? [:]
+    if progress.readsView, index.history.viewThrough != nil { excluded = excluded.lowered(to: record.start ?? [:]) }
+    return isKept ? .applied(backlogEntries: cursor.backlogEntries, excluded: excluded) : .busy
   }
 
   /// Acknowledges, up to a local position, the entries for an Apache Pulsar cluster that came from here or from `origins`.
@@ -229,6 +285,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// Returns the watermarks up to which the set was applied.
   private func apply(_ set: MessageSet, of region: String) async throws -> OriginVector {
     let revision = revision
+    if !set.isEmpty, viewStart != nil { try await applyToView(set, of: region, revision: revision) }
     var wanted = set
     wanted.remove(through: record.acknowledged.ends)
     let watermarks = try await index.search(for: wanted, inBacklogOf: cursor) { runs in
@@ -238,6 +295,21 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     try require(revision)
     return watermarks
+  }
+
+  private func applyToView(_ set: MessageSet, of region: String, revision: UInt64) async throws {
+    try await prepare()
+    guard let place = viewStart else { return }
+    view.receive(set, from: region)
+    let (next, passed): (Position?, MessageSet) = try await view.firstUnacknowledged(
+      from: place, through: record.anchor, start: record.start ?? [:])
+    try require(revision)
+    guard let current = viewStart, next ?? .latest > current else { return }
+    CompactedStart.set(next, of: cursor)
+    if next == nil, record.viewStage == .reading { record.viewStage = .passed }
+    reporter.add(record.acknowledge(inView: passed))
+    save()
+    reporter.relay(blockOf: record.anchor.successor, from: region)
   }
 
   private func acknowledge(_ runs: [OriginRun], in set: MessageSet, of region: String) {
@@ -259,9 +331,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
     let start = own.lowered(to: progress.start)
     guard start != own, mayRewind else { return false }
     let last = try await index.lastPosition(within: start)
+    let inView: Position? = try await ViewSearch(index).first(beyond: start)
     guard try await translate(), mayRewind else { return false }
     let acknowledged = record.acknowledged
-    try restart(progress.generation, start: start, after: last, revision: revision)
+    try restart(progress.generation, start: start, after: last, inView: inView, revision: revision)
     record.addEarly(acknowledged, from: index.local.region)
     save()
     return true
@@ -275,13 +348,15 @@ package final class SubscriptionReplica: @unchecked Sendable {
   }
 
   private func restart(
-    _ generation: SubscriptionGeneration, start: OriginVector, after last: Position, revision: UInt64
+    _ generation: SubscriptionGeneration, start: OriginVector, after last: Position, inView: Position? = nil,
+    revision: UInt64
   )
     throws
   {
     let subscription = try require(revision)
     // The cursor never jumps forward: an entry that the other region was not meant to have stays unacknowledged.
-    cursor.rewind(to: min(last, cursor.markDelete).advanced(by: 1))
+    cursor.rewind(to: inView ?? min(last, cursor.markDelete).advanced(by: 1))
+    CompactedStart.set(inView, of: cursor)
     replace(ReplicaRecord(generation, start: start, anchor: cursor.markDelete))
     subscription.disconnectAll(.seek)
   }
@@ -289,6 +364,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private func replace(_ new: ReplicaRecord) {
     (record, acknowledgedThrough) = (new.following(record), nil)
     revision += 1
+    view = ViewReplica(index)
     save()
     reporter.restart()
   }

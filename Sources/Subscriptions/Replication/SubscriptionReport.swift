@@ -30,6 +30,8 @@ package struct SubscriptionReport: Hashable, Sendable {
     package var isResync: Bool = false
     package var properties: [UInt8] = []
     var wantsSave: Bool = false
+    var readsView: Bool = false
+    var skippedView: Bool = false
   }
 
   package enum Content: Hashable, Sendable {
@@ -60,7 +62,8 @@ package struct SubscriptionReport: Hashable, Sendable {
         Progress(
           generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
           acknowledged: try MessageSet(coded.acknowledged), isFlagged: coded.isFlagged, isResync: coded.isResync,
-          properties: Array(coded.properties), wantsSave: coded.wantsSave))
+          properties: Array(coded.properties), wantsSave: coded.wantsSave, readsView: coded.readsView,
+          skippedView: coded.skippedView))
   }
 
   package var encoded: [UInt8] { coded.encoded }
@@ -74,6 +77,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       (coded.generation, coded.start) = (progress.generation.coded, MessageSet(through: progress.start).coded)
       (coded.acknowledged, coded.properties) = (progress.acknowledged.coded, .init(progress.properties))
       (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
+      (coded.readsView, coded.skippedView) = (progress.readsView, progress.skippedView)
     }
     return coded
   }

@@ -1,3 +1,4 @@
+import Compaction
 import EventLoops
 import Statistics
 import TopicLog
@@ -9,6 +10,10 @@ package final class SubscriptionReporter: @unchecked Sendable {
   private struct Peer {
     var outbox: ReportOutbox = ReportOutbox(now: .now())
     var isReportComplete: Bool = false
+    /// Whether the report in flight leaves out all acknowledgements.
+    var isReportHeld: Bool = false
+    /// Whether individual acknowledgements were left out within the compacted view.
+    var lacksHoles: Bool = false
     var backlogEntries: Int64?
     /// What the copy excludes, and the last entry that was unacknowledged here when that became known.
     var excluded: (vector: OriginVector, lastUnacknowledged: Position?)?
@@ -111,14 +116,21 @@ package final class SubscriptionReporter: @unchecked Sendable {
   }
 
   /// The next report, with about `bytes` of acknowledgements. ``finish(_:from:of:)`` must follow, even if this throws.
-  package func report(of replica: SubscriptionReplica, for region: String, bytes: Int) async throws
+  /// - Parameter replicated: the region has this region's entries up to here.
+  package func report(of replica: SubscriptionReplica, for region: String, bytes: Int, replicated: Position)
+    async throws
     -> SubscriptionReport
   {
     let revision = replica.revision
     try await replica.prepare()
     let subscription = try replica.require(revision)
     var progress = SubscriptionReport.Progress(generation: replica.generation, start: replica.record.start ?? [:])
+    (progress.readsView, progress.skippedView) = (replica.readsView, replica.record.viewStage == .skipped)
     collect()
+    if peers[region]?.lacksHoles == true, !replica.isWithinView {
+      peers[region]?.lacksHoles = false
+      peers[region]?.outbox.changed(blocks: Self.blocksWithHoles(subscription.cursor), at: .now())
+    }
     var blocks =
       peers[region]?.outbox.begin {
         progress.isResync = true
@@ -132,6 +144,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
     var room = bytes
     while room > bytes / 2, let block = blocks.popFirst() {
       peers[region]?.outbox.take(block: block)
+      // The region would deliver a key's removed value, and skip the one that replaced it.
+      guard !replica.isWithinView else {
+        peers[region]?.lacksHoles = true
+        continue
+      }
       try await addHoles(in: block, of: replica, revision: revision, to: &progress.acknowledged, room: &room)
     }
     progress.acknowledged.remove(through: progress.start)
@@ -139,6 +156,10 @@ package final class SubscriptionReporter: @unchecked Sendable {
     try replica.require(revision)
     let taken = peers[region]?.outbox.takeSpans(bytes: room)
     progress.acknowledged.formUnion(taken?.spans ?? MessageSet())
+    // A removed value counts as acknowledged only where the value that replaced it has arrived.
+    let isHeld: Bool = replicated < replica.record.viewHorizon ?? .earliest
+    if isHeld { progress.acknowledged = MessageSet() }
+    peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
     return SubscriptionReport(subscription.name, .progress(progress))
   }
@@ -150,6 +171,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if case .applied(let backlog, let excluded) = reply {
       peers[region]?.backlogEntries = backlog
       do { try await compare(excluded, of: region, with: replica) } catch { reply = .busy }
+      if peers[region]?.isReportHeld == true { reply = .busy }
     }
     let isComplete = peers[region]?.isReportComplete == true
     peers[region]?.outbox.finish(reply, isComplete: isComplete, now: .now())
@@ -166,7 +188,9 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if peer.outbox.wasCurrent {
       stats.staleSeconds = peer.outbox.staleSince.map { max(0.001, Double((.now() - $0).nanoseconds) / 1e9) } ?? 0
     }
-    if let last = peer.excluded?.lastUnacknowledged, subscription.markDelete < last {
+    let done: Position =
+      subscription.replica?.readsView == true ? subscription.compactedMarkDelete : subscription.markDelete
+    if let last = peer.excluded?.lastUnacknowledged, done < last {
       stats.wouldSkip = true
       stats.problem = "the copy in \(region) starts after messages that are still unacknowledged here, up to \(last)"
     }
@@ -223,10 +247,15 @@ package final class SubscriptionReporter: @unchecked Sendable {
     let revision = replica.revision
     let cursor = try replica.require(revision).cursor
     var set = MessageSet(through: excluded)
-    for done in [replica.record.start, replica.record.excluded, replica.record.acknowledged.ends] {
-      set.remove(through: done ?? [:])
-    }
+    set.remove(through: replica.record.start ?? [:])
     var last: Position?
+    if let place = replica.viewStart, !set.isEmpty {
+      _ = try await ViewSearch(replica.index).first(from: place, through: replica.record.anchor) { run in
+        run.match(set, of: region) { range, _ in last = range.upperBound }
+        return false
+      }
+    }
+    for done in [replica.record.excluded, replica.record.acknowledged.ends] { set.remove(through: done ?? [:]) }
     try await replica.index.search(for: set, inBacklogOf: cursor) { runs in
       for run in runs {
         run.match(set, of: region) { range, _ in

@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import Bytes
 import Catalog
@@ -25,6 +26,7 @@ extension Topic {
 
   /// Describes a stored position for another region. The result is empty if the log does not have that ledger.
   package func readPosition(at position: Position) async throws -> ReadPosition {
+    if let place = try await inTask({ try await $0.readPosition(inViewAt: position) }) { return place }
     var (search, entries) = try await originSearch()
     let start = entries.index(atOrAfter: Position(ledgerID: position.ledgerID, entryID: 0))
     guard start < entries.count, entries.position(at: start).ledgerID == position.ledgerID else {
@@ -39,9 +41,36 @@ extension Topic {
   package func position(of place: ReadPosition, hasPulsarPeer: Bool) async throws -> (position: Position, isExact: Bool)
   {
     var (search, entries) = try await originSearch()
+    // After the log was listed: entries that are trimmed meanwhile are then in one of the two.
+    if let found = try await inTask({ try await $0.position(inViewOf: place) }) { return found }
     let hasPulsarOrigin = await perform { $0.watermarks.keys.contains(where: \.isPulsar) }
     let found = try await search.locate(place, hasPulsarEntries: hasPulsarPeer || hasPulsarOrigin)
     return (entries.position(at: found.index), found.isExact)
+  }
+
+  private func readPosition(inViewAt position: Position) async throws -> ReadPosition? {
+    guard let end = history.viewThrough, position <= end,
+      ClientMessageIDs.range(of: position) == ClientMessageIDs.range(of: end)
+    else { return nil }
+    var search: ViewSearch = ViewSearch(subscriptionSync.requireHost().index)
+    let read: OriginVector = try await search.vector(before: position).filter { !$0.key.isPulsar }
+    let entry: ReadPosition.Mark? = try await search.origin(ofEntryAt: position).map { .init($0.origin, $0.position) }
+    return ReadPosition(
+      unread: read.map { ReadPosition.Mark($0.key, $0.value.successor) }.sorted { $0.incarnation < $1.incarnation },
+      entry: entry?.origin.isPulsar == true ? nil : entry)
+  }
+
+  private func position(inViewOf place: ReadPosition) async throws -> (position: Position, isExact: Bool)? {
+    guard history.viewThrough != nil else { return nil }
+    let search: ViewSearch = ViewSearch(subscriptionSync.requireHost().index)
+    let read: OriginVector = Dictionary(
+      place.unread.map {
+        ($0.origin, Position(ledgerID: $0.position.ledgerID, entryID: max(0, $0.position.entryID) - 1))
+      },
+      uniquingKeysWith: min)
+    guard let first = try await search.first(beyond: read) else { return nil }
+    let entry: ReadPosition.Mark? = try await search.origin(ofEntryAt: first).map { .init($0.origin, $0.position) }
+    return (first, entry != nil && entry == place.entry)
   }
 
   private func originSearch() async throws -> (OriginSearch, EntryIndex) {

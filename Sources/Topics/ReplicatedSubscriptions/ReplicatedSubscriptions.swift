@@ -38,6 +38,8 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
         Int64(bitPattern: writer.counters.nextIndex &- writer.counters.localMessages),
         writer.counters.localMessages == 0 && topic?.inboundRefill != nil
       )
+    } contents: { [weak topic] in
+      topic.map { ($0.history, $0.localCounters.messages) }
     }
     do {
       if let saved = topic.progressCursor.replication {

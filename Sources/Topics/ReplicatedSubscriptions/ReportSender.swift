@@ -1,3 +1,4 @@
+import TopicLog
 import Bytes
 import Catalog
 import EventLoops
@@ -78,7 +79,10 @@ final class ReportSender: @unchecked Sendable {
   private func report(_ replica: SubscriptionReplica, of topic: Topic, bytes: Int) async -> Bool {
     let reply: SubscriptionReply
     do {
-      reply = await exchange(try await replica.reporter.report(of: replica, for: region, bytes: bytes), of: topic)
+      let replicated: Position = topic.runningReplicators[region]?.progress?.passed ?? .earliest
+      let report: SubscriptionReport = try await replica.reporter.report(
+        of: replica, for: region, bytes: bytes, replicated: replicated)
+      reply = await exchange(report, of: topic)
     } catch {
       reply = error is SubscriptionError ? .busy : .refused("failed to prepare the report: \(error)")
     }
