@@ -101,4 +101,4 @@ def test_a_mesh_follows_its_topology_and_survives_a_partition(chaos_image, mesh,
     # The first region is lost with everything that it had.
     mesh("us-east", "run", "--rm", "chaos", "kill", "broker-1", "broker-2")
     mesh("us-east", "down", "-v", "-t", 0)
-    assert "eu->us-east" in mesh("lag", "--ascii", codes=(1, 2, 3))
+    assert "eu:us-east" in mesh("lag", "--ascii", codes=(1, 2, 3))

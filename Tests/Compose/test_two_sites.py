@@ -176,7 +176,7 @@ def test_replication_survives_renewal_failures_and_an_upgrade(sites):
             sent.verify(sites.url(site), **sites.shop(site))
 
     lag = eventually(lambda: sites.run("workstation", "meridian lag --ascii --context eu"), within=60, every=1)
-    assert "us->eu" in lag and "eu->us" in lag
+    assert "us:eu" in lag and "eu:us" in lag
     for site in SITES:
         eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=120, every=1)
     sites.on_both([(site, "docker/site.sh meridian doctor") for site in SITES])

@@ -47,7 +47,7 @@ def test_producers_are_held_until_the_operator_chooses_to_drop(pair):
     producer = client.create_producer(f"{NAMESPACE}/t", send_timeout_millis=0)
     pair.wan("us", "eu", "--cut")
     try:
-        shows(pair, "us→eu DOWN")
+        shows(pair, "us:eu DOWN")
         for _ in range(5):
             producer.send(PAYLOAD)
         shows(pair, r"demo/orders from us to eu uses \S+ of 1.00M. About \S+ left until producers are held")

@@ -79,7 +79,7 @@ def test_lag_shows_stale_copies_and_held_producers(protected, orders):
 
         protected.wan("us", "eu", "--heal")
         screen = cli(protected, "lag --subs --until-ok --max-wait 60s")
-        assert re.search(r"^billing +demo/orders/\S+ +us→eu .* ok$", screen, re.M), screen
+        assert re.search(r"^billing +demo/orders/\S+ +us:eu .* ok$", screen, re.M), screen
     verify(orders, "--data", protected.data)
 
 

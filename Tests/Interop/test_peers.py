@@ -221,7 +221,7 @@ def test_renewal_rotation_and_restart(sites, tmp_path):
 def test_leave_keeps_the_data_and_reports_the_backlog(sites, tmp_path):
     us, eu = sites.us, sites.eu
     said = sites.run("leave", "us", "eu", "--namespace", "acme/standby")
-    assert "acme/standby us→eu" in said and "No data was deleted" in said
+    assert "acme/standby us:eu" in said and "No data was deleted" in said
     assert not Link(eu, issue(us.authority, tmp_path, "us"), "us").may_replicate("persistent://acme/standby/x", "us")
     assert arrives(us, eu, "acme/orders/left")
 
@@ -234,7 +234,7 @@ def test_leave_keeps_the_data_and_reports_the_backlog(sites, tmp_path):
             producer.send(b"%d" % number)
         assert "--force" in sites.run("leave", "us", "eu", code=1)
         leave = ["leave", "eu", "--from", "us", "--force"]
-        eventually(lambda: "acme/orders us→eu: 25 messages not yet" in sites.run(*leave, "--dry-run"), every=0.3)
+        eventually(lambda: "acme/orders us:eu: 25 messages not yet" in sites.run(*leave, "--dry-run"), every=0.3)
         assert "eu was skipped" in sites.run(*leave)
         assert us.admin("GET", "clusters") == ["us"] and us.admin("GET", "/meridian/v1/peers") == {}
         eventually(lambda: not link.is_open())

@@ -131,8 +131,8 @@ def test_a_hub_relays_between_regions_that_are_not_joined(sites):
     assert_holds(us, 30)
 
     # The report that eu has from us may be older than the relayed link.
-    eventually(lambda: "us->eu via ap" in sites.run("lag", "--until-ok", "--ascii", "--context", "eu"))
-    assert "us→eu via ap" in sites.run("replication", "status", NAMESPACE)
+    eventually(lambda: "us:eu via ap" in sites.run("lag", "--until-ok", "--ascii", "--context", "eu"))
+    assert "us:eu via ap" in sites.run("replication", "status", NAMESPACE)
     assert "path to eu" in eventually(lambda: sites.run("doctor"))
     assert "RELAY FROM" in sites.run("topics", "stats", TOPIC, "--context", "ap")
     up = [line for line in us.call("GET", "/metrics").text.splitlines() if line.startswith("meridian_link_up{")]

@@ -43,7 +43,7 @@ import Testing
     for tenants: Set<String>? in [nil, ["secret"]] {
       let overview = MeshOverview(Self.twoTenants, tenants: tenants)
       #expect(
-        overview.verdict == "CRIT" && overview.risk.hasPrefix("If us fails now, eu would lack up to 777 messages"))
+        overview.verdict == "CRIT" && overview.risk.hasPrefix("If us fails now, eu lacks at most 777 messages"))
       #expect(MeshFindings(Self.twoTenants, doctor: [], tenants: tenants).gaps.first?.records.first?.through == "1:777")
     }
   }
@@ -64,7 +64,7 @@ import Testing
     eu.report.links[0].behindMessages = 5
     let overview = MeshOverview(Self.mesh(Fixture.status("us", to: ["eu"]), eu), tenants: ["a"])
     #expect(overview.verdict == "UNKNOWN")
-    #expect(overview.risk == "If eu fails now, us would lack an unknown number of messages.")
+    #expect(overview.risk == "If eu fails now, us lacks an unknown number of messages.")
   }
 
   @Test func silentRegionsAreListedAndMakeTheRiskUnknown() {

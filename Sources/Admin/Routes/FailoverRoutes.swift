@@ -33,6 +33,19 @@ struct FailoverRoutes {
     routes.get("\(one)/facts", needs: .administer) { request in
       try .json(await broker.failover.facts(of: request.namespace, to: query("to", request)))
     }
+    routes.get("\(one)/clients", needs: .administer) { request in
+      let ageMs: Int64 = Int64(try request.queryNumber("minimumAgeMs") ?? 0)
+      return try .json(await ClientArrivals(of: broker).clients(of: request.namespace, minimumAgeMs: ageMs))
+    }
+    routes.put("\(one)/clients", needs: .operate) { request in
+      let move: ClientMove = try request.json(ClientMove.self, "expected clients")
+      try await ClientArrivals(of: broker).expect(move, in: request.namespace)
+      return .noContent
+    }
+    routes.delete("\(one)/clients", needs: .operate) { request in
+      try await ClientArrivals(of: broker).expect(nil, in: request.namespace)
+      return .noContent
+    }
     routes.get("\(one)/cuts", needs: .administer) { try .json(await broker.failover.cuts(of: $0.namespace)) }
     routes.post("\(one)/divergence", needs: .administer) { request in
       let cuts = try request.json([FailoverCut].self, "list of cuts")

@@ -80,12 +80,21 @@ struct PeerRoutes {
     }
     routes.post(path, needs: .operate) { request in
       let namespace = try request.namespace
+      let isGlobal: Bool = try request.flag("global", default: false)
       let entries = try request.json([TopicPolicyEntry].self, "list of topic policies").map { entry in
         let topic = try TopicName(entry.topic).requiringWhole()
         guard topic.namespace == namespace else {
           throw PolicyError(.badRequest, "Topic \(entry.topic.shown) is not in namespace \(namespace)")
         }
-        return (topic, entry.local.withoutRegional)
+        return (topic, isGlobal ? entry.global : entry.local.withoutRegional)
+      }
+      if isGlobal {
+        // The lowest stamp, so that whatever a link brings replaces the copy.
+        let stamp: PolicyStamp = PolicyStamp(timeMs: 0, region: "")
+        for (topic, copy) in entries {
+          try await policies.take(GlobalTopicPolicies(topic: "\(topic)", policies: copy, stamp: stamp), on: topic)
+        }
+        return .noContent
       }
       for (topic, copy) in entries { try await policies.updateTopicPolicies(topic) { $0 = $0.merged(over: copy) } }
       return .noContent

@@ -42,6 +42,8 @@ package enum BrokerRequest: Codable, Sendable {
   case names(namespace: NamespaceName)
   /// For its own topics of a namespace.
   case failover(namespace: NamespaceName, order: FailoverOrder)
+  /// The producers and consumers of its own topics of a namespace.
+  case clients(namespace: NamespaceName, minimumAgeMs: Int64)
   /// Applies the stored refill order to its own topics of a namespace.
   case refill(namespace: NamespaceName)
   /// Of all its topics that are loaded or looked after.

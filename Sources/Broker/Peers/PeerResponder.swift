@@ -30,6 +30,8 @@ package struct PeerResponder: Sendable {
     case .stats: return await broker.statistics.allTopicStats()
     case .replicationBacklogs: return await broker.replication.ownBacklogShares()
     case .failover(let namespace, let order): return try await order.carryOut(in: namespace, by: broker)
+    case .clients(let namespace, let ageMs):
+      return await ClientArrivals(of: broker).ownClients(of: namespace, minimumAgeMs: ageMs)
     case .refill(let namespace): return try await broker.refill.applyOrder(of: namespace)
     case .finish(let deletion):
       try await broker.deleter.finish(deletion)

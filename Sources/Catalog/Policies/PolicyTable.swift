@@ -105,6 +105,10 @@ public final class PolicyTable: Sendable {
     .namespace("meridian_home", path: nil)
     .regional()
 
+  package let clientMove: Policy<ClientMove> = Policy<ClientMove>("the clients that a failover moves here (internal)")
+    .namespace("meridian_client_move", path: nil)
+    .regional()
+
   package let policySync = Policy<PolicySyncState>("the state of policy sync (internal)")
     .namespace("meridian_sync", path: nil)
     .regional()

@@ -22,6 +22,7 @@ extension PolicyStore {
       policies.home = next
       // In the same write, so that no interrupted command can leave the order behind.
       if policies.refill?.purpose == .failover, next.transition?.to != present.transition?.to { policies.refill = nil }
+      if next.region != localCluster, next.transition == nil { policies.clientMove = nil }
       if next.isActive(localCluster) { policies.migrated = false }
     }
     return (stored.home ?? NamespaceHome(), isChanged)

@@ -14,6 +14,7 @@ struct FailoverCommand: ParsableCommand {
       """,
     subcommands: [
       FailoverPlanCommand.self, FailoverStatusCommand.self, FailoverRunCommand.self, Cancel.self, Release.self,
+      Dismiss.self,
       FailoverDivergenceCommand.self,
     ])
 
@@ -54,6 +55,38 @@ struct FailoverCommand: ParsableCommand {
     @OptionGroup var options: FailoverOptions
 
     func run() async throws { try await change(.release, scope, options) }
+  }
+
+  struct Dismiss: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+      commandName: "dismiss", abstract: "End the warning about clients that have not followed a failover.",
+      discussion: """
+        Use it if the missing producers and consumers were stopped on purpose, or were
+        lost with their region. It does not affect any client.
+
+        Example: meridian failover dismiss acme/orders
+        """)
+
+    private struct Dismissal: Encodable, Sendable {
+      let namespace: NamespaceName
+      let region: String?
+    }
+
+    @OptionGroup var scope: FailoverScope
+    @OptionGroup var consent: UnneededConsent
+    @OptionGroup var options: FailoverOptions
+
+    func run() async throws {
+      let mesh: FailoverMesh = try await options.connect()
+      let namespaces: [NamespaceName] = try scope.namespaces(in: mesh)
+      ChangedRegions.announce(namespaces.flatMap { mesh.clients(of: $0) })
+      let done: [Dismissal] = try await namespaces.results { namespace in
+        let region: String? = try await MovedClients.dismiss(namespace, in: mesh)
+        return Dismissal(namespace: namespace, region: region)
+      }.map { try $0.get() }
+      guard !options.json else { return try scope.printJSON(done) }
+      print(done.map { "\($0.namespace): no more clients are expected in \($0.region ?? "any region")" })
+    }
   }
 
   private static func change(_ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions)

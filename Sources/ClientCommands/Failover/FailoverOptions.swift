@@ -14,7 +14,9 @@ struct FailoverOptions: ParsableArguments {
 
   func connect() async throws -> FailoverMesh {
     ProgressLine.begin("Asking the regions", json: json)
-    return try await FailoverMesh(mesh.regionSet(), timeout: timeout.duration())
+    return try await FailoverMesh(
+      mesh.regionSet(), timeout: timeout.duration(),
+      memory: LagMemoryFile(data: mesh.data, explicit: mesh.isExplicit).load())
   }
 }
 

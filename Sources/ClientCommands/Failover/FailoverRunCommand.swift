@@ -2,6 +2,7 @@ import Catalog
 import Commands
 import EventLoops
 import Glibc
+import Inputs
 import MeshOperations
 
 /// `meridian failover run`.
@@ -13,6 +14,9 @@ struct FailoverRunCommand: AsyncParsableCommand {
       moves the subscriptions and redirects the clients. Every step is recorded first,
       so an interrupted command can be repeated. To fail back, run it with the other
       region. Nothing is truncated.
+
+      Reports how many producers and consumers left, and how many arrived. `meridian lag`
+      and `meridian doctor` warn until all have arrived.
 
       Examples:
         meridian failover run acme/orders --to eu
@@ -32,6 +36,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
       "How long a step may take before a planned failover is cancelled, or a forced one stops collecting.",
       valueName: "duration"))
   var maxWait: String = "30s"
+  @Option(help: ArgumentHelp("How long to wait afterwards for clients to arrive in the target.", valueName: "duration"))
+  var waitForClients: String = "\(FailoverResult.clientWaitSeconds)s"
   @OptionGroup var options: FailoverOptions
 
   func validate() throws {
@@ -40,6 +46,10 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
   func run() async throws {
     let stepTimeout: Duration = try RegionTimeout.positive("--max-wait", maxWait)
+    let clientWait: Duration
+    do { clientWait = try DurationText.read(waitForClients) } catch {
+      throw ValidationError("--wait-for-clients: \(error)")
+    }
     let mesh: FailoverMesh = try await options.connect()
     let operations: [FailoverOperation] = try target.operations(scope, in: mesh) {
       ($0.stepTimeout, $0.ignoresProblems) = (stepTimeout, ignoreProblems)
@@ -63,9 +73,13 @@ struct FailoverRunCommand: AsyncParsableCommand {
       let risk = target.force ? ", without the messages that are at risk" : ""
       try Confirmation.ask(for: plans[0].to, "All clients of \(what) will move to \(plans[0].to)\(risk)", or: "--yes")
     }
-    let interrupt = LastWord(grace: .zero) { "Interrupted. \(FailoverOperation.unfinished)" }
-    ProgressLine.begin("Failing over to \(plans[0].to)", json: options.json)
     let ended: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
+    let interrupt = LastWord(grace: .zero) {
+      ended.withLockedValue { $0 } < plans.count
+        ? "Interrupted. \(FailoverOperation.unfinished)"
+        : "Interrupted while waiting for clients. See `meridian failover status` and `meridian lag`."
+    }
+    ProgressLine.begin("Failing over to \(plans[0].to)", json: options.json)
     let results = await Array(plans.indices).results { index in
       defer {
         ended.withLockedValue { count in
@@ -75,7 +89,12 @@ struct FailoverRunCommand: AsyncParsableCommand {
       }
       return try await operations[index].run(plans[index]) { say($0.lines) }
     }
+    ProgressLine.begin("Waiting for clients", json: options.json)
+    let deadline: NIODeadline = .now() + TimeAmount(clientWait)
+    let counted: [Result<FailoverResult, any Error>] = await results.results {
+      try await $0.get().awaitingClients(until: deadline)
+    }
     interrupt.leaveToCommand()
-    try scope.report(results, of: plans.map(\.namespace), json: options.json)
+    try scope.report(counted, of: plans.map(\.namespace), json: options.json)
   }
 }

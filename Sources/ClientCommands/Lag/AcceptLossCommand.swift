@@ -72,7 +72,11 @@ struct AcceptLossCommand: AsyncParsableCommand {
   {
     let acceptances = view.acceptances(for: region)
     guard !acceptances.isEmpty else {
-      throw CommandFailure("no message loss is reported for region \(region); see `meridian lag`. For gaps, use --link")
+      guard view.members.contains(where: { $0.region.name == region }) else {
+        throw CommandFailure(
+          "no message loss is reported for region \(region), which is not part of the mesh; see `meridian lag`")
+      }
+      return Output.note("Nothing to accept: no message loss is reported for region \(region). For gaps, use --link.\n")
     }
     ChangedRegions.announce(reached.map { ($0.region.name, $0.region.adminUrl) })
     for loss in view.losses where loss.origin == region { print("\(loss.description).") }

@@ -83,7 +83,7 @@ struct LagCommand: AsyncParsableCommand {
     ProgressLine.begin(untilOk ? "Waiting for the status OK" : "Asking the regions", json: json)
     var reported: MeshLag.Verdict?
     while true {
-      let lag = try await source.collect(isWaiting: untilOk)
+      let lag = try await source.collect(isWaiting: untilOk, awaitsBacklogs: !untilOk)
       let verdict = lag.verdict(thresholds, onlyNamespaces: namespace != nil)
       let screen = LagScreen(lag: lag, verdict: verdict, thresholds: thresholds, style: style())
       if let interrupt, verdict != .ok, deadline.map({ ContinuousClock.now < $0 }) ?? true {

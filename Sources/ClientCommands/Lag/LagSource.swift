@@ -26,8 +26,9 @@ struct LagSource {
   }
 
   /// - Parameter isWaiting: whether a link that does not exist yet counts as unknown instead of as an error.
-  func collect(isWaiting: Bool) async throws -> MeshLag {
-    let lag = await collector.collect(withSubscriptions: withSubscriptions, nowMs: Clock.nowMs)
+  func collect(isWaiting: Bool, awaitsBacklogs: Bool = false) async throws -> MeshLag {
+    let lag = await collector.collect(
+      withSubscriptions: withSubscriptions, awaitsBacklogs: awaitsBacklogs, nowMs: Clock.nowMs)
     memory.save(await collector.memory)
     var narrowed = lag.filtered(link: link, namespace: namespace)
     guard let link, narrowed.links.isEmpty, lag.regions.allSatisfy(\.isCurrent) else { return narrowed }

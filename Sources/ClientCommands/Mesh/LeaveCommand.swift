@@ -155,7 +155,7 @@ extension [LeavePlan.Backlog] {
         case 0?: "all messages are replicated"
         case let count?: "\(count) message\(count == 1 ? "" : "s") not yet replicated"
         }
-      print("\(backlog.namespace) \(backlog.from)→\(backlog.to): \(state)")
+      print("\(backlog.namespace) \(backlog.from):\(backlog.to): \(state)")
     }
     if contains(where: { $0.messages != 0 }) {
       print(

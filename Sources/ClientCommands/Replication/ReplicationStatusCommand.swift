@@ -58,7 +58,7 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
         backlog.isEmpty ? "-" : backlog.joined(separator: ", "),
         region.replicateSubscriptions == true ? "all" : "on request")
       notes += (region.pauses ?? []).map { "PAUSED: \($0.notice(in: region.name))" }
-      notes += (region.via ?? [:]).map { "\(region.name)→\($0.key) via \($0.value.joined(separator: ","))" }.sorted()
+      notes += (region.via ?? [:]).map { "\(region.name):\($0.key) via \($0.value.joined(separator: ","))" }.sorted()
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }
     if !status.differences.isEmpty {

@@ -28,7 +28,7 @@ function line({ link, path, arrow }) {
 function label({ link, label: frame }) {
   const { state, name, from, to } = link;
   const rate = format.messageRate(link.live.outMessagesPerSecond);
-  const first = link.isCurrent ? link.behind : "";
+  const first = link.isCurrent && link.behind !== "–" ? link.behind : "";
   // The rate is an average, so it stays above zero for some seconds after a link goes down.
   const isMoving = link.lag.state !== "down" && link.live.outMessagesPerSecond >= 1;
   const second = isMoving || ["good", "busy"].includes(state.tone) ? rate : state.label;
@@ -43,12 +43,13 @@ function label({ link, label: frame }) {
 }
 
 function node(frame) {
-  const { name, state, caption } = frame.region;
+  const { name, state, caption, isActive } = frame.region;
   const room = Math.floor(frame.w / 8.5);
-  const description = `Region ${name}: ${caption}`;
+  const description = `Region ${name}: ${caption}${isActive ? ", active region" : ""}`;
   return h("g", { class: `region ${state.tone}`, transform: place(frame), role: "img", "aria-label": description },
     h("title", {}, description),
     box(frame, 14),
+    isActive && h("g", { transform: place({ x: 0, y: -frame.h / 2 }) }, box({ w: 54, h: 17 }, 8), h("text", { y: 4 }, "Active")),
     h("text", { class: name.length > 8 ? "name long" : "name", y: -2 },
       name.length > room ? `${name.slice(0, room - 6)}…${name.slice(-5)}` : name),
     h("text", { y: 17 }, caption));

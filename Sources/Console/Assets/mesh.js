@@ -16,7 +16,8 @@ export function mesh() {
 
 function describe({ data, isStale, ageSeconds }) {
   const aged = (item) => (isStale ? { ...item, isCurrent: false, ageSeconds: item.ageSeconds + ageSeconds } : item);
-  const regions = data.regions.map(aged).map((region) => describeRegion(region, data.region));
+  const active = isStale ? [] : data.active ?? [];
+  const regions = data.regions.map(aged).map((region) => describeRegion(region, data.region, active));
   regions.sort((a, b) => b.isLocal - a.isLocal);
   const links = data.links.map(aged).map((link) => describeLink(link, regions));
   // Whole seconds keep the rows of a healthy mesh in place.
@@ -25,21 +26,21 @@ function describe({ data, isStale, ageSeconds }) {
   if (isStale) {
     const risk = `What a failover would lose now is unknown. The last data is ${format.seconds(ageSeconds)} old.`;
     const title = `The console has no current data from ${data.region}`;
-    return { regions, links, risk, title, state: STATES.unknown, problems: [] };
+    return { regions, links, active, risk, title, state: STATES.unknown, problems: [] };
   }
-  return { regions, links, risk: data.risk, problems: data.problems, ...headline(data.verdict, regions, links) };
+  return { regions, links, active, risk: data.risk, problems: data.problems, ...headline(data.verdict, regions, links) };
 }
 
 const age = (seconds) => (Number.isFinite(seconds) ? `${format.seconds(Math.ceil(seconds))} old` : "no data");
 
-function describeRegion(region, local) {
+function describeRegion(region, local, active) {
   const isLocal = region.name === local;
   const [state, caption] = region.isPulsar
     ? [STATES.local, "Apache Pulsar"]
     : region.isCurrent
       ? [STATES.ok, isLocal ? "Up · this region" : region.via ? `Up · heard via ${region.via}` : "Up"]
       : [STATES.unknown, `Unknown · ${age(region.ageSeconds)}`];
-  return { ...region, isLocal, state, caption };
+  return { ...region, isLocal, state, caption, isActive: active.some((group) => group.region === region.name) };
 }
 
 function describeLink(link, regions) {
@@ -52,7 +53,8 @@ function describeLink(link, regions) {
     name: format.linkName(link.from, lag.to),
     state,
     urgency: urgency(state),
-    behind: atLeast(format.seconds, lag.behindSeconds),
+    // An empty backlog says nothing about how long a message would take on a dead link.
+    behind: lag.state === "down" && lag.behindMessages === 0 && isCurrent && !lag.via ? "–" : atLeast(format.seconds, lag.behindSeconds),
     backlog: atLeast(format.count, lag.behindMessages),
     backlogBytes: atLeast(format.bytes, lag.behindBytes),
     live: isCurrent ? { ...lag, compressionRatio: link.compressionRatio, wire: link.wireBytesPerSecond } : {},

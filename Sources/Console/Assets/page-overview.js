@@ -1,4 +1,4 @@
-import { enableButton } from "./actions.js";
+import { enableButton, failoverButton } from "./actions.js";
 import { history } from "./charts.js";
 import { diagram } from "./diagram.js";
 import { h } from "./dom.js";
@@ -6,8 +6,8 @@ import * as format from "./format.js";
 import { localList } from "./lists.js";
 import { levelState, mesh } from "./mesh.js";
 import { drainTime, elsewhere, gapsLink } from "./replication.js";
-import { badge, icon } from "./states.js";
-import { card, detail, linkLink, loaded, notice } from "./widgets.js";
+import { badge, icon, STATES } from "./states.js";
+import { card, detail, link, linkLink, loaded, namespaceLink, notice } from "./widgets.js";
 
 // More would push the diagram off the screen.
 const LEADING_PROBLEMS = 2;
@@ -30,13 +30,28 @@ export function overviewPage() {
     return [
       h("div", { class: `verdict ${data.state.tone}` },
         icon(data.state),
-        h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk))),
+        h("div", {}, h("h1", { "aria-live": "polite" }, data.title), h("p", {}, data.risk), activeRegions(data.active))),
+      failoverOffers(data),
       notices(leading),
       h("div", { class: "split" }, card("Mesh", diagram(data), otherConsoles(data.regions), enableButton()), history()),
       others.length > 0 && card("Notices", notices(others)),
       localList("Links", data.links, { columns: COLUMNS, key: (link) => link.name, none: "There are no links." }),
     ];
   });
+}
+
+function activeRegions(groups) {
+  return groups.map(({ region, count, namespaces }) =>
+    h("p", {}, region ? ["Active region: ", h("strong", {}, region)] : "All regions are active", " for ",
+      namespaces.map((name, index) => [index > 0 && ", ", namespaceLink(name)]),
+      count > namespaces.length && [" and ", link(`${count - namespaces.length} more`, "namespaces")], "."));
+}
+
+function failoverOffers({ active, regions }) {
+  const running = regions.filter((region) => region.isCurrent).map(({ name }) => name);
+  return active.filter(({ region }) => region && !running.includes(region)).flatMap(({ region, namespaces }) =>
+    namespaces.map((name) =>
+      notice(STATES.down, `${region}, the active region of `, namespaceLink(name), ", is not reporting. ", failoverButton(name, running, { region }))));
 }
 
 function otherConsoles(regions) {

@@ -10,7 +10,7 @@ extension [Finding] {
   func verdict(onlyNamespaces: Bool = false) -> MeshLag.Verdict {
     let counted: [Finding] = with(
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .canary, .certificate, .certificateRenewal, .gap, .loss,
-      .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .retention, .subscriptions)
+      .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 
@@ -29,8 +29,8 @@ extension [Finding] {
   }
 
   /// The notices below the tables of `meridian lag`.
-  func notices(arrow: String) -> [(isWarning: Bool, text: String)] {
-    let warnings: [String] = with(.linkWarning).map { "\($0.subject.link(arrow: arrow)): \($0.text)" }
+  var notices: [(isWarning: Bool, text: String)] {
+    let warnings: [String] = with(.linkWarning).map { "\($0.subject.link): \($0.text)" }
     let others: [String] =
       warnings
       + (with(.withheld) + with(.truncatedReport)).map {
@@ -46,9 +46,7 @@ extension Finding {
 }
 
 extension Finding.Subject {
-  var link: String { link(arrow: ":") }
-
-  func link(arrow: String) -> String { [region, to].compactMap { $0 }.joined(separator: arrow) }
+  var link: String { [region, to].compactMap { $0 }.joined(separator: ":") }
 }
 
 extension Finding.Severity {

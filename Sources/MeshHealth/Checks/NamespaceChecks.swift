@@ -8,7 +8,8 @@ struct NamespaceChecks {
 
   var findings: [Finding] {
     let quorums: [Finding] = lag.quorums.map { $0.finding(thresholds) }
-    return [lag.namespaces.compactMap(backlog), quorums, limits, missing, unkept, subscriptions].flatMap { $0 }
+    let clients: [Finding] = lag.missingClients.compactMap(\.finding)
+    return [lag.namespaces.compactMap(backlog), clients, quorums, limits, missing, unkept, subscriptions].flatMap { $0 }
   }
 
   private func backlog(of row: MeshLag.Namespace) -> Finding? {

@@ -42,16 +42,9 @@ package struct Doctor: Sendable {
     return DoctorRow.all(in: HealthFacts(view, nowMs: WallClock.nowMs(), inspection: facts), isStrict: isStrict)
   }
 
-  /// A backlog is unknown for a moment whenever a topic is created or moves. That is a fault only if it lasts.
-  static func isSettled(_ view: MeshView) -> Bool {
-    !view.currentStatuses.flatMap(\.report.links).contains {
-      $0.state == .connecting || $0.state == .behind && $0.behindMessages == nil
-    }
-  }
-
   private func settledView() async -> MeshView {
     var view = await mesh.collector().view { WallClock.nowMs() }
-    for _ in 0..<Self.settlingSeconds where !Self.isSettled(view) {
+    for _ in 0..<Self.settlingSeconds where view.isMeasuring {
       await pauseUnlessCancelled(for: .seconds(1))
       view = await mesh.collector().view { WallClock.nowMs() }
     }

@@ -65,6 +65,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .blockedRelay: "relay"
     case .relayTopology: "relay topology"
     case .oneSided: "one-sided replication"
+    case .missingClients: "clients"
     case .policyDrift: "policy drift"
     case .unchecked, .truncatedReport: "not checked"
     default: nil

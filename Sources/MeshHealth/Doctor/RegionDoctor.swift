@@ -20,7 +20,7 @@ package struct RegionDoctor: Sendable {
 
   package func run(reports fetch: () async -> MeshReports) async -> MeshFindings {
     var reports: MeshReports = await fetch()
-    for _ in 0..<Doctor.settlingSeconds where !Doctor.isSettled(MeshView(reports, at: "")) {
+    for _ in 0..<Doctor.settlingSeconds where MeshView(reports, at: "").isMeasuring {
       await pauseUnlessCancelled(for: .seconds(1))
       reports = await fetch()
     }

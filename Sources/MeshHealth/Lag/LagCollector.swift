@@ -20,6 +20,12 @@ package actor LagCollector {
     package var receivedAtMs: [String: Int64] = [:]
 
     package init() {}
+
+    package func status(from url: String, minimumAgeMs: Int64 = 0, nowMs: Int64) -> RelayedStatus? {
+      guard let report = reports[url], let receivedAtMs = receivedAtMs[url] else { return nil }
+      let ageMs: Int64 = max(minimumAgeMs, nowMs &- receivedAtMs)
+      return RelayedStatus(status: RegionStatus(report: report), ageMs: ageMs, via: report.region)
+    }
   }
 
   private typealias Outcome = Result<MeshReports, any Error>
@@ -47,24 +53,29 @@ package actor LagCollector {
   }
 
   /// Asks all regions, and returns what is known when the timeout ends.
-  package func collect(withSubscriptions: Bool = false, nowMs: @Sendable () -> Int64) async -> MeshLag {
+  /// - Parameter awaitsBacklogs: whether to wait a moment for a backlog that is being measured.
+  package func collect(withSubscriptions: Bool = false, awaitsBacklogs: Bool = false, nowMs: @Sendable () -> Int64)
+    async -> MeshLag
+  {
     let askedAtMs = nowMs()
-    return await view(nowMs: nowMs).lag(asOfMs: askedAtMs, withSubscriptions: withSubscriptions)
+    return await view(awaitsBacklogs: awaitsBacklogs, nowMs: nowMs).lag(
+      asOfMs: askedAtMs, withSubscriptions: withSubscriptions)
   }
 
-  package func view(nowMs: @Sendable () -> Int64) async -> MeshView {
+  package func view(awaitsBacklogs: Bool = false, nowMs: @Sendable () -> Int64) async -> MeshView {
     let (start, startMs) = (NIODeadline.now(), Self.monotonicMs)
     var outcomes = await ask(Array(targets.indices), until: start + TimeAmount(timeout))
     var view = MeshView(answers(outcomes, startMs: startMs, nowMs: nowMs()))
     let now = NIODeadline.now()
     let end = min(now + Self.followUp.limit, max(start + TimeAmount(timeout), now + Self.grace))
-    while view.isProvisional, NIODeadline.now() < end, !Task.isCancelled {
+    func isDue(_ view: MeshView) -> Bool { view.isProvisional || awaitsBacklogs && view.isMeasuring }
+    while isDue(view), NIODeadline.now() < end, !Task.isCancelled {
       let relays = outcomes.filter { (try? $0.value.outcome.get()) != nil }.map(\.key)
       for (index, result) in await ask(relays, until: end) {
         if case .success = result.outcome { outcomes[index] = result }
       }
       view = MeshView(answers(outcomes, startMs: startMs, nowMs: nowMs()))
-      if view.isProvisional { await pauseUnlessCancelled(for: Self.followUp.interval) }
+      if isDue(view) { await pauseUnlessCancelled(for: Self.followUp.interval) }
     }
     return view
   }
@@ -90,10 +101,8 @@ package actor LagCollector {
       }
       answer.atMs = failingSinceMs[index] ?? startMs
       failingSinceMs[index] = answer.atMs
-      if let report = memory.reports[url], let receivedAtMs = memory.receivedAtMs[url] {
-        let ageMs = max(answeredAtMs[index].map { Self.monotonicMs - $0 } ?? 0, nowMs &- receivedAtMs)
-        answer.remembered = RelayedStatus(status: RegionStatus(report: report), ageMs: ageMs, via: report.region)
-      }
+      answer.remembered = memory.status(
+        from: url, minimumAgeMs: answeredAtMs[index].map { Self.monotonicMs - $0 } ?? 0, nowMs: nowMs)
       return answer
     }
   }

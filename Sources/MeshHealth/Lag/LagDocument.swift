@@ -1,3 +1,5 @@
+import Catalog
+
 /// What `meridian lag --json` prints; docs/reference/lag-output.md describes every field.
 public struct LagDocument: Encodable, Sendable {
   /// Fields are only ever added within a version.
@@ -21,6 +23,7 @@ public struct LagDocument: Encodable, Sendable {
   let blockedRelays: [BlockedRelay]?
   let destinationGaps: [DestinationGaps]?
   let quorums: [RegionQuorum]?
+  let missingClients: [ClientArrival]?
   let subscriptions: MeshSubscriptions?
 
   /// The document of one moment.
@@ -36,6 +39,7 @@ public struct LagDocument: Encodable, Sendable {
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays
     destinationGaps = lag.destinationGaps.isEmpty ? nil : lag.destinationGaps
     quorums = lag.quorums.isEmpty ? nil : lag.quorums
+    missingClients = lag.missingClients.isEmpty ? nil : lag.missingClients
     subscriptions = lag.subscriptions
   }
 }

@@ -37,7 +37,7 @@ public struct LagScreen: Sendable {
     func name(of link: MeshLag.Link) -> String { name(from: link.from, to: link.lag.to, via: link.lag.via) }
 
     func name(from: String, to: String, via: [String]? = nil) -> String {
-      from + arrow + to + (via.map { " via " + $0.joined(separator: ",") } ?? "")
+      "\(LinkName(from: from, to: to))" + (via.map { " via " + $0.joined(separator: ",") } ?? "")
     }
   }
 
@@ -72,12 +72,14 @@ public struct LagScreen: Sendable {
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
-      quorumHeadline, limitHeadline, findings.canaryHeadline, sentences.headline, subscriptions?.headline,
+      findings.headline(of: .missingClients), quorumHeadline, limitHeadline, findings.canaryHeadline,
+      sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
-      wrap(headline) + escaped(sentences.summary), escaped(sentences.pauses), escaped(sentences.canaries),
+      wrap(headline) + escaped(sentences.summary), escaped(sentences.clients), escaped(sentences.pauses),
+      escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
       escaped(sentences.losses), tables.matrix, tables.links, style.history ? tables.history : [],
       escaped(sentences.gaps), tables.namespaces, subscriptions?.namespaces ?? [], subscriptions?.copies ?? [],
@@ -97,6 +99,7 @@ public struct LagScreen: Sendable {
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += sentences.lacking.map { "\($0) is missing messages" }
+    if let clients = findings.headline(of: .missingClients) { parts.append(clients) }
     if let quorumHeadline { parts.append(quorumHeadline) }
     if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }

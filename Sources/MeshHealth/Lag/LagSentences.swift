@@ -6,8 +6,6 @@ struct LagSentences {
   private struct Backlog {
     var link: MeshLag.Link
     var seconds: Double?
-    var messages: UInt64?
-    var bytes: UInt64?
     var isStopped: Bool
 
     var urgency: (Int, Double, Double) {
@@ -68,6 +66,8 @@ struct LagSentences {
     }
   }
 
+  var clients: [String] { limited(findings.with(.missingClients)) { ["CLIENTS: \($0.text).", $0.remedy] } }
+
   var quorums: [String] {
     limited(findings.with(.quorumState).filter { $0.headline != nil }) { ["QUORUM: \($0.sentences)"] }
   }
@@ -77,7 +77,7 @@ struct LagSentences {
   }
 
   var notices: [String] {
-    findings.notices(arrow: style.arrow).map { "\($0.isWarning ? "Warning" : "Notice"): \($0.text)" }
+    findings.notices.map { "\($0.isWarning ? "Warning" : "Notice"): \($0.text)" }
   }
 
   var gaps: [String] {
@@ -94,15 +94,14 @@ struct LagSentences {
   private var backlogs: [Backlog] {
     lag.relevantLinks.map { link in
       var backlog = Backlog(
-        link: link, seconds: link.lag.behindSeconds, messages: link.lag.behindMessages, bytes: link.lag.behindBytes,
-        isStopped: link.isStopped)
+        link: link, seconds: link.lag.behindSeconds, isStopped: link.isStopped)
       guard lag.namespace != nil else { return backlog }
       if let own = lag.namespaces.first(where: { $0.from == link.from && $0.lag.to == link.lag.to })?.lag {
-        (backlog.seconds, backlog.messages, backlog.bytes) = (own.behindSeconds, own.behindMessages, own.behindBytes)
+        backlog.seconds = own.behindSeconds
         backlog.isStopped =
           link.isStopped && (link.lag.state == .down && own.isIndirect != true || own.blockedTopics != 0)
       } else if backlog.seconds != nil {
-        (backlog.seconds, backlog.messages, backlog.bytes) = (0, 0, 0)
+        backlog.seconds = 0
         backlog.isStopped = link.isStopped && link.lag.state == .down
       }
       return backlog
@@ -111,32 +110,13 @@ struct LagSentences {
 
   /// For each source region, what its destinations would lose if it failed.
   private var exposure: [String] {
-    let bySource = Dictionary(grouping: backlogs, by: \.link.from)
-    let gapped: [LinkName] = LinkGaps.all(in: lag).filter { $0.count > 0 }.map(\.name)
-    return lag.regions.compactMap { region in
-      guard let backlogs = bySource[region.name] else { return nil }
-      let age = Humanize.seconds(region.ageSeconds ?? 0)
+    lag.regions.flatMap { region -> [String] in
+      let risks: [FailoverRisk] = lag.relevantLinks.filter { $0.from == region.name }.map { FailoverRisk($0, in: lag) }
+      guard !risks.isEmpty else { return [] }
       guard region.isCurrent else {
-        let parts = backlogs.map { backlog in
-          "\(backlog.link.lag.to) lacked "
-            + (backlog.messages.map { Humanize.counted($0, "message") } ?? "an unknown number of messages")
-        }
-        return "In the last report of \(region.name), \(parts.joined(separator: " and ")). This is a lower bound: "
-          + "messages published after that report are not counted."
+        return ["What a failover from \(region.name) would lose is unknown."] + FailoverRisk.lastReports(risks)
       }
-      let verb = region.via == nil ? "lacks" : "would lack"
-      let parts = backlogs.map { backlog -> String in
-        let to = backlog.link.lag.to
-        guard let seconds = backlog.seconds, let messages = backlog.messages else {
-          return "\(to) \(verb) an unknown number of messages"
-        }
-        let gaps: String = gapped.contains(LinkName(from: region.name, to: to)) ? " besides its gaps" : ""
-        guard messages > 0 else { return "\(to) \(verb) nothing\(gaps)" }
-        return "\(to) \(verb) at most \(Humanize.counted(messages, "message")) "
-          + "(\(Humanize.seconds(seconds)), \(Humanize.bytes(Double(backlog.bytes ?? 0))))\(gaps)"
-      }
-      let condition = region.via == nil ? "If \(region.name) fails now" : "If \(region.name) had failed \(age) ago"
-      return "\(condition), \(parts.joined(separator: "; "))."
+      return ["If \(FailoverRisk.outlook(risks))."]
     }
   }
 

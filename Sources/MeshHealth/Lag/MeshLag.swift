@@ -1,3 +1,4 @@
+import Catalog
 import Statistics
 import Transport
 
@@ -112,6 +113,9 @@ public struct MeshLag: Sendable, Equatable {
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
   var quorums: [RegionQuorum] = []
+  var missingClients: [ClientArrival] = []
+  /// The last report that the mesh has of each silent region whose figures here come from this machine's memory.
+  var meshReports: [String: RegionStatus] = [:]
   /// Nil unless they were asked for.
   var subscriptions: MeshSubscriptions?
   /// The namespace that the lag was narrowed to.
@@ -138,6 +142,7 @@ public struct MeshLag: Sendable, Equatable {
         let awaited = $0.quorum.state.waitingFor
         return $0.from == link.from && (awaited.isEmpty || awaited.contains(link.to))
       }
+      copy.missingClients = missingClients.filter { $0.region == link.to }
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -150,6 +155,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.destinationGaps.removeAll { $0.gaps.namespace != namespace }
       copy.withheld.removeAll { $0.namespace != namespace }
       copy.quorums.removeAll { $0.quorum.namespace != namespace }
+      copy.missingClients.removeAll { $0.namespace.description != namespace }
       copy.notices.removeAll { $0.namespace != namespace }
       let sources = Set(copy.relevantLinks.map(\.from))
       copy.regions.removeAll { !$0.wasAsked && $0.ageSeconds != nil && !sources.contains($0.name) }

@@ -30,6 +30,8 @@ package struct MeshView: Sendable {
     package var status: RegionStatus?
     /// The index of the answer that belongs to this region; nil if it was not asked.
     package var answer: Int?
+    /// The last status that other regions have, if `status` is a later one from this machine's memory.
+    var relayed: RegionStatus?
 
     /// The region's outbound links.
     var links: [MeshLag.Link] {
@@ -93,6 +95,13 @@ package struct MeshView: Sendable {
 
   package var currentStatuses: [RegionStatus] { members.filter(\.region.isCurrent).compactMap(\.status) }
 
+  /// A backlog is unknown for a moment whenever a topic is created or moves. That is a fault only if it lasts.
+  var isMeasuring: Bool {
+    currentStatuses.flatMap(\.report.links).contains {
+      $0.state == .connecting || $0.state == .behind && $0.behindMessages == nil
+    }
+  }
+
   package var losses: [MessageLoss] { LossDetector(current: currentStatuses, accepted: acceptedLosses).losses }
 
   /// What to store to accept the loss of a region: one record for each incarnation that is silent or has missing messages.
@@ -142,6 +151,7 @@ package struct MeshView: Sendable {
       guard let status = member.status, member.region.ageSeconds != nil else { continue }
       let (name, isCurrent) = (member.region.name, member.region.isCurrent)
       lag.links += member.links
+      lag.meshReports[name] = member.relayed
       lag.namespaces += status.report.namespaces.map { .init(from: name, isCurrent: isCurrent, lag: $0) }
       for state in status.namespaces {
         lag.routes += state.destinations.map { .init(namespace: state.namespace, from: name, to: $0) }
@@ -154,6 +164,7 @@ package struct MeshView: Sendable {
     lag.withheld = withheldNotices
     lag.blockedRelays = blockedRelays
     lag.destinationGaps = DestinationGaps.all(in: members)
+    lag.missingClients = currentStatuses.flatMap { $0.missingClients ?? [] }
     lag.quorums = RegionQuorum.all(in: members)
     if withSubscriptions { lag.subscriptions = MeshSubscriptions(members) }
     (lag.losses, lag.notices, lag.silentSources) = (losses, retentionNotices, silentSources)
@@ -181,14 +192,14 @@ package struct MeshView: Sendable {
         region.isCurrent = answer.httpStatus != nil || relay.createdAtMs > answer.atMs
         isProvisional = isProvisional || !region.isCurrent
       }
-      if region.isCurrent || relay.report.ageMs <= best?.ageMs ?? .max {
+      if region.isCurrent || Self.isLater(relay.report, than: best) {
         (best, region.via) = (relay.report, relay.answer.reports?.local.region)
       }
     }
     region.ageSeconds = best.map { Double($0.ageMs) / 1000 }
     region.certificates = best?.status.report.certificates
     region.isTruncated = best?.status.isTruncated == true ? true : nil
-    return Member(region: region, status: best?.status)
+    return Member(region: region, status: best?.status, relayed: region.via == nil ? relay?.report.status : nil)
   }
 
   private mutating func addUnasked(_ relays: [String: Relay], _ answers: [Answer]) {
@@ -226,6 +237,13 @@ package struct MeshView: Sendable {
     return silent.report.namespaces.contains { lag in
       current.contains { $0.region == lag.to && $0.state(of: lag.namespace)?.exists == true }
     }
+  }
+
+  /// The two ages were taken at different moments, so the region's own clock decides where it can.
+  private static func isLater(_ report: RelayedStatus, than remembered: RelayedStatus?) -> Bool {
+    guard let remembered else { return true }
+    guard remembered.status.origin == report.status.origin else { return report.ageMs <= remembered.ageMs }
+    return (report.status.report.asOfMs, remembered.ageMs) >= (remembered.status.report.asOfMs, report.ageMs)
   }
 
   /// A report is outdated early if a link to its region went down after it was made.

@@ -22,7 +22,7 @@ struct SubscriptionTables {
       return total == 0 ? "no replicated subscriptions" : "subscriptions ok"
     }
     guard let namespace = worst.subject.namespace else { return "subscriptions unknown" }
-    return "subscriptions of \(namespace) \(worst.subject.link(arrow: style.arrow)): \(worst.text)"
+    return "subscriptions of \(namespace) \(worst.subject.link): \(worst.text)"
   }
 
   var namespaces: [String] {
@@ -62,7 +62,7 @@ struct SubscriptionTables {
   private var limit: Int { max(0, style.namespaces) }
   private var total: Int { subscriptions.namespaces.reduce(0) { $0 &+ $1.lag.copies } }
 
-  private func link(_ group: MeshSubscriptions.Namespace) -> String { group.from + style.arrow + group.lag.to }
+  private func link(_ group: MeshSubscriptions.Namespace) -> String { style.name(from: group.from, to: group.lag.to) }
 
   private func stale(_ seconds: Double?, in group: MeshSubscriptions.Namespace) -> String {
     (group.isCurrent ? seconds : nil).map(Humanize.seconds) ?? "unknown"

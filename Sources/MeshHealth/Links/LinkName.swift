@@ -7,7 +7,7 @@ package struct LinkName: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension LinkName {
-  /// Nil unless the text has two different names. The arrow that `meridian lag` prints is accepted too.
+  /// Nil unless the text has two different names. An arrow in place of the colon is accepted too.
   package init?(_ text: String) { self.init(text, allowsLoop: false) }
 
   /// - Parameter allowsLoop: accepts `us:us`, which stands for a region's own history.

@@ -32,6 +32,7 @@ package struct MeshOverview: Encodable {
   let verdict: String
   let regions: [OverviewRegion]
   let links: [Link]
+  let active: [ActiveRegion]
   let risk: String
   let problems: [MeshProblem]
 
@@ -50,6 +51,8 @@ package struct MeshOverview: Encodable {
     links = unsorted.sorted { ($0.link.from, $0.link.lag.to) < ($1.link.from, $1.link.lag.to) }
     regions = OverviewRegion.all(in: lag, reports: reports, showsAddresses: tenants == nil)
     verdict = max(findings.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
+    let own: TenantView = scoped ?? TenantView(view, local: reports.local, tenants: nil)
+    active = ActiveRegion.all(in: view.members.compactMap(\.status), where: own.shows)
     risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
     problems = MeshProblem.all(in: findings)
   }

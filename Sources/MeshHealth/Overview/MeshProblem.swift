@@ -10,7 +10,7 @@ struct MeshProblem: Encodable {
     var all: [(verdict: MeshLag.Verdict, text: String)] = findings.atLeast(.notice).compactMap { finding in
       text(of: finding).map { (finding.severity.verdict, $0) }
     }
-    all += findings.notices(arrow: "→").map { (.ok, $0.text) }
+    all += findings.notices.map { (.ok, $0.text) }
     all.sort { $0.verdict > $1.verdict }
     if all.count > maximumCount {
       let rest: String = "\(Humanize.counted(all.count - maximumCount, "more finding")) omitted."
@@ -23,7 +23,7 @@ struct MeshProblem: Encodable {
     switch finding.code {
     case .certificate, .certificateRenewal: finding.headline
     case .canary where finding.severity > .notice: "The canary of \(finding.subject.link) is \(finding.text)."
-    case .loss, .relayedLoss, .blockedRelay, .gap: finding.sentences
+    case .loss, .relayedLoss, .blockedRelay, .gap, .missingClients: finding.sentences
     case .quorumState where finding.headline != nil: "QUORUM: \(finding.sentences)"
     case .backlogLimit: "BACKLOG LIMIT: \(finding.text)."
     case .silentSource: finding.text

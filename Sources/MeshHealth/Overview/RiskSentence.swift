@@ -1,6 +1,6 @@
 import Statistics
 
-/// Says in one sentence which messages an unplanned failover would lose.
+/// Selects the largest ``FailoverRisk`` values of a mesh, and adds what else an unplanned failover would lose.
 struct RiskSentence {
   let lag: MeshLag
   let regions: [OverviewRegion]
@@ -20,7 +20,8 @@ struct RiskSentence {
     }
     // No clause starts with a region's name, which must keep its letter case.
     let text: String = (clauses + caveats).joined(separator: "; ")
-    return text.prefix(1).uppercased() + text.dropFirst() + "."
+    let last: [String] = largest(of: lag.links.filter { !$0.isCurrent }).map { FailoverRisk.lastReports([$0]) } ?? []
+    return (["\(text.prefix(1).uppercased())\(text.dropFirst())."] + last).joined(separator: " ")
   }
 
   /// False if a gap or a lack of retention could be absent from `lag`.
@@ -42,24 +43,19 @@ struct RiskSentence {
     let names: [String] = silent.map { region in
       "\(region.name) (\(region.ageSeconds.map { "last report \(Humanize.seconds($0)) ago" } ?? "no report"))"
     }
-    let text: String = "a failover from \(Self.list(names, "or")) would lose an unknown number of messages"
-    guard let (link, count) = Self.largest(of: lag.links.filter { !$0.isCurrent }) else { return text }
-    return
-      "\(text): \(link.lag.to) already lacked \(Self.messages(count)) in the last report of \(link.from)"
+    return "a failover from \(Self.list(names, "or")) would lose an unknown number of messages"
   }
 
   private var unknownBacklog: String? {
     lag.links.first { $0.isCurrent && $0.lag.behindMessages == nil }.map {
-      "if \($0.from) fails now, \($0.lag.to) would lack an unknown number of messages"
+      "if \(FailoverRisk.outlook([FailoverRisk($0, in: lag)]))"
     }
   }
 
   private var largestBacklog: String? {
-    guard let (link, count) = Self.largest(of: lag.links.filter(\.isCurrent)) else { return nil }
-    // A relayed report is a few seconds old, so its backlog is no upper bound for the present.
-    let amount: String = "\(link.ageSeconds > 0 ? "about" : "up to") \(Self.messages(count))"
-    return "if \(link.from) fails now, \(link.lag.to) would lack \(amount)"
-      + (link.lag.behindSeconds.map { " from the last \(Humanize.seconds(max(0.01, $0)))" } ?? "")
+    largest(of: lag.links.filter { $0.isCurrent && $0.lag.behindMessages ?? 0 > 0 }).map {
+      "if \(FailoverRisk.outlook([$0]))"
+    }
   }
 
   private var missing: String? {
@@ -80,12 +76,8 @@ struct RiskSentence {
     return names.isEmpty ? nil : "the backlog in \(Self.list(names, "and")) (Apache Pulsar) is unknown"
   }
 
-  private static func messages(_ count: UInt64) -> String {
-    "\(Humanize.count(count)) message\(count == 1 ? "" : "s")"
-  }
-
-  private static func largest(of links: [MeshLag.Link]) -> (MeshLag.Link, UInt64)? {
-    links.map { ($0, $0.lag.behindMessages ?? 0) }.filter { $0.1 > 0 }.max { $0.1 < $1.1 }
+  private func largest(of links: [MeshLag.Link]) -> FailoverRisk? {
+    links.max { $0.lag.behindMessages ?? 0 < $1.lag.behindMessages ?? 0 }.map { FailoverRisk($0, in: lag) }
   }
 
   private static func list(_ names: [String], _ conjunction: String) -> String {

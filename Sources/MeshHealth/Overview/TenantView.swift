@@ -38,6 +38,7 @@ struct TenantView {
     lag.withheld = all.withheld.filter { shows($0.namespace) }
     lag.blockedRelays = all.blockedRelays.filter { shows($0.namespace) }
     lag.destinationGaps = all.destinationGaps.filter { shows($0.gaps.namespace ?? "") }
+    lag.missingClients = all.missingClients.filter { shows($0.namespace.description) }
     lag.quorums = all.quorums.filter { shows($0.quorum.namespace) }
     return lag
   }

@@ -26,6 +26,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var blockedRelays: [BlockedRelay]?
   /// True while a rebuilt region is closed to clients.
   package var isClosed: Bool?
+  /// The failovers to this region whose clients have not all arrived. Nil if there are none.
+  package var missingClients: [ClientArrival]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -43,6 +45,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     var regions = [region] + origins.map(\.origin.region) + contacts.map(\.origin.region)
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
+    regions += (missingClients ?? []).map(\.region) + namespaces.compactMap(\.active?.region)
     for inbound in inboundGaps ?? [] {
       regions.append(inbound.from)
       names.append(inbound.gaps.namespace ?? "")
@@ -89,6 +92,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     namespaces = Array(namespaces.prefix(limit))
     quorums = quorums.map { Array($0.prefix(max(1, limit))) }
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
+    missingClients = missingClients.map { Array($0.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
     inboundGaps = inboundGaps.map { Array($0.sorted { $0.gaps.isOpen && !$1.gaps.isOpen }.prefix(max(1, limit))) }
@@ -116,6 +120,16 @@ package struct OriginID: Codable, Hashable, Comparable, Sendable {
 
 /// A namespace that a region sends or receives, as it is configured there.
 package struct NamespaceState: Codable, Sendable, Equatable {
+  /// The part of a failover record that says where clients are served.
+  package struct Activation: Codable, Sendable, Equatable {
+    /// Nil if all regions are active.
+    let region: String?
+    let epoch: Int
+    let sinceMs: Int64
+
+    package init(_ home: NamespaceHome) { (region, epoch, sinceMs) = (home.region, home.epoch, home.sinceMs) }
+  }
+
   package var namespace: String
   /// False if another region replicates the namespace here, but it has not been created here.
   package var exists: Bool = true
@@ -133,6 +147,10 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var overrides: [String] = []
   /// Nil if relays are off.
   package var relay: RelayPosition?
+  /// Nil if the namespace has never failed over.
+  package var active: Activation?
+  /// Nil if a broker has not counted them.
+  package var clients: ClientCount?
 
   package init(namespace: String) { self.namespace = namespace }
 }

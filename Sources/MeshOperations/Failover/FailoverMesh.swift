@@ -9,21 +9,49 @@ import MeshHealth
 package struct FailoverMesh: Sendable {
   private let answers: RegionAnswers<FailoverRegion>
   let group: any EventLoopGroup
+  /// What `meridian lag` would have shown.
+  let lag: MeshLag
 
   private var regions: [FailoverRegion] { answers.all }
 
-  /// - Parameter timeout: for the first answers only. Later calls load topics and wait for brokers.
-  package init(_ set: RegionSet, timeout: Duration) async throws {
+  /// - Parameters:
+  ///   - timeout: for the first answers only. Later calls load topics and wait for brokers.
+  ///   - memory: the answers that `meridian lag` last got on this machine.
+  package init(_ set: RegionSet, timeout: Duration, memory: LagCollector.Memory = .init()) async throws {
     group = set.group
+    let askedAtMs: Int64 = WallClock.nowMs()
     answers = try await RegionAnswers(set, for: .failover, timeout: timeout) {
       try await FailoverRegion(asking: $0, $1)
     }
+    var seen: [MeshView.Answer] = answers.all.map {
+      MeshView.Answer(name: $0.name, adminURL: $0.client.endpoint.adminURL, reports: $0.reports)
+    }
+    for endpoint in set.selected where answers.failures[endpoint.label] != nil {
+      var answer: MeshView.Answer = MeshView.Answer(name: endpoint.name, adminURL: endpoint.adminURL)
+      // Ages count from the moment at which the others answered, not from the end of this one's timeout.
+      answer.remembered = memory.status(from: endpoint.adminURL, nowMs: askedAtMs)
+      seen.append(answer)
+    }
+    lag = MeshView(seen).lag(asOfMs: askedAtMs)
     guard !regions.isEmpty else {
       throw MeshError("no region responded: " + answers.failures.map { "\($0): \($1)" }.sorted().joined(separator: " "))
     }
   }
 
   subscript(name: String) -> FailoverRegion? { answers[name] }
+
+  /// The newest report of a region that any other region has.
+  func lastReport(of name: String) -> RelayedStatus? {
+    regions.flatMap(\.reports.others).filter { $0.status.region == name }.min { $0.ageMs < $1.ageMs }
+  }
+
+  func risk(of namespace: NamespaceName, from source: String, to target: String, facts: FailoverFacts?) -> FailoverRisk
+  {
+    FailoverRisk(
+      of: "\(namespace)", from: source, to: target, facts: facts,
+      lag: lag.filtered(link: nil, namespace: "\(namespace)"),
+      contact: self[target]?.contacts.first { $0.origin.region == source }, status: lastReport(of: source)?.status)
+  }
 
   /// The region with this cluster name or context name.
   package func region(_ name: String) throws(MeshError) -> FailoverRegion {

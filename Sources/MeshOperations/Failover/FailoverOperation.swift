@@ -76,6 +76,7 @@ package struct FailoverOperation: MeshOperation {
     let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
+    let clients: MovedClients = try await MovedClients(leavingIn: plan, mesh)
     let outcome: FailoverCoordinator.Outcome
     do {
       outcome = try await coordinator.run(to: plan.to, options)
@@ -91,7 +92,7 @@ package struct FailoverOperation: MeshOperation {
     }
     var result: FailoverResult = FailoverResult(plan.namespace, outcome)
     result.loss = try await plan.loss(after: outcome, in: mesh)
-    result.findings = plan.findings
+    (result.findings, result.clients) = (plan.findings, clients)
     return result
   }
 

@@ -56,9 +56,9 @@ package struct FailoverPlan: Encodable, Sendable {
     var known: [String: FailoverFacts] = [:]
     for name in members.sorted() where name != to {
       var facts: FailoverFacts?
-      defer { atRisk.append(target.risk(of: namespace, from: name, facts: facts)) }
+      defer { atRisk.append(mesh.risk(of: namespace, from: name, to: to, facts: facts)) }
       guard unreachable[name] == nil, let source = mesh[name] else {
-        if home.isActive(name) { situation.add(.lastReport(target.lastStatus(of: name)), of: name) }
+        if home.isActive(name) { situation.add(.lastReport(mesh.lastReport(of: name)?.status), of: name) }
         continue
       }
       do {
@@ -134,27 +134,15 @@ package struct FailoverPlan: Encodable, Sendable {
     return situation.findings.filter { $0.severity == .critical }
   }
 
-  /// An upper bound of what a forced failover has left behind: it includes the messages collected from other survivors.
+  /// What a forced failover has left behind, including the messages collected from other survivors.
   /// A region's own count is used only once it is fenced and cannot grow.
   package func loss(after outcome: FailoverCoordinator.Outcome, in mesh: FailoverMesh) async throws -> [FailoverRisk] {
     var loss: [FailoverRisk] = []
     for name in outcome.home.takeover?.regions ?? [] {
       let fenced = outcome.unconfirmed[name] == nil ? mesh[name] : nil
       let facts = try? await fenced?.facts(of: namespace, to: to)
-      loss.append(try mesh.region(to).risk(of: namespace, from: name, facts: facts))
+      loss.append(mesh.risk(of: namespace, from: name, to: to, facts: facts))
     }
     return loss
-  }
-}
-
-extension FailoverRegion {
-  fileprivate func lastStatus(of other: String) -> RegionStatus? {
-    reports.others.first { $0.status.region == other }?.status
-  }
-
-  fileprivate func risk(of namespace: NamespaceName, from source: String, facts: FailoverFacts?) -> FailoverRisk {
-    FailoverRisk(
-      of: namespace.description, from: source, to: name, facts: facts,
-      contact: contacts.first { $0.origin.region == source }, status: lastStatus(of: source))
   }
 }

@@ -13,6 +13,7 @@ package struct FailoverResult: Encodable, Sendable {
   package private(set) var error: String?
   /// What a forced failover left behind.
   package internal(set) var loss: [FailoverRisk]?
+  package internal(set) var clients: MovedClients?
   var findings: [Finding]?
 
   init(_ namespace: NamespaceName, _ outcome: FailoverCoordinator.Outcome) {
@@ -30,11 +31,8 @@ package struct FailoverResult: Encodable, Sendable {
     }
     lines += (uncollected ?? []).map { "Not collected from the other survivors: \($0)" }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
-    if loss?.contains(where: \.hasCount) == true {
-      lines.append(
-        "  Each count is an upper bound at the time of its report, before any collection from other survivors.")
-    }
     lines += home.takeoverLines(namespace)
+    lines += clients?.lines ?? []
     // Producers are still stopped, so this must be the last thing that the operator reads.
     return lines + (findings ?? []).filter { $0.code == .quorum }.flatMap(\.lines)
   }

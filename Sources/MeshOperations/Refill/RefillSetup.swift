@@ -170,14 +170,33 @@ package struct RefillSetup: Sendable {
     }
     let own: [TopicPolicyEntry] = try await target.find(path) ?? []
     let kept: Set<String> = Set(own.filter { $0.local.replicationClusters != nil }.map(\.topic))
-    for entry in try await source.get(path, as: [TopicPolicyEntry].self)
-    where isWanted(entry.topic) && !kept.contains(entry.topic) {
+    let listed: [TopicPolicyEntry] = try await source.get(path)
+    let settled: Set<String> = Set(own.filter { $0.global != TopicPolicies() }.map(\.topic))
+    try planGlobalPolicies(listed.filter { isWanted($0.topic) && !settled.contains($0.topic) }, of: source)
+    for entry in listed where isWanted(entry.topic) && !kept.contains(entry.topic) {
       guard let regions = entry.local.replicationClusters, regions.contains(target.name) else { continue }
       // Without its list, the topic's new messages would go to every region of the namespace.
       let allowed: [String] = regions.filter { $0 == target.name || destinations.contains($0) }
       try add(
         "\(entry.topic) in \(allowed.joined(separator: ", "))", "POST",
         AdminClient.path(of: TopicName(entry.topic)) + "/replication", allowed)
+    }
+  }
+
+  /// The link offers them again only after a backoff, and a topic's retention must apply before its messages arrive.
+  private mutating func planGlobalPolicies(_ listed: [TopicPolicyEntry], of source: RegionClient) throws {
+    let entries: [TopicPolicyEntry] = listed.compactMap { entry in
+      var global: TopicPolicies = entry.global
+      // The listing hides their secrets.
+      global.offloadPolicies = nil
+      return global == TopicPolicies()
+        ? nil : TopicPolicyEntry(topic: entry.topic, local: TopicPolicies(), global: global)
+    }
+    for start in stride(from: 0, to: entries.count, by: 200) {
+      let batch: [TopicPolicyEntry] = Array(entries[start...].prefix(200))
+      try add(
+        "global policies of \(batch.count) topic\(batch.count == 1 ? "" : "s"), from \(source.name)", "POST",
+        AdminPath.topicPolicies(namespace) + "?global=true", batch)
     }
   }
 

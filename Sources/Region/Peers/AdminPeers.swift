@@ -34,7 +34,7 @@ package struct AdminPeers: BrokerPeers {
   package func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8] {
     let timeout: Duration =
       switch request {
-      case .replicationBacklogs: .seconds(2)
+      case .replicationBacklogs, .clients: .seconds(2)
       case .names, .stats: .seconds(5)
       case .topic: .seconds(30)
       case .failover(_, .settle), .failover(_, .facts), .refill: .seconds(15)

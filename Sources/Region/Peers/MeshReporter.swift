@@ -17,6 +17,7 @@ package final class MeshReporter: MeshReporting {
   /// How often metadata is read for what other brokers have stored.
   private static let reloadInterval: TimeAmount = .seconds(10)
 
+  let arrivals: ArrivalWatch
   private let broker: Broker
   private let replication: ReplicationService
   private let lag: RegionLag
@@ -35,6 +36,7 @@ package final class MeshReporter: MeshReporting {
     (self.broker, self.replication, self.lag, self.peers, self.logger) = (broker, replication, lag, peers, logger)
     store = ReportStore(broker.policies.metadata)
     survey = TopicSurvey(of: broker, logger: logger)
+    arrivals = ArrivalWatch(of: broker)
     namespaces = NamespaceStates(of: broker)
     book = NIOLockedValueBox(ReportBook(region: replication.region))
     exchange = ReportExchange(of: broker, book: book, logger: logger)
@@ -48,7 +50,10 @@ package final class MeshReporter: MeshReporting {
     let interval: TimeAmount = broker.ownership == nil ? .seconds(1) : .seconds(2)
     let tasks = [
       repeating(every: interval, on: group) { await self.report(on: group, keepsHistory: keepsHistory) },
-      repeating(every: .seconds(1), on: group) { await self.save() },
+      repeating(every: .seconds(1), on: group) {
+        await self.save()
+        await self.arrivals.save()
+      },
       repeating(every: .milliseconds(500), on: group) { await self.survey.catchUp() },
       repeating(every: Self.reloadInterval, on: group) { if self.broker.ownership != nil { await self.reload() } },
     ]
@@ -169,6 +174,7 @@ package final class MeshReporter: MeshReporting {
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
     status.addSafeguards(of: surveys)
+    status.missingClients = arrivals.observe(surveys)
     if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {
       status.blockedRelays = BlockedRelay.uniting(surveys.flatMap { $0.blockedRelays ?? [] })
     }
@@ -209,7 +215,7 @@ package final class MeshReporter: MeshReporting {
   }
 
   private func report(on group: any EventLoopGroup, keepsHistory: Bool) async {
-    if replication.channels.isEmpty, book.withLockedValue({ $0.isEmpty }) {
+    if replication.channels.isEmpty, book.withLockedValue({ $0.isEmpty }), !arrivals.isWaiting {
       // A link to Apache Pulsar, or one that was never up, carries no reports but has a history.
       guard keepsHistory, replication.hasLinks, recorder.isDue(nowMs: WallClock.nowMs()) else { return }
     }

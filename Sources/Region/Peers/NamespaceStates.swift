@@ -38,6 +38,7 @@ final class NamespaceStates: Sendable {
           state.topics += count.topics
           state.unkeptTopics += count.unkept
         }
+        if surveys.allSatisfy({ $0.clients != nil }) { state.clients = surveys.clients(of: state.namespace) }
         return state
       }
     }
@@ -70,6 +71,7 @@ final class NamespaceStates: Sendable {
     }
     state.destinations = broker.policies.replicationPlan(in: name)?.remoteClusters.sorted() ?? []
     state.relay = broker.policies.replicationPlan(in: name)?.relay.map { RelayPosition(of: local, in: $0) }
+    state.active = policies.home.map(NamespaceState.Activation.init)
     state.hasRetention = broker.resolver.hasRetention(name)
     state.setPolicies(policies.comparableValues(in: local), overrides: policies.overriddenKeys)
     return state

@@ -35,6 +35,10 @@ extension TopicSurvey.Result {
   }
 }
 
+extension [TopicSurvey.Result] {
+  func clients(of namespace: String) -> ClientCount { compactMap { $0.clients?[namespace] }.reduce(.zero, +) }
+}
+
 extension RegionStatus {
   /// Sums the subscriptions and quorums of the region's brokers.
   mutating func addSafeguards(of surveys: [TopicSurvey.Result]) {

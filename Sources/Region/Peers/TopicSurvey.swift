@@ -25,6 +25,7 @@ final class TopicSurvey: Sendable {
     var quorums: [NamespaceQuorum]?
     var blockedRelays: [BlockedRelay]?
     var inboundGaps: [InboundGaps]?
+    var clients: [String: ClientCount]?
   }
 
   /// What is known about the other regions at the time of a survey.
@@ -74,6 +75,7 @@ final class TopicSurvey: Sendable {
     var result = Result()
     let idle: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
     result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
+    result.clients = await ClientArrivals(of: broker).ownClients()
     result.inboundGaps = InboundGaps.uniting(loaded.flatMap(\.inventory.inboundGaps) + broker.inventory.idleInboundGaps)
     result.blockedRelays = BlockedRelay.uniting(
       loaded.flatMap { _, topic in

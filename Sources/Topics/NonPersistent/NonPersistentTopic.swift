@@ -23,7 +23,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   private var sharedPolicies: Boxed<EffectivePolicies>
   let publishThrottle: PublishThrottle
   private let replication: NonPersistentReplication
-  private var producers: [ProducerAdmission.ID: TopicProducer] = [:]
+  private(set) var producers: [ProducerAdmission.ID: TopicProducer] = [:]
   private var admission: TopicAdmission
   package private(set) var subscriptions: NameMap<NonPersistentSubscription> = [:]
   private var counters = PublishCounters()

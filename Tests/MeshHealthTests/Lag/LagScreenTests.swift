@@ -29,7 +29,7 @@ import Testing
     let row = try #require(lastLine(lag(answered: true)))
     #expect(
       row.split(separator: " ").map(String.init) == [
-        "us->eu", "ok", "0.00s", "0", "0B", "0->0", "0.0->0.0", "0.0", "-", "75ms", "0B/0B",
+        "us:eu", "ok", "0.00s", "0", "0B", "0->0", "0.0->0.0", "0.0", "-", "75ms", "0B/0B",
       ])
   }
 
@@ -45,10 +45,10 @@ import Testing
     other.stoppedSeconds = 2
     lag.links.append(other)
     let lines = LagScreen(lag: lag, verdict: lag.verdict(), style: .init(color: false, unicode: false)).lines
-    #expect(lines.first == "MESH  1 region, 2 links   WARN   worst: eu->us DOWN for 2.00s, no backlog (no answer)")
+    #expect(lines.first == "MESH  1 region, 2 links   WARN   worst: eu:us DOWN for 2.00s, no backlog (no answer)")
     let screen = LagScreen(lag: lag, verdict: .warning, style: .init(color: false, unicode: false))
-    #expect(screen.summary == "WARN  us->eu 0.20s 0 msg/s 0.0 MB/s  eu->us DOWN 0.00s 0 msg/s 0.0 MB/s")
-    let busy = try #require(lines.first { $0.hasPrefix("us->eu") })
+    #expect(screen.summary == "WARN  us:eu 0.20s 0 msg/s 0.0 MB/s  eu:us DOWN 0.00s 0 msg/s 0.0 MB/s")
+    let busy = try #require(lines.first { $0.hasPrefix("us:eu") })
     #expect(busy.split(separator: " ").map(String.init)[8] == "-", "A link that is ok has no ETA")
   }
 
@@ -80,7 +80,7 @@ import Testing
     #expect(silent.verdict() == .unknown)
     let row = try #require(lastLine(silent))
     let columns = row.split(separator: " ").map(String.init)
-    #expect(columns.prefix(10) == ["us->eu", "unknown", ">=0.00s", ">=0", ">=0B", "-", "-", "-", "-", "-"])
+    #expect(columns.prefix(10) == ["us:eu", "unknown", ">=0.00s", ">=0", ">=0B", "-", "-", "-", "-", "-"])
     #expect(columns.dropFirst(11).joined(separator: " ") == "lower bounds, 52.0s old")
     let text = LagScreen(lag: silent, verdict: .unknown, style: .init(color: false, unicode: false)).lines.joined()
     #expect(!text.contains("fails now") && !text.contains("?"))
@@ -101,7 +101,7 @@ import Testing
     let lag = Fixture.view(us).lag(asOfMs: 1).filtered(link: nil, namespace: "a/b")
     let lines = LagScreen(lag: lag, verdict: .ok, style: .init(color: false, unicode: false)).lines
     #expect(lines.first == "MESH  1 region, 1 link   OK   no backlog")
-    #expect(!lines.joined().contains("us->ap"))
+    #expect(!lines.joined().contains("us:ap"))
   }
 
   @Test func textFromAnotherRegionCannotControlTheTerminal() {
@@ -130,7 +130,7 @@ import Testing
     #expect(lines.allSatisfy { $0.count <= columns + (lines.first == $0 ? 11 : 0) }, "Colour codes take no room")
     #expect(lines[start].contains("INFLIGHT") == false && lines[start].contains("BEHIND"))
     let shown = lines[(start + 1)...].joined(separator: " ").split(separator: " ").joined(separator: " ")
-    #expect(shown == "us->eu DOWN 0.00s " + why)
+    #expect(shown == "us:eu DOWN 0.00s " + why)
   }
 
   @Test func historyTellsWhenALinkWasDownAndForHowLong() {
@@ -144,8 +144,8 @@ import Testing
     #expect(
       lines.suffix(3) == [
         "SINCE                       FOR  LINK    STATE  WHY",
-        "2023-11-14T22:14:30.000Z  30.0s  us->eu  ok",
-        "2023-11-14T22:13:20.000Z  1m10s  us->eu  DOWN   no answer",
+        "2023-11-14T22:14:30.000Z  30.0s  us:eu  ok",
+        "2023-11-14T22:13:20.000Z  1m10s  us:eu  DOWN   no answer",
       ])
   }
 }

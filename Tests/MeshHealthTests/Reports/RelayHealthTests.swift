@@ -36,7 +36,7 @@ import Testing
         .lag(asOfMs: 100_000).filtered(link: ("us", "sa"), namespace: nil)
     }
     #expect(lag(chain).verdict() == .critical && lag(chain).verdict(onlyNamespaces: true) == .critical)
-    #expect(screen(lag(chain)).contains("us→sa via ap BLOCKED"))
+    #expect(screen(lag(chain)).contains("us:sa via ap BLOCKED"))
     #expect(lag(chain).links[0].lag.reason == "no path: the link from ap to sa is down")
     #expect(lag(ring).verdict() == .ok)
   }

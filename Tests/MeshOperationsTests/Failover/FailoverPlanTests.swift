@@ -23,7 +23,7 @@ import Testing
       FailoverRisk(of: "a/b", from: "us", to: "eu", facts: facts, contact: nil, status: nil).lines("In")
     }
     let some = FailoverFacts.Backlog(messages: 2, bytes: 100, seconds: 1.5)
-    #expect(lines(facts([some, some])) == ["In us: 1.50s, 4 messages, 200B"])
+    #expect(lines(facts([some, some])) == ["In us: at most 4 messages (1.50s, 200B)"])
     #expect(lines(facts([some, nil])) == ["In us: unknown"])
     #expect(lines(facts([some], problems: ["a broker is down"])) == ["In us: unknown"])
     #expect(lines(nil) == ["In us: unknown"])

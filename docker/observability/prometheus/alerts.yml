@@ -181,6 +181,13 @@ groups:
         annotations:
           action: "A message has been unacknowledged for more than a day. Run `meridian topics stats` to find the subscription."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#subscriptionbacklogold'
+      - alert: FailoverClientsMissing
+        expr: max by (cluster, namespace) (meridian_failover_missing_clients) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          action: "Clients have not followed a failover. Check their address, credentials and trusted CAs."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#failoverclientsmissing'
       - alert: PolicyDrift
         expr: max by (cluster, namespace, remote_cluster) (meridian_policy_drift) > 0
         for: 15m

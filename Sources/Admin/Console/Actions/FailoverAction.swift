@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import Failover
 import MeshHealth
 import MeshOperations
@@ -39,7 +40,10 @@ struct FailoverAction: Sendable {
     plan.add(.info, failover.clientLines)
     for list in failover.checkLines { plan.add(.info, list) }
     if move.isForced { operation.beforeActivation = { try await requireUsableOrLost(failover.atRisk.map(\.region)) } }
-    plan.perform { [operation] progress in try await operation.run(failover) { progress($0.lines) }.lines }
+    plan.perform { [operation] progress in
+      let result: FailoverResult = try await operation.run(failover) { progress($0.lines) }
+      return await result.awaitingClients(until: .now() + .seconds(FailoverResult.clientWaitSeconds)).lines
+    }
   }
 
   func prepareCancel(_ plan: inout ActionPlan) async throws {

@@ -107,6 +107,19 @@ extension MetricGroup {
         "Namespace policies that differ in the remote region and that neither region overrides; NaN if unknown.")
     ])
 
+  static let failover: MetricGroup = MetricGroup(
+    title: "Failover",
+    note: """
+      The series exist while clients are missing. `kind` is `producer` or `consumer`. Every broker reports the region's \
+      values, so do not sum across brokers.
+      """,
+    labels: ["cluster", "namespace", "kind"],
+    metrics: [
+      .gauge(
+        "meridian_failover_missing_clients",
+        "Clients that left another region in the last failover and have not connected to this region.")
+    ])
+
   static let subscriptionCopies: MetricGroup = MetricGroup(
     title: "Replicated subscriptions",
     note: "Brokers report one series per replicated subscription and remote region.",

@@ -37,7 +37,7 @@ package struct MetricGroup: Encodable, Sendable {
 
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
-    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, policyDrift, topics,
+    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, policyDrift, failover, topics,
     topicStorage,
     subscriptions,
     consumers,
