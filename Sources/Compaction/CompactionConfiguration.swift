@@ -4,6 +4,10 @@ package struct CompactionConfiguration: Sendable {
   package var monitorInterval: Duration = .seconds(60)
   /// Whether messages without a key are kept (`topicCompactionRetainNullKey`).
   package var retainsNullKey: Bool = false
+  /// Which message of a key is kept (`compactionServiceFactoryClassName`).
+  package var order: CompactionOrder = .log
+  /// See ``TombstoneExpiry`` (`topicCompactionTombstoneRetentionSeconds`).
+  package var tombstoneRetention: Duration = .seconds(86_400)
   /// Distinct keys that one pass holds in memory (`topicCompactionMaxKeysPerPass`). The default needs 128 MiB.
   package var maxKeysPerPass: Int = 6_000_000
   /// Topics that a broker compacts at the same time (`topicCompactionMaxConcurrentRuns`).

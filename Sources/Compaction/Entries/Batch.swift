@@ -1,5 +1,4 @@
 import Bytes
-import Checksums
 import Compression
 import Protobuf
 import PulsarWire
@@ -10,6 +9,7 @@ struct Batch {
     /// Its size prefix, metadata and payload within the batch.
     var bytes: Range<Int>
     var key: Range<Int>?
+    var eventTimeMs: Int64 = 0
     var isTombstone: Bool = false
     var isCompactedOut: Bool = false
   }
@@ -59,17 +59,7 @@ struct Batch {
     if metadata.readableBytes + 5 * kept.count + body.readableBytes <= max(1 << 20, header.entry.readableBytes) {
       for index in kept { MetadataField.compactedBatchIndexes.append(index, to: &metadata) }
     }
-    var entry: ByteBuffer = ByteBuffer(
-      capacity: header.producerBytesOffset + 10 + metadata.readableBytes + body.readableBytes)
-    entry.writeImmutableBuffer(header.entry.subslice(0..<header.producerBytesOffset))
-    entry.writeInteger(PulsarProtocol.checksumMagic)
-    entry.writeInteger(UInt32(0))
-    let covered: Int = entry.writerIndex
-    entry.writeInteger(UInt32(metadata.readableBytes))
-    entry.writeImmutableBuffer(metadata)
-    entry.writeImmutableBuffer(body)
-    entry.setInteger(CRC32C.checksum(entry.subslice(covered..<entry.writerIndex)), at: covered - 4)
-    return entry
+    return header.rewritten(metadata: metadata, body: body)
   }
 
   private static func decompress(_ payload: ByteBuffer, _ facts: MessageFacts) -> ByteBuffer? {
@@ -100,6 +90,7 @@ struct Batch {
           message.key = start + key.lowerBound..<start + key.upperBound
         case 24: payloadSize = Int(try reader.int32())
         case 32: message.isCompactedOut = try reader.bool()
+        case 40: message.eventTimeMs = try reader.int64()
         default: try reader.skip(tag)
         }
       }

@@ -31,6 +31,10 @@ final class PassRunner: @unchecked Sendable {
     while let entries: LogEntries = try await read(from: &next) {
       try await NIOThreadPool.singleton.runIfActive { self.pass.scan(entries) }
     }
+    next = .earliest
+    while pass.baseCanWin, next <= base.view.horizon, let entries: LogEntries = try await read(from: &next) {
+      try await NIOThreadPool.singleton.runIfActive { self.pass.compare(base: entries) }
+    }
     do {
       try await rewrite(checkpoint: checkpoint)
     } catch {

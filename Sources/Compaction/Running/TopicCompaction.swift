@@ -24,6 +24,9 @@ package final class TopicCompaction: @unchecked Sendable {
 
   let scanners: IdleScanners = IdleScanners()
 
+  let lateMessages: LateMessageFilter = LateMessageFilter()
+
+  private weak var host: (any CompactionHost)?
   private let configuration: CompactionConfiguration
   /// Limits how many topics of a broker are compacted at once, and with that the memory of their key tables.
   private let slots: ConcurrencyLimit
@@ -35,7 +38,10 @@ package final class TopicCompaction: @unchecked Sendable {
   private var isStopped: Bool = false
   private var failure: String?
 
-  package init(log: TopicLog, configuration: CompactionConfiguration, slots: ConcurrencyLimit) {
+  package init(
+    log: TopicLog, configuration: CompactionConfiguration, slots: ConcurrencyLimit, host: (any CompactionHost)? = nil
+  ) {
+    self.host = host
     self.log = log
     self.configuration = configuration
     self.slots = slots
@@ -55,6 +61,8 @@ package final class TopicCompaction: @unchecked Sendable {
   // MARK: Questions
 
   package var view: CompactedView { state.view }
+  package var order: CompactionOrder { configuration.order }
+  var logEpoch: Int { host?.logEpoch ?? 0 }
   /// Nil until the topic is compacted or has a threshold.
   package var cursor: TopicCursor? { log.cursors[CompactionCursor.name] }
   package var isRunning: Bool { task != nil || isRequested }
@@ -175,8 +183,16 @@ package final class TopicCompaction: @unchecked Sendable {
     try await openCursor()
     // A pass reads the log twice and must find the same entries. The cursor is ahead of the view if a deletion of the view
     // was interrupted, or if it was an ordinary subscription in an earlier release.
-    if state.run == nil { cursor?.rewind(to: view.horizon.successor) }
+    let isNew: Bool = state.run == nil
+    if isNew { cursor?.rewind(to: view.horizon.successor) }
     state.request(through: log.lastConfirmed, nowMs: WallClock.nowMs())
+    if isNew, order == .eventTime || host?.hasOtherRegions == true {
+      let expired: Position = state.tombstones.begin(
+        through: log.lastConfirmed, isConnected: host?.areRegionsConnected ?? true,
+        retentionMs: configuration.tombstoneRetention.components.seconds * 1000, nowMs: WallClock.nowMs())
+      state.run?.tombstonesExpireThrough = expired
+      state.run?.order = configuration.order
+    }
     try await save()
   }
 
@@ -199,6 +215,7 @@ package final class TopicCompaction: @unchecked Sendable {
     state.advance(to: draft, removedMessages: removedMessages, nowMs: WallClock.nowMs())
     try await save()
     guard state.run == nil else { return }
+    lateMessages.forget(through: view.horizon)
     log.logger.info(
       "compacted topic",
       metadata: ["topic": "\(log.name)", "horizon": "\(view.horizon)", "entries": "\(view.entries)"])

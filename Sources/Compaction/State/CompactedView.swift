@@ -27,6 +27,8 @@ package struct CompactedView: Equatable, Sendable {
   var hasChunks: Bool = false
   /// Whether it has entries whose keys cannot be read.
   var hasOpaqueEntries: Bool = false
+  /// Whether it keeps tombstones that have not expired. ``lastMessage`` is none of them.
+  var hasTombstones: Bool = false
 
   package var entries: Int64 { segments.reduce(0) { $0 + $1.entries } }
   package var size: Int64 { segments.reduce(0) { $0 + $1.size } }

@@ -3,13 +3,20 @@ import TopicLog
 
 /// Decides which messages one pass keeps. It merges a view with the part of the log that follows it.
 ///
-/// The pass first *scans* that part of the log and numbers its messages from 1, remembering the last number of each key.
+/// The pass first *scans* that part of the log and numbers its messages from 1, remembering the winning number of each key.
 /// It then *rewrites* the view and the same part of the log. The view's keys are distinct, so they need no memory: its
-/// messages all have the number 0, and lose against any scanned message.
+/// messages all have the number 0, and lose against any scanned message unless ``compare(base:)`` finds otherwise.
 struct CompactionPass: Sendable {
+  private enum Fate {
+    case kept, keptUntilExpiry, removed
+  }
+
   private let baseHorizon: Position
   private let maxKeys: Int
   private let retainsNullKey: Bool
+  private let order: CompactionOrder
+  private let tombstonesExpireThrough: Position
+  private var precedences: PrecedenceList = PrecedenceList()
   private var table: KeyTable = KeyTable()
   private var scanned: UInt32 = 0
   private var rewritten: UInt32 = 0
@@ -23,6 +30,7 @@ struct CompactionPass: Sendable {
     baseHorizon = run.base.horizon
     maxKeys = configuration.maxKeysPerPass
     retainsNullKey = configuration.retainsNullKey
+    (order, tombstonesExpireThrough) = (run.order, run.tombstonesExpireThrough)
     isResumed = run.draft != nil
     draft = run.draft ?? CompactionState.Draft(view: CompactedView(horizon: run.target), rewrittenThrough: .earliest)
   }
@@ -35,17 +43,38 @@ struct CompactionPass: Sendable {
   mutating func scan(_ entries: LogEntries) {
     for entry in entries where entry.position <= end {
       let isInBase: Bool = entry.position <= baseHorizon
+      let precedence: Precedence = Precedence(entry, order)
       switch EntryContents(entry.payload) {
       case .chunk(let key, let message, isLast: true):
-        if !isInBase { note(key.map(digest)) }
+        if !isInBase { note(key.map(digest), precedence) }
         table.set(isInBase ? 0 : scanned, for: digest(chunked: message))
-      case .single(let key, _, _) where !isInBase: note(key.map(digest))
+      case .single(let key, _, _) where !isInBase: note(key.map(digest), precedence)
       case .batch(let batch) where !isInBase:
-        for message in batch.messages { note(message.isCompactedOut ? nil : digest(message, in: batch)) }
+        for message in batch.messages {
+          note(
+            message.isCompactedOut ? nil : digest(message, in: batch), precedence.of(eventTimeMs: message.eventTimeMs))
+        }
       default: break
       }
       if entry.position <= draft.rewrittenThrough { rewritten = scanned }
-      if !isResumed, !isInBase, table.count >= maxKeys || scanned >= 1 << 31 { draft.view.horizon = entry.position }
+      if !isResumed, !isInBase, isFull { draft.view.horizon = entry.position }
+    }
+  }
+
+  /// A precedence takes the memory of about three keys.
+  private var isFull: Bool { table.count + 3 * max(0, precedences.count - 1) >= maxKeys || scanned >= 1 << 31 }
+
+  /// Whether the scan must be followed by ``compare(base:)``.
+  var baseCanWin: Bool { precedences.canLose }
+
+  /// Takes the view's entries, and notes which of their messages win against the scanned ones.
+  mutating func compare(base entries: LogEntries) {
+    for entry in entries where entry.position <= baseHorizon {
+      EntryContents(entry.payload).forEachKeyedMessage(Precedence(entry, order)) { message in
+        let key: KeyTable.Digest = digest(message.key)
+        guard message.isComplete, let rival: UInt32 = table.value(for: key), rival > 0 else { return }
+        if !precedences[rival].replaces(message.precedence) { table.set(0, for: key) }
+      }
     }
   }
 
@@ -77,10 +106,11 @@ struct CompactionPass: Sendable {
       draft.view.hasOpaqueEntries = true
       if let batchSize, batchSize > 0 { (last.batchIndex, last.batchSize) = (batchSize - 1, batchSize) }
     case .single(let key, let isTombstone, let batchSize):
-      guard keepsNext(key.map(digest), isTombstone: isTombstone, at: entry.position) else { return nil }
+      let fate: Fate = judgeNext(key.map(digest), isTombstone: isTombstone, at: entry.position)
+      guard fate == .kept else { return fate == .removed ? nil : payload }
       if let batchSize { (last.batchIndex, last.batchSize) = (batchSize - 1, batchSize) }
     case .chunk(let key, _, isLast: true):
-      guard keepsNext(key.map(digest), isTombstone: false, at: entry.position) else { return nil }
+      guard judgeNext(key.map(digest), isTombstone: false, at: entry.position) == .kept else { return nil }
       draft.view.hasChunks = true
     case .chunk(let key, let message, isLast: false):
       // A chunk shares the fate of its message's last chunk, and stays until that has been seen.
@@ -90,6 +120,7 @@ struct CompactionPass: Sendable {
       return payload
     case .batch(let batch):
       var kept: [Int] = []
+      var highest: Int?
       var present: Int = 0
       for (index, message) in batch.messages.enumerated() {
         guard !message.isCompactedOut else {
@@ -97,21 +128,27 @@ struct CompactionPass: Sendable {
           continue
         }
         present += 1
-        if keepsNext(digest(message, in: batch), isTombstone: message.isTombstone, at: entry.position) {
-          kept.append(index)
-        }
+        let fate: Fate = judgeNext(digest(message, in: batch), isTombstone: message.isTombstone, at: entry.position)
+        if fate != .removed { kept.append(index) }
+        if fate == .kept { highest = index }
       }
-      guard let highest: Int = kept.last else { return nil }
+      guard !kept.isEmpty else { return nil }
       if kept.count < present { payload = try batch.entry(keeping: kept) }
+      guard let highest else { return payload }
       (last.batchIndex, last.batchSize) = (Int32(highest), Int32(batch.messages.count))
     }
     draft.view.lastMessage = last
     return payload
   }
 
-  private mutating func note(_ key: KeyTable.Digest?) {
+  private mutating func note(_ key: KeyTable.Digest?, _ precedence: Precedence) {
     scanned += 1
-    if let key { table.set(scanned, for: key) }
+    guard let key else { return }
+    if precedence.canLose, let rival: UInt32 = table.value(for: key), !precedence.replaces(precedences[rival]) {
+      return
+    }
+    table.set(scanned, for: key)
+    precedences.append(precedence, of: scanned)
   }
 
   private mutating func nextNumber(at position: Position) -> UInt32 {
@@ -120,13 +157,17 @@ struct CompactionPass: Sendable {
     return rewritten
   }
 
-  private mutating func keepsNext(_ key: KeyTable.Digest?, isTombstone: Bool, at position: Position) -> Bool {
+  private mutating func judgeNext(_ key: KeyTable.Digest?, isTombstone: Bool, at position: Position) -> Fate {
     // An earlier opaque entry may hold a value of this key, which would come back without the tombstone.
     let isDeletion: Bool = isTombstone && key != nil && !draft.view.hasOpaqueEntries
     let number: UInt32 = nextNumber(at: position)
-    if isLatest(key, number: number), !isDeletion { return true }
-    removedMessages += 1
-    return false
+    let wins: Bool = isLatest(key, number: number)
+    if wins, !isDeletion { return .kept }
+    // A tombstone of the view was counted when it entered it.
+    if number > 0 || !isDeletion { removedMessages += 1 }
+    guard wins, position > tombstonesExpireThrough else { return .removed }
+    draft.view.hasTombstones = true
+    return .keptUntilExpiry
   }
 
   private func isLatest(_ key: KeyTable.Digest?, number: UInt32) -> Bool {

@@ -2,6 +2,8 @@ import Bytes
 import TopicLog
 
 /// A format byte, then the fields in order as big-endian 64-bit numbers. An optional value starts with 0 or 1.
+///
+/// The fields for tombstones and the order come last, where release 0.2.0 ignores them.
 extension CompactionState {
   private static let format: UInt8 = 0xc1
 
@@ -14,6 +16,9 @@ extension CompactionState {
       if let draft: Draft = run.draft { numbers += draft.view.numbers + draft.rewrittenThrough.numbers }
     }
     numbers += lastSuccess.map { [1, $0.finishedAtMs, $0.durationMs, $0.removedMessages] } ?? [0]
+    numbers += [view, run?.base, run?.draft?.view].map { $0?.hasTombstones == true ? 1 : 0 }
+    numbers += tombstones.waitingThrough.numbers + [tombstones.sinceMs]
+    if let run { numbers += run.tombstonesExpireThrough.numbers + [run.order == .eventTime ? 1 : 0] }
     var buffer: ByteBuffer = ByteBuffer(bytes: [Self.format])
     for number in numbers { buffer.writeInteger(number) }
     return Array(buffer.readableBytesView)
@@ -34,6 +39,14 @@ extension CompactionState {
     if try input.flag() {
       lastSuccess = try Outcome(finishedAtMs: input.next(), durationMs: input.next(), removedMessages: input.next())
     }
+    guard input.buffer.readableBytes > 0 else { return }
+    view.hasTombstones = try input.flag()
+    let (inBase, inDraft): (Bool, Bool) = try (input.flag(), input.flag())
+    run?.base.hasTombstones = inBase
+    run?.draft?.view.hasTombstones = inDraft
+    tombstones = try TombstoneExpiry(waitingThrough: input.position(), sinceMs: input.next())
+    run?.tombstonesExpireThrough = try input.position()
+    run?.order = try input.flag() ? .eventTime : .log
   }
 }
 

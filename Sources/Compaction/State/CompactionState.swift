@@ -13,6 +13,9 @@ struct CompactionState: Equatable, Sendable {
     var base: CompactedView
     var draft: Draft?
     var removedMessages: Int64 = 0
+    /// A resumed pass must judge as it did before, even if the setting has changed.
+    var order: CompactionOrder = .log
+    var tombstonesExpireThrough: Position = .latest
   }
 
   /// The checkpoint of a pass.
@@ -32,6 +35,7 @@ struct CompactionState: Equatable, Sendable {
   var view: CompactedView = CompactedView()
   var run: Run?
   var lastSuccess: Outcome?
+  var tombstones: TombstoneExpiry = TombstoneExpiry()
 
   /// The ledgers that must not be deleted.
   var ledgerIDs: Set<Int64> {

@@ -201,7 +201,7 @@ extension KeyClassification {
       entryFiltersDirectory allowOverrideEntryFilters brokerInterceptorsDirectory protocolHandlerDirectory
       useSeparateThreadPoolForProtocolHandlers topicsPatternRegexImplementation
       topicPoliciesServiceClassName brokerEntryMetadataInterceptors managedLedgerStorageClassName
-      schemaRegistryStorageClassName schemaRegistryCompatibilityCheckers compactionServiceFactoryClassName
+      schemaRegistryStorageClassName schemaRegistryCompatibilityCheckers
       additionalServletDirectory disableBrokerInterceptors reppDnsResolverClass httpServerClass
       ignoreExtraServerComponentsStartupFailures
       """

@@ -95,6 +95,18 @@ extension StandaloneConfiguration {
     .duration(
       "brokerServiceCompactionMonitorIntervalInSeconds", \.broker.compaction.monitorInterval, .seconds(1), 1,
       "Minimum time, in seconds, between two automatic compactions of a topic, and before a failed one is retried."),
+    Setting(
+      "compactionServiceFactoryClassName",
+      "With org.apache.pulsar.compaction.EventTimeCompactionServiceFactory, compaction keeps each key's message with the "
+        + "highest event time. With any other value, it keeps the latest one.",
+      show: {
+        "org.apache.pulsar.compaction.\($0.broker.compaction.order == .log ? "Pulsar" : "EventTime")CompactionServiceFactory"
+      },
+      read: { $0.broker.compaction.order = $1.hasSuffix("EventTimeCompactionServiceFactory") ? .eventTime : .log }),
+    .duration(
+      "topicCompactionTombstoneRetentionSeconds", \.broker.compaction.tombstoneRetention, .seconds(1), 0,
+      "Minimum time, in seconds, for which the compacted view of a replicated topic, or one ordered by event time, "
+        + "remembers a deleted key."),
     .flag(
       "topicCompactionRetainNullKey", \.broker.compaction.retainsNullKey,
       "Keep messages without a key in the compacted view."),

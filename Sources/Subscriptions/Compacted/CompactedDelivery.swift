@@ -14,7 +14,7 @@ final class CompactedDelivery {
   init(_ compaction: TopicCompaction, cursor: TopicCursor) {
     self.compaction = compaction
     self.cursor = cursor
-    reader = CompactedReader(compaction)
+    reader = CompactedReader(compaction, cursor: cursor)
   }
 
   /// See ``CompactedStart``.

@@ -27,7 +27,8 @@ struct TopicCompactor: Sendable {
     let used: TopicCompaction =
       current
       ?? TopicCompaction(
-        log: topic.log, configuration: topic.configuration.compaction, slots: topic.services.compactionSlots)
+        log: topic.log, configuration: topic.configuration.compaction, slots: topic.services.compactionSlots,
+        host: topic)
     topic.compactorState.compaction = used
     if topic.state == .closed { used.stop() }
     return used
@@ -115,22 +116,9 @@ struct TopicCompactor: Sendable {
 
   /// The last message that a `readCompacted` consumer receives; entry -1 if there is none.
   func lastMessageID() async throws -> MessageIDData {
-    // The view is asked first, because the log's last entry may be in tiered storage.
-    if let view: CompactedView = await topic.perform({ $0.compactor.view(covering: $0.log.lastConfirmed) }) {
-      return lastMessageID(in: view)
-    }
-    let inLog: MessageIDData = try await topic.lastMessageID()
-    let end: Position = Position(ledgerID: inLog.ledgerID, entryID: inLog.entryID)
-    return await topic.perform { $0.compactor.view(covering: end) }.map(lastMessageID(in:)) ?? inLog
-  }
-
-  private func view(covering position: Position) -> CompactedView? {
-    current.flatMap { $0.view.horizon >= position ? $0.view : nil }
-  }
-
-  private func lastMessageID(in view: CompactedView) -> MessageIDData {
+    let compaction: TopicCompaction = await topic.perform { $0.compactor.use() }
     var id: MessageIDData = MessageIDData(ledgerID: -1, entryID: -1, partition: Int32(topic.name.partition ?? -1))
-    guard let last: CompactedView.LastMessage = view.lastMessage else { return id }
+    guard let last: CompactedView.LastMessage = try await LastMessageSearch.run(in: compaction) else { return id }
     (id.ledgerID, id.entryID) = (last.position.ledgerID, last.position.entryID)
     if last.batchSize > 0 { (id.batchIndex, id.batchSize) = (last.batchIndex, last.batchSize) }
     return id

@@ -1,20 +1,20 @@
 import EventLoops
 import TopicLog
 
-/// A topic as one `readCompacted` subscription sees it: the current view up to its horizon, then the log.
+/// Reads the stored entries of the current view up to its horizon, and then those of the log.
 ///
 /// Confined to the log's loop.
-package final class CompactedReader: @unchecked Sendable {
-  package typealias Completion = (Result<LogEntries, TopicLogError>) -> Void
+final class ViewAndLogReader: @unchecked Sendable {
+  typealias Completion = (Result<LogEntries, TopicLogError>) -> Void
 
   private let compaction: TopicCompaction
   /// Nil during a read: an overlapping read, after a rewind, makes its own.
   private var idleScanner: ViewScanner?
 
-  package init(_ compaction: TopicCompaction) { self.compaction = compaction }
+  init(_ compaction: TopicCompaction) { self.compaction = compaction }
 
   /// Reads entries at or after `from`; none at the end. `completion` is called after this has returned.
-  package func read(from: Position, maxEntries: Int, maxBytes: Int, completion: @escaping Completion) {
+  func read(from: Position, maxEntries: Int, maxBytes: Int, completion: @escaping Completion) {
     let log: TopicLog = compaction.log
     guard from > compaction.view.horizon, compaction.damage == nil else {
       nonisolated(unsafe) let completion: Completion = completion
@@ -26,6 +26,14 @@ package final class CompactedReader: @unchecked Sendable {
       guard from <= compaction.view.horizon else { return completion(result) }
       // A compaction finished meanwhile, so the log may have been trimmed under the read.
       read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, completion: completion)
+    }
+  }
+
+  func read(from: Position) async throws -> LogEntries {
+    try await withCheckedThrowingContinuation { continuation in
+      read(from: from, maxEntries: 10_000, maxBytes: 2 << 20) {
+        continuation.resume(with: $0.mapError { $0 as any Error })
+      }
     }
   }
 

@@ -1,0 +1,9 @@
+/// What compaction asks its topic, on the log's loop.
+package protocol CompactionHost: AnyObject {
+  /// The highest failover epoch in the log.
+  var logEpoch: Int { get }
+  /// Whether the topic exchanges messages with other regions, or has done so.
+  var hasOtherRegions: Bool { get }
+  /// Whether all those regions can deliver their messages now.
+  var areRegionsConnected: Bool { get }
+}

@@ -1,0 +1,15 @@
+import Catalog
+import Compaction
+import Statistics
+
+extension Topic: CompactionHost {
+  package var logEpoch: Int { writer.logEpoch }
+
+  package var hasOtherRegions: Bool { !policies.plan.remoteClusters.isEmpty || !watermarks.isEmpty }
+
+  package var areRegionsConnected: Bool {
+    let running: [String: any TopicReplicator] = replicators.running
+    return fence?.home.heldRegions.isEmpty != false
+      && policies.plan.remoteClusters.allSatisfy { running[$0]?.stats().connected == true }
+  }
+}
