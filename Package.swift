@@ -125,7 +125,8 @@ let targets: [Target] = [
   floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
   floor("Failover", ["Catalog", "LogModel", "Statistics"] + ground, cold),
   floor(
-    "Subscriptions", ["Access", "Catalog", "Compaction", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
+    "Subscriptions",
+    ["Access", "Catalog", "Compaction", "MetadataStore", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
     exclude: ["Protos"], early),
 
   // Floor 9

@@ -117,6 +117,22 @@ package struct FailoverCoordinator: Sendable {
     return try await conclude(next, survey)
   }
 
+  /// Starts the next cycle of epochs, in which message IDs are low again.
+  package func resetEpochs(isForced: Bool) async throws -> Outcome {
+    let survey: FailoverSurvey = await survey()
+    if !isForced {
+      for region in survey.unreachable.keys.sorted() { try survey.require(region) }
+      try survey.requireNoHold()
+      if let target = survey.home.transition?.to {
+        throw FailoverError(.refused, "a failover to \(target) is in progress: finish or cancel it first")
+      }
+    }
+    if let region = survey.states.filter({ $0.value.epochsLeft == nil }).keys.min() {
+      throw FailoverError(.refused, "region \(region) runs a release that cannot reset epochs: upgrade it first")
+    }
+    return try await conclude(survey.home.resettingEpochs(nowMs: WallClock.nowMs()), survey)
+  }
+
   /// Ends the hold of a forced failover. To discard the messages, the regions that hold them must be reachable.
   package func endHold(discarding: Bool) async throws -> Outcome {
     let survey = await survey()

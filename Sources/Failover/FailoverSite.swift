@@ -42,6 +42,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var pauses: [String: ReplicationPause]?
   /// Why the request is not carried out yet, in a few sentences; empty when it is.
   package var pending: [String] = []
+  /// How many more failovers are possible before the epochs must be reset; nil from a release that cannot reset them.
+  package var epochsLeft: Int?
 
   package init(namespace: String, region: String, home: NamespaceHome, address: BrokerAddress, destinations: [String]) {
     (self.namespace, self.region, self.home) = (namespace, region, home)

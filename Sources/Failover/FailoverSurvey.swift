@@ -15,8 +15,11 @@ package struct FailoverSurvey: Sendable {
   package func check(to target: String, isForced: Bool) throws(FailoverError) -> FailoverState {
     let (home, state) = (home, try require(target))
     if home.region == target, !home.mayHaveEnded(in: Set(unreachable.keys)) { return state }
-    guard home.epoch < NamespaceHome.lastEpoch - 1 else {
-      throw FailoverError(.refused, "namespace \(state.namespace) has used all of its failover epochs")
+    guard home.epochsLeft > (home.mayHaveEnded(in: Set(unreachable.keys)) ? 1 : 0) else {
+      throw FailoverError(
+        .refused,
+        "namespace \(state.namespace) has used all of its failover epochs: first run "
+          + "`meridian failover reset-epochs \(state.namespace)\(unreachable.isEmpty ? "" : " --force")`")
     }
     guard states.count + unreachable.count > 1 || home.region != nil else {
       throw FailoverError(.refused, "namespace \(state.namespace) is not replicated with another Meridian region")

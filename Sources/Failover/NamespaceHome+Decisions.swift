@@ -42,7 +42,7 @@ extension NamespaceHome {
   package func releasing(unreachable: Set<String> = [], nowMs: Int64) -> NamespaceHome {
     if region == nil, !mayHaveEnded(in: unreachable) { return cancelling() }
     var next = nextEpoch(unreachable: unreachable, nowMs: nowMs)
-    next.epoch = min(next.epoch, Self.lastEpoch)
+    next.epoch = min(next.epoch, epoch - idEpoch + Self.lastEpoch)
     return next
   }
 

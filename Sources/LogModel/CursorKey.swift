@@ -9,6 +9,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   /// Exempts the subscription from the namespace policy and from other regions' reports.
   case replicationOff = "meridian.replicated.off"
   case idleSinceMs = "meridian.idle.since"
+  /// The highest level of message IDs that was acknowledged cumulatively in any region.
+  case idFloor = "meridian.ids.floor"
   case compactedLedger = "meridian.compacted.ledger"
   case compactedEntry = "meridian.compacted.entry"
 

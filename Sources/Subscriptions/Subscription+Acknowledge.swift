@@ -35,6 +35,10 @@ extension Subscription {
       return .notAllowed(
         "Subscription \(name) is \(type?.rawValue ?? "not in use"): its messages cannot be acknowledged cumulatively.")
     }
+    if isPlausible(id.position) {
+      consumer.hasAcknowledgedCumulatively = true
+      replica?.acknowledgedCumulatively(id.position, by: consumer)
+    }
     if let compacted = activeCompacted, isPlausible(id.position),
       replica == nil || log.contains(id.position) || id.position < readAhead.frontier
     {

@@ -71,10 +71,8 @@ def main(url, token, topic, rate, failover_url=None):
         client = pulsar.Client(url, pulsar.AuthenticationToken(token), logger=logger)
     ordered = client.subscribe(topic, "cumulative", pulsar.ConsumerType.Failover)
     shared = client.subscribe(topic, "shared", pulsar.ConsumerType.Shared)
-    # Without an initial sequence id, this client reuses ids if it reconnects before its first receipt.
     producer = client.create_producer(
         topic,
-        initial_sequence_id=1,
         batching_enabled=True,
         send_timeout_millis=0,
         max_pending_messages=50_000,

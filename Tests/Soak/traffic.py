@@ -67,8 +67,6 @@ class Traffic:
                     topic,
                     batching_enabled=is_batched,
                     send_timeout_millis=0,
-                    # Otherwise the client reuses sequence IDs if it reconnects before its first receipt. It ignores 0.
-                    initial_sequence_id=1,
                     max_pending_messages=1_000_000,
                     max_pending_messages_across_partitions=1_000_000 * len(PARTITIONS),
                 )

@@ -1,5 +1,6 @@
 import Telemetry
 import Broker
+import Catalog
 import EventLoops
 import Ownership
 
@@ -36,6 +37,11 @@ final class BrokerMetrics: Sendable {
     metrics.counter("pulsar_topic_load_failed_count", Int64(counts.topicLoads.failed), labels)
     metrics.gauge("pulsar_broker_topic_load_pending_requests", counts.topicLoads.pending, labels)
     metrics.gauge("pulsar_ml_cache_used_size", broker.statistics.cachedBytes, labels)
+    for namespace in broker.policies.namespaces() {
+      guard let home = broker.policies.cachedPolicies(for: namespace)?.home else { continue }
+      metrics.gauge(
+        "meridian_failover_epochs_left", home.epochsLeft, labels + [MetricSample.Label("namespace", "\(namespace)")])
+    }
     windows.withLockedValue { $0 = metrics.windows }
     guard let ownership = broker.ownership else { return metrics.samples + Limit.samples(labels) }
 

@@ -142,7 +142,7 @@ final class HomeExchange: Sendable {
           let (namespace, home) = try message.decoded()
           guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
           else { continue }
-          try await broker.failover.store(home, of: namespace, learnedFrom: region)
+          try await broker.failover.store(home, of: namespace, learnedFrom: region, isCopy: true)
         } catch let error as PolicyError where error.kind != .internalError {
           broker.context.logger.warning(
             "rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
@@ -167,7 +167,7 @@ final class HomeExchange: Sendable {
           do {
             let home: NamespaceHome = try await messenger.home(of: namespace, in: region)
             guard home > broker.resolver.home(of: namespace) else { return true }
-            try await broker.failover.store(home, of: namespace, learnedFrom: region)
+            try await broker.failover.store(home, of: namespace, learnedFrom: region, isCopy: true)
             return true
           } catch {
             broker.context.logger.debug(

@@ -28,7 +28,10 @@ package struct RegionFailover: FailoverSite {
   }
 
   package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
-    state(of: namespace, try await store(decision.home, of: namespace, basedOn: decision.basedOn))
+    state(
+      of: namespace,
+      try await store(
+        decision.home, of: namespace, basedOn: decision.basedOn, isCopy: decision.home == decision.basedOn))
   }
 
   package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
@@ -129,9 +132,10 @@ package struct RegionFailover: FailoverSite {
   @discardableResult
   func store(
     _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil,
-    learnedFrom peer: String? = nil
+    learnedFrom peer: String? = nil, isCopy: Bool = false
   ) async throws -> NamespaceHome {
-    let (home, isChanged) = try await broker.policies.advanceHome(of: namespace, to: next, basedOn: base)
+    let (home, isChanged) = try await broker.policies.advanceHome(
+      of: namespace, to: next, basedOn: base, isCopy: isCopy)
     guard isChanged else { return home }
     broker.context.logger.info(
       "failover state changed",
@@ -153,6 +157,7 @@ package struct RegionFailover: FailoverSite {
       destinations: broker.resolver.destinations(of: namespace).sorted())
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending
+    state.epochsLeft = home.epochsLeft
     if broker.initialConfiguration.publicAddress != nil { state.isAddressPublic = true }
     if broker.clientGate.isClosed { state.isClosed = true }
     let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)

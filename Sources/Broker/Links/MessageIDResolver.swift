@@ -1,6 +1,7 @@
 import Access
 import Catalog
 import LinkWire
+import Subscriptions
 import TopicLog
 import Topics
 
@@ -31,7 +32,7 @@ final class MessageIDResolver: Sendable {
   /// Returns nil if no region is known to have issued the id.
   func resolve(_ id: Position, in topic: Topic, ids: ClientMessageIDs? = nil) async throws -> ResolvedID? {
     let stored = ClientMessageIDs.stored(id)
-    guard await mayHaveForeignIDs(topic), ClientMessageIDs.isMessage(id) else {
+    guard await mayHaveForeignIDs(topic) || ids?.epoch ?? 0 > 0, ClientMessageIDs.isMessage(id) else {
       return ResolvedID(position: id, isExact: true)
     }
     if ids?.isAmbiguous(id) == true { return nil }
@@ -106,8 +107,9 @@ final class MessageIDResolver: Sendable {
     guard !spec.isDurable, let id = spec.start?.position, ClientMessageIDs.isMessage(id),
       case .persistent(let topic) = loaded
     else {
-      return ConsumerIDs(
-        ids: current, mayDiscard: spec.isDurable && (spec.type == .exclusive || spec.type == .failover))
+      let mayDiscard: Bool = spec.isDurable && (spec.type == .exclusive || spec.type == .failover)
+      if mayDiscard { spec.options.idEpoch = resolver.homeEpoch(of: loaded.name.namespace) }
+      return ConsumerIDs(ids: current, mayDiscard: mayDiscard)
     }
     let start = try await resolve(id, in: topic, ids: current) ?? ResolvedID(position: .earliest, isExact: false)
     if start.position == id, current.epoch == 0 { return ConsumerIDs() }

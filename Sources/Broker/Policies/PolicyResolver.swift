@@ -85,7 +85,7 @@ package final class PolicyResolver: Sendable {
   }
 
   func messageIDs(in namespace: NamespaceName) -> ClientMessageIDs {
-    ClientMessageIDs(epoch: Int64(homeEpoch(of: namespace)))
+    ClientMessageIDs(epoch: Int64(home(of: namespace).idEpoch))
   }
 
   /// Whether a low sequence ID from this producer means that the message is a duplicate.

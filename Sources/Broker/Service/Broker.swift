@@ -191,7 +191,9 @@ public final class Broker: Sendable {
   public func start() async throws {
     // Names that we make up are never used again, also not after a restart: deduplication remembers them.
     let life = try await context.metadata.nextSequence("producer-names")
-    sessions.start(producerNamePrefix: "\(configuration.clusterName)-\(life)")
+    // A rebuilt region counts from the start again, while the producers that it has named live on.
+    let offset: Int64 = Int64(configuration.incarnation % 1_000_000) * 1000
+    sessions.start(producerNamePrefix: "\(configuration.clusterName)-\(offset + life)")
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
     try await clientGate.load()

@@ -153,7 +153,7 @@ extension ClientSession {
       var success = ProtoCommandProducerSuccess()
       success.requestID = spec.requestID
       success.producerName = grant.name
-      success.lastSequenceID = grant.lastSequenceID
+      success.lastSequenceID = ready == nil ? grant.lastSequenceID : grant.producer.reportedSequenceID
       success.schemaVersion = Data(grant.schemaVersion ?? [])
       if let epoch = ready ?? grant.topicEpoch { success.topicEpoch = UInt64(bitPattern: epoch) }
       success.producerReady = grant.isReady || ready != nil

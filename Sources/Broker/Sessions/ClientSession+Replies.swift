@@ -1,6 +1,7 @@
 import Topics
 import Bytes
 import EventLoops
+import FoundationEssentials
 import PulsarWire
 
 /// What topics say about this connection's producers.
@@ -89,6 +90,9 @@ extension ClientSession {
       var success = ProtoCommandProducerSuccess()
       success.requestID = requestID
       success.producerName = producer.name
+      // Clients ignore the contents of the answer that made them wait.
+      success.lastSequenceID = producer.reportedSequenceID
+      if let version = producer.grantedSchemaVersion { success.schemaVersion = Data(version) }
       success.topicEpoch = UInt64(bitPattern: topicEpoch)
       success.producerReady = true
       encode(ProtoBaseCommand(success), into: &buffer)

@@ -80,7 +80,8 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
       if !condition { throw PolicyError(.badRequest, "Invalid failover record: \(rule)") }
     }
     let last = region == nil && transition == nil ? Self.lastEpoch : Self.lastEpoch - 1
-    try require((0...last).contains(epoch), "the epoch \(epoch) is not between 0 and \(last)")
+    try require((0...Int(Int32.max)).contains(epoch), "the epoch \(epoch) is out of range")
+    try require(idEpoch <= last, "the epoch \(epoch) is not between 0 and \(epoch - idEpoch + last)")
     try require((0...Int(Int32.max)).contains(revision), "the revision \(revision) is out of range")
     try require(sinceMs >= 0 && (transition?.sinceMs ?? 0) >= 0, "a time is negative")
     for name in [region, previous, transition?.to].compactMap({ $0 }) + (takeover?.regions ?? []) {

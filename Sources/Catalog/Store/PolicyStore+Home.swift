@@ -2,7 +2,10 @@ extension PolicyStore {
   /// Stores a failover record if it is greater than the stored one. Returns the record that holds afterwards.
   ///
   /// - Parameter base: if given, nothing changes when the stored record is greater than this one.
-  package func advanceHome(of namespace: NamespaceName, to next: NamespaceHome, basedOn base: NamespaceHome? = nil)
+  /// - Parameter isCopy: whether `next` was read from another region, and is not a step of a failover.
+  package func advanceHome(
+    of namespace: NamespaceName, to next: NamespaceHome, basedOn base: NamespaceHome? = nil, isCopy: Bool = false
+  )
     async throws -> (home: NamespaceHome, isChanged: Bool)
   {
     try next.validate()
@@ -19,7 +22,7 @@ extension PolicyStore {
       let present = policies.home ?? NamespaceHome()
       isChanged = present < next && present <= base ?? present
       guard isChanged else { return }
-      policies.home = next
+      policies.home = isCopy ? next.copied(into: localCluster, over: present) : next
       // In the same write, so that no interrupted command can leave the order behind.
       if policies.refill?.purpose == .failover, next.transition?.to != present.transition?.to { policies.refill = nil }
       if next.region != localCluster, next.transition == nil { policies.clientMove = nil }

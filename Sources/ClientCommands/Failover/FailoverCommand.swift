@@ -15,7 +15,7 @@ struct FailoverCommand: ParsableCommand {
     subcommands: [
       FailoverPlanCommand.self, FailoverStatusCommand.self, FailoverRunCommand.self, Cancel.self, Release.self,
       Dismiss.self,
-      FailoverDivergenceCommand.self,
+      FailoverDivergenceCommand.self, FailoverResetEpochsCommand.self,
     ])
 
   /// Lets a script pass `--yes` to every command that changes a failover.
@@ -89,7 +89,7 @@ struct FailoverCommand: ParsableCommand {
     }
   }
 
-  private static func change(_ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions)
+  static func change(_ change: HomeOperation.Change, _ scope: FailoverScope, _ options: FailoverOptions)
     async throws
   {
     let mesh: FailoverMesh = try await options.connect()

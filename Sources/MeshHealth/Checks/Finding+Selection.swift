@@ -9,7 +9,8 @@ extension [Finding] {
   /// - Parameter onlyNamespaces: counts the lag of namespaces instead of that of whole links.
   func verdict(onlyNamespaces: Bool = false) -> MeshLag.Verdict {
     let counted: [Finding] = with(
-      onlyNamespaces ? .namespaceLag : .linkLag, .report, .canary, .certificate, .certificateRenewal, .gap, .loss,
+      onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
+      .loss,
       .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions)
     return counted.map(\.severity.verdict).max() ?? .ok
   }

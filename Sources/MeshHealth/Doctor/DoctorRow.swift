@@ -59,6 +59,8 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .pause: "replication pause"
     case .quorumState: "replication quorum"
     case .backlogLimit: "backlog limit"
+    case .epochs: "failover epochs"
+    case .stalledConsumer: "stalled consumer"
     case .cursor: "replication cursor"
     case .loss, .relayedLoss: "lost messages"
     case .withheld: "withheld messages"

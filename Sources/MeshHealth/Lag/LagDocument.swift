@@ -20,6 +20,7 @@ public struct LagDocument: Encodable, Sendable {
   let silentSources: [SilentSource]
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
+  let epochShortages: [EpochShortage]?
   let blockedRelays: [BlockedRelay]?
   let destinationGaps: [DestinationGaps]?
   let quorums: [RegionQuorum]?
@@ -35,6 +36,7 @@ public struct LagDocument: Encodable, Sendable {
     links = lag.links
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
+    epochShortages = lag.epochShortages.isEmpty ? nil : lag.epochShortages
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays
     destinationGaps = lag.destinationGaps.isEmpty ? nil : lag.destinationGaps

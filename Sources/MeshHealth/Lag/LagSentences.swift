@@ -72,6 +72,8 @@ struct LagSentences {
     limited(findings.with(.quorumState).filter { $0.headline != nil }) { ["QUORUM: \($0.sentences)"] }
   }
 
+  var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
+
   var backlogLimits: [String] {
     limited(findings.with(.backlogLimit).atLeast(.notice)) { ["BACKLOG LIMIT: \($0.text)."] }
   }

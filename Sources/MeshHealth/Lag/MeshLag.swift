@@ -110,6 +110,7 @@ public struct MeshLag: Sendable, Equatable {
   package var withheld: [WithheldNotice] = []
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
+  var epochShortages: [EpochShortage] = []
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
   var quorums: [RegionQuorum] = []
@@ -150,6 +151,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespace = namespace
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
+      copy.epochShortages.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }
       copy.blockedRelays.removeAll { $0.namespace != namespace }
       copy.destinationGaps.removeAll { $0.gaps.namespace != namespace }

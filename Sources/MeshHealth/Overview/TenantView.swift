@@ -35,6 +35,7 @@ struct TenantView {
     for index in lag.regions.indices { lag.regions[index].certificates = nil }
     lag.losses = all.losses.filter { shows($0.namespace) }
     lag.notices = all.notices.filter { shows($0.namespace) }
+    lag.epochShortages = all.epochShortages.filter { shows($0.namespace) }
     lag.withheld = all.withheld.filter { shows($0.namespace) }
     lag.blockedRelays = all.blockedRelays.filter { shows($0.namespace) }
     lag.destinationGaps = all.destinationGaps.filter { shows($0.gaps.namespace ?? "") }

@@ -24,6 +24,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var quorums: [NamespaceQuorum]?
   /// Nil if a broker's release does not support relays.
   package var blockedRelays: [BlockedRelay]?
+  /// Nil if there are none.
+  package var stalledConsumers: [StalledConsumer]?
   /// True while a rebuilt region is closed to clients.
   package var isClosed: Bool?
   /// The failovers to this region whose clients have not all arrived. Nil if there are none.
@@ -99,6 +101,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     // The gaps in this report already show whether they are accepted.
     acceptedGaps = acceptedGaps.map { [region] in Array($0.filter { $0.reporter != region }.prefix(limit)) }
     unservedCursors = Array(unservedCursors.prefix(limit))
+    stalledConsumers = stalledConsumers.map { Array($0.prefix(limit)) }
     for index in origins.indices { origins[index].keepNewestMarks(limit) }
     for index in contacts.indices {
       // The oldest times are kept, so that their minimum stays true.
@@ -138,6 +141,8 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   /// The regions that it or one of its topics lists but must not send to, each with the cause.
   package var withheld: [String: String]?
   package var hasRetention: Bool = false
+  /// How many more failovers are possible; nil before the first one.
+  package var epochsLeft: Int?
   package var topics: Int = 0
   /// Topics with neither retention nor a durable subscription.
   package var unkeptTopics: Int = 0

@@ -11,6 +11,8 @@ package struct HomeOperation: MeshOperation {
     case release
     /// Ends the hold of a forced failover.
     case endHold(discarding: Bool)
+    /// Starts the next cycle of epochs.
+    case resetEpochs(isForced: Bool)
   }
 
   package struct Plan: OperationPlan {
@@ -40,6 +42,7 @@ package struct HomeOperation: MeshOperation {
     case .release:
       steps = ["Accept producers and consumers in every region"]
       do { try survey.requireNoHold() } catch { refusals = [FailoverPlan.explain(error, namespace)] }
+    case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
     }
     let subject: Finding.Subject = Finding.Subject(namespace: "\(namespace)")
@@ -57,6 +60,7 @@ package struct HomeOperation: MeshOperation {
       switch change {
       case .cancel: try await coordinator.cancel()
       case .release: try await coordinator.release()
+      case .resetEpochs(let isForced): try await coordinator.resetEpochs(isForced: isForced)
       case .endHold(let discarding): try await coordinator.endHold(discarding: discarding)
       }
     return FailoverResult(namespace, outcome)

@@ -22,6 +22,8 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   let eventLoop: any EventLoop
   private(set) var name: String
   var lastSequencePushed: Int64
+  /// Repeated at a reconnect. It shows a broker where a shared producer was attached.
+  private var topicEpoch: UInt64?
   private let client: PulsarClient
   let configuration: ProducerConfiguration
   let id: UInt64
@@ -190,6 +192,7 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
       if !self.name.isEmpty { request.producerName = self.name }
       request.userProvidedProducerName = self.configuration.name != nil
       request.epoch = self.epoch
+      if let topicEpoch = self.topicEpoch { request.topicEpoch = topicEpoch }
       request.producerAccessMode = self.configuration.accessMode
       if let schema = self.configuration.schema { request.schema = schema }
       request.metadata = self.configuration.properties.map { property in
@@ -219,6 +222,7 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     backoff.reset()
     name = success.producerName
     single.producerName = name
+    topicEpoch = success.hasTopicEpoch && configuration.accessMode == .shared ? success.topicEpoch : nil
     if success.hasSchemaVersion { schemaVersion = ByteBuffer(bytes: success.schemaVersion) }
     if configuration.initialSequenceID == nil, lastSequencePushed < success.lastSequenceID {
       lastSequencePushed = success.lastSequenceID

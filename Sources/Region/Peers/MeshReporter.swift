@@ -173,6 +173,7 @@ package final class MeshReporter: MeshReporting {
     status.markAcceptedGaps(others: own.book.statuses.map(\.status))
     status.namespaces = namespaces.all(others: own.book.statuses.map(\.status), surveys: surveys)
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
+    status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
     status.addSafeguards(of: surveys)
     status.missingClients = arrivals.observe(surveys)
     if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {

@@ -73,6 +73,7 @@ final class NamespaceStates: Sendable {
     state.relay = broker.policies.replicationPlan(in: name)?.relay.map { RelayPosition(of: local, in: $0) }
     state.active = policies.home.map(NamespaceState.Activation.init)
     state.hasRetention = broker.resolver.hasRetention(name)
+    state.epochsLeft = policies.home?.epochsLeft
     state.setPolicies(policies.comparableValues(in: local), overrides: policies.overriddenKeys)
     return state
   }

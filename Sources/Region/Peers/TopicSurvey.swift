@@ -25,6 +25,7 @@ final class TopicSurvey: Sendable {
     var quorums: [NamespaceQuorum]?
     var blockedRelays: [BlockedRelay]?
     var inboundGaps: [InboundGaps]?
+    var stalledConsumers: [StalledConsumer]?
     var clients: [String: ClientCount]?
   }
 
@@ -77,6 +78,7 @@ final class TopicSurvey: Sendable {
     result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
     result.clients = await ClientArrivals(of: broker).ownClients()
     result.inboundGaps = InboundGaps.uniting(loaded.flatMap(\.inventory.inboundGaps) + broker.inventory.idleInboundGaps)
+    result.stalledConsumers = StalledConsumer.longest(of: loaded.flatMap(\.inventory.stalledConsumers))
     result.blockedRelays = BlockedRelay.uniting(
       loaded.flatMap { _, topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }

@@ -24,6 +24,8 @@ package struct ConsumerOptions: Sendable {
   package var wantsCompacted = false
   /// Set if an exclusive consumer wants only some keys. Other entries are skipped without being acknowledged.
   package var keyFilter: KeyHashFilter?
+  /// The epoch of its message IDs, if it is durable and can acknowledge cumulatively. See ``MessageIDLevel``.
+  package var idEpoch: Int?
 
   package init(
     consumerID: UInt64, name: String, priorityLevel: Int = 0, keyShared: KeySharedPolicy = KeySharedPolicy(),
@@ -70,6 +72,7 @@ package final class SubscriptionConsumer: @unchecked Sendable {
   /// What the current dispatch round has for this consumer.
   var outgoing = Deliveries()
   var knowsEndOfTopic = false
+  var hasAcknowledgedCumulatively: Bool = false
   package var counters = ConsumerCounters()
 
   init(
@@ -85,6 +88,8 @@ package final class SubscriptionConsumer: @unchecked Sendable {
   }
 
   package var name: String { options.name }
+  package var hasAcknowledged: Bool { hasAcknowledgedCumulatively || counters.lastAckedMs != 0 }
+  package var firstSentMs: Int64? { counters.firstSentMs == 0 ? nil : counters.firstSentMs }
 
   /// False after `close()`, a seek, or the end of the subscription.
   package var isAttached: Bool { host != nil }

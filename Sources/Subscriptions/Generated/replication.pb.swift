@@ -186,6 +186,8 @@ struct CodedReport: Message {
   var readsView: Bool = false
   /// The subscription started in the compacted view, but its consumer reads the log. The start has moved past the view.
   var skippedView: Bool = false
+  /// The highest level of message ids that was acknowledged cumulatively in any region. See MessageIDLevel.
+  var idFloor: Int64 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -206,6 +208,7 @@ struct CodedReport: Message {
       case 72: self.wantsSave = try reader.bool()
       case 80: self.readsView = try reader.bool()
       case 88: self.skippedView = try reader.bool()
+      case 160: self.idFloor = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -214,6 +217,7 @@ struct CodedReport: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.idFloor != 0 { writer.int64(160, self.idFloor) }
     if self.skippedView { writer.bool(88, self.skippedView) }
     if self.readsView { writer.bool(80, self.readsView) }
     if self.wantsSave { writer.bool(72, self.wantsSave) }

@@ -12,6 +12,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   package private(set) var acknowledgedThrough: Position?
   /// What each other region has not been told.
   package let reporter: SubscriptionReporter
+  package private(set) var idFloor: MessageIDFloor
 
   private(set) var record: ReplicaRecord
   /// Increases whenever the record is replaced.
@@ -30,6 +31,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   ) {
     (self.subscription, self.index, cursor) = (subscription, index, subscription.cursor)
     reporter = SubscriptionReporter(onChange: onChange)
+    idFloor = MessageIDFloor(of: subscription.cursor, index: index)
     record = ReplicaRecord(generation, anchor: cursor.markDelete)
     do {
       if let saved = cursor.replication { record = try ReplicaRecord(saved, markDelete: cursor.markDelete) }
@@ -73,6 +75,20 @@ package final class SubscriptionReplica: @unchecked Sendable {
     if isCumulative { acknowledgementStyle.cumulative = true } else { acknowledgementStyle.individual = true }
     if cursor.markDelete != markDeleteBefore { acknowledgedThrough = cursor.markDelete }
     reporter.changed()
+  }
+
+  func acknowledgedCumulatively(_ position: Position, by consumer: SubscriptionConsumer) {
+    guard let epoch = consumer.options.idEpoch else { return }
+    idFloor.raise(to: MessageIDLevel(epoch: epoch, ledgerID: position.ledgerID))
+  }
+
+  /// Makes the consumers whose message IDs are too low connect again.
+  private func disconnectConsumersBelowFloor() {
+    guard let subscription, !subscription.usesShared else { return }
+    for consumer in subscription.consumers where idFloor.isAbove(consumer) {
+      consumer.close()
+      consumer.sink.close(.seek)
+    }
   }
 
   func expired(after: Position, through last: Position) {
@@ -205,7 +221,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       acknowledged: acknowledged.removeOldest(bytes: ReplicaRecord.maximumEarlyBytes / 2),
       isFlagged: subscription.isFlaggedReplicated, isResync: true,
       properties: subscription.properties.isEmpty ? [] : SubscriptionProperties.encode(subscription.properties),
-      wantsSave: true)
+      wantsSave: true, idFloor: idFloor.level)
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 
@@ -218,6 +234,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
   // MARK: From other regions
 
   package func receive(_ progress: SubscriptionReport.Progress, from region: String) async throws -> SubscriptionReply {
+    idFloor.raise(to: progress.idFloor)
+    // Afterwards, so that they do not get the messages that this report acknowledges.
+    defer { disconnectConsumersBelowFloor() }
     var isRestarted = false
     switch generation.relation(of: progress.generation, isInUse: subscription?.consumers.isEmpty == false) {
     case .concurrent:

@@ -32,6 +32,7 @@ package struct SubscriptionReport: Hashable, Sendable {
     var wantsSave: Bool = false
     var readsView: Bool = false
     var skippedView: Bool = false
+    var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
   }
 
   package enum Content: Hashable, Sendable {
@@ -63,7 +64,7 @@ package struct SubscriptionReport: Hashable, Sendable {
           generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
           acknowledged: try MessageSet(coded.acknowledged), isFlagged: coded.isFlagged, isResync: coded.isResync,
           properties: Array(coded.properties), wantsSave: coded.wantsSave, readsView: coded.readsView,
-          skippedView: coded.skippedView))
+          skippedView: coded.skippedView, idFloor: MessageIDLevel(rawValue: coded.idFloor)))
   }
 
   package var encoded: [UInt8] { coded.encoded }
@@ -78,6 +79,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       (coded.acknowledged, coded.properties) = (progress.acknowledged.coded, .init(progress.properties))
       (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
       (coded.readsView, coded.skippedView) = (progress.readsView, progress.skippedView)
+      coded.idFloor = progress.idFloor.rawValue
     }
     return coded
   }

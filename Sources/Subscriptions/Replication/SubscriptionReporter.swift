@@ -161,6 +161,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
     if isHeld { progress.acknowledged = MessageSet() }
     peers[region]?.isReportHeld = isHeld
     peers[region]?.isReportComplete = blocks.isEmpty && isTranslated && taken?.isAll == true
+    progress.idFloor = replica.idFloor.level
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 

@@ -66,12 +66,14 @@ struct TopicAdmission {
 
   /// Admits or queues a client's producer, and completes its grant.
   /// - Returns: the producers that it replaces, which the topic must disconnect.
-  mutating func admit(_ grant: inout ProducerGrant) throws(BrokerError) -> [ProducerAdmission.ID] {
+  mutating func admit(_ grant: inout ProducerGrant, in region: RegionTag? = nil) throws(BrokerError)
+    -> [ProducerAdmission.ID]
+  {
     let (producer, spec) = (grant.producer, grant.producer.spec)
     let request = ProducerAdmission.Request(
       id: producer.id, name: spec.name, mode: ProducerAdmission.AccessMode(spec.accessMode),
       topicEpoch: spec.topicEpoch, epoch: spec.epoch, isNameChosen: spec.isNameChosen,
-      connection: producer.port.connection)
+      connection: producer.port.connection, region: region)
     switch producers.request(request) {
     case .admitted(let epoch, let fenced):
       grant.topicEpoch = epoch

@@ -6,26 +6,47 @@ import Queues
 /// again after a failover is stored once.
 ///
 /// Only a standby mirrors, and only the active region. Otherwise a producer with the same name in another region, or its
-/// late messages, would make new messages look like duplicates.
+/// late messages, would make new messages look like duplicates. The entries of all regions go into ``replicated``.
 struct DeduplicationMirror: Sendable {
   private struct Unstored: Sendable {
     let position: OriginPosition
     let producer: String
     let sequence: ProducerDeduplication.Sequence
+    let storedAtMs: Int64
+    let isMirrored: Bool
   }
 
   /// The region whose entries are mirrored.
   var source: String?
+  var replicated: ReplicatedSequences = ReplicatedSequences()
   private var unstored: [OriginKey: Deque<Unstored>] = [:]
 
-  /// An entry of the source was handed to the log.
-  mutating func push(_ position: OriginPosition, of key: OriginKey, _ metadata: MessageMetadataView) {
+  /// A replicated entry was handed to the log.
+  mutating func push(_ position: OriginPosition, of key: OriginKey, _ metadata: MessageMetadataView, storedAtMs: Int64)
+  {
     // After a failed write the stream sends the same entries again, and they are queued already.
     let last = unstored[key]?.last
     if let last, last.position >= position { return }
     let name = last.flatMap { metadata.isOfProducer($0.producer) ? $0.producer : nil } ?? metadata.producerName
     unstored[key, default: []].append(
-      Unstored(position: position, producer: name, sequence: .init(metadata.facts, highest: nil)))
+      Unstored(
+        position: position, producer: name, sequence: .init(metadata.facts, highest: nil), storedAtMs: storedAtMs,
+        isMirrored: key.region == source))
+  }
+
+  /// The entries of a frame that follow the one that was pushed last.
+  mutating func push(followers: Range<Int>, of run: PublishRun, from key: OriginKey) {
+    let isMirrored: Bool = key.region == source
+    var current: MessageMetadataView = run.metadata(of: run.sends[followers.lowerBound])
+    for index in followers {
+      let next: MessageMetadataView? = index + 1 < followers.upperBound ? run.metadata(of: run.sends[index + 1]) : nil
+      // Only a mirror must be exact when part of a frame is stored.
+      if isMirrored || next?.hasProducer(of: current) != true {
+        let step: OriginStep = run.step(at: index)
+        push(step.position, of: key, current, storedAtMs: step.storedAtMs)
+      }
+      if let next { current = next }
+    }
   }
 
   /// The entries of an origin are stored up to this one.
@@ -36,7 +57,12 @@ struct DeduplicationMirror: Sendable {
     let position = OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID)
     while let first = queue.first, first.position <= position {
       queue.removeFirst()
-      deduplication.follow(first.producer, first.sequence)
+      if first.isMirrored {
+        deduplication.follow(first.producer, first.sequence)
+      }
+      replicated.record(
+        first.producer, .after(first.sequence), region: key.region, incarnation: key.incarnation,
+        storedAtMs: first.storedAtMs)
     }
     if !queue.isEmpty { unstored[key] = queue }
   }

@@ -10,6 +10,8 @@ enum EpochEntry {
 
   /// Whether the topic missed an epoch, which may have been a takeover from its region.
   static func hasMissedEpoch(before home: NamespaceHome, local: String, in properties: [String: Int64]) -> Bool {
+    // A reset skips to the next cycle without moving any producer.
+    guard home.idEpoch > 0 else { return false }
     // A region that stays active after losing the target of a failover skips one epoch on purpose.
     let step: Int64 = home.region == local && home.previous ?? local == local ? 2 : 1
     return (properties[.homeEpoch] ?? 0) < Int64(home.epoch) - step

@@ -53,6 +53,8 @@ struct TopicProgress: Sendable {
     buffer.writeInteger(counters.localBytes)
     judge.origins.encode(into: &buffer)
     judge.deduplication.encode(into: &buffer)
+    // Earlier releases ignore what follows.
+    judge.mirror.replicated.encode(into: &buffer)
     return Array(buffer.readableBytesView)
   }
 
@@ -63,10 +65,12 @@ struct TopicProgress: Sendable {
       let index = buffer.readInteger(as: UInt64.self), let messages = buffer.readInteger(as: UInt64.self),
       let bytes = buffer.readInteger(as: UInt64.self),
       let origins = OriginWatermarks(decoding: &buffer, hasTimes: format == Self.format),
-      let deduplication = ProducerDeduplication(maximumProducers: maximumProducers, decoding: &buffer)
+      let deduplication = ProducerDeduplication(maximumProducers: maximumProducers, decoding: &buffer),
+      let replicated = ReplicatedSequences(decoding: &buffer)
     else { return nil }
     counters = TopicCounters(nextIndex: index, localMessages: messages, localBytes: bytes)
     judge = PublishJudge(deduplication: deduplication, origins: origins)
+    judge.mirror.replicated = replicated
   }
 }
 
@@ -81,13 +85,20 @@ extension TopicProgress {
       if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }
       if let origin = broker.origin {
         judge.origins.replay(origin)
-        if origin.region == judge.mirror.source, let metadata = try? MessageMetadataView(header.metadata) {
-          judge.deduplication.follow(metadata.producerName, .init(metadata.facts, highest: nil))
+        if deduplicates, origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) {
+          let name: String = metadata.producerName
+          let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
+          if origin.region == judge.mirror.source { judge.deduplication.follow(name, sequence) }
+          judge.mirror.replicated.record(
+            name, .after(sequence), region: origin.region, incarnation: origin.incarnation,
+            storedAtMs: origin.storedAtMs)
         }
         return
       }
     }
     guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
-    judge.deduplication.replay(metadata.producerName, ProducerDeduplication.Sequence(metadata.facts, highest: nil))
+    let name: String = metadata.producerName
+    judge.mirror.replicated.recordLocal(name, storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0)
+    judge.deduplication.replay(name, ProducerDeduplication.Sequence(metadata.facts, highest: nil))
   }
 }

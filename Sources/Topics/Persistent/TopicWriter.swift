@@ -13,6 +13,7 @@ struct TopicWriter: Sendable {
   struct State {
     fileprivate var progress: ProgressTracker
     fileprivate var traffic: TopicTraffic = TopicTraffic()
+    fileprivate var lowerings: (made: UInt32, saved: UInt32) = (0, 0)
 
     init(_ progress: ProgressTracker) { self.progress = progress }
   }
@@ -275,6 +276,10 @@ struct TopicWriter: Sendable {
       return
     }
     for mark in marks { topic.writerState.progress.judge.persist(mark) }
+    if !marks.isEmpty {
+      let nowMs: Int64 = lastPublishMs
+      topic.writerState.progress.judge.mirror.replicated.recordLocal(producer.name, storedAtMs: nowMs)
+    }
     let receipts = part.indices.map {
       PublishReply.Receipt(
         sequenceID: part[$0].sequenceID, highestSequenceID: part[$0].highestSequenceID, position: position($0))
@@ -333,6 +338,28 @@ struct TopicWriter: Sendable {
 
   /// Follows the sequence IDs of the active region's producers; nil if this region is the active one.
   func mirrorSequenceIDs(of region: String?) { topic.writerState.progress.judge.mirror.source = region }
+
+  func isStoring(of producer: String) -> Bool {
+    topic.lifecycle.pendingAppends > 0 && topic.writerState.progress.judge.deduplication.isStoring(producer)
+  }
+
+  /// Sets the sequence ID that an attaching producer is judged by. Without deduplication it is told none, so none may remain.
+  func chooseSequenceID(of name: String, _ arrival: ProducerArrival, nowMs: Int64) {
+    let present: ProducerDeduplication.Mark? = topic.writerState.progress.judge.deduplication.mark(of: name)
+    var chosen: ProducerDeduplication.Mark?
+    if topic.policies.isDeduplicationEnabled {
+      chosen = topic.writerState.progress.judge.mirror.replicated.mark(
+        for: name, arrival, present: present, region: topic.localCluster, incarnation: topic.incarnation, nowMs: nowMs)
+    }
+    guard chosen != present else { return }
+    topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: chosen)
+    if let present, chosen?.sequence ?? -1 <= present.sequence { topic.writerState.lowerings.made &+= 1 }
+  }
+
+  /// How often a sequence ID was lowered since the topic was loaded, and how many of those changes are durable.
+  var lowerings: (made: UInt32, saved: UInt32) { topic.writerState.lowerings }
+
+  func markLoweringsSaved(through count: UInt32) { topic.writerState.lowerings.saved = count }
 
   func forgetEarlierMirrors() { topic.writerState.progress.judge.mirror.forgetEarlierSources() }
 

@@ -27,6 +27,8 @@ package struct ProducerAdmission: Equatable, Sendable {
     var isNameChosen: Bool
     /// The connection it comes over: what tells a producer that is created again from a stranger of its name.
     var connection: UInt64
+    /// Set if a new topic epoch is to contain the region.
+    var region: RegionTag?
   }
 
   enum Decision: Hashable, Sendable {
@@ -88,7 +90,7 @@ package struct ProducerAdmission: Equatable, Sendable {
     if let held = r.topicEpoch, held > Self.largestEpoch {
       return .refused(.badRequest, "Topic epoch \(held) of producer '\(r.name)' was never issued")
     }
-    if let held = r.topicEpoch, let current = topicEpoch, held < current {
+    if let held = r.topicEpoch, let current = topicEpoch, TopicEpoch.isOlder(held, than: current) {
       return .refused(
         .producerFenced,
         "Producer '\(r.name)' was fenced: its topic epoch \(held) is older than the current epoch \(current)")
@@ -136,8 +138,11 @@ package struct ProducerAdmission: Equatable, Sendable {
       id: r.id, name: r.name, epoch: r.epoch, isNameChosen: r.isNameChosen, connection: r.connection)
     if r.mode == .shared { return nil }
     exclusive = r.id
+    let current: Int64 = topicEpoch ?? 0
     // A producer that comes back with the epoch in force keeps it: only another one makes it grow.
-    let next = r.topicEpoch.map { max($0, topicEpoch ?? 0) } ?? min(topicEpoch ?? -1, .max - 1) + 1
+    let next =
+      r.topicEpoch.map { TopicEpoch.isOlder($0, than: current) ? current : $0 }
+      ?? TopicEpoch.next(after: topicEpoch, in: r.region)
     topicEpoch = next
     return next
   }

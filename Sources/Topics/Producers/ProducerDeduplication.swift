@@ -48,11 +48,32 @@ struct ProducerDeduplication: Sendable {
     case undetermined
   }
 
-  private struct Mark: Hashable, Sendable {
+  /// How far one producer has come.
+  struct Mark: Hashable, Sendable {
     var sequence: Int64 = -1
     /// The message whose chunks are arriving, and its last chunk seen.
     var chunkedSequence: Int64 = -1
     var chunk: Int32 = -1
+
+    /// The mark of a producer whose last message this is.
+    static func after(_ last: Sequence) -> Mark {
+      var mark: Mark = Mark(sequence: max(0, last.first) - 1)
+      mark.advance(last)
+      return mark
+    }
+
+    static func read(from buffer: inout ByteBuffer) -> Mark? {
+      guard let sequence = buffer.readInteger(as: Int64.self), let chunked = buffer.readInteger(as: Int64.self),
+        let chunk = buffer.readInteger(as: Int32.self)
+      else { return nil }
+      return Mark(sequence: sequence, chunkedSequence: chunked, chunk: chunk)
+    }
+
+    func encode(into buffer: inout ByteBuffer) {
+      buffer.writeInteger(sequence)
+      buffer.writeInteger(chunkedSequence)
+      buffer.writeInteger(chunk)
+    }
 
     func covers(_ s: Sequence) -> Bool {
       if s.first <= sequence { return true }
@@ -101,6 +122,11 @@ struct ProducerDeduplication: Sendable {
   /// The last sequence id that is certainly stored; -1 for a producer never seen.
   func lastPersisted(_ producer: String) -> Int64 { producers[producer]?.persisted.sequence ?? -1 }
 
+  func mark(of producer: String) -> Mark? { producers[producer]?.persisted }
+
+  /// Whether a message of the producer is neither stored nor failed yet.
+  func isStoring(_ producer: String) -> Bool { producers[producer].map { $0.pushed != $0.persisted } ?? false }
+
   /// Judges a message before it is stored.
   mutating func push(_ producer: String, _ sequence: Sequence) -> Verdict {
     let known = producers[producer]
@@ -130,16 +156,18 @@ struct ProducerDeduplication: Sendable {
   /// An entry found in the log after a restart, in log order.
   mutating func replay(_ producer: String, _ sequence: Sequence) {
     let known = producers[producer]
-    if known?.persisted.covers(sequence) == true { return }
+    // It was stored while deduplication was off, and its producer continues from it.
+    if known?.persisted.covers(sequence) == true { return follow(producer, sequence) }
     if known == nil { bytes += Self.size(producer) }
     producers[producer, default: Producer()].pushed.advance(sequence)
     persist(producer, sequence)
   }
 
   /// The active region stored this message last. It replaces what is known of the producer, even a higher sequence ID.
-  mutating func follow(_ producer: String, _ sequence: Sequence) {
-    var mark = Mark(sequence: max(0, sequence.first) - 1)
-    mark.advance(sequence)
+  mutating func follow(_ producer: String, _ sequence: Sequence) { replaceMark(of: producer, with: .after(sequence)) }
+
+  mutating func replaceMark(of producer: String, with mark: Mark?) {
+    guard let mark else { return forget(producer) }
     uses += 1
     if producers.updateValue(Producer(pushed: mark, persisted: mark, lastUse: uses), forKey: producer) == nil {
       bytes += Self.size(producer)
@@ -191,9 +219,7 @@ struct ProducerDeduplication: Sendable {
       let bytes = name.utf8.prefix(Int(UInt16.max))
       buffer.writeInteger(UInt16(bytes.count))
       buffer.writeBytes(bytes)
-      buffer.writeInteger(producer.persisted.sequence)
-      buffer.writeInteger(producer.persisted.chunkedSequence)
-      buffer.writeInteger(producer.persisted.chunk)
+      producer.persisted.encode(into: &buffer)
     }
   }
 
@@ -203,11 +229,9 @@ struct ProducerDeduplication: Sendable {
     guard let count = buffer.readInteger(as: UInt32.self) else { return nil }
     for _ in 0..<count {
       guard let length = buffer.readInteger(as: UInt16.self), let name = buffer.readString(length: Int(length)),
-        let sequence = buffer.readInteger(as: Int64.self), let chunked = buffer.readInteger(as: Int64.self),
-        let chunk = buffer.readInteger(as: Int32.self)
+        let mark = Mark.read(from: &buffer)
       else { return nil }
       uses += 1
-      let mark = Mark(sequence: sequence, chunkedSequence: chunked, chunk: chunk)
       if producers.updateValue(Producer(pushed: mark, persisted: mark, lastUse: uses), forKey: name) == nil {
         bytes += Self.size(name)
       }

@@ -58,8 +58,16 @@ struct ProducerRegistry: Sendable {
     }
     if let region = spec.sendingRegion { try await topic.usage.revokeRelease(by: region) }
     if let origin = spec.relayedOrigin { try await topic.usage.revokeRelease(by: origin.region) }
-    let grant = try await attach(spec, kind: kind, schemaVersion: schemaVersion, port: port)
-    if let epoch = grant.topicEpoch, grant.isReady, epoch != spec.topicEpoch {
+    var grant = try await attach(spec, kind: kind, schemaVersion: schemaVersion, port: port)
+    var ticket: ProducerTicket?
+    if kind == .client, grant.isReady {
+      do { ticket = try await ProducerNumbering(topic).settle(grant.producer) } catch {
+        try await removeProducer(grant.producer)
+        throw error
+      }
+      grant.lastSequenceID = grant.producer.reportedSequenceID
+    }
+    if let epoch = grant.topicEpoch, grant.isReady, epoch != spec.topicEpoch || grant.producer.arrival != .unknown {
       do {
         try await saveTopicEpoch(epoch)
       } catch {
@@ -82,6 +90,7 @@ struct ProducerRegistry: Sendable {
     if let subscription = spec.initialSubscription, !subscription.isEmpty {
       _ = try await topic.subscriptions.open(subscription, initial: .earliest, properties: [:])
     }
+    if let ticket { grant.topicEpoch = ticket.topicEpoch }
     return grant
   }
 
@@ -139,6 +148,8 @@ struct ProducerRegistry: Sendable {
     switch kind {
     case .client:
       try topic.fence?.requireActive(topic)
+      producer.arrival = ProducerArrival(spec, topicEpoch: topic.admission.topicEpoch)
+      producer.grantedSchemaVersion = schemaVersion
       try admit(&grant)
     case .stream, .pulsarReplicator:
       try topic.inbound.attach(&grant)
@@ -157,7 +168,9 @@ struct ProducerRegistry: Sendable {
     }
     try requireReplicationCapacity()
     try topic.quorum?.admit(grant.name, to: topic)
-    for id in try topic.admission.admit(&grant) {
+    let canMove: Bool = topic.policies.isDeduplicationEnabled && !topic.policies.plan.remoteClusters.isEmpty
+    let region: RegionTag? = canMove ? ProducerNumbering(topic).region : nil
+    for id in try topic.admission.admit(&grant, in: region) {
       if let old = state.attached[id] { disconnect(old) }
     }
   }
@@ -235,6 +248,7 @@ struct ProducerRegistry: Sendable {
     producer.isWaiting = false
     Task(on: topic.eventLoop) {
       do {
+        try await ProducerNumbering(topic).settle(producer)
         try await saveTopicEpoch(promotion.topicEpoch)
         try await topic.onLoop { _ in
           producer.announce(.ready(requestID: producer.spec.requestID, topicEpoch: promotion.topicEpoch))

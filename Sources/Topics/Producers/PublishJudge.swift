@@ -37,8 +37,10 @@ struct PublishJudge: Sendable {
       return deduplicates ? deduplicate(name, send, &pending, &mark) : .store
     case .stream(let key, _):
       let verdict = decide(send, run, ofStream: key, &pending, &mark)
-      if deduplicates, case .store = verdict, key.region == mirror.source, let origin = mark.origin {
-        mirror.push(OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), of: key, run.metadata(of: send))
+      if deduplicates, case .store = verdict, let origin = mark.origin {
+        mirror.push(
+          OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), of: key, run.metadata(of: send),
+          storedAtMs: origin.storedAtMs)
       }
       return verdict
     case .pulsarReplicator(let cluster, let hasPositionReceipts):
@@ -63,8 +65,7 @@ struct PublishJudge: Sendable {
     )
     let verdict: OriginWatermarks.Verdict = origins.push(key, last.position, previous: first.previous)
     precondition(verdict == .store, "the entries of a frame continue its chain")
-    guard deduplicates, key.region == mirror.source else { return }
-    for index in followers { mirror.push(run.step(at: index).position, of: key, run.metadata(of: run.sends[index])) }
+    if deduplicates { mirror.push(followers: followers, of: run, from: key) }
   }
 
   /// A message that was judged is stored.

@@ -16,7 +16,9 @@ package struct ProducerSpec: Sendable {
   var isNameChosen: Bool
   package var epoch: UInt64
   var accessMode: ProtoProducerAccessMode
+  /// Only an exclusive producer has a topic epoch, and only a shared one has a ticket.
   package var topicEpoch: Int64?
+  var ticket: ProducerTicket?
   var isEncrypted: Bool
   package var schema: SchemaDefinition?
   package var metadata: NameMap<String>
@@ -43,7 +45,8 @@ package struct ProducerSpec: Sendable {
     self.isNameChosen = isNameChosen
     self.epoch = epoch
     self.accessMode = accessMode
-    self.topicEpoch = topicEpoch
+    self.topicEpoch = accessMode == .shared ? nil : topicEpoch
+    ticket = accessMode == .shared ? topicEpoch.flatMap { ProducerTicket(topicEpoch: $0) } : nil
     self.isEncrypted = isEncrypted
     self.schema = schema
     self.metadata = metadata
@@ -132,6 +135,10 @@ package final class TopicProducer: @unchecked Sendable {
   private var isMute = false
   /// True until the topic is free for it.
   var isWaiting = false
+  var arrival: ProducerArrival = .new
+  /// For the answer that ends its wait. Its session reads them after it has been told that the producer is ready.
+  package var reportedSequenceID: Int64 = -1
+  package var grantedSchemaVersion: [UInt8]?
   /// Appends in flight.
   var inFlight: Int { Int(pushed - completed) }
   var counters = PublishCounters()

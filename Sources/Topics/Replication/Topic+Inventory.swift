@@ -33,6 +33,7 @@ package struct TopicInventory: Sendable {
   package var uncopied: [(region: String, count: Int)] = []
   package var quorum: ReplicationQuorumStats?
   package var relays: [RelayStats] = []
+  package var stalledConsumers: [StalledConsumer] = []
 }
 
 /// How many of the messages that a topic stores from one origin are missing in other regions.
@@ -79,6 +80,7 @@ extension Topic {
       firstEntry: log.firstPosition.map { OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID) })
     inventory.quorum = quorumStats
     inventory.relays = relayStats
+    inventory.stalledConsumers = StalledConsumer.all(in: self)
     let durable = subscriptions.values.count { $0.isDurable }
     for region in sharedPolicies.value.plan.remoteClusters where durable > 0 {
       let copies = subscriptionSync.copies(in: region)

@@ -80,7 +80,9 @@ package struct SubscriptionRegistry: Sendable {
     return try await topic.onLoop { topic in
       do {
         if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
-        let consumer = try subscription.addConsumer(spec.options, type: spec.type, sink: sink)
+        var options: ConsumerOptions = spec.options
+        options.idEpoch = spec.options.idEpoch.map { subscription.replica?.idFloor.epoch(atLeast: $0) ?? $0 }
+        let consumer = try subscription.addConsumer(options, type: spec.type, sink: sink)
         subscription.noteUse()
         if spec.isReplicated, subscription.isDurable, !subscription.isFlaggedReplicated {
           subscription.setReplicationFlag(true)

@@ -48,7 +48,9 @@ extension [ProducerAdmission.ID: TopicProducer] {
   /// Producers of other connections that keep a new one out.
   func rivals(of spec: ProducerSpec, on connection: UInt64, _ admission: ProducerAdmission) -> [TopicProducer] {
     // One that was fenced stays out, whoever lives.
-    if let held = spec.topicEpoch, let current = admission.topicEpoch, held < current { return [] }
+    if let held = spec.topicEpoch, let current = admission.topicEpoch, TopicEpoch.isOlder(held, than: current) {
+      return []
+    }
     let wantsAll = spec.accessMode != .shared || admission.hasExclusive
     return values.filter {
       $0.port.connection != connection

@@ -79,6 +79,12 @@ extension MetricGroup {
       .counter("meridian_relay_out_bytes_total", "Forwarded bytes that the remote region has confirmed."),
     ])
 
+  static let failoverEpochs: MetricGroup = MetricGroup(
+    title: "Failover epochs",
+    note: "Only for namespaces that have failed over. Every broker reports the same value.",
+    labels: ["cluster", "namespace"],
+    metrics: [.gauge("meridian_failover_epochs_left", "Failovers that are possible before the epochs must be reset.")])
+
   static let backlogLimits: MetricGroup = MetricGroup(
     title: "Replication backlog limits",
     note: "Only for namespaces with a limit. Every broker reports the region's totals, so do not sum across brokers.",

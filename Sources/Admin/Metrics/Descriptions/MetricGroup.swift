@@ -37,7 +37,8 @@ package struct MetricGroup: Encodable, Sendable {
 
   /// All groups, in the order of the manual.
   package static let all: [MetricGroup] = [
-    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, policyDrift, failover, topics,
+    links, linkTraffic, replicators, relays, subscriptionCopies, quorums, backlogLimits, failoverEpochs, policyDrift,
+    failover, topics,
     topicStorage,
     subscriptions,
     consumers,

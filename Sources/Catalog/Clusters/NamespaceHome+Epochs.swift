@@ -1,0 +1,34 @@
+/// Epochs only rise, but a message ID has room for one cycle of them. An operator starts the next cycle.
+extension NamespaceHome {
+  package static let epochsPerCycle: Int = 1024
+
+  /// The part of the epoch that message IDs contain.
+  package var idEpoch: Int { epoch % Self.epochsPerCycle }
+
+  /// How many more failovers fit into this cycle.
+  package var epochsLeft: Int { max(0, Self.lastEpoch - 1 - idEpoch) }
+
+  /// The first record of the next cycle. Message IDs fall.
+  package func resettingEpochs(nowMs: Int64) -> NamespaceHome {
+    guard idEpoch > 0 else { return self }
+    var next: NamespaceHome = continued(in: epoch - idEpoch + Self.epochsPerCycle)
+    next.sinceMs = nowMs
+    return next
+  }
+
+  /// The record that the region `local`, which has `present`, stores when it copies this one from another region.
+  ///
+  /// A region stores its own activation first. If it does not know the epoch in which it is active, it has lost its metadata,
+  /// and its new ledger IDs may be lower. The next epoch keeps message IDs rising. It keeps the old start time, so that a
+  /// concurrent failover to another region wins.
+  package func copied(into local: String, over present: NamespaceHome) -> NamespaceHome {
+    region == local && present.epoch < epoch && epochsLeft > 0 ? continued(in: epoch + 1) : self
+  }
+
+  private func continued(in epoch: Int) -> NamespaceHome {
+    var next: NamespaceHome = self
+    (next.epoch, next.revision, next.previous) = (epoch, 0, region)
+    if heldRegions.isEmpty { next.takeover = nil }
+    return next
+  }
+}

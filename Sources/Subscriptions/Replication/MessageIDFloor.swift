@@ -1,0 +1,34 @@
+import Catalog
+import MetadataStore
+import TopicLog
+
+/// Keeps the message IDs of a replicated subscription's consumers from falling. See ``MessageIDLevel``. On the topic's loop.
+package struct MessageIDFloor {
+  private let cursor: TopicCursor
+  private let index: OriginIndex
+  private(set) var level: MessageIDLevel
+
+  init(of cursor: TopicCursor, index: OriginIndex) {
+    (self.cursor, self.index) = (cursor, index)
+    level = MessageIDLevel(rawValue: cursor.properties[.idFloor] ?? 0)
+  }
+
+  /// The epoch that a consumer needs in this region.
+  package func epoch(atLeast current: Int) -> Int {
+    let next: Position? = index.log.firstPosition(atOrAfter: cursor.markDelete.advanced(by: 1))
+    let first: Int64 = LedgerNumbers.range(incarnation: index.local.incarnation).lowerBound
+    return level.epoch(for: next?.ledgerID ?? max(first, index.log.lastConfirmed.ledgerID), atLeast: current)
+  }
+
+  mutating func raise(to new: MessageIDLevel) {
+    guard new > level else { return }
+    level = new
+    cursor.properties[.idFloor] = new.rawValue
+  }
+
+  /// Whether a consumer may have arrived before the report that shows its need. One that acknowledges is not discarding.
+  func isAbove(_ consumer: SubscriptionConsumer) -> Bool {
+    guard let current = consumer.options.idEpoch, !consumer.hasAcknowledged else { return false }
+    return epoch(atLeast: current) > current
+  }
+}

@@ -1,0 +1,153 @@
+import Bytes
+
+/// The last sequence ID that each producer name has stored in each other region, as far as replication has brought it.
+///
+/// No message is judged by these, because equal names in two regions can be different producers. When a producer attaches,
+/// they decide which sequence ID is its own.
+struct ReplicatedSequences: Sendable {
+  typealias Mark = ProducerDeduplication.Mark
+
+  private struct Record: Sendable {
+    let region: String
+    let incarnation: UInt64
+    let mark: Mark
+    /// By the origin's clock.
+    let storedAtMs: Int64
+
+    var tag: RegionTag { RegionTag(region: region, incarnation: incarnation) }
+    var size: Int { 38 + region.utf8.count }
+  }
+
+  private struct Producer: Sendable {
+    /// One for each region.
+    var records: [Record] = []
+    /// When this region last stored a message of that name; 0 if not since the first record.
+    var localAtMs: Int64 = 0
+
+    var latest: Record? { records.max { $0.storedAtMs < $1.storedAtMs } }
+  }
+
+  /// The limit of its part of a snapshot.
+  private static let maximumBytes: Int = 1 << 20
+  private static let producerBytes: Int = 14
+
+  private var producers: NameMap<Producer> = [:]
+  private var bytes: Int = 0
+
+  init() {}
+
+  /// A replicated message is stored.
+  mutating func record(_ name: String, _ mark: Mark, region: String, incarnation: UInt64, storedAtMs: Int64) {
+    let new: Record = Record(region: region, incarnation: incarnation, mark: mark, storedAtMs: storedAtMs)
+    if let index = producers.index(forKey: name) {
+      if let place = producers.values[index].records.firstIndex(where: { $0.region == region }) {
+        let old: Record = producers.values[index].records[place]
+        // The history of a rebuilt region can arrive after its new messages.
+        guard old.incarnation == incarnation || old.storedAtMs <= storedAtMs else { return }
+        producers.values[index].records[place] = new
+        return
+      }
+    } else {
+      bytes += Self.producerBytes + name.utf8.count
+    }
+    producers[name, default: Producer()].records.append(new)
+    bytes += new.size
+    if bytes > Self.maximumBytes { dropOldest() }
+  }
+
+  /// A message that was published in this region is stored.
+  mutating func recordLocal(_ name: String, storedAtMs: Int64) {
+    if !producers.isEmpty { producers[name]?.localAtMs = storedAtMs }
+  }
+
+  /// The mark to judge an attaching producer by; nil for none. In doubt it is too low, so that a message is repeated and not lost.
+  /// - Parameter present: this region's mark for that name.
+  func mark(
+    for name: String, _ arrival: ProducerArrival, present: Mark?, region: String, incarnation: UInt64, nowMs: Int64
+  ) -> Mark? {
+    let producer: Producer = producers[name] ?? Producer()
+    let newer: Record? = producer.latest.flatMap { $0.storedAtMs > producer.localAtMs ? $0 : nil }
+    // This region's own history, which a refill has returned.
+    let restored: Mark? = newer?.region == region ? newer?.mark : nil
+    switch arrival {
+    case .new:
+      // Its first message would otherwise be taken for the rest of its predecessor's unfinished chunks.
+      return (present ?? restored).map { Mark(sequence: max($0.sequence, restored?.sequence ?? -1)) }
+    case .returning(let ticket):
+      if let present, ticket.region == RegionTag(region: region, incarnation: incarnation) { return present }
+      let sinceMs: Int64 = ticket.attachedAtMs(nowMs: nowMs)
+      if let own = producer.records.first(where: { $0.tag == ticket.region && $0.storedAtMs >= sinceMs }) {
+        return own.mark
+      }
+      let known: [Int64] = producer.records.map(\.mark.sequence) + [present?.sequence ?? -1]
+      return known.filter(ticket.wasJudged).min().map { Mark(sequence: $0) }
+    case .moved(let origin):
+      return origin == nil || producer.records.contains { $0.tag == origin } ? newer?.mark : nil
+    case .unknown:
+      guard let present else { return restored }
+      return newer.flatMap { $0.mark.sequence < present.sequence ? $0.mark : nil } ?? present
+    }
+  }
+
+  private var oldestFirst: [(key: String, value: Producer)] {
+    producers.sorted {
+      ($0.value.latest?.storedAtMs ?? 0, Name($0.key)) < ($1.value.latest?.storedAtMs ?? 0, Name($1.key))
+    }
+  }
+
+  /// An eighth more than necessary, so that a flood of names costs a sort only now and then.
+  private mutating func dropOldest() {
+    for (name, producer) in oldestFirst where bytes > Self.maximumBytes / 8 * 7 {
+      producers[name] = nil
+      bytes -= producer.records.reduce(Self.producerBytes + name.utf8.count) { $0 + $1.size }
+    }
+  }
+
+  // MARK: Snapshot
+
+  /// Writes nothing if it is empty.
+  func encode(into buffer: inout ByteBuffer) {
+    guard !producers.isEmpty else { return }
+    buffer.writeInteger(UInt32(producers.count))
+    for (name, producer) in oldestFirst {
+      Self.write(name, into: &buffer)
+      buffer.writeInteger(producer.localAtMs)
+      buffer.writeInteger(UInt32(producer.records.count))
+      for record in producer.records {
+        Self.write(record.region, into: &buffer)
+        buffer.writeInteger(record.incarnation)
+        buffer.writeInteger(record.storedAtMs)
+        record.mark.encode(into: &buffer)
+      }
+    }
+  }
+
+  /// Nil if the bytes are damaged.
+  init?(decoding buffer: inout ByteBuffer) {
+    guard buffer.readableBytes > 0 else { return }
+    guard let count = buffer.readInteger(as: UInt32.self) else { return nil }
+    for _ in 0..<count {
+      guard let name = Self.readText(&buffer), let localAtMs = buffer.readInteger(as: Int64.self),
+        let records = buffer.readInteger(as: UInt32.self)
+      else { return nil }
+      for _ in 0..<records {
+        guard let region = Self.readText(&buffer), let incarnation = buffer.readInteger(as: UInt64.self),
+          let storedAtMs = buffer.readInteger(as: Int64.self), let mark = Mark.read(from: &buffer)
+        else { return nil }
+        record(name, mark, region: region, incarnation: incarnation, storedAtMs: storedAtMs)
+      }
+      recordLocal(name, storedAtMs: localAtMs)
+    }
+  }
+
+  private static func write(_ text: String, into buffer: inout ByteBuffer) {
+    let length: UInt16 = UInt16(clamping: text.utf8.count)
+    buffer.writeInteger(length)
+    buffer.writeBytes(text.utf8.prefix(Int(length)))
+  }
+
+  private static func readText(_ buffer: inout ByteBuffer) -> String? {
+    guard let length = buffer.readInteger(as: UInt16.self) else { return nil }
+    return buffer.readString(length: Int(length))
+  }
+}
