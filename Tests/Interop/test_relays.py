@@ -195,3 +195,24 @@ def test_an_earlier_release_cannot_be_reached_through_relays(tmp_path):
         sites.add_context("ap", old)
         sites.run("join", "us", "eu")
         assert "region ap runs an earlier release" in sites.run(*ENABLE, "--relay", code=1)
+
+
+def test_a_refill_passes_a_message_whose_link_was_removed(sites, cut):
+    us, eu, _ = sites.all
+    publish(us, 0, 1)
+    assert_holds(eu, 1)
+    cut("us")
+    publish(us, 100, 101, replication_clusters=["eu"])
+    publish(us, 1, 20)
+    publish(us, 101, 102, replication_clusters=["eu"])
+    publish(us, 20, 41)
+    sites.run("leave", "us", "eu", "--force")
+    sites.run(*ENABLE)
+    refill = f"replication refill {NAMESPACE} --region eu"
+    eventually(lambda: "excludes every relay to eu" in json.dumps(mesh_lag(us)), within=30)
+    assert refill in json.dumps(mesh_lag(us))
+    print(sites.run(*refill.split(), "--yes"))
+    assert_holds(eu, 41)
+    gaps = us.admin("GET", f"persistent/{TOPIC}/stats")["replication"]["eu"]["gaps"]
+    assert [(gap["reason"], gap["throughEntryId"]) for gap in gaps] == [("skipped", 1), ("skipped", 21)]
+    sites.run("lag", "--until-ok", "--max-wait", "30s")

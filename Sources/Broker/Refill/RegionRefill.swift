@@ -14,6 +14,7 @@ package struct RegionRefill: RefillSite {
 
   package func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
     var state: RefillState = try await confirmedState(of: namespace)
+    state.refilled = broker.policies.cachedPolicies(for: namespace)?.refilled
     guard target != broker.policies.localCluster else { return state }
     guard broker.policies.cachedCluster(target)?.hasNoAddress == false else {
       state.linkProblem = "it has no link to \(target)"
@@ -44,6 +45,9 @@ package struct RegionRefill: RefillSite {
         throw PolicyError(.preconditionFailed, "No failover of namespace \(namespace) is in progress")
       }
       policies.refill = order
+      if let inherited: [String: String] = policies.refill?.inherited.take() {
+        policies.refilled = (policies.refilled ?? [:]).merging(inherited) { $1 }
+      }
     }
     broker.context.logger.info(
       "refill order stored",

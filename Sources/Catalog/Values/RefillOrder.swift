@@ -27,6 +27,8 @@ public struct RefillOrder: Codable, Hashable, Sendable {
   public var bytesPerSecond: Int64
   /// Set only in the target's copy of the order; nil once it accepts every stream.
   public var stage: Stage?
+  /// Only in a request to the target: the incarnations of other regions that it records as refilled.
+  public var inherited: [String: String]?
 
   /// An order of its parts.
   public init(

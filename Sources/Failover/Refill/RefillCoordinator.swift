@@ -91,11 +91,12 @@ package struct RefillCoordinator: Sendable {
     var notes: [String] = plan.needsPreparation ? try await prepare(&plan) : []
     // Every source must be ready before the target chooses among them.
     for region in senders { try await store(plan.order, in: region) }
+    let inbound: RefillOrder = try await inboundOrder(of: plan)
     if plan.sendsHistoryFirst {
-      try await store(plan.order.at(.history), in: target)
+      try await store(inbound.at(.history), in: target)
       notes += try await wait(for: .history, of: plan)
     }
-    try await store(plan.order, in: target)
+    try await store(inbound, in: target)
     notes += try await wait(for: .messages, of: plan)
     // The target is last, so that a run that is interrupted here can be repeated.
     for region in senders + [target] {
@@ -104,6 +105,18 @@ package struct RefillCoordinator: Sendable {
       }
     }
     return notes
+  }
+
+  private func inboundOrder(of plan: RefillPlan) async throws -> RefillOrder {
+    var order: RefillOrder = plan.order
+    guard order.topic == nil else { return order }
+    var states: [String: RefillState] = [:]
+    for region in senders {
+      states[region] = try await Self.retrying { try await site(region).refillState(of: namespace, to: region) }
+    }
+    let inherited: [String: String] = InheritedRefills.find(in: plan.topics, sources: states, target: target)
+    order.inherited = inherited.isEmpty ? nil : inherited
+    return order
   }
 
   /// Removes the orders of the target's refill. Returns the regions that had one.

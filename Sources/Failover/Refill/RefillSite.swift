@@ -25,6 +25,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var linkProblem: String?
   /// True if the region has no link to the target, but hears of it through relays.
   package var isRelayed: Bool?
+  /// The incarnation of each region that this one has refilled.
+  package var refilled: [String: String]?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

@@ -1,3 +1,4 @@
+import PulsarWire
 import Compaction
 import Access
 import Catalog
@@ -17,6 +18,8 @@ struct Following {
   var isSaving: Bool = false
   /// The entry after the cursor, if it is known to be owed.
   var owed: Position?
+  /// The region list of that entry.
+  var owedRegions: [String]?
   /// A watermark that cannot be true of this log.
   var contradicted: Watermark?
   var lastProgress: NIODeadline = .now()
@@ -157,7 +160,9 @@ extension Replicator {
         following.contradicted = watermark
       }
     }
-    guard let first = expected?.position ?? firstUnread, expected != nil || first != following.owed else { return }
+    guard let first = expected?.position ?? firstUnread,
+      expected != nil || first != following.owed || skipsPathless && isStranded
+    else { return }
     following.isBusy = true
     topic.history.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
       [weak self, expected] result in
@@ -193,8 +198,11 @@ extension Replicator {
     }
     following.owed = nil
     for entry in entries where entry.position > state.acknowledged {
-      guard case .skip(let facts) = decide(filter.judge(entry), entry) else {
-        following.owed = firstUnread
+      let verdict: EntryFilter.Verdict = decide(filter.judge(entry), entry)
+      var regions: [String]?
+      if case .send(_, _, let metadata) = verdict { regions = metadata.replicateTo }
+      guard case .skip(let facts) = skipsPathless && lacksPath(regions) ? giveUp(entry) : verdict else {
+        (following.owed, following.owedRegions) = (firstUnread, regions)
         break
       }
       audit.passed(facts.position)
@@ -203,6 +211,32 @@ extension Replicator {
     }
     relay?.schedule()
     perform(state.acknowledged > before.cursor ? [.markDelete(state.acknowledged)] : [])
+  }
+
+  /// Whether a message's own region list excludes every path. It was then published before a link was removed.
+  private func lacksPath(_ regions: [String]?) -> Bool {
+    let plan: ReplicationPlan = topic.policies.plan
+    guard following.isIndirect, let regions, !regions.isEmpty, let topology: RelayTopology = plan.relay,
+      topology.path(from: link.region, to: link.remote, through: plan.remoteClusters.contains) != nil
+    else { return false }
+    return topology.path(
+      from: link.region, to: link.remote, through: plan.remoteClusters.intersection(regions).contains) == nil
+  }
+
+  private var isStranded: Bool {
+    following.owed != nil && following.owed == firstUnread && lacksPath(following.owedRegions)
+  }
+
+  /// A refill gives up such messages, once it is known what the region has.
+  private var skipsPathless: Bool { refillID == following.orderID }
+
+  private func giveUp(_ entry: LogEntry) -> EntryFilter.Verdict {
+    state.noteGap(
+      ReplicationGap(
+        from: state.acknowledged, through: entry.position, recordedAtMs: WallClock.nowMs(), reason: .skipped))
+    saveProperties()
+    logger.warning("refill skipped an entry that has no permitted path", metadata: ["entry": "\(entry.position)"])
+    return .skip(EntryFilter.place(of: entry))
   }
 
   /// Does what a new stream does when it finds that the region has lost entries.
@@ -260,6 +294,11 @@ extension Replicator {
     (sample.phase, sample.reason, sample.isBlocked) = (.streaming, "", false)
     if let watermark = following.contradicted {
       sample.reason = ReplicatorState.Reason.restored(watermark.position, "the local log has no such entry")
+    } else if isStranded, let entry: Position = following.owed {
+      sample.reason =
+        "the region list of entry \(entry) excludes every relay to \(link.remote). To deliver it, run `meridian join "
+        + "\(link.region) \(link.remote)` and repeat `replication enable`. To skip such entries, run `meridian replication "
+        + "refill \(topic.name.namespace) --region \(link.remote)`"
     } else if sample.lag?.messages != 0, let limit = bandwidthLimit(on: sample.via + [link.remote], relay.table) {
       // The wait does not count toward the timeout.
       (sample.bandwidthLimit, following.lastProgress) = (limit, now)

@@ -1,0 +1,85 @@
+"""Which value of a key a table holds, when messages reach the regions in different orders."""
+
+import contextlib
+import shutil
+
+import pulsar
+from meridian import eventually
+from sites import Sites
+from test_compaction import compact, drain, publish, read
+
+TOPIC = "persistent://acme/orders/prices"
+ENABLE = ("replication", "enable", "acme/orders", "--regions", "us,eu", "--retention", "1d")
+EVENT_TIME = "org.apache.pulsar.compaction.EventTimeCompactionServiceFactory"
+
+
+def entries(site):
+    return site.admin("GET", "persistent/acme/orders/prices/internalStats")["numberOfEntries"]
+
+
+def write(site, pairs, batch=1):
+    with contextlib.closing(site.client()) as client:
+        publish(client, TOPIC, pairs, batch)
+
+
+def table(site):
+    with contextlib.closing(site.client()) as client:
+        return {key: value for key, value in dict(read(client, TOPIC)).items() if value}
+
+
+def test_late_messages_lose_through_compactions_and_two_rebuilds(tmp_path):
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        sites.run(*ENABLE)
+        write(us, [("a", "first")])
+        eventually(lambda: entries(eu) == 1)
+        eu.stop()
+        write(us, [("c", "late"), ("a", "late"), ("b", "late")], batch=2)
+        us.kill()
+        eu.start()
+        sites.run("failover", "run", "acme/orders", "--to", "eu", "--force", "--yes", "--ignore-problems")
+        write(eu, [("a", "new"), ("b", "")])
+        compact(eu.admin, TOPIC)
+        with contextlib.closing(eu.client()) as client:
+            reader = client.create_reader(TOPIC, pulsar.MessageId.earliest, is_read_compacted=True)
+            assert drain(reader) == [("a", "new")]
+            us.start()
+            eventually(lambda: entries(eu) == 5, within=30)
+            assert drain(reader) == [("c", "late")]
+        expected = {"a": "new", "c": "late"}
+        assert table(eu) == expected
+        compact(eu.admin, TOPIC)
+        assert table(eu) == expected
+
+        for site in (us, eu):
+            site.kill()
+            shutil.rmtree(site.directory / "data")
+            site.start()
+            sites.run("replication", "refill", "acme/orders", "--region", site.name, "--yes")
+            sites.run("lag", "--until-ok", "--max-wait", "30s")
+            sites.run("failover", "run", "acme/orders", "--to", site.name, "--yes")
+            assert table(site) == expected
+        sites.run("lag", "--until-ok", "--max-wait", "30s")
+
+
+def test_event_time_compaction_converges_with_all_regions_active(tmp_path):
+    with Sites(tmp_path, compactionServiceFactoryClassName=EVENT_TIME) as sites:
+        writes = {
+            "us": [("a", "new", 20), ("b", "", 20), ("tie", "us", 5), ("a", "older", 15)],
+            "eu": [("a", "old", 10), ("b", "old", 10), ("tie", "eu", 5), ("c", "only", 1)],
+        }
+        sites.run(*ENABLE)
+        sites.eu.stop()
+        for site, other in (sites.all, reversed(sites.all)):
+            with contextlib.closing(site.client()) as client:
+                producer = client.create_producer(TOPIC)
+                for key, value, time in writes[site.name]:
+                    producer.send(value.encode(), partition_key=key, event_timestamp=time)
+            compact(site.admin, TOPIC)
+            if site is sites.us:
+                site.stop()
+            other.start()
+        eventually(lambda: entries(sites.us) == entries(sites.eu) == 8, within=30)
+        for site in sites.all:
+            compact(site.admin, TOPIC)
+            assert table(site) == {"a": "new", "tie": "eu", "c": "only"}
