@@ -42,11 +42,13 @@ struct TopicVerification: Sendable {
       report.add(comparison.finish())
       trimmed.formUnion(comparison.trimmedRegions)
     }
+    if survey.needsTables || scans.values.contains(where: { !$0.compactedThrough.isEmpty }) {
+      trimmed.subtract(try await compareTables())
+    }
     for region in trimmed where !report.origins.contains(where: { $0.regions[region] != nil }) {
       omit(region, "it retains none of the messages that the other regions hold")
     }
     noteOutside()
-    noteCompactedHistory()
     return report
   }
 
@@ -124,17 +126,29 @@ struct TopicVerification: Sendable {
     }
   }
 
-  /// Compacted views differ legitimately, so they are not compared. Equal logs must not hide that one view is incomplete.
-  private mutating func noteCompactedHistory() {
-    let compacted: [TopicCopy] = survey.copies.values.filter(\.hasCompactedHistory)
-    guard !compacted.isEmpty else { return }
-    report.outside.compactedTopics = 1
-    for origin in Set(compacted.flatMap { $0.watermarks.map(\.origin) }) {
-      for (region, copy) in survey.copies where survey.duty(of: region, origin) == .owed {
-        guard copy.watermark(of: origin) == .earliest || !survey.gaps(of: origin, in: region).isEmpty else { continue }
-        omit(region, "it may lack messages from \(origin.region) that remain only in a compacted view")
+  /// Returns the regions whose keys were compared.
+  private mutating func compareTables() async throws -> Set<String> {
+    var sites: [String: ThrottledSite] = verifier.sites.filter { scans[$0.key] != nil }
+    for (region, copy) in survey.copies where sites[region] != nil && copy.exists && copy.table == nil {
+      omit(region, "its release cannot compare compacted topics")
+      (sites[region], report.outside.compactedTopics) = (nil, 1)
+    }
+    guard sites.count > 1 else { return [] }
+    var comparison: TableComparison = TableComparison(topic, survey: survey, sites: sites)
+    do { try await comparison.run() } catch let failure as SiteFailure {
+      try tolerate(failure)
+      return []
+    }
+    var found: VerifyReport = comparison.report
+    if !found.differences.isEmpty {
+      // A compaction can remove a value together with the newer deletion that would have excluded its key.
+      for (region, copy) in try await copies(in: Array(sites.keys)) where survey.isChanging(region, now: copy) {
+        omit(region, "its compacted topic changed during the comparison; repeat the command")
+        found.differences = []
       }
     }
+    report.add(found)
+    return found.comparedKeys > 0 ? Set(sites.keys) : []
   }
 
   private func request(after: Position, through: Position) -> DigestRequest {

@@ -132,7 +132,7 @@ SUBSCRIPTIONS: list[Mistake] = [
     (
         "a subscriber at latest acknowledges the backlog",
         "ReplicaRecord",
-        "mutating func resolve(anchor vector: OriginVector) {",
+        "mutating func resolve(anchor vector: OriginVector, inView: OriginVector? = nil) {",
         "@ if ON { acknowledged = MessageSet(through: vector) };",
     ),
     (

@@ -55,6 +55,9 @@ package struct VerifyOutput {
         + "of \(counted(report.topics, "topic"))\(regions).",
       "Outside the comparison: \(parts.isEmpty ? "nothing" : parts.joined(separator: "; ")).",
     ]
+    if report.comparedKeys > 0 {
+      lines.insert("Compared the values of \(counted(report.comparedKeys, "key")) in compacted topics.", at: 1)
+    }
     if let count = report.exportedMessages { lines.append("Exported \(counted(count, "message")).") }
     let verdict: String =
       switch report.verdict {
@@ -76,6 +79,8 @@ package struct VerifyOutput {
       case .outOfOrder: "stores messages from \(difference.origin.region) out of order"
       case .stalled: "lacks \(messages), and replication has stalled"
       case .catchingUp: "still lacks \(messages), and is catching up"
+      case .missingKey: "lacks \(counted(difference.messages, "key")) of the compacted topic"
+      case .differentValue: "has an outdated value for \(counted(difference.messages, "key")) of the compacted topic"
       case .gap: "lacks \(messages) in a recorded gap"
       }
     let first: VerifyReport.Difference.Message = difference.first

@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import Catalog
 import EventLoops
@@ -16,6 +17,8 @@ extension Topic: DigestSource {
     (copy.exists, copy.end, copy.entries) = (true, log.lastConfirmed, Int(log.totalEntries))
     (copy.retention, copy.inboundGaps) = (currentRetention, inboundGaps.mapValues(\.records))
     copy.hasCompactedHistory = compactor.hasCursor && log.trimmedThrough > .earliest
+    copy.table = TopicCopy.Table(
+      isCompacted: compactor.hasCursor, horizon: compactor.current?.view.horizon ?? .earliest)
     copy.watermarks = watermarks.filter { !$0.key.isPulsar && $0.value > OriginPosition.none }.map { key, mark in
       TopicCopy.Watermark(
         MessageOrigin(region: key.region, incarnation: key.incarnation),
@@ -42,6 +45,19 @@ extension Topic: DigestSource {
         // Reading ahead would push the entries that consumers need out of the cache.
         log.read(from: log.position(after: position), maxEntries: maxEntries, maxBytes: maxBytes, readAhead: false) {
           continuation.resume(with: $0.map { Array($0) }.mapError { BrokerError.wrap($0) as any Error })
+        }
+      }
+    }
+  }
+
+  package func tableReader() async -> TableReader {
+    let reader: CompactedReader = await perform { CompactedReader($0.compactor.use()) }
+    return { [eventLoop] position, maxBytes in
+      try await withCheckedThrowingContinuation { continuation in
+        eventLoop.execute {
+          reader.read(from: position.successor, maxEntries: 1000, maxBytes: maxBytes) {
+            continuation.resume(with: $0.map { Array($0) }.mapError { BrokerError.wrap($0) as any Error })
+          }
         }
       }
     }

@@ -19,6 +19,7 @@ struct AbsenceRules: Sendable {
   private let isOriginAlive: Bool
   private let hasAdvanced: Bool
   private let hasTopic: Bool
+  private let compactedThrough: Position
   private var start: Position
   private var retention: RetentionState
 
@@ -28,6 +29,7 @@ struct AbsenceRules: Sendable {
     (stream, hasAdvanced) = (survey.stream(of: origin, to: region), survey.hasAdvanced(region, origin))
     (isOriginAlive, hasTopic) = (survey.copies[origin.region]?.origin == origin, survey.copies[region]?.exists == true)
     (start, retention) = (scan.starts[origin] ?? .latest, scan.retention)
+    compactedThrough = scan.compactedThrough[origin] ?? .earliest
   }
 
   /// The region has trimmed the entries before `position` since it was scanned.
@@ -62,6 +64,7 @@ struct AbsenceRules: Sendable {
     if let gap = gaps.last(where: { $0.contains(place.position) }) {
       return .difference(.gap, reason: gap.byBacklogLimit == true ? "backlogLimit" : (gap.reason ?? .lost).rawValue)
     }
+    if place.position <= compactedThrough { return .beyondRetention }
     if isReleased { return isExpired || hasTrimmed ? .beyondRetention : .unprovenDelivery }
     guard duty == .owed else { return .unknownDuty }
     if isAhead, hasAdvanced { return .difference(.catchingUp, reason: stream?.problem) }

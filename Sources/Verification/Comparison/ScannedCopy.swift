@@ -6,6 +6,8 @@ struct ScannedCopy: Sendable {
   /// The lowest position of each origin that the region retains.
   private(set) var starts: [MessageOrigin: Position] = [:]
   private(set) var misplaced: [MessageOrigin: OriginDigest] = [:]
+  /// The region has received each origin's entries up to here from a compacted view.
+  private(set) var compactedThrough: [MessageOrigin: Position] = [:]
   private(set) var newerMessages: Int = 0
   private(set) var pulsarMessages: [String: Int] = [:]
   private(set) var retention: RetentionState
@@ -20,6 +22,7 @@ struct ScannedCopy: Sendable {
       starts[digest.origin] = min(starts[digest.origin] ?? .latest, digest.first.position)
     }
     misplaced.merge(page.misplaced.map { ($0.origin, $0) }) { first, _ in first }
+    for window in page.windows { compactedThrough[window.origin] = window.compactedThrough }
     newerMessages += page.newerMessages
     pulsarMessages.merge(page.pulsarMessages, uniquingKeysWith: +)
     retention = page.retention

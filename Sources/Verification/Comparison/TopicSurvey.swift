@@ -63,6 +63,19 @@ struct TopicSurvey: Sendable {
     copies[origin.region].flatMap { $0.origin == origin ? $0.destinations[region] : nil }
   }
 
+  /// Whether equal logs do not prove that `readCompacted` consumers build equal tables.
+  var needsTables: Bool {
+    let all: [TopicCopy] = members.compactMap { copies[$0] }
+    return all.contains { $0.hasCompactedHistory || $0.table?.isCompacted == true }
+      && all.contains { $0.retention.trimmedThrough > .earliest }
+  }
+
+  /// Whether a region is still catching up, or has been compacted since the start.
+  func isChanging(_ region: String, now latest: TopicCopy) -> Bool {
+    initial[region]?.table?.horizon ?? .earliest != latest.table?.horizon ?? .earliest
+      || !isSettled && ends.keys.contains { $0 != latest.origin && hasAdvanced(region, $0) }
+  }
+
   func hasAdvanced(_ region: String, _ origin: MessageOrigin) -> Bool {
     copies[region]?.watermark(of: origin) ?? .earliest > initial[region]?.watermark(of: origin) ?? .earliest
   }

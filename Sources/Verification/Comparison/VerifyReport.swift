@@ -17,6 +17,8 @@ package struct VerifyReport: Encodable, Sendable {
       /// They did not arrive in time, but earlier ones did.
       case catchingUp
       case gap
+      /// Keys of a compacted topic that have no value in the region, or another one.
+      case missingKey, differentValue
 
       package var verdict: Verdict { self == .gap ? .explained : self == .catchingUp ? .notCompared : .different }
     }
@@ -66,7 +68,7 @@ package struct VerifyReport: Encodable, Sendable {
     package var newer: Int = 0
     package var fromPulsar: Int = 0
     package var unreplicatedTopics: Int = 0
-    /// Topics whose compacted view reaches further back than the log.
+    /// Topics whose compacted view reaches further back than the log, and was not compared.
     package var compactedTopics: Int = 0
   }
 
@@ -84,6 +86,8 @@ package struct VerifyReport: Encodable, Sendable {
   /// Messages that at least two regions hold. Each counts once.
   package var comparedMessages: Int = 0
   package var comparedBytes: Int = 0
+  /// Keys of compacted topics whose values were compared.
+  package var comparedKeys: Int = 0
   package var topics: Int = 0
   package var regions: [String] = []
   package var excludedRegions: [String] = []
@@ -97,7 +101,7 @@ package struct VerifyReport: Encodable, Sendable {
 
   mutating func add(_ other: VerifyReport) {
     let counts: [WritableKeyPath<Self, Int>] = [
-      \.comparedMessages, \.comparedBytes, \.topics, \.outside.beyondRetention, \.outside.notReplicated,
+      \.comparedMessages, \.comparedBytes, \.comparedKeys, \.topics, \.outside.beyondRetention, \.outside.notReplicated,
       \.outside.newer, \.outside.fromPulsar, \.outside.unreplicatedTopics, \.outside.compactedTopics,
     ]
     for count in counts { self[keyPath: count] += other[keyPath: count] }
@@ -116,7 +120,7 @@ package struct VerifyReport: Encodable, Sendable {
 
   /// Sorts the findings and sets the verdict.
   package mutating func conclude() {
-    if comparedMessages == 0, differences.isEmpty, notCompared.isEmpty {
+    if comparedMessages == 0, comparedKeys == 0, differences.isEmpty, notCompared.isEmpty {
       notCompared = [Omission(region: nil, reason: "no message is stored in more than one region")]
     }
     origins.sort { $0.origin < $1.origin }

@@ -9,6 +9,8 @@ package struct DigestRequest: Codable, Sendable {
     let through: Position
     /// The highest origin position in the earlier pages.
     var highest: Position = .earliest
+    /// The region has received the entries up to here from a compacted view, according to the earlier pages.
+    var compactedThrough: Position?
   }
 
   static let pageBytes: ClosedRange<Int> = 1...(16 << 20)
@@ -23,6 +25,8 @@ package struct DigestRequest: Codable, Sendable {
   var bucket: DigestBucket?
   /// Lists only these origin entry IDs of the bucket, with their data.
   var export: Set<Int64>?
+  /// Asks for these rows of the compacted topic instead.
+  var table: TableShard?
 
   package func validate() throws(BrokerError) {
     guard Self.pageBytes.contains(maxBytes) else {
@@ -30,6 +34,9 @@ package struct DigestRequest: Codable, Sendable {
     }
     guard windows.count <= 1024, regions.count <= 256 else {
       throw BrokerError(.badRequest, "Invalid digest request: expected at most 1024 windows and 256 regions")
+    }
+    guard (0...TableShard.maximumBits).contains(table?.bits ?? 0) else {
+      throw BrokerError(.badRequest, "Invalid table shard: expected 0 to \(TableShard.maximumBits) bits")
     }
     guard export == nil || bucket != nil else {
       throw BrokerError(.badRequest, "Invalid digest request: export requires a bucket")
@@ -53,6 +60,8 @@ package struct DigestPage: Codable, Sendable {
   var newerMessages: Int = 0
   /// Messages from Pulsar clusters, by cluster. Their positions can repeat, so they identify nothing.
   var pulsarMessages: [String: Int] = [:]
+  /// Encoded ``TableRow``s.
+  var rows: String?
   var entriesRead: Int = 0
   var bytesRead: Int = 0
 

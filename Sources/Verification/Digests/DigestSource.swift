@@ -8,13 +8,14 @@ package protocol DigestSource: Sendable {
   var localOrigin: MessageOrigin { get }
   /// At least one entry, unless the log ends at `position`.
   func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry]
+  func tableReader() async -> TableReader
   func retentionState() async -> RetentionState
   /// The bytes that identify a schema in every region; empty if the version was removed.
   func schemaIdentity(of version: [UInt8]) async throws -> [UInt8]
 }
 
 /// One thread, so that verification uses at most one CPU of a broker for hashing, and never an event loop.
-private let hashing: NIOThreadPool = {
+let hashing: NIOThreadPool = {
   let pool: NIOThreadPool = NIOThreadPool(numberOfThreads: 1, name: "verify")
   pool.start()
   return pool
@@ -24,6 +25,7 @@ extension DigestSource {
   /// Reads one page, which is limited in bytes, digests and time.
   package func digestPage(_ request: DigestRequest) async throws -> DigestPage {
     try request.validate()
+    if let shard = request.table { return try await tablePage(request, shard) }
     let deadline: NIODeadline = .now() + .seconds(1)
     let maxBytes: Int = request.export == nil ? request.maxBytes : min(request.maxBytes, 1 << 20)
     var digester: PageDigester = PageDigester(request, local: localOrigin)

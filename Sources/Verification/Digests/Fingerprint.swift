@@ -8,6 +8,8 @@ package struct Fingerprint: Hashable, Sendable, BitwiseCopyable {
   private var high: UInt128 = 0
   private var low: UInt128 = 0
 
+  var prefix: UInt64 { UInt64(truncatingIfNeeded: high) }
+
   mutating func add(_ other: Fingerprint) {
     high &+= other.high
     low &+= other.low

@@ -1,3 +1,4 @@
+import PulsarWire
 import LogModel
 
 /// A region in one incarnation.
@@ -33,6 +34,16 @@ struct EntryPlace: Codable, Hashable, Sendable {
   var local: Position
   /// By the origin's clock.
   var storedAtMs: Int64
+}
+
+extension EntryPlace {
+  /// The stamp of a refilled entry can name this very region, with the position that the entry first had.
+  init(_ header: EntryHeader, at local: Position) {
+    self.init(position: local, local: local, storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0)
+    guard let stamp = header.brokerEntryMetadata?.origin else { return }
+    position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
+    if stamp.storedAtMs != 0 { storedAtMs = stamp.storedAtMs }
+  }
 }
 
 /// One entry, or a region's entries in one bucket that have the same recipients.

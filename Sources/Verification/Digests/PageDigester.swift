@@ -1,3 +1,4 @@
+import Compaction
 import Bytes
 import Catalog
 import FoundationEssentials
@@ -67,15 +68,8 @@ final class PageDigester: @unchecked Sendable {
       page.pulsarMessages[fits ? cluster : "other clusters", default: 0] += messages
       return nil
     }
-    var place: EntryPlace = EntryPlace(
-      position: entry.position, local: entry.position, storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0)
-    var source: (region: String, incarnation: UInt64?) = local
-    // The stamp of a refilled entry can name this very region, with the position that the entry first had.
-    if let stamp {
-      source = (stamp.region, stamp.incarnation)
-      place.position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
-      if stamp.storedAtMs != 0 { place.storedAtMs = stamp.storedAtMs }
-    }
+    let place: EntryPlace = EntryPlace(header, at: entry.position)
+    let source: (region: String, incarnation: UInt64?) = stamp.map { ($0.region, $0.incarnation) } ?? local
     guard let lane = lanes.firstIndex(where: { $0.incarnation == source.incarnation && $0.region == source.region }),
       place.position <= page.windows[lane].through
     else {
@@ -83,6 +77,16 @@ final class PageDigester: @unchecked Sendable {
       return nil
     }
     let origin: MessageOrigin = page.windows[lane].origin
+    for note in stamp?.missing ?? [] where note.region == MissingEntries.compacted {
+      page.windows[lane].compactedThrough = Position(ledgerID: note.ledgerID, entryID: note.entryID)
+    }
+    // The rest of such a batch is compared as part of the table.
+    if stamp != nil, metadata.facts.listsCompactedBatch,
+      CompactedBatch.checkedBits(of: entry.payload, messages: messages) != nil
+    {
+      page.windows[lane].compactedThrough = place.position
+      return nil
+    }
     if let bucket = request.bucket {
       guard bucket == DigestBucket(origin, place.position), request.export?.contains(place.position.entryID) != false
       else { return nil }

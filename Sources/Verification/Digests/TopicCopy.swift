@@ -24,6 +24,14 @@ package struct TopicCopy: Codable, Sendable {
     package init() {}
   }
 
+  package struct Table: Codable, Equatable, Sendable {
+    /// Whether compaction keeps the topic's keys in this region.
+    let isCompacted: Bool
+    let horizon: Position
+
+    package init(isCompacted: Bool, horizon: Position) { (self.isCompacted, self.horizon) = (isCompacted, horizon) }
+  }
+
   package let origin: MessageOrigin
   package var hasNamespace: Bool = true
   package var exists: Bool = false
@@ -31,6 +39,8 @@ package struct TopicCopy: Codable, Sendable {
   package var isDenied: Bool = false
   /// Whether a compacted view can hold messages that the log no longer has.
   package var hasCompactedHistory: Bool = false
+  /// Nil if the region's release cannot list its table.
+  package var table: Table?
   package var end: Position = .earliest
   package var entries: Int = 0
   /// For the local origin, this includes the end of the log.

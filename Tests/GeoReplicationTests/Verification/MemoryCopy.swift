@@ -11,6 +11,8 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
   var state: TopicCopy
   /// The index of an entry is its entry ID.
   var log: [ByteBuffer] = []
+  /// The trimmed entries that the compacted view keeps.
+  var view: [Int] = []
   var schemas: [[UInt8]: String] = [:]
   var beforePage: (MemoryCopy, DigestRequest) throws -> Void = { _, _ in }
   var beforeSurvey: (MemoryCopy) throws -> Void = { _ in }
@@ -23,6 +25,7 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
     self.incarnation = incarnation
     state = TopicCopy(origin: MessageOrigin(region: region, incarnation: incarnation), plan: nil)
     (state.exists, state.hasNamespace) = (true, true)
+    state.table = .init(isCompacted: false, horizon: .earliest)
     for name in destinations { state.destinations[name] = .init() }
   }
 
@@ -96,6 +99,20 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
       bytes += log[index].readableBytes
     }
     return entries
+  }
+
+  func compact(_ count: Int, keeping kept: [Int]) {
+    trim(count)
+    (view, state.table) = (kept, .init(isCompacted: true, horizon: position(count - 1)))
+  }
+
+  func tableReader() -> TableReader {
+    { [self] after, maxBytes in
+      view.map { LogEntry(position: position($0), payload: log[$0], cumulativeLength: 0) }.filter {
+        $0.position > after
+      }
+        + entries(after: after, maxEntries: 1000, maxBytes: maxBytes)
+    }
   }
 
   func retentionState() -> RetentionState { state.retention }

@@ -224,15 +224,6 @@ import TopicLog
     #expect(failed.verdict == .notCompared && failed.notCompared.map(\.region) == ["eu"])
   }
 
-  @Test func equalLogsDoNotHideHistoryThatIsOnlyInACompactedView() async throws {
-    us.publish(5)
-    us.trim(5)
-    us.state.hasCompactedHistory = true
-    eu.publish(1)
-    try us.receive([0], from: eu)
-    #expect(try await verify(us, eu).notCompared.map(\.region) == ["eu"])
-  }
-
   @Test func theExportHasEachLackingEntryOnceInOrder() async throws {
     us.publish(4)
     try eu.receive([0, 2, 3], from: us)
