@@ -108,7 +108,9 @@ let targets: [Target] = [
   // Floor 6
   floor("Console", ["Bytes", "Catalog", "Compression", "HTTP"], exclude: ["Assets"], plugins: ["EmbedAssets"], cold),
   floor("Access", ["Catalog", "Credentials", "Inputs", "JSONCoding", "PulsarWire", "Transport"] + ground, cold),
-  floor("Schemas", ["Catalog", "Inputs", "JSONCoding", "MetadataStore", "Protobuf", "PulsarWire"] + ground, cold),
+  floor(
+    "Schemas", ["COpenSSL", "Catalog", "Inputs", "JSONCoding", "MetadataStore", "Protobuf", "PulsarWire"] + ground, cold
+  ),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
   floor("AdminClient", ["AdminAPI", "Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
   floor("TopicLog", ["Ledgers", "LogModel", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),

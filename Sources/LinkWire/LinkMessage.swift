@@ -17,6 +17,9 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case topicOwner = 12
   case relay = 13
   case routed = 14
+  case schemas = 15
+  case schemaClaim = 16
+  case clientQuery = 17
   case orderTurn = 20
   case owedEntries = 21
 }

@@ -23,7 +23,7 @@ public struct SchemaDefinition: Hashable, Sendable {
 
 /// One version of a topic's schema.
 public struct SchemaRecord: Sendable {
-  /// 0 for a topic's first schema, then one more for each.
+  /// 0 for a topic's first schema, then one more for each, unless regions could not agree on the next number.
   public var version: Int64
   /// What was registered.
   public var schema: SchemaDefinition
@@ -31,6 +31,10 @@ public struct SchemaRecord: Sendable {
   public var timestampMs: Int64
   /// Whether it marks the deletion of the versions before it.
   public var isDeleted: Bool
+  /// Nil if it was numbered without regard to other regions.
+  package var author: SchemaAuthor?
+  /// Set if this is an alias for one meaning of that number. An alias is not part of the topic's history.
+  package var aliasOf: Int64?
 
   package init(version: Int64, schema: SchemaDefinition, timestampMs: Int64, isDeleted: Bool) {
     (self.version, self.schema, self.timestampMs, self.isDeleted) = (version, schema, timestampMs, isDeleted)

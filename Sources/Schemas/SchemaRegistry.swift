@@ -1,6 +1,5 @@
 import Catalog
 import EventLoops
-import FoundationEssentials
 import MetadataStore
 import PulsarWire
 
@@ -8,13 +7,39 @@ import PulsarWire
 ///
 /// All partitions of a topic share its schemas.
 package final class SchemaRegistry: Sendable {
-  private let metadata: any MetadataStore
-  /// The versions that were seen of each topic, for those who cannot wait.
-  private let seen = NIOLockedValueBox<[String: Set<Int64>]>([:])
+  /// How long a registration asks for the next number.
+  private static let peerWait: TimeAmount = .seconds(2)
 
-  package init(metadata: any MetadataStore) {
-    self.metadata = metadata
+  private struct Attachment {
+    weak var peers: (any SchemaPeers)?
   }
+
+  private enum Decision {
+    case keep(SchemaRecord?)
+    case add(SchemaDefinition, isDeletion: Bool)
+  }
+
+  package let index: SchemaIndex = SchemaIndex()
+  private let store: SchemaStore
+  private let attachment: NIOLockedValueBox<Attachment> = NIOLockedValueBox(Attachment())
+
+  package init(metadata: any MetadataStore) { store = SchemaStore(metadata) }
+
+  package var peers: (any SchemaPeers)? { attachment.withLockedValue { $0.peers } }
+
+  /// Must return before the first message is delivered.
+  package func start(peers: any SchemaPeers) async throws {
+    attachment.withLockedValue { $0.peers = peers }
+    for prefix in try await store.aliasedPrefixes() { try await read(prefix) }
+  }
+
+  // MARK: Reading
+
+  /// What the keys of the topic's versions begin with.
+  package func prefix(_ topic: TopicName) -> String { SchemaStore.prefix(topic) }
+
+  /// Every version, oldest first, with the marks of deletions.
+  package func allVersions(_ topic: TopicName) async throws -> [SchemaRecord] { try await read(prefix(topic)).numbered }
 
   /// Every version of the topic's schema since it was last deleted, oldest first.
   package func versions(_ topic: TopicName) async throws -> [SchemaRecord] {
@@ -28,38 +53,20 @@ package final class SchemaRegistry: Sendable {
 
   /// One version; nil if it does not exist. Versions from before a deletion can still be read: messages refer to them.
   package func get(_ topic: TopicName, version: Int64) async throws -> SchemaRecord? {
-    guard let record = try await metadata.get(key(topic, version)) else { return nil }
-    let schema = try decode(record)
-    return schema.isDeleted ? nil : schema
+    try await store.read(prefix(topic), version: version).flatMap { $0.isDeleted ? nil : $0 }
   }
 
-  /// The version of `schema`: an old one if it is known, else a new one if the rules allow it.
-  /// Throws ``BrokerError`` (`incompatibleSchema`, `invalidSchema`).
-  package func register(
-    _ topic: TopicName, _ schema: SchemaDefinition, from source: SchemaSource, strategy: SchemaCompatibilityStrategy,
-    allowsAutoUpdate: Bool
-  ) async throws -> SchemaRecord {
-    while true {
-      let all = try await allVersions(topic)
-      let known: SchemaRecord? = try SchemaHistory(all).admit(
-        schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
-      if let known { return known }
-      let record = SchemaRecord(
-        version: (all.last?.version ?? -1) + 1, schema: schema, timestampMs: WallClock.nowMs(), isDeleted: false)
-      if try await add(topic, record) { return record }
-    }
+  /// All records of a topic. It keeps nothing in memory, so it suits a pass over idle topics.
+  package func stored(_ topic: TopicName) async throws -> SchemaSet { try await store.read(prefix(topic)) }
+
+  /// The last version that a forced deletion has removed from a replicated topic.
+  package func removedThrough(_ topic: TopicName) async throws -> Int64? {
+    try await store.notes(of: prefix(topic)).removedThrough
   }
 
-  /// Adds the versions that another region has accepted, under the same numbers. Returns false if a number is in use for
-  /// another schema, which stored messages may refer to.
-  package func restore(_ topic: TopicName, _ records: [SchemaRecord]) async throws -> Bool {
-    let present: [SchemaRecord] = try await allVersions(topic)
-    guard zip(present, records).allSatisfy({ $0.schema.isIdentical(to: $1.schema) })
-    else { return false }
-    for record in records.dropFirst(present.count) {
-      guard try await add(topic, record) else { return false }
-    }
-    return true
+  /// One page of the topics that have schemas; empty after the last one.
+  package func topics(in namespace: NamespaceName, after: TopicName?) async throws -> [TopicName] {
+    try await store.topics(in: namespace, after: after)
   }
 
   /// Why `schema` may not follow the topic's present ones; nil if it may.
@@ -75,101 +82,186 @@ package final class SchemaRegistry: Sendable {
     }
   }
 
-  /// Marks the topic's schema as deleted, or removes every version when `force` is set. Returns the version of the mark.
+  /// Learns of the versions that other brokers add and remove, until the watch ends.
+  package func follow() async throws {
+    let events: AsyncStream<MetadataEvent> = try await store.watch()
+    for prefix in try await store.aliasedPrefixes() + index.all { try await refresh(prefix) }
+    for await event in events {
+      guard let (prefix, version) = SchemaStore.split(event.key) else { continue }
+      if version >= SchemaNumbering.firstAlias || index.versions(in: prefix) != nil { try await refresh(prefix) }
+    }
+  }
+
+  private func refresh(_ prefix: String) async throws {
+    let before: Set<Int64> = Set(index.versions(in: prefix) ?? [])
+    let set: SchemaSet = try await read(prefix)
+    for version in before.subtracting((set.numbered + set.aliases).map(\.version)) { index.forget(version, in: prefix) }
+  }
+
+  @discardableResult
+  private func read(_ prefix: String) async throws -> SchemaSet {
+    let set: SchemaSet = try await store.read(prefix)
+    index.note(set, in: prefix)
+    return set
+  }
+
+  // MARK: Adding
+
+  /// The version of `schema`: an old one if it is known, else a new one if the rules allow it.
+  /// Throws ``BrokerError`` (`incompatibleSchema`, `invalidSchema`).
+  package func register(
+    _ topic: TopicName, _ schema: SchemaDefinition, from source: SchemaSource, strategy: SchemaCompatibilityStrategy,
+    allowsAutoUpdate: Bool
+  ) async throws -> SchemaRecord {
+    let record: SchemaRecord? = try await append(to: topic) { set in
+      // An old message that arrives after a deletion must not bring its schema back.
+      if let known = set.find(schema, includingDeleted: source == .region) { return .keep(known) }
+      let known: SchemaRecord? = try SchemaHistory(set.numbered).admit(
+        schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
+      return known.map { .keep(set.shown($0)) } ?? .add(schema, isDeletion: false)
+    }
+    guard let record else { preconditionFailure("a registration keeps or adds a record") }
+    return record
+  }
+
+  private func append(to topic: TopicName, _ decide: (SchemaSet) throws -> Decision) async throws -> SchemaRecord? {
+    let prefix: String = prefix(topic)
+    let deadline: NIODeadline = .now() + Self.peerWait
+    var mustSkip: Bool = false
+    while true {
+      let set: SchemaSet = try await read(prefix)
+      let last: SchemaRecord? = set.numbered.last
+      var record: SchemaRecord
+      switch try decide(set) {
+      case .keep(let known): return known
+      case .add(let schema, let isDeletion):
+        record = SchemaRecord(
+          version: (last?.version ?? -1) + 1, schema: schema, timestampMs: WallClock.nowMs(), isDeleted: isDeletion)
+      }
+      if let peers, try await isShared(topic, last: last) {
+        record.author = peers.local
+        let arbiters: [String]? = SchemaNumbering.arbiters(
+          after: last, for: peers.local, peers: peers.destinations(of: topic))
+        if let arbiters, !mustSkip {
+          guard try await claim(record.version, of: topic, after: last, from: arbiters, peers) else {
+            // The region that got the number is about to send its version.
+            try await pause(for: .milliseconds(100))
+            mustSkip = .now() >= deadline
+            continue
+          }
+        } else {
+          record.version = SchemaNumbering.skipping(after: record.version, for: record.meaning.digest, by: peers.local)
+        }
+      }
+      guard try await store.add(record, to: prefix) else { continue }
+      index.note(SchemaSet([record]), in: prefix)
+      await peers?.announce(topic)
+      return record
+    }
+  }
+
+  /// Whether another region may know the topic's numbers. The receiver of one-way replication has no destinations.
+  private func isShared(_ topic: TopicName, last: SchemaRecord?) async throws -> Bool {
+    if last?.author != nil || peers?.destinations(of: topic).isEmpty == false { return true }
+    return try await store.notes(of: prefix(topic)).claim != nil
+  }
+
+  private func claim(
+    _ version: Int64, of topic: TopicName, after last: SchemaRecord?, from arbiters: [String], _ peers: any SchemaPeers
+  ) async throws -> Bool {
+    for region in arbiters {
+      if region == peers.local.region {
+        guard try await grant(version, of: topic, to: peers.local) else { return false }
+      } else {
+        guard await peers.claim(version, of: topic, in: region, incarnation: last?.author?.incarnation) else {
+          return false
+        }
+      }
+    }
+    return true
+  }
+
+  // MARK: Other regions
+
+  /// Returns whether `author` may use the number, which no other region then gets from this one.
+  package func grant(_ version: Int64, of topic: TopicName, to author: SchemaAuthor) async throws -> Bool {
+    let last: Int64? = try await stored(topic).numbered.last?.version
+    var isGranted: Bool = false
+    try await store.updateNotes(of: prefix(topic)) { isGranted = $0.grant(version, to: author, last: last) }
+    return isGranted
+  }
+
+  /// Adds another region's versions under their own numbers.
+  /// - Parameter changedAtMs: when that history last changed; nil to accept it even if the topic was deleted here since.
+  package func merge(
+    _ offer: [SchemaSet.Meaning], _ records: [SchemaRecord], into topic: TopicName, changedAtMs: Int64?,
+    strategy: SchemaCompatibilityStrategy
+  ) async throws -> SchemaSet.Merge {
+    let prefix: String = prefix(topic)
+    var hasAdded: Bool = false
+    while true {
+      let set: SchemaSet = try await store.read(prefix)
+      if hasAdded, !set.aliases.isEmpty || index.versions(in: prefix) != nil { index.note(set, in: prefix) }
+      if set.numbered.map(\.meaning) == offer { return SchemaSet.Merge() }
+      let notes: SchemaNotes = try await store.notes(of: prefix)
+      if set.numbered.isEmpty, let changedAtMs, let deletedAtMs = notes.topicDeletedAtMs, changedAtMs <= deletedAtMs {
+        return SchemaSet.Merge()
+      }
+      let merge: SchemaSet.Merge = set.merging(offer, records, removedThrough: notes.removedThrough, strategy: strategy)
+      guard !merge.additions.isEmpty else { return merge }
+      for record in merge.additions {
+        guard try await store.add(record, to: prefix) else { break }
+      }
+      hasAdded = true
+    }
+  }
+
+  // MARK: Deleting
+
+  /// Marks the topic's schema as deleted, and returns the version of the mark. With `force`, it removes this region's
+  /// versions. A replicated topic keeps the mark even then, so that no number is used again.
   @discardableResult
   package func delete(_ topic: TopicName, force: Bool) async throws -> Int64? {
-    if force {
-      for record in try await metadata.list(prefix: prefix(topic)) { try await metadata.delete(record.key) }
-      seen.withLockedValue { $0[prefix(topic)] = nil }
+    let prefix: String = prefix(topic)
+    // A forced deletion is also the way to get rid of a damaged record.
+    if force, try await !isShared(topic, last: (try? await stored(topic))?.numbered.last) {
+      try await remove(topic)
       return nil
     }
-    while true {
-      guard let last = try await allVersions(topic).last, !last.isDeleted else { return nil }
-      let mark = SchemaRecord(
-        version: last.version + 1, schema: SchemaDefinition(type: .none, data: []), timestampMs: WallClock.nowMs(),
-        isDeleted: true)
-      if try await add(topic, mark) { return mark.version }
+    let mark: SchemaRecord? = try await append(to: topic) {
+      $0.numbered.last?.isDeleted == false
+        ? .add(SchemaDefinition(type: .none, data: []), isDeletion: true) : .keep(nil)
     }
-  }
-
-  /// Whether a version exists; nil if the topic's versions have to be read first, by ``versions(_:)``.
-  ///
-  /// - Parameter topic: the topic as ``prefix(_:)`` names it.
-  package func hasVersion(_ version: Int64, of topic: String) -> Bool? {
-    seen.withLockedValue { $0[topic]?.contains(version) }
-  }
-
-  /// Learns of the versions that other brokers add, until the watch ends.
-  package func follow() async throws {
-    let events = try await metadata.watch(prefix: "/schemas/")
-    func read(_ topic: String) async throws {
-      let versions = try await metadata.list(prefix: topic).map(decode).filter { !$0.isDeleted }.map(\.version)
-      seen.withLockedValue { $0[topic]?.formUnion(versions) }
+    guard force else { return mark?.version }
+    let set: SchemaSet = try await stored(topic)
+    guard let end = set.numbered.last(where: \.isDeleted)?.version else { return nil }
+    try await store.updateNotes(of: prefix) { $0.removedThrough = max($0.removedThrough ?? -1, end - 1) }
+    for record in set.numbered + set.aliases where record.aliasOf ?? record.version < end {
+      try await store.remove(record.version, of: prefix)
+      index.forget(record.version, in: prefix)
     }
-    for topic in seen.withLockedValue({ Array($0.keys) }) { try await read(topic) }
-    for await event in events where event.kind == .put {
-      guard let slash = event.key.lastIndex(of: "/") else { continue }
-      let topic = String(event.key[...slash])
-      if seen.withLockedValue({ $0[topic] != nil }) { try await read(topic) }
-    }
+    return nil
   }
 
-  // MARK: Records
-
-  private struct Stored: Codable {
-    var type: Int
-    var data: Data
-    var properties: [String: String]
-    var timestampMs: Int64
-    var isDeleted: Bool
+  /// Removes everything that this region knows about the schemas of a topic.
+  package func remove(_ topic: TopicName) async throws {
+    let prefix: String = prefix(topic)
+    let numbers: [Int64] = try await store.numbers(of: prefix)
+    defer { index.forget(prefix) }
+    guard let highest = numbers.last else { return }
+    var notes: SchemaNotes = SchemaNotes()
+    notes.topicDeletedAtMs = WallClock.nowMs()
+    try await store.replaceNotes(of: prefix, with: peers?.destinations(of: topic).isEmpty == false ? notes : nil)
+    for version in numbers { try await store.remove(version, of: prefix) }
+    if highest >= SchemaNumbering.firstAlias { try await store.unlistAliases(of: prefix) }
   }
 
-  /// Every version, oldest first, with the marks of deletions.
-  package func allVersions(_ topic: TopicName) async throws -> [SchemaRecord] {
-    let all = try await metadata.list(prefix: prefix(topic)).map(decode).sorted { $0.version < $1.version }
-    noteSeen(all, of: topic)
-    return all
+  /// Drops what is kept in memory about a namespace whose keys were deleted.
+  package func forget(_ namespace: NamespaceName) {
+    for prefix in index.all where prefix.hasPrefix("\(SchemaStore.root)\(namespace)/") { index.forget(prefix) }
   }
 
-  private func noteSeen(_ records: [SchemaRecord], of topic: TopicName) {
-    // Nothing is taken back: a version may have been added since these were read.
-    seen.withLockedValue {
-      $0[prefix(topic), default: []].formUnion(records.lazy.filter { !$0.isDeleted }.map(\.version))
-    }
-  }
-
-  private func add(_ topic: TopicName, _ record: SchemaRecord) async throws -> Bool {
-    let stored = Stored(
-      type: record.schema.type.rawValue, data: Data(record.schema.data), properties: record.schema.properties,
-      timestampMs: record.timestampMs, isDeleted: record.isDeleted)
-    do {
-      try await metadata.put(key(topic, record.version), Array(JSONEncoder().encode(stored)), expected: .absent)
-      noteSeen([record], of: topic)
-      return true
-    } catch MetadataError.versionMismatch {
-      return false
-    }
-  }
-
-  private func decode(_ record: MetadataRecord) throws -> SchemaRecord {
-    guard let text = record.key.split(separator: "/").last, let version = Int64(text),
-      let stored = try? JSONDecoder().decode(Stored.self, from: Data(record.value))
-    else { throw BrokerError(.metadata, "The schema record \(record.key) is damaged") }
-    return SchemaRecord(
-      version: version,
-      schema: SchemaDefinition(
-        type: ProtoSchema.TypeEnum(rawValue: stored.type) ?? .none, data: Array(stored.data),
-        properties: stored.properties), timestampMs: stored.timestampMs, isDeleted: stored.isDeleted)
-  }
-
-  /// What the keys of the topic's versions begin with.
-  package func prefix(_ topic: TopicName) -> String {
-    let whole = topic.partitionedTopic
-    return "/schemas/\(whole.namespace)/\(whole.encodedLocalName)/"
-  }
-
-  private func key(_ topic: TopicName, _ version: Int64) -> String {
-    let digits = String(version)
-    return prefix(topic) + String(repeating: "0", count: max(0, 19 - digits.count)) + digits
+  package func forgetTopics(deletedBeforeMs limit: Int64) async throws {
+    try await store.forgetTopics(deletedBeforeMs: limit)
   }
 }

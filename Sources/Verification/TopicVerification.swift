@@ -28,6 +28,7 @@ struct TopicVerification: Sendable {
       return report
     }
     try await settle()
+    report.schemas = survey.schemaDifferences
     scans = try await ask(survey.members) { [self] in try await scan($0, $1, progress) }
     (report.topics, report.regions) = (1, scans.keys.sorted())
     var trimmed: Set<String> = []

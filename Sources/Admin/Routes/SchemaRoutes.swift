@@ -56,15 +56,8 @@ struct SchemaRoutes {
   func register(_ routes: inout RouteBuilder) {
     let services = services
     let one = "\(AdminRoutes.base)/schemas/:tenant/:namespace/:topic"
-    routes.get("\(one)/schema", needs: .lookUp) { request in
-      let topic = try request.topic(.persistent).partitionedTopic
-      return try .json(try Self.answer(try await services.broker.schemas.schema(of: topic, version: nil), topic))
-    }
-    routes.get("\(one)/schema/:version", needs: .lookUp) { request in
-      let topic = try request.topic(.persistent).partitionedTopic
-      let version = try request.number("version")
-      return try .json(try Self.answer(try await services.broker.schemas.schema(of: topic, version: version), topic))
-    }
+    routes.get("\(one)/schema", needs: .lookUp) { try await Self.lookUp(nil, $0, services) }
+    routes.get("\(one)/schema/:version", needs: .lookUp) { try await Self.lookUp($0.number("version"), $0, services) }
     routes.get("\(one)/schemas", needs: .lookUp) { request in
       let topic = try request.topic(.persistent).partitionedTopic
       let records = try await services.broker.schemas.schemaVersions(of: topic)
@@ -103,6 +96,16 @@ struct SchemaRoutes {
         Metadata(
           version: last.version, info: .init(version: last.version), index: records.map { .init(version: $0.version) }))
     }
+  }
+
+  private static func lookUp(_ version: Int64?, _ request: AdminRequest, _ services: AdminServices) async throws
+    -> AdminResponse
+  {
+    let topic: TopicName = try request.topic(.persistent).partitionedTopic
+    if let record = try await services.clientQueries(for: request)?.schema(of: topic, version: version) {
+      return try .json(answer(record, topic))
+    }
+    return try .json(answer(await services.broker.schemas.schema(of: topic, version: version), topic))
   }
 
   private static func missing(_ topic: TopicName) -> PolicyError {

@@ -8,11 +8,19 @@ struct TopicListRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     routes.get("\(AdminRoutes.base)/namespaces/:tenant/:namespace/topics", needs: .lookUp) { request in
-      switch try request.word("mode", of: ["PERSISTENT", "NON_PERSISTENT", "ALL"]) {
-      case "NON_PERSISTENT": try await list([.nonPersistent], request)
-      case "ALL": try await list([.nonPersistent, .persistent], request)
-      default: try await list([.persistent], request)
+      let (mode, domains): (TopicListMode, [TopicDomain]) =
+        switch try request.word("mode", of: ["PERSISTENT", "NON_PERSISTENT", "ALL"]) {
+        case "NON_PERSISTENT": (.nonPersistent, [.nonPersistent])
+        case "ALL": (.all, [.nonPersistent, .persistent])
+        default: (.persistent, [.persistent])
+        }
+      // Client libraries send this parameter and no other.
+      if request.query["mode"] != nil, request.query.count == 1,
+        let names = try await services.clientQueries(for: request)?.topics(of: request.namespace, mode: mode)
+      {
+        return try .json(names)
       }
+      return try await list(domains, request)
     }
     for domain in TopicDomain.allCases {
       let namespace: String = "\(AdminRoutes.base)/\(domain.rawValue)/:tenant/:namespace"

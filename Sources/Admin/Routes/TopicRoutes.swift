@@ -91,6 +91,12 @@ struct TopicRoutes {
     routes.get("\(one)/partitions", needs: .lookUp) { request in
       let topic = try request.topic(domain)
       let create = try request.flag("checkAllowAutoCreation")
+      // Admin tools do not send this parameter.
+      if request.query["checkAllowAutoCreation"] != nil,
+        let count = try await services.clientQueries(for: request)?.partitions(of: topic, allowAutoCreation: create)
+      {
+        return try .json(PartitionsAnswer(PartitionedTopicMetadata(partitions: count)))
+      }
       let count = try await services.broker.creator.partitions(of: topic, allowAutoCreation: create)
       var metadata = count > 0 ? try await services.policies.partitions(of: topic) : nil
       if metadata != nil, let synced = services.policies.cachedTopicPolicyRecord(for: topic)?.local.properties {

@@ -25,6 +25,13 @@ struct VerifyRoutes {
       return try .json(
         await broker.verification.verifyListing(of: request.namespace, topic: topic("topic"), after: topic("after")))
     }
+    routes.get("/meridian/v1/namespaces/:tenant/:namespace/schemas", needs: .administer) { request in
+      let after: TopicName? = try request.query["after"].map {
+        try TopicName(domain: .persistent, namespace: request.namespace, localName: $0)
+      }
+      _ = try await services.policies.policies(for: request.namespace)
+      return try .json(await broker.verification.schemas(in: request.namespace, after: after))
+    }
     routes.get("\(base)/:topic", needs: .administer) {
       try .json(await broker.verification.copy(of: $0.topic(.persistent)))
     }

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Schemas
 import TopicLog
 import Topics
 import Verification
@@ -50,7 +51,30 @@ package final class RegionVerification: VerifySite {
     return listing
   }
 
+  /// One page of the topics that have schemas, whether or not they exist; empty after the last one.
+  package func schemas(in namespace: NamespaceName, after: TopicName?) async throws -> [SchemaSummary] {
+    try await context.schemas.topics(in: namespace, after: after).concurrentMap(atOnce: 16) {
+      try await self.schemas(of: $0)
+    }
+  }
+
+  private func schemas(of name: TopicName) async throws -> SchemaSummary {
+    let set: SchemaSet = try await context.schemas.stored(name)
+    var summary: SchemaSummary = SchemaSummary(topic: name.partitionedTopic)
+    summary.versions = set.history.map { .init($0.version, digest: $0.meaning.digest.hex) }
+    summary.translated = set.ambiguous.sorted()
+    summary.destinations = context.schemas.peers?.destinations(of: name) ?? []
+    if set.numbered.first?.isDeleted == true { summary.removedThrough = try await context.schemas.removedThrough(name) }
+    return summary
+  }
+
   package func copy(of name: TopicName) async throws -> TopicCopy {
+    var copy: TopicCopy = try await logCopy(of: name)
+    if copy.schemas == nil { copy.schemas = try await schemas(of: name) }
+    return copy
+  }
+
+  private func logCopy(of name: TopicName) async throws -> TopicCopy {
     if try await catalog.exists(name) {
       if let copy: TopicCopy = try await peers.askOwner(of: name, .verifiedCopy) { return copy }
       return try await topics.existingTopic(name).perform { $0.verifiedCopy }

@@ -24,6 +24,13 @@ public final class SchemaAdmin: Sendable {
     return record
   }
 
+  /// As ``schema(of:version:)``, but the latest version has the number that its messages are delivered with.
+  func shownSchema(of name: TopicName, version: Int64?) async throws -> SchemaRecord {
+    let record: SchemaRecord = try await schema(of: name, version: version)
+    return version == nil && context.schemas.index.hasAliases
+      ? try await context.schemas.stored(name).shown(record) : record
+  }
+
   /// Every version of the topic's schema, oldest first.
   public func schemaVersions(of name: TopicName) async throws -> [SchemaRecord] {
     _ = try await resolver.namespacePolicies(name.namespace)

@@ -1,6 +1,7 @@
 import Bytes
 import Catalog
 import EventLoops
+import Statistics
 import Subscriptions
 import TopicLog
 import Topics
@@ -51,6 +52,37 @@ public final class SubscriptionAdmin: Sendable {
   /// The same without readers, which nobody but they themselves moves or makes.
   public func durableSubscriptions(of name: TopicName) async throws -> [String] {
     try await subscriptions(of: name, onlyDurable: true)
+  }
+
+  /// The settings of one partition's durable subscriptions.
+  func settings(on name: TopicName) async throws -> [SubscriptionSettings] {
+    do {
+      if let all: [SubscriptionSettings] = try await peers.askOwner(of: name, .subscriptionSettings) { return all }
+    } catch let error as BrokerError where error.isUnknownOrder {
+      let stats: TopicStats? = try await peers.askOwner(of: name, .stats(options: StatsOptions()))
+      return try await durableSubscriptions(of: name).map {
+        let own: SubscriptionStats? = stats?.subscriptions[$0]
+        return SubscriptionSettings(
+          name: $0, isReplicated: own?.isReplicated == true ? true : nil, properties: own?.subscriptionProperties ?? [:]
+        )
+      }
+    }
+    return try await topics.existingTopic(name).onLoop { $0.durableSubscriptions.map { SubscriptionSettings($0) } }
+  }
+
+  /// Gives a partition the subscriptions that the other partitions have.
+  func inherit(_ all: [SubscriptionSettings], on name: TopicName, isNew: Bool) async throws {
+    do {
+      if try await peers.passOn(.inherit(subscriptions: all, isNew: isNew), for: name) { return }
+    } catch let error as BrokerError where error.isUnknownOrder {
+      let present: Set<Name> = Set(try await subscriptions(of: name).map(Name.init))
+      for one in all where !present.contains(Name(one.name)) {
+        try await createSubscription(one.name, on: name, at: .earliest, properties: one.properties)
+        if let isOn = one.isReplicated { try await setReplicated(isOn, subscription: one.name, on: name) }
+      }
+      return
+    }
+    for settings in all { try await settings.apply(to: topics.existingTopic(name), completes: isNew) }
   }
 
   /// Makes a durable subscription. Throws `conflict` if it exists.

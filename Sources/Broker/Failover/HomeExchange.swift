@@ -142,7 +142,7 @@ final class HomeExchange: Sendable {
           let (namespace, home) = try message.decoded()
           guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
           else { continue }
-          try await broker.failover.store(home, of: namespace, learnedFrom: region, isCopy: true)
+          try await learn(home, of: namespace, from: region, broker)
         } catch let error as PolicyError where error.kind != .internalError {
           broker.context.logger.warning(
             "rejected a failover record", metadata: ["region": region, "reason": "\(error)"])
@@ -167,7 +167,7 @@ final class HomeExchange: Sendable {
           do {
             let home: NamespaceHome = try await messenger.home(of: namespace, in: region)
             guard home > broker.resolver.home(of: namespace) else { return true }
-            try await broker.failover.store(home, of: namespace, learnedFrom: region, isCopy: true)
+            try await self.learn(home, of: namespace, from: region, broker)
             return true
           } catch {
             broker.context.logger.debug(
@@ -180,6 +180,16 @@ final class HomeExchange: Sendable {
       for await isAnswered in group where isAnswered { answered += 1 }
       return answered == shared.count
     }
+  }
+
+  private func learn(_ home: NamespaceHome, of namespace: NamespaceName, from region: String, _ broker: Broker)
+    async throws
+  {
+    try home.validate()
+    let present: NamespaceHome = broker.resolver.home(of: namespace)
+    guard let next = present.learning(home, in: broker.policies.localCluster, nowMs: WallClock.nowMs()) else { return }
+    try await broker.failover.store(
+      next, of: namespace, basedOn: next == home ? nil : present, learnedFrom: region, isCopy: next == home)
   }
 
   // MARK: Answering

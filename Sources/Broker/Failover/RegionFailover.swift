@@ -43,7 +43,15 @@ package struct RegionFailover: FailoverSite {
     {
       return state(of: namespace, stored, pending: [outage])
     }
-    return try await state(of: namespace, after: .settle)
+    var settled: FailoverState = try await state(of: namespace, after: .settle)
+    // No client can register a schema here any more.
+    if settled.pending.isEmpty, let move = stored.transition, move.step == .movingSubscriptions, stored.isActive(local)
+    {
+      do { _ = try await broker.schemaExchange.send(namespace, to: move.to, isNeeded: true) } catch {
+        settled.pending = ["\(move.to) has not confirmed the schemas: \(error)"]
+      }
+    }
+    return settled
   }
 
   /// Why a region cannot be reached; nil if it can.

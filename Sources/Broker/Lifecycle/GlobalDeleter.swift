@@ -227,7 +227,7 @@ package final class GlobalDeleter: Sendable {
     try await context.policies.revokeGrants(onDeleted: name, isEverywhere: isOrigin)
     try check()
     if parts.isEmpty || parts == [name] {
-      try await context.schemas.delete(name, force: true)
+      try await context.schemas.remove(name)
       try check()
       try await removeCopy(of: name)
     } else {

@@ -90,7 +90,7 @@ public final class TopicCreator: Sendable {
         "Number of partitions should be less than or equal to \(context.configuration.maxNumPartitionsPerPartitionedTopic)"
       )
     }
-    let names: [String] = try await subscriptions.durableSubscriptions(of: name)
+    let inheritance: Inheritance = try await inheritance(of: name)
     do {
       try await context.policies.updatePartitionedTopic(name) { metadata in
         guard partitions >= metadata.partitions else {
@@ -106,22 +106,44 @@ public final class TopicCreator: Sendable {
       throw BrokerError(error)
     }
     try await createPartitions(of: name, 0..<partitions)
-    // What is published to a new partition before a consumer finds it belongs to every subscription too.
-    for index in 0..<partitions where name.isPersistent {
-      for subscription in names {
-        do {
-          try await subscriptions.createSubscription(subscription, on: name.partition(index), at: .earliest)
-        } catch let error as BrokerError where error.kind == .conflict {
-          // The partition has it already.
-        }
+    try await pass(inheritance, to: (0..<partitions).map(name.partition))
+  }
+
+  /// The partitions that exist, and their subscriptions. Where their settings differ, the lowest partition's apply.
+  private typealias Inheritance = (partitions: Set<TopicName>, subscriptions: [SubscriptionSettings])
+
+  private func inheritance(of name: TopicName) async throws -> Inheritance {
+    var (result, names): (Inheritance, Set<Name>) = (([], []), [])
+    guard name.isPersistent, let whole = try await resolver.partitionedMetadata(of: name) else { return result }
+    for partition in (0..<whole.partitions).map(name.partition) where try await catalog.exists(partition) {
+      result.partitions.insert(partition)
+      result.subscriptions += try await subscriptions.settings(on: partition).filter {
+        names.insert(Name($0.name)).inserted
       }
+    }
+    result.subscriptions.sort { Name($0.name) < Name($1.name) }
+    return result
+  }
+
+  /// What is published to a new partition before a consumer finds it belongs to every subscription too.
+  private func pass(_ inheritance: Inheritance, to partitions: [TopicName]) async throws {
+    for partition in partitions where !inheritance.subscriptions.isEmpty {
+      try await subscriptions.inherit(
+        inheritance.subscriptions, on: partition, isNew: !inheritance.partitions.contains(partition))
     }
   }
 
   /// Makes the partitions of a partitioned topic that do not exist. Throws `topicNotFound` if it is not partitioned.
   public func createMissingPartitions(of name: TopicName) async throws {
     guard let whole = try await resolver.partitionedMetadata(of: name) else { throw BrokerError.topicNotFound(name) }
+    var missing: [TopicName] = []
+    for partition in (0..<whole.partitions).map(name.partition) where name.isPersistent {
+      if try await !catalog.exists(partition) { missing.append(partition) }
+    }
+    guard !missing.isEmpty else { return }
+    let inheritance: Inheritance = try await inheritance(of: name)
     try await createPartitions(of: name, 0..<whole.partitions)
+    try await pass(inheritance, to: missing)
   }
 
   private func createPartitions(of name: TopicName, _ range: Range<Int>) async throws {

@@ -1,6 +1,7 @@
 import Catalog
 import EventLoops
 import Ownership
+import Schemas
 import Telemetry
 import Topics
 
@@ -70,7 +71,7 @@ public final class TopicDeleter: Sendable {
     }
     try await removeTopic(name)
     if name.partition == nil {
-      try await context.schemas.delete(name, force: true)
+      try await context.schemas.remove(name)
       // Other regions may use it still, and would not tell again what holds everywhere.
       await context.logger.attempt("delete the policies of \(name)") {
         try await context.policies.deleteTopicPolicies(name, keepingGlobal: end == .forsaken)
@@ -187,7 +188,7 @@ public final class TopicDeleter: Sendable {
       try await removeTopic(partition)
     }
     try check()
-    try await context.schemas.delete(name, force: true)
+    try await context.schemas.remove(name)
     try check()
     // A deletion in all regions removes the policies itself.
     if try await context.loader.deletions.refresh(name)?.nextLocal == nil {
@@ -212,12 +213,13 @@ public final class TopicDeleter: Sendable {
       try check()
       try await removeTopic(name)
     }
-    for root in ["/schemas/", SavedSubscriptions.root] {
+    for root in SchemaStore.roots + [SavedSubscriptions.root] {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()
         try await context.metadata.delete(key)
       }
     }
+    context.schemas.forget(namespace)
     try check()
     try await context.policies.deleteNamespace(namespace)
   }

@@ -24,6 +24,27 @@ final class ReplicationAccess: Sendable {
     needsRelays(to: region, in: namespace) ? .meridian(.all) : messenger.peer(region)
   }
 
+  /// Whether a region accepts a kind of message, as far as is known without sending one. Throws if it is unreachable.
+  func supports(_ kind: LinkMessageKind, _ region: String, in namespace: NamespaceName) throws(BrokerError) -> Bool {
+    switch messenger.map({ peer(region, in: namespace, $0) }) {
+    case .meridian(let capabilities)?: return capabilities.supports(kind)
+    case .unreachable(let reason)?: throw .notReady("the link to \(region) is down: \(reason)")
+    case .pulsar?, nil: return false
+    }
+  }
+
+  /// Nil if the region does not support the message.
+  func routeIfSupported<Request: RoutableMessage>(_ message: Request, to region: String, in namespace: NamespaceName)
+    async throws -> Request.Reply?
+  {
+    guard try supports(Request.kind, region, in: namespace) else { return nil }
+    do { return try await messenger?.route(message, to: region) } catch {
+      // Relays pass on only the text of a refusal.
+      guard "\(error)".hasSuffix("does not support link messages of kind \(Request.kind.rawValue)") else { throw error }
+      return nil
+    }
+  }
+
   func reconcilePolicies(with feed: ChangeEventFeed) {
     (replicatorFactory as? any PulsarPolicyReconciler)?.reconcilePolicies(with: feed)
   }

@@ -26,6 +26,8 @@ package enum BrokerRequest: Codable, Sendable {
     case delete(force: Bool)
     case stats(options: StatsOptions)
     case subscriptions(onlyDurable: Bool)
+    case subscriptionSettings
+    case inherit(subscriptions: [SubscriptionSettings], isNew: Bool)
     case setReplicated(name: String, isOn: Bool)
     case subscribe(name: String, at: InitialPosition, isReplicated: Bool, properties: NameMap<String>)
     case unsubscribe(name: String, force: Bool)

@@ -35,10 +35,10 @@ package final class PeerClient: Sendable {
     while let owner = try await ownership.remoteOwner(of: name) {
       do {
         return try await ask(owner, .topic(name: name, order: order)) as Value
-      } catch let error as BrokerError where error.kind == .notReady {
+      } catch let error as BrokerError where error.kind == .notReady && !error.isUnknownOrder {
         switch order {
         // A new partition must get its subscriptions, and nobody would ask again.
-        case .open, .subscribe: guard await ownership.outlasts(owner, of: name) else { throw error }
+        case .open, .subscribe, .inherit: guard await ownership.outlasts(owner, of: name) else { throw error }
         default: guard ownership.successor(of: name)?.id != owner.id else { throw error }
         }
 
@@ -71,4 +71,9 @@ package final class PeerClient: Sendable {
       return await group.reduce(into: []) { $0.append($1) }
     }
   }
+}
+
+extension BrokerError {
+  /// Whether a broker failed to decode a request, as one of an earlier release does during a rolling upgrade.
+  var isUnknownOrder: Bool { message.contains("inter-broker request") }
 }

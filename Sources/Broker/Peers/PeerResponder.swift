@@ -79,6 +79,8 @@ package struct PeerResponder: Sendable {
     case .subscribe(let subscription, let start, let isReplicated, let properties):
       try await broker.subscriptions.createSubscription(
         subscription, on: name, at: start, isReplicated: isReplicated, properties: properties)
+    case .subscriptionSettings: return try await broker.subscriptions.settings(on: name)
+    case .inherit(let all, let isNew): try await broker.subscriptions.inherit(all, on: name, isNew: isNew)
     case .unsubscribe(let subscription, let force):
       try await broker.subscriptions.deleteSubscription(subscription, on: name, force: force)
     case .resetToTime(let subscription, let ms):

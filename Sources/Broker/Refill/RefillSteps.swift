@@ -45,11 +45,15 @@ final class RefillSteps: Sendable {
     case .savedSubscriptions: answer.subscriptions = try await saved.all()
     case .create(let id, let partitions, let versions, let replacesSchemas):
       try await requirePreparation(id, of: name)
-      if replacesSchemas, !versions.isEmpty { try await context.schemas.delete(name, force: true) }
-      if try await !context.schemas.restore(name, versions.enumerated().map { try SchemaRecord($1, version: $0) }) {
-        answer.note =
-          "it already has other schema versions, so only those that messages use are added, with new numbers"
+      let records: [SchemaRecord] = try versions.enumerated().map {
+        try SchemaRecord($1, version: $1.version ?? Int64($0))
       }
+      if replacesSchemas, !versions.isEmpty { try await context.schemas.remove(name) }
+      let policies: EffectivePolicies = try await resolver.effectivePolicies(
+        name, resolver.namespacePolicies(name.namespace))
+      let merge: SchemaSet.Merge = try await context.schemas.merge(
+        records.map(\.meaning), records, into: name, changedAtMs: nil, strategy: policies.schemaCompatibility)
+      answer.note = merge.refusal.map { "its schemas were not restored, because it already has others: \($0)" }
       try await create(name, partitions: partitions)
     case .subscribe(let id, let subscription, let region):
       let order: RefillOrder = try await requirePreparation(id, of: name)
@@ -79,10 +83,13 @@ final class RefillSteps: Sendable {
     }
     let regions: [String] = try await context.policies.topicPolicies(for: name).effective.replicationClusters ?? []
     copy.excludesTarget = !regions.isEmpty && !regions.contains(target)
-    copy.schemas = try await context.schemas.allVersions(name).map {
-      RefillTopic.Schema(
+    copy.schemas = try await context.schemas.stored(name).history.map {
+      var schema: RefillTopic.Schema = RefillTopic.Schema(
         type: $0.schema.type.rawValue, data: Data($0.schema.data).base64EncodedString(),
         properties: $0.schema.properties, timestampMs: $0.timestampMs, isDeleted: $0.isDeleted)
+      (schema.version, schema.authorRegion) = ($0.version, $0.author?.region)
+      schema.authorIncarnation = $0.author?.incarnation
+      return schema
     }
     return copy
   }
@@ -107,12 +114,15 @@ final class RefillSteps: Sendable {
 }
 
 extension SchemaRecord {
-  fileprivate init(_ copy: RefillTopic.Schema, version: Int) throws(BrokerError) {
-    guard let type = ProtoSchema.TypeEnum(rawValue: copy.type), let data = Data(base64Encoded: copy.data) else {
-      throw .badRequest("Invalid schema version \(version): expected a known type and data in Base64")
+  fileprivate init(_ copy: RefillTopic.Schema, version: Int64) throws(BrokerError) {
+    guard SchemaNumbering.valid.contains(version), let type = ProtoSchema.TypeEnum(rawValue: copy.type),
+      let data = Data(base64Encoded: copy.data)
+    else {
+      throw .badRequest("Invalid schema version \(version): expected 0 to 2^62, a known type and data in Base64")
     }
     self.init(
-      version: Int64(version), schema: SchemaDefinition(type: type, data: Array(data), properties: copy.properties),
+      version: version, schema: SchemaDefinition(type: type, data: Array(data), properties: copy.properties),
       timestampMs: copy.timestampMs, isDeleted: copy.isDeleted)
+    author = copy.authorRegion.map { SchemaAuthor(region: $0, incarnation: copy.authorIncarnation ?? 0) }
   }
 }

@@ -35,6 +35,8 @@ public final class Broker: Sendable {
   let linkAdmission: LinkAdmission
   /// Answers lookups.
   public let router: ClientRouter
+  package let queries: ClientQueries
+  let schemaExchange: SchemaExchange
   let idResolver: MessageIDResolver
   /// Deletes topics, namespaces and tenants.
   public let deleter: TopicDeleter
@@ -80,6 +82,11 @@ public final class Broker: Sendable {
     router = ClientRouter(
       context: context, homeExchange: homeExchange, counters: counters, resolver: resolver, replication: replication,
       ports: ports, linkAdmission: linkAdmission)
+    queries = ClientQueries(
+      context: context, resolver: resolver, replication: replication, router: router, catalog: catalog)
+    schemaExchange = SchemaExchange(
+      context: context, resolver: resolver, replication: replication, homeExchange: homeExchange,
+      linkAdmission: linkAdmission)
     idResolver = MessageIDResolver(
       context: context, resolver: resolver, replication: replication, peers: peers, topics: topics,
       linkAdmission: linkAdmission)
@@ -96,7 +103,7 @@ public final class Broker: Sendable {
     holder = TopicHolder(
       context: context, directory: directory, idleTopics: idleTopics, catalog: catalog, indexer: indexer,
       topics: topics, inventory: inventory)
-    topicListFeeds = TopicListFeeds(context: context, catalog: catalog)
+    topicListFeeds = TopicListFeeds(context: context, catalog: catalog, queries: queries)
     healthTopic = HealthTopic(of: ownership?.name, loader: context.loader, on: group.next())
     // Weak, because the deleter holds `topics`.
     topics.handleInactiveTopics { [weak inactiveDeleter] in inactiveDeleter?.topicBecameInactive($0) }
@@ -198,6 +205,7 @@ public final class Broker: Sendable {
     try await context.loader.deletions.load()
     try await clientGate.load()
     let isClosed: Bool = clientGate.isClosed
+    try await context.schemas.start(peers: schemaExchange)
     canaryTopics.start(self)
     (replication.replicatorFactory as? any CanarySource)?.sendCanaries(from: canaryTopics)
     homeExchange.prepare(self)
@@ -242,6 +250,9 @@ public final class Broker: Sendable {
     linkInbox.register(LinkTopicUse.self) { try await self.inactiveDeleter.receive($0, from: $1) }
     linkInbox.register(LinkTopicDeletion.self) { try await self.globalDeleter.receive($0, from: $1) }
     linkInbox.register(LinkReadPosition.self) { try await self.idResolver.receive($0, from: $1) }
+    linkInbox.register(LinkSchemas.self) { try await self.schemaExchange.receive($0, from: $1) }
+    linkInbox.register(LinkSchemaClaim.self) { try await self.schemaExchange.receive($0, from: $1) }
+    linkInbox.register(LinkClientQuery.self) { try await ClientQueryReceiver(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkTopicOwner.self) { try await self.router.receive($0, from: $1) }
     linkInbox.register(LinkGlobalPolicies.self) { try await self.globalPolicies.receive($0, from: $1) }
   }
@@ -263,13 +274,15 @@ public final class Broker: Sendable {
       guard let self else { return }
       await homeExchange.run(self)
     }
+    let courier: SchemaCourier = SchemaCourier(context: context, replication: replication, exchange: schemaExchange)
+    let schemaSync: Task<Void, Never> = Task(on: group.next()) { await courier.run() }
     let schemaWatch: Task<Void, Never> = Task(on: group.next()) { [context] in
       while context.ownership != nil, !Task.isCancelled {
         await context.logger.attempt("watch schema changes", level: .debug) { try await context.schemas.follow() }
         await pauseUnlessCancelled(for: .seconds(1))
       }
     }
-    tasks.withLockedValue { $0 = [deletions, homes, maintenance, schemaWatch, updates] }
+    tasks.withLockedValue { $0 = [deletions, homes, maintenance, schemaSync, schemaWatch, updates] }
   }
 
   /// Applies changed dynamic settings, and returns when the loaded topics have them. Calls must not overlap.

@@ -35,7 +35,7 @@ extension ClientSession {
       return send(.error(requestID, error))
     }
     consumers[id] = .opening(isCancelled: false)
-    let sink = SessionConsumerSink(consumerID: id, partition: Int32(topicName.partition ?? -1), session: self)
+    let sink = SessionConsumerSink(consumerID: id, topic: topicName, session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
       try await self.broker.router.admit(.consumer, to: topicName.namespace)

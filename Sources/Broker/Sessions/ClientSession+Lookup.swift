@@ -14,8 +14,11 @@ extension ClientSession {
     // Zero partitions tell a client that there are no transactions. That is no secret, so it needs no grant.
     let isCoordinator: Bool = command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
     runLookup(needing: isCoordinator ? Permission(.enter) : Permission(.lookUp, try TopicName(command.topic))) {
-      isCoordinator
-        ? 0 : try await self.broker.creator.partitions(of: try TopicName(command.topic), allowAutoCreation: autoCreates)
+      [queries] () -> Int in
+      guard !isCoordinator else { return 0 }
+      let topic: TopicName = try TopicName(command.topic)
+      if let count = try await queries?.partitions(of: topic, allowAutoCreation: autoCreates) { return count }
+      return try await self.broker.creator.partitions(of: topic, allowAutoCreation: autoCreates)
     } then: { session, result in
       var response = ProtoCommandPartitionedTopicMetadataResponse()
       response.requestID = requestID
@@ -87,7 +90,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetSchema) {
     let requestID = command.requestID
-    run(needing: Permission(.lookUp, try TopicName(command.topic))) { () -> (TopicName, SchemaRecord) in
+    run(needing: Permission(.lookUp, try TopicName(command.topic))) { [queries] () -> (TopicName, SchemaRecord) in
       let topic = try TopicName(command.topic)
       var version: Int64?
       if command.hasSchemaVersion, !command.schemaVersion.isEmpty {
@@ -97,7 +100,8 @@ extension ClientSession {
         }
         version = number
       }
-      let schema = try await self.broker.schemas.schema(of: topic, version: version)
+      if let schema = try await queries?.schema(of: topic, version: version) { return (topic, schema) }
+      let schema = try await self.broker.schemas.shownSchema(of: topic, version: version)
       return (topic, schema)
     } then: { session, result in
       var response = ProtoCommandGetSchemaResponse()

@@ -14,12 +14,22 @@ extension ClientSession {
     var ids: ClientMessageIDs = ClientMessageIDs()
     /// Set if a producer or consumer was opened while this region was the only active one: it may have been sent here.
     var activeAddress: BrokerAddress?
+    /// The standbys at that time. The client's URL may list one of them.
+    var standbys: Set<String> = []
   }
 
   /// Clients that arrive this soon after a release may still be following the failover before it.
   private static let releaseGraceMs: Int64 = 10_000
 
   var library: ClientLibrary { ClientLibrary(version: client?.version ?? "") }
+
+  /// Nil for a replicator, whose requests concern this region even in a standby.
+  var queries: ClientQueries? {
+    let isIdentified: Bool =
+      broker.configuration.replicationRequiresClientCertificate || client?.features.hasMeridian == true
+      || !replicatorAdmission.regionsOfRole.isEmpty
+    return isIdentified && mayBeReplicator ? nil : broker.queries
+  }
 
   /// A redirected replicator would write a second copy of its messages into the active region.
   private var mayBeReplicator: Bool {
@@ -111,6 +121,7 @@ extension ClientSession {
       failoverViews[namespace, default: FailoverView()].ids = broker.resolver.messageIDs(in: namespace)
       if home.region == broker.initialConfiguration.clusterName {
         failoverViews[namespace]?.activeAddress = home.address
+        failoverViews[namespace]?.standbys = broker.resolver.destinations(of: namespace)
       } else if home.region == nil, WallClock.nowMs() - home.sinceMs < Self.releaseGraceMs {
         keepHere(kind, id, at: regionAddress)
       }
@@ -139,6 +150,11 @@ extension ClientSession {
     if broker.resolver.home(of: changed).region == nil {
       released = failoverViews[changed]?.activeAddress
       failoverViews[changed]?.activeAddress = nil
+    } else if let view = failoverViews[changed], !view.standbys.isSubset(of: broker.resolver.destinations(of: changed))
+    {
+      // A standby that has left serves clients again.
+      released = view.activeAddress
+      failoverViews[changed]?.standbys = []
     }
     func mustLeave(_ kind: ClientAccess.Client, _ id: UInt64, _ topic: LoadedTopic) -> Bool {
       guard changed == topic.name.namespace else { return false }

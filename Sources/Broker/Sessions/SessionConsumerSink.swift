@@ -1,6 +1,8 @@
 import Subscriptions
+import Catalog
 import EventLoops
 import PulsarWire
+import Schemas
 
 /// The connection's side of one consumer. Its methods are called on the topic's loop and cross over to the session's.
 final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
@@ -14,6 +16,8 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   /// -1 for a topic that is no partition.
   let partition: Int32
   private let session: ClientSession
+  private let topic: TopicName
+  private let schemas: SchemaRegistry
   /// On the session's loop: false when the client or the broker closed the consumer.
   private(set) var isAttached = true
   /// On the session's loop.
@@ -25,9 +29,10 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   private var registration: Registration = .opening
   private var notices: (isActive: Bool?, isAtEnd: Bool) = (nil, false)
 
-  init(consumerID: UInt64, partition: Int32, session: ClientSession) {
+  init(consumerID: UInt64, topic: TopicName, session: ClientSession) {
     self.consumerID = consumerID
-    self.partition = partition
+    (self.topic, partition) = (topic, Int32(topic.partition ?? -1))
+    schemas = session.broker.context.schemas
     self.session = session
   }
 
@@ -43,7 +48,9 @@ final class SessionConsumerSink: ConsumerSink, @unchecked Sendable {
   func detach() { isAttached = false }
 
   func deliver(_ batch: Deliveries) {
-    onSession { [epoch] session, sink in session.deliver(batch, epoch: epoch, to: sink) }
+    let shown: Deliveries =
+      schemas.index.hasAliases ? batch.translated(by: schemas.index.aliases(in: schemas.prefix(topic))) : batch
+    onSession { [epoch] session, sink in session.deliver(shown, epoch: epoch, to: sink) }
   }
 
   func activeConsumerChanged(isActive: Bool) {

@@ -3,7 +3,7 @@ import EventLoops
 import MetadataStore
 
 /// Follows the persistent topics of a namespace that match one pattern, for all watchers of that pattern. It watches the metadata
-/// store, so it also sees the topics of other brokers.
+/// store, so it also sees the topics of other brokers. In a standby, it polls the active region instead.
 ///
 /// Its state is confined to `eventLoop`; its methods can be called from anywhere.
 final class TopicListFeed: @unchecked Sendable {
@@ -18,9 +18,11 @@ final class TopicListFeed: @unchecked Sendable {
 
   /// Changes are collected for this long, because each report hashes the whole list.
   private static let reportDelay: TimeAmount = .milliseconds(50)
+  private static let pollInterval: TimeAmount = .seconds(1)
 
   private let context: BrokerContext
   private let catalog: TopicCatalog
+  private let queries: ClientQueries
   private let namespace: NamespaceName
   private let pattern: TopicPattern
   private let eventLoop: any EventLoop
@@ -31,7 +33,11 @@ final class TopicListFeed: @unchecked Sendable {
   private var watchers: [UInt64: Receiver] = [:]
   private var reportTimer: Scheduled<Void>?
 
-  init(_ pattern: TopicPattern, in namespace: NamespaceName, context: BrokerContext, catalog: TopicCatalog) {
+  init(
+    _ pattern: TopicPattern, in namespace: NamespaceName, context: BrokerContext, catalog: TopicCatalog,
+    queries: ClientQueries
+  ) {
+    self.queries = queries
     (self.pattern, self.namespace, self.context, self.catalog) = (pattern, namespace, context, catalog)
     eventLoop = context.group.next()
   }
@@ -65,14 +71,46 @@ final class TopicListFeed: @unchecked Sendable {
   }
 
   private func follow() async throws {
-    let prefix: String = TopicCatalog.topicKeyPrefix(of: namespace)
-    let events: AsyncStream<MetadataEvent> = try await context.metadata.watch(prefix: prefix)
-    let listed: TopicList = TopicList(
-      try await catalog.storedTopics(in: namespace, where: pattern.matches).map(\.description))
+    let changes: AsyncStream<PolicyChange> = context.policies.changes()
+    let active: String? = queries.activeRegion(of: namespace)
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { [self] in
+        for await _ in changes where queries.activeRegion(of: namespace) != active { return }
+      }
+      group.addTask { [self] in
+        try await followActiveRegion()
+        try await followStore()
+      }
+      defer { group.cancelAll() }
+      try await group.next()
+    }
+  }
+
+  /// Returns when there is no other region to ask.
+  private func followActiveRegion() async throws {
+    var (known, start): (TopicList?, NIODeadline) = (nil, .now())
+    while let listed = try await queries.topics(of: namespace, mode: .persistent, matching: pattern, known: known) {
+      if listed.hash != known?.hash { replaceList(with: listed) }
+      known = listed
+      // A large namespace is listed less often.
+      try await pause(for: max(Self.pollInterval, .nanoseconds(5 * (NIODeadline.now() - start).nanoseconds)))
+      start = .now()
+    }
+  }
+
+  private func replaceList(with listed: TopicList) {
     eventLoop.execute { [self] in
       if list == nil { list = listed } else { list?.replace(with: listed) }
       report()
     }
+  }
+
+  private func followStore() async throws {
+    let prefix: String = TopicCatalog.topicKeyPrefix(of: namespace)
+    let events: AsyncStream<MetadataEvent> = try await context.metadata.watch(prefix: prefix)
+    let listed: TopicList = TopicList(
+      try await catalog.storedTopics(in: namespace, where: pattern.matches).map(\.description))
+    replaceList(with: listed)
     for await event in events {
       guard let topic: TopicName = TopicCatalog.topic(atKey: event.key, after: prefix, in: namespace),
         pattern.matches(topic)

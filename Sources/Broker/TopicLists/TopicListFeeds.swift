@@ -23,9 +23,12 @@ final class TopicListFeeds: Sendable {
 
   private let context: BrokerContext
   private let catalog: TopicCatalog
+  private let queries: ClientQueries
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
-  init(context: BrokerContext, catalog: TopicCatalog) { (self.context, self.catalog) = (context, catalog) }
+  init(context: BrokerContext, catalog: TopicCatalog, queries: ClientQueries) {
+    (self.context, self.catalog, self.queries) = (context, catalog, queries)
+  }
 
   /// - Parameter receive: called on the feed's loop, with the id of the membership.
   func join(
@@ -40,7 +43,8 @@ final class TopicListFeeds: Sendable {
         throw BrokerError(.notAllowed, "Reached the maximum number of watched topic patterns (\(limit))")
       }
       let feed: TopicListFeed =
-        state.feeds[key]?.feed ?? TopicListFeed(pattern, in: namespace, context: context, catalog: catalog)
+        state.feeds[key]?.feed
+        ?? TopicListFeed(pattern, in: namespace, context: context, catalog: catalog, queries: queries)
       state.feeds[key, default: (feed, 0)].watchers += 1
       state.lastID += 1
       return (feed, state.lastID)

@@ -35,13 +35,19 @@ final class TopicListRequests {
       case .nonPersistent: .nonPersistent
       case .all: .all
       }
-    session.runLookup(needing: Permission(.lookUp, try NamespaceName(command.namespace))) { [session] in
+    session.runLookup(needing: Permission(.lookUp, try NamespaceName(command.namespace))) {
+      [session, queries = session.queries] in
       let pattern: TopicPattern? = await session.eventLoop.perform {
         // The client filters the list if the broker does not.
         command.hasTopicsPattern ? try? session.topicLists.compile(command.topicsPattern) : nil
       }
-      let list: TopicList = try await session.broker.catalog.topicList(
-        of: NamespaceName(command.namespace), mode: mode, matching: pattern)
+      let namespace: NamespaceName = try NamespaceName(command.namespace)
+      let list: TopicList
+      if let remote = try await queries?.topics(of: namespace, mode: mode, matching: pattern) {
+        list = remote
+      } else {
+        list = try await session.broker.catalog.topicList(of: namespace, mode: mode, matching: pattern)
+      }
       var response: ProtoCommandGetTopicsOfNamespaceResponse = ProtoCommandGetTopicsOfNamespaceResponse()
       (response.requestID, response.filtered, response.topicsHash) = (command.requestID, pattern != nil, list.hash)
       response.changed = response.topicsHash != command.topicsHash

@@ -54,6 +54,9 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
   package var transition: Transition?
   /// Set if the epoch began with a forced failover.
   package var takeover: Takeover?
+  /// Set if a standby made itself active when it stopped replicating with the active region. It does not release the
+  /// regions that stayed together.
+  package var isSeparation: Bool?
 
   /// The record of a namespace that has never failed over.
   package init() {}
@@ -72,6 +75,29 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     }
     guard let region, region != local, let address else { return .serve }
     return .redirect(region: region, address: address)
+  }
+
+  /// The record of `local` after it has stopped replicating with `others`; nil if it sends no clients to them.
+  package func separating(_ local: String, from others: Set<String>, nowMs: Int64) -> NamespaceHome? {
+    // If only the target of a failover is gone, the remaining regions decide.
+    guard let leading = region ?? transition?.to, leading != local, others.contains(leading) else { return nil }
+    var next: NamespaceHome = NamespaceHome()
+    next.epoch = min(epoch + (transition == nil ? 1 : 2), Self.lastEpoch)
+    (next.sinceMs, next.isSeparation) = (nowMs, true)
+    return next
+  }
+
+  /// What `local` stores when another region shows it the greater record `other`; nil to keep this one.
+  package func learning(_ other: NamespaceHome, in local: String, nowMs: Int64) -> NamespaceHome? {
+    guard other.isSeparation == true, other.transition == nil, let region, other.epoch < Self.lastEpoch - 1 else {
+      return other
+    }
+    // A separated standby has rejoined. The active region takes its clients in a new epoch.
+    guard region == local, transition == nil, heldRegions.isEmpty else { return nil }
+    var next: NamespaceHome = NamespaceHome()
+    (next.epoch, next.sinceMs) = (other.epoch + 1, nowMs)
+    (next.region, next.previous, next.address) = (local, local, address)
+    return next
   }
 
   /// Refuses a record that no failover produces.

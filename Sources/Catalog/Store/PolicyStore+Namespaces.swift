@@ -68,6 +68,11 @@ extension PolicyStore {
       guard let present, present.isBeingDeleted != true else { throw Self.missing(namespace) }
       var policies = present
       try change(&policies)
+      let removed: Set<String> = Set(present.replicationClusters).subtracting(policies.replicationClusters)
+      if let home = policies.home?.separating(localCluster, from: removed, nowMs: syncClock.nowMs) {
+        (policies.home, policies.migrated) = (home, false)
+        if policies.refill?.purpose == .failover { policies.refill = nil }
+      }
       try policies.check(insteadOf: present)
       try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)
       return policies.stamped(after: present, edit, in: localCluster, nowMs: syncClock.nowMs)

@@ -71,6 +71,10 @@ package struct RefillTopic: Codable, Hashable, Sendable {
     package var properties: [String: String]
     package var timestampMs: Int64
     package var isDeleted: Bool
+    /// Nil if the source's release numbers versions by their place in the list.
+    package var version: Int64?
+    package var authorRegion: String?
+    package var authorIncarnation: UInt64?
 
     package init(type: Int, data: String, properties: [String: String], timestampMs: Int64, isDeleted: Bool) {
       (self.type, self.data, self.properties) = (type, data, properties)
@@ -82,6 +86,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package struct Subscription: Codable, Hashable, Sendable {
     package var name: String
     package var properties: NameMap<String>
+    /// True if its replication was turned off, whatever the namespace policy says.
+    package var isExempt: Bool?
     /// Its start and its acknowledgements, as a subscription report in Base64; nil if it is not replicated.
     package var report: String?
 

@@ -169,16 +169,20 @@ extension Link {
     ByteBuffer
   > {
     let (bytes, loop): ([UInt8], any EventLoop) = (Array(version.readableBytesView), topic.eventLoop)
-    return loop.makeFutureWithTask { try await topic.schema(version: bytes) }
-      .flatMap { [self] schema -> EventLoopFuture<ByteBuffer> in
-        guard let schema else {
-          return loop.makeFailedFuture(LinkError("the message's schema was deleted in this region"))
-        }
-        return register(schema, of: topic.name, on: connection)
+    let sendsHistory: Bool = connection.linkCapabilities.supports(.schemas)
+    return loop.makeFutureWithTask { [remote, sendsHistory] in
+      if sendsHistory { try await topic.sendSchemas(to: remote) }
+      return try await topic.schema(version: bytes)
+    }
+    .flatMap { [self] schema -> EventLoopFuture<ByteBuffer> in
+      guard let schema else {
+        return loop.makeFailedFuture(LinkError("the message's schema was deleted in this region"))
       }
-      .flatMapError {
-        loop.makeFailedFuture(LinkError("failed to register schema version \(Self.number(of: bytes)): \($0)"))
-      }
+      return register(schema, of: topic.name, on: connection)
+    }
+    .flatMapError {
+      loop.makeFailedFuture(LinkError("failed to register schema version \(Self.number(of: bytes)): \($0)"))
+    }
   }
 
   private static func number(of version: [UInt8]) -> String {

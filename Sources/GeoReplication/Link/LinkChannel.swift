@@ -26,6 +26,15 @@ package final class LinkChannel: Sendable {
   package func request<Request: LinkMessage>(_ message: Request) async throws -> Request.Reply {
     try await connection.eventLoop.perform { [self] in connection.request(message, timeout: timeout) }.get()
   }
+
+  func request(_ command: ProtoCommandGetSchema) async throws -> ProtoCommandGetSchemaResponse {
+    let answer: EventLoopFuture<ProtoBaseCommand> = await connection.eventLoop.perform { [self] in
+      var numbered: ProtoCommandGetSchema = command
+      numbered.requestID = connection.makeID()
+      return connection.request(ProtoBaseCommand(numbered), id: numbered.requestID, timeout: timeout)
+    }
+    return try await answer.get().getSchemaResponse
+  }
 }
 
 extension PulsarConnection {

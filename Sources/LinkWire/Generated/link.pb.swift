@@ -1140,6 +1140,460 @@ public struct LinkTopicOwnerReply: Message {
   }
 }
 
+/// Kind 15. The schema histories of at most 250 topics of one namespace. Reply: SchemasReply.
+public struct LinkSchemas: Message {
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  public var topics: [LinkSchemaOffer] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Schemas.namespace" }
+    for value in self.topics { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Schemas.namespace")
+      case 18: try reader.message(&self.topics)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.topics.reversed() { writer.message(18, value) }
+    writer.string(10, _namespace)
+  }
+}
+
+public struct LinkSchemaOffer: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  /// The whole history, oldest first. A number that regions use for different schemas appears once for each.
+  public var meanings: [LinkSchemaMeaning] = []
+  /// Some of the records that the last reply asked for.
+  public var records: [LinkSchemaRecord] = []
+  /// If present, a receiver that has deleted the topic since then ignores the offer.
+  public var changedAtMs: Int64 { get { _changedAtMs ?? 0 } set { _changedAtMs = newValue } }
+  public var hasChangedAtMs: Bool { _changedAtMs != nil }
+  public mutating func clearChangedAtMs() { _changedAtMs = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _changedAtMs: Int64?
+
+  public var missingField: String? {
+    if _topic == nil { return "SchemaOffer.topic" }
+    for value in self.meanings { if let missing = value.missingField { return missing } }
+    for value in self.records { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("SchemaOffer.topic")
+      case 18: try reader.message(&self.meanings)
+      case 26: try reader.message(&self.records)
+      case 32: _changedAtMs = try reader.int64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.int64(32, _changedAtMs)
+    for value in self.records.reversed() { writer.message(26, value) }
+    for value in self.meanings.reversed() { writer.message(18, value) }
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkSchemaMeaning: Message {
+  public var version: Int64 { get { _version ?? 0 } set { _version = newValue } }
+  public var hasVersion: Bool { _version != nil }
+  public mutating func clearVersion() { _version = nil }
+  /// The first 16 bytes of the SHA-256 of "<type>:<definition>". Empty for the mark of a deletion.
+  public var digest: Data { get { _digest ?? Data() } set { _digest = newValue } }
+  public var hasDigest: Bool { _digest != nil }
+  public mutating func clearDigest() { _digest = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _version: Int64?
+  private var _digest: Data?
+
+  public var missingField: String? {
+    if _version == nil { return "SchemaMeaning.version" }
+    if _digest == nil { return "SchemaMeaning.digest" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _version = try reader.int64()
+      case 18: _digest = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _digest)
+    writer.int64(8, _version)
+  }
+}
+
+public struct LinkSchemaRecord: Message {
+  public var version: Int64 { get { _version ?? 0 } set { _version = newValue } }
+  public var hasVersion: Bool { _version != nil }
+  public mutating func clearVersion() { _version = nil }
+  /// A Schema.Type of pulsar.proto.
+  public var type: Int64 { get { _type ?? 0 } set { _type = newValue } }
+  public var hasType: Bool { _type != nil }
+  public mutating func clearType() { _type = nil }
+  public var definition: Data { get { _definition ?? Data() } set { _definition = newValue } }
+  public var hasDefinition: Bool { _definition != nil }
+  public mutating func clearDefinition() { _definition = nil }
+  public var propertyKeys: [String] = []
+  public var propertyValues: [String] = []
+  public var timestampMs: Int64 { get { _timestampMs ?? 0 } set { _timestampMs = newValue } }
+  public var hasTimestampMs: Bool { _timestampMs != nil }
+  public mutating func clearTimestampMs() { _timestampMs = nil }
+  public var isDeleted: Bool { get { _isDeleted ?? false } set { _isDeleted = newValue } }
+  public var hasIsDeleted: Bool { _isDeleted != nil }
+  public mutating func clearIsDeleted() { _isDeleted = nil }
+  /// The region that grants the next number. Absent if the version was registered without other regions.
+  public var authorRegion: String { get { _authorRegion ?? "" } set { _authorRegion = newValue } }
+  public var hasAuthorRegion: Bool { _authorRegion != nil }
+  public mutating func clearAuthorRegion() { _authorRegion = nil }
+  public var authorIncarnation: UInt64 { get { _authorIncarnation ?? 0 } set { _authorIncarnation = newValue } }
+  public var hasAuthorIncarnation: Bool { _authorIncarnation != nil }
+  public mutating func clearAuthorIncarnation() { _authorIncarnation = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _version: Int64?
+  private var _type: Int64?
+  private var _definition: Data?
+  private var _timestampMs: Int64?
+  private var _isDeleted: Bool?
+  private var _authorRegion: String?
+  private var _authorIncarnation: UInt64?
+
+  public var missingField: String? {
+    if _version == nil { return "SchemaRecord.version" }
+    if _type == nil { return "SchemaRecord.type" }
+    if _definition == nil { return "SchemaRecord.definition" }
+    if _timestampMs == nil { return "SchemaRecord.timestamp_ms" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _version = try reader.int64()
+      case 16: _type = try reader.int64()
+      case 26: _definition = try reader.bytes()
+      case 34: self.propertyKeys.append(try reader.string("SchemaRecord.property_keys"))
+      case 42: self.propertyValues.append(try reader.string("SchemaRecord.property_values"))
+      case 48: _timestampMs = try reader.int64()
+      case 56: _isDeleted = try reader.bool()
+      case 66: _authorRegion = try reader.string("SchemaRecord.author_region")
+      case 72: _authorIncarnation = try reader.uint64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint64(72, _authorIncarnation)
+    writer.string(66, _authorRegion)
+    writer.bool(56, _isDeleted)
+    writer.int64(48, _timestampMs)
+    for value in self.propertyValues.reversed() { writer.string(42, value) }
+    for value in self.propertyKeys.reversed() { writer.string(34, value) }
+    writer.bytes(26, _definition)
+    writer.int64(16, _type)
+    writer.int64(8, _version)
+  }
+}
+
+public struct LinkSchemasReply: Message {
+  /// One for each offer, in the same order.
+  public var topics: [LinkSchemaAnswer] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+
+  public var missingField: String? {
+    for value in self.topics { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.topics)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.topics.reversed() { writer.message(10, value) }
+  }
+}
+
+public struct LinkSchemaAnswer: Message {
+  public var wanted: [LinkSchemaMeaning] = []
+  public var refusal: String { get { _refusal ?? "" } set { _refusal = newValue } }
+  public var hasRefusal: Bool { _refusal != nil }
+  public mutating func clearRefusal() { _refusal = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _refusal: String?
+
+  public var missingField: String? {
+    for value in self.wanted { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: try reader.message(&self.wanted)
+      case 18: _refusal = try reader.string("SchemaAnswer.refusal")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(18, _refusal)
+    for value in self.wanted.reversed() { writer.message(10, value) }
+  }
+}
+
+/// Kind 16. Asks for the exclusive use of a version number. Reply: SchemaClaimReply, once a grant is durable.
+public struct LinkSchemaClaim: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var version: Int64 { get { _version ?? 0 } set { _version = newValue } }
+  public var hasVersion: Bool { _version != nil }
+  public mutating func clearVersion() { _version = nil }
+  /// If present, only this incarnation of the receiver may grant the number.
+  public var incarnation: UInt64 { get { _incarnation ?? 0 } set { _incarnation = newValue } }
+  public var hasIncarnation: Bool { _incarnation != nil }
+  public mutating func clearIncarnation() { _incarnation = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _version: Int64?
+  private var _incarnation: UInt64?
+
+  public var missingField: String? {
+    if _topic == nil { return "SchemaClaim.topic" }
+    if _version == nil { return "SchemaClaim.version" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.string("SchemaClaim.topic")
+      case 16: _version = try reader.int64()
+      case 24: _incarnation = try reader.uint64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint64(24, _incarnation)
+    writer.int64(16, _version)
+    writer.string(10, _topic)
+  }
+}
+
+public struct LinkSchemaClaimReply: Message {
+  public var isGranted: Bool { get { _isGranted ?? false } set { _isGranted = newValue } }
+  public var hasIsGranted: Bool { _isGranted != nil }
+  public mutating func clearIsGranted() { _isGranted = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _isGranted: Bool?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _isGranted = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bool(8, _isGranted)
+  }
+}
+
+/// A standby asks the active region on behalf of a client. Reply: ClientQueryReply.
+public struct LinkClientQuery: Message {
+  public var question: LinkClientQuery.Question { get { _question ?? .partitions } set { _question = newValue } }
+  public var hasQuestion: Bool { _question != nil }
+  public mutating func clearQuestion() { _question = nil }
+  /// A namespace for TOPICS, otherwise a topic.
+  public var name: String { get { _name ?? "" } set { _name = newValue } }
+  public var hasName: Bool { _name != nil }
+  public mutating func clearName() { _name = nil }
+  /// PARTITIONS: whether the client allows automatic creation.
+  public var creates: Bool { get { _creates ?? false } set { _creates = newValue } }
+  public var hasCreates: Bool { _creates != nil }
+  public mutating func clearCreates() { _creates = nil }
+  /// SCHEMA: absent for the latest.
+  public var version: Int64 { get { _version ?? 0 } set { _version = newValue } }
+  public var hasVersion: Bool { _version != nil }
+  public mutating func clearVersion() { _version = nil }
+  /// TOPICS: the domains, a pattern that the receiver may ignore, and the topics_hash of the list that the sender has.
+  public var persistent: Bool { get { _persistent ?? false } set { _persistent = newValue } }
+  public var hasPersistent: Bool { _persistent != nil }
+  public mutating func clearPersistent() { _persistent = nil }
+  public var nonPersistent: Bool { get { _nonPersistent ?? false } set { _nonPersistent = newValue } }
+  public var hasNonPersistent: Bool { _nonPersistent != nil }
+  public mutating func clearNonPersistent() { _nonPersistent = nil }
+  public var pattern: String { get { _pattern ?? "" } set { _pattern = newValue } }
+  public var hasPattern: Bool { _pattern != nil }
+  public mutating func clearPattern() { _pattern = nil }
+  public var knownHash: String { get { _knownHash ?? "" } set { _knownHash = newValue } }
+  public var hasKnownHash: Bool { _knownHash != nil }
+  public mutating func clearKnownHash() { _knownHash = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _question: LinkClientQuery.Question?
+  private var _name: String?
+  private var _creates: Bool?
+  private var _version: Int64?
+  private var _persistent: Bool?
+  private var _nonPersistent: Bool?
+  private var _pattern: String?
+  private var _knownHash: String?
+
+  public var missingField: String? {
+    if _question == nil { return "ClientQuery.question" }
+    if _name == nil { return "ClientQuery.name" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: if let value: LinkClientQuery.Question = try reader.enumeration(tag, &unknownFields) { _question = value }
+      case 18: _name = try reader.string("ClientQuery.name")
+      case 24: _creates = try reader.bool()
+      case 32: _version = try reader.int64()
+      case 40: _persistent = try reader.bool()
+      case 48: _nonPersistent = try reader.bool()
+      case 58: _pattern = try reader.string("ClientQuery.pattern")
+      case 66: _knownHash = try reader.string("ClientQuery.known_hash")
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(66, _knownHash)
+    writer.string(58, _pattern)
+    writer.bool(48, _nonPersistent)
+    writer.bool(40, _persistent)
+    writer.int64(32, _version)
+    writer.bool(24, _creates)
+    writer.string(18, _name)
+    writer.enumeration(8, _question)
+  }
+
+  public enum Question: Int, CaseIterable, Sendable {
+    case partitions = 0
+    case schema = 1
+    case topics = 2
+  }
+}
+
+public struct LinkClientQueryReply: Message {
+  /// The error for the client, as JSON with its kind and message.
+  public var error: Data { get { _error ?? Data() } set { _error = newValue } }
+  public var hasError: Bool { _error != nil }
+  public mutating func clearError() { _error = nil }
+  public var partitions: UInt32 { get { _partitions ?? 0 } set { _partitions = newValue } }
+  public var hasPartitions: Bool { _partitions != nil }
+  public mutating func clearPartitions() { _partitions = nil }
+  public var schema: LinkSchemaRecord { get { _schema?.value ?? LinkSchemaRecord() } set { _schema = Boxed(newValue) } }
+  public var hasSchema: Bool { _schema != nil }
+  public mutating func clearSchema() { _schema = nil }
+  public var topics: [String] = []
+  public var isUnchanged: Bool { get { _isUnchanged ?? false } set { _isUnchanged = newValue } }
+  public var hasIsUnchanged: Bool { _isUnchanged != nil }
+  public mutating func clearIsUnchanged() { _isUnchanged = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _error: Data?
+  private var _partitions: UInt32?
+  private var _schema: Boxed<LinkSchemaRecord>?
+  private var _isUnchanged: Bool?
+
+  public var missingField: String? {
+    if let value = _schema?.value, let missing = value.missingField { return missing }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _error = try reader.bytes()
+      case 16: _partitions = try reader.uint32()
+      case 26: try reader.message(&_schema)
+      case 34: self.topics.append(try reader.string("ClientQueryReply.topics"))
+      case 40: _isUnchanged = try reader.bool()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bool(40, _isUnchanged)
+    for value in self.topics.reversed() { writer.string(34, value) }
+    writer.message(26, _schema)
+    writer.uint32(16, _partitions)
+    writer.bytes(10, _error)
+  }
+}
+
 /// A message of kind 5, 6, 7, 9, 11 or 12 that relays pass on to another region. Reply: RoutedReply.
 public struct LinkRouted: Message {
   /// The namespace whose relay topology is used. The enclosed message must concern it.

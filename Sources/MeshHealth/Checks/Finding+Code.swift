@@ -15,6 +15,7 @@ extension Finding {
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked
 
     // Before a failover.
+    case schemas
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
     case clientAddress, credentials, application

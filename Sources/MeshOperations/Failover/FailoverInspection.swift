@@ -12,6 +12,7 @@ struct FailoverInspection: Sendable {
   /// The subject is listed as not checked if the check throws.
   private static let checks: [(subject: String, run: Check)] = [
     ("failover epochs", EpochCheck.check),
+    ("schemas", SchemaCheck.check),
     ("the client address", ClientAddressCheck.check),
     ("the routes of applications", ClientAddressCheck.routes),
   ]

@@ -1,5 +1,7 @@
 import AdminClient
 import Catalog
+import EventLoops
+import Failover
 
 /// The changes that end replication between regions. None of them deletes a topic or a message, and planning again afterwards
 /// yields no changes.
@@ -48,6 +50,7 @@ package struct LeavePlan: Sendable {
     changes += relays.changes
     for region in regions {
       for (name, policies) in region.namespaces.sorted(by: { $0.key < $1.key }) {
+        try stopRedirecting(name, in: region)
         try revokeGrants(name, policies, in: region)
         if namespaces.isEmpty { try disallow(name, policies, in: region) }
       }
@@ -111,6 +114,16 @@ package struct LeavePlan: Sendable {
       }
       backlogs.append(Backlog(from: region.name, to: other, namespace: name, messages: messages))
     }
+  }
+
+  /// A broker does this itself when its replication clusters change, but the receiver of one-way replication lists none.
+  private mutating func stopRedirecting(_ name: NamespaceName, in region: LeavingRegion) throws {
+    guard let home = region.homes[name],
+      let next = home.separating(region.name, from: Set(region.others), nowMs: WallClock.nowMs())
+    else { return }
+    try add(
+      region, "stopped redirecting the clients of \(name)", "POST", AdminPath.failover(name, "decide"),
+      FailoverDecision(next, basedOn: home))
   }
 
   /// `join` grants `produce` to the role of a region with the same CA. Other actions were granted by an operator.

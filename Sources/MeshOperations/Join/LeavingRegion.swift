@@ -1,4 +1,5 @@
 import Catalog
+import Failover
 import Statistics
 
 /// The state of a region before it stops replicating with some others.
@@ -14,6 +15,7 @@ struct LeavingRegion: Sendable {
   var topicPolicies: [NamespaceName: [TopicPolicyEntry]] = [:]
   /// The regions that each namespace syncs its policies with.
   var syncRegions: [NamespaceName: [String]] = [:]
+  var homes: [NamespaceName: NamespaceHome] = [:]
   /// Nil for Apache Pulsar.
   var lag: LagReport?
 }
@@ -39,6 +41,8 @@ extension LeavingRegion {
       topicPolicies[namespace] = try await region.find(AdminPath.topicPolicies(namespace))
       let sync: Sync? = try await region.find(AdminPath.sync(namespace))
       syncRegions[namespace] = sync?.regions
+      let failover: FailoverState? = try await region.find(AdminPath.failover(namespace))
+      homes[namespace] = failover?.home
     }
     // Last, so that it is as close as possible to the end of replication.
     lag = try await region.find(AdminPath.meridian(["lag"]))

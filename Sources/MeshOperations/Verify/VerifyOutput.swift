@@ -18,7 +18,8 @@ package struct VerifyOutput {
       report.differences.filter { $0.kind.verdict != .different }
     )
     let sections: [[String]] = [
-      origins, limited(serious + others, describe), limited(report.notCompared, describe), summary,
+      origins, limited(serious + others, describe), limited(report.schemas) { [$0.description] },
+      limited(report.notCompared, describe), summary,
     ]
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }

@@ -42,7 +42,7 @@ package struct SchemaAdmission: Sendable {
     if history.versions.isEmpty, !isInUse {
       _ = try await register(schema, from: .client)
     } else {
-      // Only messages carry schemas to other regions. A consumer that registered its own must still be able to fail over.
+      // A consumer that registered its schema in a lost region, or in Apache Pulsar, must still be able to fail over.
       if history.versions.isEmpty, !policies.plan.remoteClusters.isEmpty { return }
       try history.admitConsumer(schema, strategy: strategy)
     }

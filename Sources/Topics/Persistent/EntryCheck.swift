@@ -15,7 +15,9 @@ struct EntryCheck: Sendable {
   init(_ topic: Topic) { self.topic = topic }
 
   @inline(__always)
-  func refusal(of send: PublishRun.Send, in run: PublishRun, isOfClient: Bool) -> BrokerError? {
+  func refusal(of send: PublishRun.Send, in run: PublishRun, from producer: TopicProducer, isOfClient: Bool)
+    -> BrokerError?
+  {
     if topic.lifecycle.isTerminated {
       return BrokerError(.topicTerminated, "Topic \(topic.name) was already terminated")
     }
@@ -34,11 +36,11 @@ struct EntryCheck: Sendable {
     {
       return refusal
     }
-    return !send.isPlain ? refusal(ofClients: run.metadata(of: send)) : nil
+    return !send.isPlain ? refusal(ofClients: run.metadata(of: send), from: producer) : nil
   }
 
   /// Checks the delivery delay and the schema version of a client's message.
-  private func refusal(ofClients metadata: MessageMetadataView) -> BrokerError? {
+  private func refusal(ofClients metadata: MessageMetadataView, from producer: TopicProducer) -> BrokerError? {
     if topic.sharedPolicies.value.maxDeliveryDelayMs > 0, let due = metadata.deliverAtTimeMs,
       // Clients say both: whatever they are, the difference must not overflow.
       Double(due) - Double(metadata.publishTimeMs) > Double(topic.policies.maxDeliveryDelayMs)
@@ -50,14 +52,32 @@ struct EntryCheck: Sendable {
     guard let number = SchemaRecord.version(of: version.readableBytesView) else {
       return unknownSchema("of \(version.readableBytes) bytes")
     }
-    guard let exists = topic.services.schemas.hasVersion(number, of: schemaPrefix) else {
+    guard let status = topic.services.schemas.index.status(of: number, in: schemaPrefix) else {
       Task(on: topic.eventLoop) { [schemas = topic.services.schemas, name = topic.name] in
         // If they cannot be read, the next message asks again.
         _ = try? await schemas.versions(name)
       }
       return BrokerError(.notReady, "The schemas of topic \(topic.name) are still loading: send the message again")
     }
-    return exists ? nil : unknownSchema("\(number)")
+    switch status {
+    case .unique: return nil
+    case .unknown: return unknownSchema("\(number)")
+    case .ambiguous(let alias):
+      guard number != producer.schemaVersion, mayHaveMoved(producer, declaring: alias) else { return nil }
+      return BrokerError(
+        .notAllowed,
+        "The message uses schema version \(number), which the regions of topic \(topic.name) define differently: "
+          + "send it again with a new producer")
+    }
+  }
+
+  /// Whether the producer may have got a number from another region, whose local meaning has this alias.
+  private func mayHaveMoved(_ producer: TopicProducer, declaring alias: Int64) -> Bool {
+    guard producer.spec.epoch > 0 else { return false }
+    guard topic.policies.failoverEpoch == 0 else { return true }
+    // A generated name starts with the region that the producer first connected to.
+    return producer.spec.isNameChosen
+      ? producer.schemaVersion != alias : !producer.name.hasPrefix("\(topic.localCluster)-")
   }
 
   private func unknownSchema(_ version: String) -> BrokerError {

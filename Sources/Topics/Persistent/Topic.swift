@@ -117,6 +117,9 @@ public final class Topic: @unchecked Sendable {
     return writer.origins.persisted
   }
 
+  /// Sends the topic's schema history to a region, so that it stores messages under the same version numbers.
+  package func sendSchemas(to region: String) async throws { try await services.schemas.peers?.send(name, to: region) }
+
   /// The schema that messages with `version` were written with; nil if it was deleted or never existed.
   public func schema(version: [UInt8]) async throws -> SchemaDefinition? {
     guard let number = SchemaRecord.version(of: version) else { return nil }

@@ -47,6 +47,14 @@ struct TopicWriter: Sendable {
       if quorum.refusal != nil { topic.producers.disconnect(producer) }
     }
     if case .stream(let origin, _) = kind { return publish(run, of: origin, from: producer, nowMs: nowMs) }
+    if producer.needsRelabelling, let version = producer.schemaVersion {
+      // Resent messages come first, so the first run without one ends the relabelling.
+      producer.needsRelabelling = false
+      if let relabelled = run.relabelled(as: version) {
+        publish(producer, relabelled, nowMs: nowMs)
+        return producer.needsRelabelling = true
+      }
+    }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)
@@ -61,7 +69,7 @@ struct TopicWriter: Sendable {
         producer.answer(.silent, bytes: send.body.count)
         continue
       }
-      if let refusal = topic.entryCheck.refusal(of: send, in: run, isOfClient: isOfClient)
+      if let refusal = topic.entryCheck.refusal(of: send, in: run, from: producer, isOfClient: isOfClient)
         ?? producer.refusal(ofChunk: send)
       {
         refuse(producer, send, of: run, refusal)
@@ -114,7 +122,7 @@ struct TopicWriter: Sendable {
         producer.answer(.silent, bytes: pending.bytes)
         continue
       }
-      if let refusal = topic.entryCheck.refusal(of: send, in: run, isOfClient: false) {
+      if let refusal = topic.entryCheck.refusal(of: send, in: run, from: producer, isOfClient: false) {
         refuse(producer, send, of: run, refusal)
         continue
       }

@@ -193,6 +193,19 @@ package struct PublishRun: Sendable {
     return copy
   }
 
+  /// A copy whose entries have this schema version instead of another; nil if no entry has another.
+  func relabelled(as version: Int64) -> PublishRun? {
+    let labels: [SchemaLabel?] = sends.map { $0.fault == nil ? SchemaLabel(of: bytes.subslice($0.body)) : nil }
+    guard labels.contains(where: { $0?.version ?? version != version }) else { return nil }
+    var copy: PublishRun = detached()
+    copy.bytes = ByteBuffer(capacity: byteCount)
+    for (index, label) in labels.enumerated() {
+      copy.bytes.writeImmutableBuffer(label?.entry(withVersion: version) ?? bytes.subslice(sends[index].body))
+      copy.sends[index].checksum = nil
+    }
+    return copy
+  }
+
   /// The approximate memory of a detached run, in bytes.
   var footprint: Int { byteCount + count * MemoryLayout<Send>.stride + 256 }
 

@@ -133,6 +133,10 @@ package final class TopicProducer: @unchecked Sendable {
   /// Set when the producer was removed or must not store anything more: what it still sends is dropped.
   package private(set) var isClosed = false
   private var isMute = false
+  /// The version that it was given for its schema.
+  var schemaVersion: Int64?
+  /// Set while it may resend messages that another region's number labels, although all its messages have one schema.
+  var needsRelabelling: Bool = false
   /// True until the topic is free for it.
   var isWaiting = false
   var arrival: ProducerArrival = .new

@@ -35,6 +35,7 @@ extension Topic {
           .init(
             name: subscription.name, properties: subscription.properties,
             report: report.map { Data($0.encoded).base64EncodedString() }))
+        if subscription.isReplicationTurnedOff { copy.subscriptions[copy.subscriptions.count - 1].isExempt = true }
       }
       // A replaced copy stays compacted, even if no source is.
       if copy.table != nil, topic.inboundRefill?.topic != nil {
@@ -146,7 +147,9 @@ extension Topic {
     } else if subscription.name == CompactionCursor.name {
       try await compactor.retainLog()
     } else {
-      _ = try await subscriptions.open(subscription.name, initial: .earliest, properties: subscription.properties)
+      _ = try await subscriptions.open(
+        subscription.name, initial: .earliest, properties: subscription.properties,
+        isExempt: subscription.isExempt == true)
     }
     return note
   }

@@ -161,7 +161,7 @@ package struct SubscriptionRegistry: Sendable {
   /// The durable subscription `name`, which is made if there is none. Throws ``BrokerError``.
   func open(
     _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool = false,
-    replication: CursorReplication? = nil
+    isExempt: Bool = false, replication: CursorReplication? = nil
   ) async throws -> Subscription {
     try requireSubscriptionName(name)
     let future = try await topic.onLoop { topic -> EventLoopFuture<Subscription> in
@@ -174,18 +174,22 @@ package struct SubscriptionRegistry: Sendable {
         of: topic.name, count: values.count(where: \.isDurable), topic.policies)
       let promise = topic.eventLoop.makePromise(of: Subscription.self)
       state.opening[name] = promise.futureResult
-      let replication = replication ?? topic.subscriptionSync.initialReplication(of: name, isFlagged: isReplicated)
+      let replication =
+        isExempt ? nil : replication ?? topic.subscriptionSync.initialReplication(of: name, isFlagged: isReplicated)
+      let flag: Bool? = isExempt ? false : isReplicated ? true : nil
       promise.completeWithTask {
         try await openCursor(
-          name, initial: initial, properties: properties, isReplicated: isReplicated, replication: replication)
+          name, initial: initial, properties: properties, isReplicated: flag, replication: replication)
       }
       return promise.futureResult
     }
-    return try await future.get()
+    let subscription: Subscription = try await future.get()
+    if isExempt { try await subscription.cursor.flush() }
+    return subscription
   }
 
   private func openCursor(
-    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool,
+    _ name: String, initial: InitialPosition, properties: NameMap<String>, isReplicated: Bool?,
     replication: CursorReplication?
   ) async throws -> Subscription {
     let limits = try await topic.onLoop { $0.subscriptions.limits() }
@@ -193,7 +197,7 @@ package struct SubscriptionRegistry: Sendable {
     do {
       let subscription = try await Subscription.open(
         topic: topic.name, name: name, log: topic.log, initial: initial, configuration: limits, properties: properties,
-        isReplicated: isReplicated ? true : nil, replication: replication, wallClockMs: { WallClock.nowMs() })
+        isReplicated: isReplicated, replication: replication, wallClockMs: { WallClock.nowMs() })
       result = .success(subscription)
     } catch {
       result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
@@ -206,6 +210,7 @@ package struct SubscriptionRegistry: Sendable {
         throw BrokerError.notReady("Topic \(topic.name) is being unloaded: look it up again")
       }
       self[name] = subscription
+      if isReplicated == false { subscription.setReplicationFlag(false) }
       topic.subscriptionSync.apply(to: subscription)
       limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }

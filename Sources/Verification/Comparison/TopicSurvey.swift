@@ -31,9 +31,18 @@ struct TopicSurvey: Sendable {
     return names.intersection(copies.keys).sorted()
   }
 
-  /// Whether the messages that were in flight at the start have arrived.
+  /// Compares the versions that each region had at the start with those that the others have now.
+  var schemaDifferences: [SchemaDifference] {
+    let senders: [SchemaSummary] = initial.values.compactMap(\.schemas)
+    return members.filter { copies[$0]?.isDenied == false }.flatMap {
+      SchemaDifference.all(in: $0, copies[$0]?.schemas, others: senders)
+    }
+  }
+
+  /// Whether the messages and schemas that were in flight at the start have arrived.
   var isSettled: Bool {
-    ends.allSatisfy { origin, end in
+    guard !schemaDifferences.contains(where: \.isFault) else { return false }
+    return ends.allSatisfy { origin, end in
       copies.allSatisfy { region, copy in
         let watermark: Position = copy.watermark(of: origin)
         guard watermark < end, duty(of: region, origin) == .owed else { return true }

@@ -92,6 +92,7 @@ package struct VerifyReport: Encodable, Sendable {
   package var regions: [String] = []
   package var excludedRegions: [String] = []
   package var origins: [Origin] = []
+  package var schemas: [SchemaDifference] = []
   package var outside: Outside = Outside()
   package var differences: [Difference] = []
   package var notCompared: [Omission] = []
@@ -105,6 +106,7 @@ package struct VerifyReport: Encodable, Sendable {
       \.outside.newer, \.outside.fromPulsar, \.outside.unreplicatedTopics, \.outside.compactedTopics,
     ]
     for count in counts { self[keyPath: count] += other[keyPath: count] }
+    schemas += other.schemas
     regions = Set(regions + other.regions).sorted()
     differences += other.differences
     notCompared += other.notCompared
@@ -123,6 +125,8 @@ package struct VerifyReport: Encodable, Sendable {
     if comparedMessages == 0, comparedKeys == 0, differences.isEmpty, notCompared.isEmpty {
       notCompared = [Omission(region: nil, reason: "no message is stored in more than one region")]
     }
+    // The partitions of a topic share its schemas.
+    schemas = Set(schemas).sorted { $0.isFault == $1.isFault ? $0.description < $1.description : $0.isFault }
     origins.sort { $0.origin < $1.origin }
     differences.sort { $0.topic < $1.topic }
     func key(_ one: Omission) -> (String, String, String) {
@@ -131,5 +135,6 @@ package struct VerifyReport: Encodable, Sendable {
     notCompared = Set(notCompared).sorted { key($0) < key($1) }
     let found: [Verdict] = differences.map(\.kind.verdict) + (notCompared.isEmpty ? [] : [.notCompared])
     verdict = Verdict.allCases.last(where: found.contains) ?? .equal
+    if schemas.contains(where: \.isFault) { verdict = .different }
   }
 }

@@ -47,6 +47,8 @@ package struct TopicCopy: Codable, Sendable {
   package var watermarks: [Watermark] = []
   package var destinations: [String: Destination] = [:]
   package var inboundGaps: [String: [ReplicationGap]] = [:]
+  /// Nil if the region's release does not report them.
+  package var schemas: SchemaSummary?
   package var retention: RetentionState = RetentionState()
 
   /// - Parameter plan: nil if the region lacks the namespace.

@@ -1,0 +1,8 @@
+import Broker
+
+extension AdminServices {
+  /// Where a standby gets the answer to an HTTP lookup. Nil for Meridian's own tools, which inspect each region.
+  func clientQueries(for request: AdminRequest) -> ClientQueries? {
+    request.headers["User-Agent"]?.lowercased().hasPrefix("meridian") == true ? nil : sources.member?.queries
+  }
+}

@@ -1,0 +1,71 @@
+import Catalog
+
+/// The incarnation of a region that registered a version. It alone decides which region gets the next number.
+package struct SchemaAuthor: Codable, Hashable, Sendable {
+  package let region: String
+  package let incarnation: UInt64
+
+  package init(region: String, incarnation: UInt64) { (self.region, self.incarnation) = (region, incarnation) }
+}
+
+/// Chooses version numbers so that no two regions use one number for different schemas.
+package enum SchemaNumbering {
+  /// Aliases lie between this and 2⁵³, so that every JSON reader keeps them exact.
+  static let firstAlias: Int64 = 1 << 52
+  /// The numbers that another region may send. They leave room to count on.
+  package static let valid: Range<Int64> = 0..<(1 << 62)
+
+  /// The regions that must grant the number after `last`, in the order in which every region asks them; nil if one of
+  /// them cannot be asked.
+  static func arbiters(after last: SchemaRecord?, for local: SchemaAuthor, peers: [String]) -> [String]? {
+    guard let author = last?.author else { return (peers + [local.region]).sorted() }
+    return author == local || peers.contains(author.region) ? [author.region] : nil
+  }
+
+  /// A number above `last` that needs nobody's consent. Its lowest 12 bits are left for the versions that follow it.
+  static func skipping(after last: Int64, for digest: SchemaDigest, by author: SchemaAuthor) -> Int64 {
+    let lane: Int64 = digest.number(bits: 28, salt: "\(author.region)/\(author.incarnation)")
+    return ((max(last, 0) >> 40) + 1) << 40 | lane << 12
+  }
+
+  /// What every region calls one meaning of a number that has several.
+  static func alias(of version: Int64, _ digest: SchemaDigest) -> Int64 {
+    firstAlias | digest.number(bits: 52, salt: "\(version)")
+  }
+}
+
+/// What a region remembers about a replicated topic's schemas, besides the versions.
+struct SchemaNotes: Codable, Equatable, Sendable {
+  struct Claim: Codable, Equatable, Sendable {
+    let version: Int64
+    let by: SchemaAuthor
+  }
+
+  /// The highest number that this region has granted.
+  private(set) var claim: Claim?
+  /// A forced deletion removed the versions up to this one. They are not taken back from other regions.
+  var removedThrough: Int64?
+  /// When the topic was deleted here. Regions that delete it a moment later must not bring its schemas back.
+  var topicDeletedAtMs: Int64?
+
+  /// Returns whether `author` may use the number. No other author gets it afterwards.
+  mutating func grant(_ version: Int64, to author: SchemaAuthor, last: Int64?) -> Bool {
+    let wanted: Claim = Claim(version: version, by: author)
+    guard version > last ?? -1, claim == wanted || version > claim?.version ?? -1 else { return false }
+    claim = wanted
+    return true
+  }
+}
+
+/// How a ``SchemaRegistry`` reaches the other regions.
+package protocol SchemaPeers: AnyObject, Sendable {
+  var local: SchemaAuthor { get }
+  func destinations(of topic: TopicName) -> [String]
+  /// Asks a region for a number. Returns false if it refuses or does not answer.
+  /// - Parameter incarnation: if given, no other incarnation of the region may grant it.
+  func claim(_ version: Int64, of topic: TopicName, in region: String, incarnation: UInt64?) async -> Bool
+  /// Sends a new version to the destinations that answer promptly, so that a client can use its number there at once.
+  func announce(_ topic: TopicName) async
+  /// Sends the topic's history, if the region supports that. Throws if the region does not answer.
+  func send(_ topic: TopicName, to region: String) async throws
+}
