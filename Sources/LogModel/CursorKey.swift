@@ -11,6 +11,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case idleSinceMs = "meridian.idle.since"
   /// The highest level of message IDs that was acknowledged cumulatively in any region.
   case idFloor = "meridian.ids.floor"
+  /// The epoch of the last forced failover that raised that level.
+  case idFloorTakeover = "meridian.ids.takeover"
   case compactedLedger = "meridian.compacted.ledger"
   case compactedEntry = "meridian.compacted.entry"
 

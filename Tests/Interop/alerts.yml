@@ -242,6 +242,12 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="EtcdLeaderUnstable", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_failover_epochs_left{cluster="eu", namespace="a/b"}', values: "201+0x10 200+0x20" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="FailoverEpochsLow", cluster="eu"}', value: 1 }] }
   # A gap that exists at the first scrape fires. It does not fire again when its topic moves to another broker.
   - interval: 1m
     input_series:

@@ -32,6 +32,20 @@ import Transport
     #expect(rows(us) == ["notice us: not checked", "notice pulsar: not checked"])
   }
 
+  @Test func fewEpochsAndStalledConsumersAreListed() {
+    for (left, expected) in [(201, []), (200, ["fail a/worn: failover epochs"])] {
+      var (us, state) = (Fixture.status("us"), NamespaceState(namespace: "a/worn"))
+      state.epochsLeft = left
+      us.namespaces.append(state)
+      #expect(rows(us) == expected)
+    }
+    for (seconds, status) in [(Int64(29), "notice"), (30, "fail")] {
+      var us = Fixture.status("us")
+      us.stalledConsumers = [.init(topic: "a/b/t", subscription: "s", consumer: "c", address: "host", seconds: seconds)]
+      #expect(rows(us) == ["\(status) us: stalled consumer"])
+    }
+  }
+
   @Test func onlyAStoreInUseFails() {
     let checks: [ObjectStoreCheck] = [
       .init(store: "a", usedBy: "a/b", isConfigured: true),

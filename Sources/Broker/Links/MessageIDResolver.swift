@@ -109,7 +109,7 @@ final class MessageIDResolver: Sendable {
     else {
       let mayDiscard: Bool = spec.isDurable && (spec.type == .exclusive || spec.type == .failover)
       if mayDiscard { spec.options.idEpoch = resolver.homeEpoch(of: loaded.name.namespace) }
-      return ConsumerIDs(ids: current, mayDiscard: mayDiscard)
+      return ConsumerIDs(ids: current, mayDiscard: mayDiscard, namespaceEpoch: current.epoch)
     }
     let start = try await resolve(id, in: topic, ids: current) ?? ResolvedID(position: .earliest, isExact: false)
     if start.position == id, current.epoch == 0 { return ConsumerIDs() }

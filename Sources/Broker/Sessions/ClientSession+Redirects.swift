@@ -140,7 +140,7 @@ extension ClientSession {
   /// A consumer that changed to this region by itself before the failover may be discarding every message. It gets them again,
   /// with higher ids, when it reconnects. After a release it keeps its ids, so that those of its own region are higher.
   func hasOutdatedIDs(_ sink: SessionConsumerSink, in namespace: NamespaceName) -> Bool {
-    sink.ids.mayDiscard && sink.ids.ids.epoch < broker.resolver.messageIDs(in: namespace).epoch
+    sink.ids.mayDiscard && sink.ids.namespaceEpoch < broker.resolver.messageIDs(in: namespace).epoch
       && broker.resolver.home(of: namespace).region == broker.initialConfiguration.clusterName
   }
 

@@ -12,6 +12,8 @@ struct ConsumerIDs: Sendable {
   var alias: (position: Position, id: Position)?
   /// Whether the client may remember a cumulative acknowledgement that this broker knows nothing about.
   var mayDiscard: Bool = false
+  /// The namespace's epoch when it subscribed. That of ``ids`` is higher if its subscription has raised it.
+  var namespaceEpoch: Int64 = 0
 
   @inline(__always)
   func shown(_ position: Position) -> Position {

@@ -10,7 +10,6 @@ extension NamespaceHome {
 
   /// The first record of the next cycle. Message IDs fall.
   package func resettingEpochs(nowMs: Int64) -> NamespaceHome {
-    guard idEpoch > 0 else { return self }
     var next: NamespaceHome = continued(in: epoch - idEpoch + Self.epochsPerCycle)
     next.sinceMs = nowMs
     return next

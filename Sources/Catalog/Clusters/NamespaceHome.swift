@@ -82,14 +82,14 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     // If only the target of a failover is gone, the remaining regions decide.
     guard let leading = region ?? transition?.to, leading != local, others.contains(leading) else { return nil }
     var next: NamespaceHome = NamespaceHome()
-    next.epoch = min(epoch + (transition == nil ? 1 : 2), Self.lastEpoch)
+    next.epoch = min(epoch + (transition == nil ? 1 : 2), epoch - idEpoch + Self.lastEpoch)
     (next.sinceMs, next.isSeparation) = (nowMs, true)
     return next
   }
 
   /// What `local` stores when another region shows it the greater record `other`; nil to keep this one.
   package func learning(_ other: NamespaceHome, in local: String, nowMs: Int64) -> NamespaceHome? {
-    guard other.isSeparation == true, other.transition == nil, let region, other.epoch < Self.lastEpoch - 1 else {
+    guard other.isSeparation == true, other.transition == nil, let region, other.epochsLeft > 0 else {
       return other
     }
     // A separated standby has rejoined. The active region takes its clients in a new epoch.

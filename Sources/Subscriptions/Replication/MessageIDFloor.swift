@@ -26,6 +26,14 @@ package struct MessageIDFloor {
     cursor.properties[.idFloor] = new.rawValue
   }
 
+  /// A lost region may have raised the level without reporting it. The failover's own epoch covers that, unless the
+  /// subscription is ahead of its namespace.
+  package mutating func allowForTakeover(in epoch: Int) {
+    guard cursor.properties[.idFloorTakeover] != Int64(epoch) else { return }
+    cursor.properties[.idFloorTakeover] = Int64(epoch)
+    if level >= MessageIDLevel(epoch: epoch, ledgerID: 0) { raise(to: level.nextEpoch) }
+  }
+
   /// Whether a consumer may have arrived before the report that shows its need. One that acknowledges is not discarding.
   func isAbove(_ consumer: SubscriptionConsumer) -> Bool {
     guard let current = consumer.options.idEpoch, !consumer.hasAcknowledged else { return false }

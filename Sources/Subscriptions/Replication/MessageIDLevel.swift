@@ -19,6 +19,11 @@ package struct MessageIDLevel: Comparable, Hashable, Sendable {
     self.init(rawValue: Int64(epoch) << Self.rangeBits | range)
   }
 
+  var nextEpoch: MessageIDLevel {
+    let isLast: Bool = Int(rawValue >> Self.rangeBits) % NamespaceHome.epochsPerCycle >= NamespaceHome.lastEpoch
+    return isLast ? self : MessageIDLevel(rawValue: rawValue + 1 << Self.rangeBits)
+  }
+
   package static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 
   /// The lowest epoch from `current` on in which a ledger is not below this level, or else the last one of that cycle.

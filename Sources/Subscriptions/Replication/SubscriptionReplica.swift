@@ -12,7 +12,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   package private(set) var acknowledgedThrough: Position?
   /// What each other region has not been told.
   package let reporter: SubscriptionReporter
-  package private(set) var idFloor: MessageIDFloor
+  package var idFloor: MessageIDFloor
 
   private(set) var record: ReplicaRecord
   /// Increases whenever the record is replaced.

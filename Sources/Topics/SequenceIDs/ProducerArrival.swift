@@ -28,10 +28,10 @@ extension ProducerSpec {
   /// The last sequence ID to report to this producer. Its messages are still judged by `stored`.
   ///
   /// A C++ producer that was told -1 restarts its numbering from every later answer until it has a receipt, although its
-  /// pending messages keep their numbers. A lazily started partition does so at its first answer. A new producer with a name
-  /// always gets the true value, because applications resume from it.
-  func reportedSequenceID(stored: Int64, isPartition: Bool) -> Int64 {
-    let mayHaveNumbered: Bool = ticket != nil || topicEpoch != nil || !isNameChosen && (isPartition || epoch > 0)
+  /// pending messages keep their numbers. A new producer with a name always gets the true value, because
+  /// applications resume from it.
+  func reportedSequenceID(stored: Int64) -> Int64 {
+    let mayHaveNumbered: Bool = ticket != nil || topicEpoch != nil || !isNameChosen && epoch > 0
     guard mayHaveNumbered, ClientFamily(version: clientVersion) == .cPlusPlus, stored < .max / 2 else { return stored }
     return stored + ProducerArrival.sequenceJump
   }

@@ -33,7 +33,7 @@ struct ProducerNumbering: Sendable {
     try topic.quorum?.admit(spec.name, to: topic)
     let stored: Int64 = topic.writer.lastSequenceID(of: spec.name)
     if topic.policies.isDeduplicationEnabled {
-      producer.reportedSequenceID = spec.reportedSequenceID(stored: stored, isPartition: topic.name.partition != nil)
+      producer.reportedSequenceID = spec.reportedSequenceID(stored: stored)
     }
     try await saveLoweredIDs()
     guard spec.accessMode == .shared else { return nil }

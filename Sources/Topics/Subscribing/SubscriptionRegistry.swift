@@ -80,6 +80,9 @@ package struct SubscriptionRegistry: Sendable {
     return try await topic.onLoop { topic in
       do {
         if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
+        if let home = topic.fence?.home, home.takeover != nil, spec.options.idEpoch != nil {
+          subscription.replica?.idFloor.allowForTakeover(in: home.epoch)
+        }
         var options: ConsumerOptions = spec.options
         options.idEpoch = spec.options.idEpoch.map { subscription.replica?.idFloor.epoch(atLeast: $0) ?? $0 }
         let consumer = try subscription.addConsumer(options, type: spec.type, sink: sink)

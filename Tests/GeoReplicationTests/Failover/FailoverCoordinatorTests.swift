@@ -143,6 +143,23 @@ import Testing
     #expect(world.now.writers.count == 3)
   }
 
+  @Test func epochsAreNotResetWhileARegionRunsAnEarlierRelease() async throws {
+    let world = try await World.activeInUS()
+    #expect(await failure { try await world.coordinator().resetEpochs(isForced: true) } == .refused)
+    #expect(world.now.homes.values.allSatisfy { $0.epoch == 1 })
+  }
+
+  @Test func aRebuiltActiveRegionStartsAnEpochThatLosesToAFailover() throws {
+    let url = BrokerAddress(ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://host:6650"))
+    let home = NamespaceHome().activating("us", at: url, nowMs: 10)
+    let rebuilt = home.copied(into: "us", over: NamespaceHome())
+    try rebuilt.validate()
+    #expect(rebuilt.epoch == 2 && rebuilt.region == "us")
+    #expect(rebuilt < home.activating("eu", at: url, lost: ["us"], nowMs: 11))
+    #expect(home.copied(into: "eu", over: NamespaceHome()) == home)
+    #expect(home.beginning(to: "eu", nowMs: 12).copied(into: "us", over: home).epoch == 1)
+  }
+
   @Test func aStartingBrokerWaitsLongOnlyForAStandby() {
     let start = NIODeadline.now()
     var wait = StartupWait(peers: ["eu"], at: start, limit: .seconds(10))

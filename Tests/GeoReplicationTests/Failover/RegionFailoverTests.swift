@@ -1,6 +1,8 @@
 @testable import Catalog
 import EventLoops
 import Failover
+import MetadataStore
+import PulsarClient
 import TestSupport
 import Testing
 @testable import Topics
@@ -84,6 +86,61 @@ import Transport
       #expect(ap.broker.resolver.homeEpoch(of: namespace) == 2)
       try await relay.stop()
       for region in all { try await region.end() }
+    }
+  }
+
+  private func withClient(of region: GeoRegion, _ body: (PulsarClient) async throws -> Void) async throws {
+    let client = try PulsarClient(serviceURL: "pulsar://127.0.0.1:\(region.port)")
+    do { try await body(client) } catch { Issue.record(error) }
+    await client.close()
+  }
+
+  @Test func aMovedProducerIsNotJudgedByItsPredecessor() async throws {
+    try await GeoPair.with { pair in
+      try await TestProducer("shop", to: topic, in: pair.eu).send(200)
+      try await withClient(of: pair.us) { client in
+        var configuration = ProducerConfiguration()
+        configuration.name = "shop"
+        let producer = try await client.producer(topic: "\(topic)", configuration: configuration)
+        try await failOver(to: pair.eu, from: pair.us)
+        var message = Message("first")
+        message.sequenceID = 0
+        for _ in 0..<2 { try await producer.send(message) }
+        #expect(try await pair.eu.stored(topic).count == 201)
+      }
+    }
+  }
+
+  /// A consumer moves to the region with the lower IDs during a cut, after `rounds` earlier round trips.
+  @Test(arguments: [(0, false), (0, true), (2, true)])
+  func aConsumerThatOvertakesItsReportGetsHigherIDs(rounds: Int, isForced: Bool) async throws {
+    try await GeoPair.with { pair in
+      let regions = [pair.us, pair.eu].sorted {
+        LedgerNumbers.range(incarnation: $0.broker.configuration.incarnation).lowerBound
+          > LedgerNumbers.range(incarnation: $1.broker.configuration.incarnation).lowerBound
+      }
+      for region in regions {
+        try await LedgerNumbers.begin(
+          incarnation: region.broker.configuration.incarnation, in: region.broker.context.metadata)
+      }
+      try await TestProducer("p", to: topic, in: pair.us).send(20)
+      await eventually { try await pair.eu.stored(topic).count == 20 }
+      var (configuration, acknowledged) = (ConsumerConfiguration(), Int64(0))
+      (configuration.initialPosition, configuration.replicateSubscriptionState) = (.earliest, true)
+      for step in 0...2 * rounds + 1 {
+        if step == 2 * rounds { try await cut(pair, true) }
+        try await withClient(of: regions[step % 2]) { client in
+          let consumer = try await client.consumer(topic: "\(topic)", subscription: "s", configuration: configuration)
+          if step > 2 * rounds { try await isForced ? failOver(to: regions[1]) : cut(pair, false) }
+          var message: ReceivedMessage
+          repeat {
+            message = try #require(try await consumer.receive(timeout: .seconds(60)))
+          } while message.id.ledgerID < acknowledged
+          try await consumer.acknowledgeCumulativeAndWait(message)
+          acknowledged = message.id.ledgerID
+        }
+      }
+      #expect(acknowledged >> 53 == rounds + 1)
     }
   }
 

@@ -211,6 +211,13 @@ groups:
         annotations:
           action: "The canary is enabled, but has no result. Check that all brokers of the region are up and scraped."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#canaryunknown'
+      - alert: FailoverEpochsLow
+        expr: min by (cluster, namespace) (meridian_failover_epochs_left) <= 200
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          action: "Without epochs, the namespace cannot fail over. Stop its consumers, and run `meridian failover reset-epochs`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#failoverepochslow'
       - alert: EtcdNearQuota
         expr: >-
           (max by (cluster) (etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0))

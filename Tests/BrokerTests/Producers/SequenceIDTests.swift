@@ -1,0 +1,107 @@
+import Bytes
+import TestSupport
+import Testing
+
+@testable import Topics
+
+@Suite(.oneCore) struct SequenceIDTests {
+  private typealias Mark = ProducerDeduplication.Mark
+
+  private let now: Int64 = 1_800_000_000_000
+
+  private func ticket(_ region: String, told: Int64 = -1, incarnation: UInt64 = 1) -> ProducerArrival {
+    .returning(
+      ProducerTicket(region: RegionTag(region: region, incarnation: incarnation), lastSequenceID: told, nowMs: now))
+  }
+
+  /// In `eu`, which has 199 for that name. The times are relative to the ticket's.
+  private func judged(_ arrival: ProducerArrival, _ records: (region: String, id: Int64, atMs: Int64)...) -> Int64? {
+    var table = ReplicatedSequences()
+    for each in records {
+      table.record("shop", Mark(sequence: each.id), region: each.region, incarnation: 1, storedAtMs: now + each.atMs)
+    }
+    table.recordLocal("shop", storedAtMs: now - 100)
+    return table.mark(
+      for: "shop", arrival, present: Mark(sequence: 199), region: "eu", incarnation: 1, nowMs: now + 5000)?.sequence
+  }
+
+  @Test func aMovedProducerIsJudgedOnlyByWhatItSentOrWasTold() {
+    #expect(judged(ticket("us"), ("us", 9, 1), ("ap", 500, 2)) == 9)
+    #expect(judged(ticket("us"), ("us", 300, 1)) == 300)
+    #expect(judged(ticket("us")) == nil)
+    #expect(judged(ticket("us"), ("us", 150, -1)) == nil)
+    #expect(judged(ticket("us"), ("us", 150, -200 * 86_400_000)) == nil)
+    #expect(judged(ticket("us", told: 150), ("us", 150, -1)) == 150)
+    #expect(judged(ticket("us", told: 199)) == 199)
+    #expect(judged(ticket("us", incarnation: 2), ("us", 150, 1)) == nil)
+  }
+
+  @Test func aNamesakeInAnotherRegionDoesNotAffectANewOrStayingProducer() {
+    for id: Int64 in [9, 500] {
+      #expect(judged(ticket("eu"), ("us", id, 1)) == 199)
+      #expect(judged(.new, ("us", id, 1)) == 199)
+    }
+  }
+
+  @Test func aProducerWithoutATicketIsJudgedByTheLaterIDIfThatIsLower() {
+    #expect(judged(.unknown, ("us", 9, 1)) == 9)
+    #expect(judged(.unknown, ("us", 500, 1)) == 199)
+    #expect(judged(.unknown, ("us", 9, -101)) == 199)
+  }
+
+  @Test func onlyAReturningProducerContinuesUnfinishedChunks() {
+    let chunk = ProducerDeduplication.Sequence(5, chunk: (1, 3))
+    for (arrival, isCovered) in [(ProducerArrival.new, false), (ticket("eu"), true)] {
+      let mark = ReplicatedSequences().mark(
+        for: "shop", arrival, present: .after(chunk), region: "eu", incarnation: 1, nowMs: now)
+      #expect(mark?.sequence == 4 && mark?.covers(chunk) == isCovered)
+    }
+  }
+
+  @Test func topicEpochsDifferBetweenRegionsAndStillFence() {
+    let (us, eu) = (RegionTag(value: 7), RegionTag(value: 65520))
+    let (first, other) = (TopicEpoch.next(after: nil, in: us), TopicEpoch.next(after: 3, in: eu))
+    #expect(first != other && TopicEpoch.region(of: other) == eu && ProducerTicket(topicEpoch: other) == nil)
+    #expect(!TopicEpoch.isOlder(first, than: other) && !TopicEpoch.isOlder(other, than: first))
+    #expect(TopicEpoch.isOlder(3, than: other))
+    for region in [us, eu, nil] { #expect(TopicEpoch.isOlder(other, than: TopicEpoch.next(after: other, in: region))) }
+  }
+
+  @Test func theTableIsBoundedAndKeepsTheLatestProducers() {
+    var (table, buffer) = (ReplicatedSequences(), ByteBuffer())
+    let names = (0..<1500).map { String(repeating: "n", count: 1000) + "\($0)" }
+    for (index, name) in names.enumerated() {
+      table.record(name, Mark(sequence: 4), region: "us", incarnation: 1, storedAtMs: now + Int64(index))
+    }
+    table.encode(into: &buffer)
+    #expect(buffer.readableBytes <= 1 << 20 + 4)
+    let marks = [names[0], names[1499]].map {
+      table.mark(for: $0, ticket("us"), present: nil, region: "eu", incarnation: 1, nowMs: now)
+    }
+    #expect(marks == [nil, Mark(sequence: 4)])
+  }
+
+  @Test(arguments: UInt64(0)..<20) func aSnapshotIsReadBackAndATruncatedOneIsRefused(seed: UInt64) throws {
+    var state = seed
+    func draw() -> UInt64 {
+      state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+      return state ^ state >> 33
+    }
+    var progress = TopicProgress(maximumProducers: 10)
+    let earlier = progress.encode()
+    for _ in 0..<8 {
+      progress.judge.mirror.replicated.record(
+        "p\(draw() % 4)", Mark(sequence: Int64(bitPattern: draw())), region: "r\(draw() % 3)", incarnation: draw(),
+        storedAtMs: Int64(bitPattern: draw()))
+    }
+    let bytes = progress.encode()
+    #expect(bytes.starts(with: earlier))
+    #expect(try #require(TopicProgress(maximumProducers: 10, snapshot: bytes)).encode() == bytes)
+    for length in earlier.count + 1..<bytes.count {
+      #expect(TopicProgress(maximumProducers: 10, snapshot: Array(bytes[..<length])) == nil)
+      var damaged = bytes
+      damaged[length] = UInt8(truncatingIfNeeded: draw())
+      #expect(TopicProgress(maximumProducers: 10, snapshot: damaged)?.encode().starts(with: earlier) != false)
+    }
+  }
+}
