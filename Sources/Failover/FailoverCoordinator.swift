@@ -83,8 +83,20 @@ package struct FailoverCoordinator: Sendable {
     } else {
       let next = home.beginning(to: target, nowMs: WallClock.nowMs())
       home = try await decide(next, basedOn: home, in: home.transition?.to ?? target)
-      lost.formUnion(try await step(home, without: lost, options).filter { $0 != target })
-      uncollected = try await collect(lost, in: target, survey)
+      // The survivors cannot drain while the target waits for earlier messages of a lost region.
+      var early: [String]?
+      if home.epoch > 0, !lost.isEmpty, survey.states.count > 1 {
+        let decision: FailoverDecision = FailoverDecision(home, basedOn: home)
+        _ = await ask(Set(survey.states.keys)) { try await $0.decide(decision, of: namespace) }
+        early = try await collect(lost, in: target, survey)
+      }
+      let slow: Set<String> = try await step(home, without: lost, options).subtracting([target])
+      lost.formUnion(slow)
+      if let early, slow.isEmpty {
+        uncollected = early
+      } else {
+        uncollected = try await collect(lost, in: target, survey)
+      }
       try await onEvent(.movingSubscriptions)
       home = home.movingSubscriptions()
       // A forced failover accepts that consumers repeat what was not reported.

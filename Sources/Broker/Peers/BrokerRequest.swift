@@ -15,6 +15,7 @@ package enum BrokerRequest: Codable, Sendable {
     case exists, open, unload, terminate, trim, internalStats, reserve, release, remove
     case reserveIgnoringReplication, removeCopy, sendingRegions
     case relayedReports(region: String, reports: RelayedReports)
+    case owedEntries(destination: OwedEntries.Origin)
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
     case readPosition(at: Position)

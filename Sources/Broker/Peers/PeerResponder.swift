@@ -62,6 +62,7 @@ package struct PeerResponder: Sendable {
     case .compactionStatus: return try await broker.operations.compactionStatus(of: name)
     case .relayedReports(let region, let reports):
       return try await broker.linkReceiver.apply(reports, to: name, from: region)
+    case .owedEntries(let destination): return try await broker.turns.owed(of: name, to: destination)
     case .use(let region, let isRelease):
       return try await broker.inactiveDeleter.use(of: name, askedBy: region, isRelease: isRelease)
     case .readPosition(let position): return try await broker.idResolver.readPosition(at: position, of: name)

@@ -159,6 +159,10 @@ public final class Broker: Sendable {
     TopicLinkReceiver(context: context, peers: peers, topics: topics, linkAdmission: linkAdmission, creator: creator)
   }
 
+  var turns: TurnReceiver {
+    TurnReceiver(context: context, peers: peers, topics: topics, linkAdmission: linkAdmission, replication: replication)
+  }
+
   var globalPolicies: GlobalPolicyReceiver { GlobalPolicyReceiver(context: context, linkAdmission: linkAdmission) }
 
   var refillSteps: RefillSteps {
@@ -244,6 +248,8 @@ public final class Broker: Sendable {
       context: context, linkInbox: linkInbox, replication: replication, linkAdmission: linkAdmission)
     linkInbox.register(LinkStreamBarrier.self) { try await receiver.receive($0, from: $1) }
     linkInbox.register(LinkRelay.self) { try await receiver.receive($0, from: $1) }
+    linkInbox.register(LinkOrderTurn.self) { try await self.turns.receive($0, from: $1) }
+    linkInbox.register(LinkOwedEntries.self) { try await self.turns.receive($0, from: $1) }
     linkInbox.register(LinkGaps.self) { try await receiver.receive($0, from: $1) }
     linkInbox.register(LinkSubscriptions.self) { try await receiver.receive($0, from: $1) }
     linkInbox.register(LinkRouted.self) { try await routed.receive($0, from: $1) }

@@ -5,6 +5,7 @@ import Catalog
 import Bytes
 import EventLoops
 import FoundationEssentials
+import LinkWire
 import PulsarWire
 import Telemetry
 
@@ -124,6 +125,7 @@ extension ClientSession {
       initialSubscription: command.hasInitialSubscriptionName ? command.initialSubscriptionName : nil,
       hasPositionReceipts: client?.features.supportsReplDedupByLidAndEid ?? false, address: address,
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
+    spec.namesEpochs = LinkCapabilities(rawValue: client?.features.meridian.capabilities ?? 0).supports(.orderTurn)
     spec.isDeduplicated = broker.resolver.canDeduplicate(spec)
     return spec
   }

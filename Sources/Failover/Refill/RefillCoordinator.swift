@@ -146,7 +146,8 @@ package struct RefillCoordinator: Sendable {
   private func surveySenders(of order: RefillOrder, _ topics: [RefillPlan.Copies]) async throws -> RefillSenders {
     var found: RefillSenders = RefillSenders()
     for region in senders {
-      found.incarnations[region] = try await site(region).refillState(of: namespace, to: region).incarnation
+      let state: RefillState = try await site(region).refillState(of: namespace, to: region)
+      (found.incarnations[region], found.epochs[region]) = (state.incarnation, state.epoch)
     }
     for source in order.sources {
       let replaced: [RefillTopic.Origin] = topics.flatMap {

@@ -35,12 +35,17 @@ package struct RefillPlan: Sendable {
   let incarnation: String
   let options: Options
   private let senders: RefillSenders
+  /// Whether the target orders all origins by their failover epochs, in which its own history need not come first.
+  private let mergesEpochs: Bool
 
   /// - Parameter state: the target's.
   init(
     _ order: RefillOrder, _ copies: [Copies], target state: RefillState, _ senders: RefillSenders, _ options: Options
   ) {
     self.senders = senders
+    mergesEpochs =
+      state.epoch != nil && senders.epochs.count == senders.incarnations.count
+      && senders.epochs.values.contains { $0 > 0 }
     (self.order, stored, incarnation, self.options) = (order, state.order, state.incarnation, options)
     topics = copies.filter { topic in
       topic.sources.values.contains { !$0.excludesTarget || $0.watermarks.contains { $0.region == order.region } }
@@ -55,7 +60,7 @@ package struct RefillPlan: Sendable {
 
   /// What the survivors accepted after a region was lost is newer than its history, so it should arrive later.
   var sendsHistoryFirst: Bool {
-    guard order.holdsProducers else { return false }
+    guard order.holdsProducers, !mergesEpochs else { return false }
     return needsPreparation ? topics.contains(where: lacksEarlierIncarnation) : stored?.stage == .history
   }
 

@@ -4,6 +4,8 @@ import Catalog
 struct RefillSenders: Sendable {
   /// The current incarnation of each sender.
   var incarnations: [String: String] = [:]
+  /// The failover epoch in each sender whose streams take turns.
+  var epochs: [String: Int] = [:]
   /// For each source, the senders whose current incarnation it cannot learn.
   var unidentified: [String: Set<String>] = [:]
 

@@ -27,6 +27,8 @@ package struct RefillState: Codable, Hashable, Sendable {
   package var isRelayed: Bool?
   /// The incarnation of each region that this one has refilled.
   package var refilled: [String: String]?
+  /// The failover epoch of the namespace; nil from a release whose streams do not take turns.
+  package var epoch: Int?
   /// The brokers that have not confirmed the stored order, with the reasons.
   package var pending: [String] = []
 

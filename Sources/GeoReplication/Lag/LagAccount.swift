@@ -122,6 +122,7 @@ enum LagAccount {
     case .stopped: return worst.reason
     case .streaming:
       if let limit = worst.bandwidthLimit { return limit }
+      if worst.limiter == .connection, !worst.reason.isEmpty { return worst.reason }
       switch worst.limiter {
       case .none: return ""
       case .window: return "window full"

@@ -57,6 +57,7 @@ final class Link: @unchecked Sendable {
   let budget: LinkBudget
   /// Enforces the bandwidth limits.
   let pacer: LinkPacer
+  let turnRequests: ConcurrencyLimit = ConcurrencyLimit(StreamTurn.requestsPerLink)
   let refillClock: RefillThrottle.Clock = RefillThrottle.Clock([:])
   /// The verdict and its history.
   let journal = NIOLockedValueBox(LinkJournal())

@@ -48,6 +48,10 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   private var refillThrottle: RefillThrottle = RefillThrottle()
   private var stall: StallWatch = StallWatch()
   private var audit: ReplicationAudit = ReplicationAudit()
+  /// The last failover epoch whose entries the destination accepts now.
+  private var admittedEpoch: Int = .max
+  /// Present while the next entry is of a later epoch.
+  private(set) var turn: StreamTurn?
   /// What the remote calls the versions of the topic's schemas.
   private var schemaVersions: [ByteBuffer: ByteBuffer] = [:]
   /// Written, and not yet charged to the throttles.
@@ -88,10 +92,28 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
 
   /// - Parameter isComplete: tells a Meridian region that it has every entry of this region.
   func close(isComplete: Bool = false) {
+    turn.take()?.cancel()
     chargeRates()
     share.close()
     writer.close(isComplete: isComplete)
   }
+
+  // MARK: Taking turns
+
+  /// - Parameter resume: the destination's answer to the opening; nil if it has no entry of the origin.
+  func takeTurns(after resume: OriginStamp?) {
+    guard connection.linkCapabilities.supports(.orderTurn) else { return }
+    // A refill also orders the incarnations of a region within epoch 0.
+    let isRefill: Bool = topic.refillOrder.map { $0.purpose == .refill && $0.region == link.remote } ?? false
+    admittedEpoch = resume.map { Int($0.publishEpoch) } ?? (isRefill ? -1 : 0)
+  }
+
+  func turnGranted(epoch: Int) {
+    (admittedEpoch, turn) = (epoch, nil)
+    resume()
+  }
+
+  func turnFailed(_ reason: String) { end(failure: "failed to ask which messages come first: \(reason)") }
 
   // MARK: Reading
 
@@ -102,6 +124,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   ///   - unsentBytes: the part of the backlog that needs bandwidth; nil if unknown.
   func reserve(from first: Position, window: Int, unsentBytes: @autoclosure () -> Int? = nil) -> Turn {
     guard !stall.awaitsSchema, writer.hasRoom() || link.budget.keepsQueueShort else { return .limited(.connection) }
+    guard turn == nil else { return .limited(.connection) }
     if throttle == nil, ReplicatorThrottle.isNeeded(under: topic.policies) { throttle = source?.throttle }
     let most: Int = link.configuration.maxReadEntries
     let entries: Int = throttle?.entries(atMost: most, of: topic.policies, on: topic.eventLoop, resume: resume) ?? most
@@ -143,10 +166,14 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
 
   // MARK: Writing
 
-  /// Rewrites an entry for the remote; nil if the remote has to register its schema first. Throws if it cannot be sent.
+  /// Rewrites an entry for the remote; nil if it must wait for its turn or its schema. Throws if it cannot be sent.
   func prepare(_ header: EntryHeader, _ metadata: MessageMetadataView, property: (String, String)? = nil) throws
     -> MetadataRewriter.Parts?
   {
+    if header.brokerEntryMetadata?.publishEpoch ?? 0 > admittedEpoch, let entry = header.brokerEntryMetadata {
+      turn = turn ?? StreamTurn(of: self, before: entry, in: topic, over: link)
+      return nil
+    }
     var schemaVersion: ByteBuffer?
     if let version = metadata.schemaVersion, version.readableBytes > 0 {
       guard let mapped = schemaVersions[version] else {

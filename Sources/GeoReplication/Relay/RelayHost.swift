@@ -1,6 +1,7 @@
 import Access
 import Catalog
 import EventLoops
+import Failover
 import Statistics
 import Telemetry
 import TopicLog
@@ -8,7 +9,7 @@ import Topics
 
 /// Connects the parts that relay one topic partition: its table, the local grant, the lanes and the inbox. No timer runs while
 /// nothing changes. Confined to the topic's loop.
-final class RelayHost: TopicRelay, @unchecked Sendable {
+final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
   private(set) var table: RelayTable
   private let topic: Topic
   private let service: ReplicationService
@@ -76,6 +77,10 @@ final class RelayHost: TopicRelay, @unchecked Sendable {
         unreachable: neighbor(lane.route.destination)?.lastingProblem,
         isChecked: lane.state.permit.orderID == 0 || !lanes.needsCheck(lane, table))
     }
+  }
+
+  func holdings(for destination: OwedEntries.Origin) -> [OwedEntries.Holding] {
+    zip(lanes.all, stats).filter { $1.to == destination.region }.compactMap { $0.holding($1) }
   }
 
   func accepts(_ origin: OriginKey, from carrier: String) -> Bool { rules.accepts(origin, from: carrier) }

@@ -2,6 +2,7 @@ import Compaction
 import LinkWire
 import Access
 import EventLoops
+import Failover
 import PulsarClient
 import PulsarWire
 import Statistics
@@ -114,6 +115,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       case .success(let stamp):
         let watermark: Watermark = stamp.map(Watermark.init) ?? Watermark()
         stream.opened(at: watermark.position)
+        stream.takeTurns(after: stamp)
         state.opened(at: watermark, of: incarnation)
       }
       pump()
@@ -336,9 +338,22 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     let obstacle: String? = unreachable ?? persistent ?? haltReason
     stats.state = obstacle != nil ? .blocked : state.flow == .open ? .sending : .standby
     (stats.reason, stats.backlogBytes) = (
-      obstacle ?? failure?.reason ?? stream?.bandwidthLimit ?? "", backlogBytes
+      obstacle ?? failure?.reason ?? stream?.turn?.obstacle ?? stream?.bandwidthLimit ?? "", backlogBytes
     )
     return stats
+  }
+
+  /// Nil if the lane has nothing to send, or cannot go on without the origin, which answers for itself.
+  func holding(_ stats: RelayStats) -> OwedEntries.Holding? {
+    switch state.halt {
+    case .denied, .diverged, .awaitingGrant, .awaitingOrigin, .barrier(_, .nothing): return nil
+    case .paused where state.permit.pausedBy != topic.localCluster: return nil
+    case .paused, .barrier, .offering, nil:
+      guard stats.state != .caughtUp, !isDisputed else { return nil }
+      return OwedEntries.Holding(
+        .init(route.origin), last: Watermark(topic.end(of: route.origin).stamp).position,
+        stats.state == .blocked ? .stalled : .sending)
+    }
   }
 
   private var haltReason: String? {

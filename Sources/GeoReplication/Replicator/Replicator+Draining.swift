@@ -11,6 +11,7 @@ extension Replicator: DrainableReplicator {
   var knowsDestination: Bool { !owesHistory && (state.stage.flow != nil || following.isIndirect) }
 
   var stallReason: String? {
-    obstructingPause?.summary ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil)
+    obstructingPause?.summary ?? stream?.turn?.obstacle
+      ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil)
   }
 }

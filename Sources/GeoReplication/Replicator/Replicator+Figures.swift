@@ -53,6 +53,7 @@ extension Replicator {
       isBlocked: isBlocked, resent: state.resumes, gaps: state.remote.gaps, sentMessagesPerSecond: sent.messages,
       sentBytesPerSecond: sent.bytes, enteredMessagesPerSecond: entered.messages,
       enteredBytesPerSecond: entered.bytes)
+    if let obstacle = stream?.turn?.obstacle { sample.reason = obstacle }
     describePath(in: &sample, now: now)
     describePause(in: &sample)
     if let stream, figures.limiter != .none { sample.bandwidthLimit = stream.bandwidthLimit }

@@ -36,6 +36,17 @@ extension Replicator {
   private var mayFollow: Bool { stream == nil && state.stage.purpose != nil && state.skipOrder == nil }
   private var firstUnread: Position? { topic.history.first(after: state.acknowledged) }
 
+  /// Whether the region has not confirmed this region's entries that a refill has returned. Only lanes can send those.
+  var lacksRestored: Bool { topic.restoredThrough ?? .earliest > state.lastStored ?? .earliest }
+
+  /// Restored entries keep their old positions, which precede the cursor. Relays must not conclude that they are not owed.
+  private var owesRestored: Bool {
+    guard lacksRestored else { return false }
+    guard refillID == nil else { return true }
+    guard case .earliest = topic.policies.applied.replicationStartPoint else { return false }
+    return state.remote.gaps.count == 0 && lag(now: .now()).map { $0.messages == head.localMessages } != false
+  }
+
   /// Nil until the latest skip is durable. After a crash, the region's watermark would otherwise count as proof that it stores
   /// the entries which relays have skipped.
   func relayTerms() -> RelayGrant.Terms? {
@@ -46,7 +57,8 @@ extension Replicator {
     }
     return RelayGrant.Terms(
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
-      done: firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed), isDirect: stream != nil,
+      done: owesRestored ? .earliest : firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed),
+      isDirect: stream != nil,
       gaps: state.remote.gaps, isLimited: stream?.isBandwidthLimited == true)
   }
 
@@ -257,10 +269,12 @@ extension Replicator {
       // A higher watermark of a rebuilt region is compared with the log before it moves the cursor.
       let known: Position? = position.map { min($0, state.lastStored ?? $0, state.acknowledged) }
       state.follow(nil, incarnation: incarnation)
+      // In a refill, lanes are sending the rest of the restored entries.
+      let restored: Position = min(topic.restoredThrough ?? .earliest, refillID == nil ? .latest : known ?? .latest)
       perform(
         state.resume(
           watermark: known, firstAvailable: firstAvailable,
-          trimmed: max(log.trimmedThrough, topic.restoredThrough ?? .earliest), head: log.lastConfirmed,
+          trimmed: max(log.trimmedThrough, restored), head: log.lastConfirmed,
           owed: owed ?? .backlog(.deleted), nowMs: WallClock.nowMs()))
       saveProperties()
       relay?.renewGrant()

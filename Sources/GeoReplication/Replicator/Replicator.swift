@@ -45,6 +45,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   /// Answers the operator's order to skip with the number of skipped entries, when that is durable.
   var skipPromise: EventLoopPromise<Int>?
   var drops: BacklogDrops = BacklogDrops()
+  /// The failover epoch of the first local entry after a position.
+  private(set) var oldestEpoch: (after: Position, epoch: UInt32)?
   private var owner: PulsarConnection?
   private var retryTimer: Scheduled<Void>?
   private var peekedAt: Position?
@@ -190,6 +192,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
 
   /// Does not wait for the end of a pause.
   func retryNow() {
+    stream?.turn?.hurry()
     guard state.stage.isBackingOff else { return }
     retryTimer?.cancel()
     perform(state.retry())
@@ -244,6 +247,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
             skipUnseen(while: { self.isOpening(epoch) }, completion: { self.fail(epoch, ErrorText.describe(error)) })
           case .success(let stamp):
             owner = connection
+            stream.takeTurns(after: stamp)
             verify(stamp, of: stream)
           }
         }
@@ -359,6 +363,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     isPeeking = false
     guard state.acknowledged >= cursor, let entry, let before = EntryFilter.countersBefore(entry) else { return }
     peekedAt = head.localMessages > before.messages ? first : nil
+    oldestEpoch = (cursor, (try? EntryHeader.parse(entry.payload))?.brokerEntryMetadata?.localEpoch ?? 0)
     state.noteOldest(
       position: entry.position, storedAtMs: before.storedAtMs, before: (before.messages, before.bytes), now: .now())
     state.noteNoLocalBacklog(head: head, now: .now())

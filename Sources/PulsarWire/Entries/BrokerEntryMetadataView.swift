@@ -16,9 +16,9 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   /// The topic, on the first entry of each ledger: whose a ledger is can be told when its metadata are lost.
   public var topic: String?
   /// The failover epoch of an entry that was published in this region.
-  public var localEpoch: UInt16 = 0
+  public var localEpoch: UInt32 = 0
   /// The highest epoch in the log, if the entry was stored after entries of a later epoch than its own. Otherwise 0.
-  public var overtakenBy: UInt16 = 0
+  public var overtakenBy: UInt32 = 0
 
   /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
   public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
@@ -76,8 +76,8 @@ extension BrokerEntryMetadataView {
         var nested = try reader.nested()
         metadata.origin = try OriginStamp.decode(&nested, merging: metadata.origin)
       case 8026: metadata.topic = try reader.byteString().text
-      case 8032: metadata.localEpoch = try reader.epoch()
-      case 8040: metadata.overtakenBy = try reader.epoch()
+      case 8032: metadata.localEpoch = try reader.uint32()
+      case 8040: metadata.overtakenBy = try reader.uint32()
       default: try reader.skip(tag)
       }
     }

@@ -6,7 +6,7 @@ package struct EntrySummary {
   package private(set) var storedAtMs: Int64 = 0
   package private(set) var localMessages: UInt64 = 0
   package private(set) var localBytes: UInt64 = 0
-  package private(set) var localEpoch: UInt16 = 0
+  package private(set) var localEpoch: UInt32 = 0
   private var stamp: MessageFacts.Place = MessageFacts.Place()
 
   /// Nil for an entry that is malformed or unusual. ``EntryHeader`` reads those, or says what is wrong.
@@ -23,7 +23,7 @@ package struct EntrySummary {
         case 8018:
           guard !hasOrigin else { return nil }
           stamp = MessageFacts.Place(try reader.range())
-        case 8032: localEpoch = try reader.epoch()
+        case 8032: localEpoch = try reader.uint32()
         default: try reader.skip(tag)
         }
       }

@@ -23,7 +23,7 @@ public struct OriginStamp: Hashable, Sendable {
   /// earlier entry may be missing.
   public var hasChain: Bool = false
   /// The failover epoch in which the entry was published; 0 before the first failover, or if it is not known.
-  public var publishEpoch: UInt16 = 0
+  public var publishEpoch: UInt32 = 0
   /// What the origin left out since the previous entry; nearly always nil.
   public var missing: [MissingEntries]?
   /// The epoch of the grant that a relay needs to forward the entry; 0 if the origin sent it without relays.
@@ -51,7 +51,7 @@ public struct OriginStamp: Hashable, Sendable {
       previousLedgerID: proto.hasPreviousLedgerID ? proto.previousLedgerID : -1,
       previousEntryID: proto.hasPreviousEntryID ? proto.previousEntryID : -1, storedAtMs: proto.storedAtMs)
     (hasChain, grantEpoch) = (proto.hasChain, proto.grantEpoch)
-    publishEpoch = UInt16(exactly: proto.publishEpoch) ?? 0
+    publishEpoch = proto.publishEpoch
     guard !proto.missing.isEmpty else { return }
     missing = proto.missing.map { MissingEntries(region: $0.region, ledgerID: $0.ledgerID, entryID: $0.entryID) }
   }
@@ -74,7 +74,7 @@ public struct OriginStamp: Hashable, Sendable {
     if storedAtMs != 0 { proto.storedAtMs = storedAtMs }
     if hasChain { proto.hasChain = true }
     if grantEpoch != 0 { proto.grantEpoch = grantEpoch }
-    if publishEpoch != 0 { proto.publishEpoch = UInt32(publishEpoch) }
+    if publishEpoch != 0 { proto.publishEpoch = publishEpoch }
     proto.missing = (missing ?? []).map { note in
       .with { ($0.region, $0.ledgerID, $0.entryID) = (note.region, note.ledgerID, note.entryID) }
     }
@@ -103,7 +103,7 @@ extension OriginStamp {
         // So many notes exceed the size limit already, which discards the chain.
         if stamp.missing?.count ?? 0 < 32 { stamp.missing = (stamp.missing ?? []) + [note] }
       case 80: stamp.grantEpoch = try reader.int64()
-      case 88: stamp.publishEpoch = try reader.epoch()
+      case 88: stamp.publishEpoch = try reader.uint32()
       default: try reader.skip(tag)
       }
     }
@@ -136,12 +136,5 @@ extension OriginStamp {
     if let missing { for note in missing { note.write(to: &writer) } }
     if grantEpoch != 0 { writer.field(80, grantEpoch) }
     if publishEpoch != 0 { writer.field(88, UInt64(publishEpoch)) }
-  }
-}
-
-extension ProtobufReader {
-  /// A number that no failover epoch can have counts as unknown.
-  mutating func epoch() throws(ProtobufError) -> UInt16 {
-    UInt16(exactly: UInt32(truncatingIfNeeded: try varint())) ?? 0
   }
 }

@@ -10,7 +10,7 @@ package struct RunFrameBuilder {
     let start: Int
     let ledgerID: Int64
     let grantEpoch: Int64
-    let publishEpoch: UInt16
+    let publishEpoch: UInt32
     var entryID: Int64
     var storedAtMs: Int64
   }

@@ -6,7 +6,7 @@ struct ProgressTracker {
   private static let minimumSnapshotIntervalMs: Int64 = 1000
 
   var judge: PublishJudge
-  var logEpoch: UInt16
+  var logEpoch: UInt32
   /// The counters after the last confirmed entry.
   private(set) var counters: TopicCounters
   /// The counters after the last entry that was handed to the log.
@@ -22,7 +22,7 @@ struct ProgressTracker {
   /// - Parameter isSaved: false if entries were replayed after the snapshot. They cannot be trimmed until the next one.
   init(_ progress: TopicProgress, at position: Position, isSaved: Bool) {
     judge = progress.judge
-    logEpoch = UInt16(clamping: progress.logEpoch)
+    logEpoch = UInt32(clamping: progress.logEpoch)
     counters = progress.counters
     pushedCounters = progress.counters
     self.position = position

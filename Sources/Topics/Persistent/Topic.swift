@@ -70,6 +70,7 @@ public final class Topic: @unchecked Sendable {
   var entryCheck: EntryCheck { EntryCheck(self) }
   var producers: ProducerRegistry { ProducerRegistry(self) }
   var inbound: InboundStreams { InboundStreams(self) }
+  package var order: TopicOrder { TopicOrder(self) }
   package var subscriptions: SubscriptionRegistry { SubscriptionRegistry(self) }
   var subscriptionSync: SubscriptionSync { SubscriptionSync(self) }
   var compactor: TopicCompactor { TopicCompactor(self) }
@@ -81,6 +82,7 @@ public final class Topic: @unchecked Sendable {
   var entryCheckState: EntryCheck.State = EntryCheck.State()
   var producerState: ProducerRegistry.State = ProducerRegistry.State()
   var inboundState: InboundStreams.State = InboundStreams.State()
+  var orderState: TopicOrder.State = TopicOrder.State()
   var subscriptionState: SubscriptionRegistry.State = SubscriptionRegistry.State()
   var syncState: SubscriptionSync.State = SubscriptionSync.State()
   var compactorState: TopicCompactor.State = TopicCompactor.State()

@@ -61,8 +61,12 @@ struct TopicWriter: Sendable {
     let deduplicates = topic.policies.isDeduplicationEnabled && producer.spec.isDeduplicated
     var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
     var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
-    if isOfClient, let fence = topic.fence { header.localEpoch = UInt16(clamping: fence.home.epoch) }
-    header.overtakenBy = enter(header.localEpoch)
+    if isOfClient {
+      if let fence = topic.fence { header.localEpoch = UInt32(clamping: fence.home.epoch) }
+      let reached: UInt32 = enter(header.localEpoch)
+      // The region has not heard of a forced failover yet. One that only receives never will, and its messages are not late.
+      if reached != 0, !topic.sharedPolicies.value.plan.remoteClusters.isEmpty { header.overtakenBy = reached }
+    }
     for index in 0..<run.count {
       let send = run.sends[index]
       guard !producer.isClosed else {
@@ -130,6 +134,7 @@ struct TopicWriter: Sendable {
         send, of: run, from: producer.kind, named: producer.name, deduplicates: deduplicates, &pending, &mark)
       {
       case .store:
+        if logEpoch > 0, !producer.spec.namesEpochs { mark.origin?.publishEpoch = assumedEpoch(of: origin) }
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
         stamp(&pending, &header, isLocal: false)
@@ -182,12 +187,19 @@ struct TopicWriter: Sendable {
   // MARK: Storing
 
   /// Entries of this failover epoch are about to be stored. Returns the later epoch that the log has reached, or 0.
-  private func enter(_ epoch: UInt16) -> UInt16 {
-    let reached: UInt16 = topic.writerState.progress.logEpoch
+  private func enter(_ epoch: UInt32) -> UInt32 {
+    let reached: UInt32 = topic.writerState.progress.logEpoch
     guard epoch > reached else { return epoch < reached ? reached : 0 }
     topic.writerState.progress.logEpoch = epoch
     topic.progressCursor.properties[.logEpoch] = Int64(epoch)
     return 0
+  }
+
+  /// An entry of an unknown epoch counts as new, unless a forced failover has left its region behind.
+  private func assumedEpoch(of origin: OriginKey) -> UInt32 {
+    let reached: UInt32 = topic.writerState.progress.logEpoch
+    guard let home = topic.fence?.home, home.takeover?.regions.contains(origin.region) == true else { return reached }
+    return min(reached, UInt32(clamping: home.epoch - 1))
   }
 
   /// Counts an entry in, and puts the counters into the broker's header.

@@ -31,6 +31,8 @@ package struct ProducerSpec: Sendable {
   package var supportsPartialProducer: Bool
   /// False if its sequence IDs need not grow, as with REST requests.
   package var isDeduplicated: Bool = true
+  /// Whether a stream's entries name their failover epochs.
+  package var namesEpochs: Bool = true
 
   package init(
     producerID: UInt64, life: UInt64 = 0, requestID: UInt64, name: String, isNameChosen: Bool, epoch: UInt64,

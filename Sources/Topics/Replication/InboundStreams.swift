@@ -44,6 +44,7 @@ struct InboundStreams: Sendable {
       }
       producer.resume = topic.writer.origins.watermark(key)
       grant.resume = topic.writer.origins.stamp(key)
+      grant.resume?.publishEpoch = topic.order.admittedEpoch(of: key)
     } else {
       for old in topic.producers.values where old.kind.isReplicator && Name(old.name) == Name(producer.name) {
         topic.producers.disconnect(old)

@@ -278,7 +278,12 @@ struct RelayLaneState: Sendable {
 
   /// What the lane can offer if the entry is behind a barrier; nil if it is not.
   private func barrier(before stamp: OriginStamp, _ notes: RelayScan.Notes, settled: Position) -> RelayOffer.Kind? {
-    let isStart: Bool = notes[MissingEntries.topicStart] == notes.unknown
+    // The origin may have replaced its copy and have the entries that this region has trimmed.
+    let followsTrimmed: Bool =
+      permit.restores && permit.passage != .all
+      && Position(ledgerID: stamp.previousLedgerID, entryID: stamp.previousEntryID)
+        > max(ahead.last, settled, notes[MissingEntries.compacted])
+    let isStart: Bool = notes[MissingEntries.topicStart] == notes.unknown && !followsTrimmed
     // In a refill, another source may hold entries from before the origin created the topic again.
     let hasHole: Bool = notes.unknown > settled && (!isStart || permit.passage == .all)
     // A message that never left its origin cannot be restored, and is not waited for.

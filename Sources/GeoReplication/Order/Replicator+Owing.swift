@@ -1,0 +1,22 @@
+import EventLoops
+import Failover
+import TopicLog
+import Topics
+
+extension Replicator: OwingSender {
+  func holdings(for destination: OwedEntries.Origin) -> [OwedEntries.Holding] {
+    let mayRewind: Bool = owesHistory || state.lastStored != nil && state.remote.isNew(destination.incarnation)
+    guard mayRewind || unconfirmedBacklog?.messages != 0 else { return [] }
+    wake()
+    let isStalled: Bool =
+      obstructingPause != nil
+      || (following.isIndirect ? sample(now: .now()).isBlocked : state.stage.flow == nil || state.refusals > 0)
+    var holding: OwedEntries.Holding = OwedEntries.Holding(
+      .init(region: link.region, incarnation: link.incarnation), last: topic.log.lastConfirmed,
+      isStalled ? .stalled : .sending)
+    if !mayRewind, !lacksRestored, let oldestEpoch, oldestEpoch.after <= state.acknowledged {
+      holding.fromEpoch = Int(oldestEpoch.epoch)
+    }
+    return [holding]
+  }
+}
