@@ -211,7 +211,7 @@ def test_a_refill_passes_a_message_whose_link_was_removed(sites, cut):
     refill = f"replication refill {NAMESPACE} --region eu"
     eventually(lambda: "excludes every relay to eu" in json.dumps(mesh_lag(us)), within=30)
     assert refill in json.dumps(mesh_lag(us))
-    print(sites.run(*refill.split(), "--yes"))
+    assert "some messages were skipped" in sites.run(*refill.split(), "--yes")
     assert_holds(eu, 41)
     gaps = us.admin("GET", f"persistent/{TOPIC}/stats")["replication"]["eu"]["gaps"]
     assert [(gap["reason"], gap["throughEntryId"]) for gap in gaps] == [("skipped", 1), ("skipped", 21)]

@@ -85,6 +85,9 @@ extension Topic {
       guard let end, topic.sharedPolicies.value.plan.remoteClusters.contains(order.region) else { return answer }
       topic.addBacklog(to: order.region, through: end, &answer)
       guard answer.isDone else { return answer }
+      if topic.runningReplicators[order.region]?.progress?.gaps.contains(where: { $0.reason == .skipped }) == true {
+        answer.note = "some messages were skipped; `meridian topics stats` lists the gaps"
+      }
       // The target may have dropped acknowledgements of messages that it did not expect to get.
       topic.subscriptionSync.streamOpened(to: order.region)
       do { try await topic.subscriptionSync.flush(to: order.region) } catch {
