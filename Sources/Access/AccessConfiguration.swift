@@ -1,9 +1,22 @@
 import Credentials
+import Transport
 
 /// Who may come in, and do what. The table of settings says what each means.
 package struct AccessConfiguration: Equatable, Sendable {
   /// Which name in a certificate is the role.
-  package enum CertificateRole: String, CaseIterable, Sendable { case commonName = "CN", dnsName = "DNS", uri = "URI" }
+  package enum CertificateRole: String, CaseIterable, Sendable {
+    case commonName = "CN", dnsName = "DNS", uri = "URI"
+
+    func name(in certificate: TLSPeer) -> String? {
+      let name: String? =
+        switch self {
+        case .commonName: certificate.commonName
+        case .dnsName: certificate.dnsNames.first
+        case .uri: certificate.uris.first
+        }
+      return name == "" ? nil : name
+    }
+  }
 
   package struct OpenID: Equatable, Sendable {
     package var issuers: [String] = []

@@ -73,7 +73,7 @@ package final class AuditLog: Sendable {
     let fields: [String: String?] = [
       "role": principal.role?.text, "proxy": (principal.proxy ?? principal.forwarder)?.text,
       "address": principal.address, "what": what,
-      "peer": principal.peerRegion, "outcome": outcome.rawValue, "detail": detail,
+      "peer": principal.peerRegion, "issuer": principal.guest?.region, "outcome": outcome.rawValue, "detail": detail,
       "proxyAddress": principal.proxyAddress, "claimedAddress": principal.claimedAddress,
     ]
     let line: Line = (

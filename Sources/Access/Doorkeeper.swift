@@ -16,6 +16,7 @@ package final class Doorkeeper: Sendable {
   private let authenticator = NIOLockedValueBox(Authenticator())
   private let credential = NIOLockedValueBox<ClientCredential?>(nil)
   private let peers = NIOLockedValueBox<[String: PeerRegion]>([:])
+  private let guests: NIOLockedValueBox<GuestIssuers> = NIOLockedValueBox(GuestIssuers())
   /// Refusals that the log has told in the present minute.
   private let told = NIOLockedValueBox<(minute: Int64, lines: Set<String>)>((0, []))
   private let logger: Logger?
@@ -58,6 +59,14 @@ package final class Doorkeeper: Sendable {
   /// Replaces the regions that this one is joined with.
   package func use(peers next: [String: PeerRegion]) { peers.withLockedValue { $0 = next } }
 
+  /// Replaces the credentials of other regions that namespaces accept.
+  package func use(guests next: GuestIssuers) { guests.withLockedValue { $0 = next } }
+
+  /// What other regions need to verify this broker's tokens.
+  package func offer(incarnation: UInt64) -> CredentialOffer {
+    authenticator.withLockedValue { $0 }.offer(incarnation: incarnation)
+  }
+
   /// Whether somebody has to say who they are for it.
   package func guards(_ action: Permission.Action) -> Bool {
     authenticator.withLockedValue {
@@ -75,14 +84,15 @@ package final class Doorkeeper: Sendable {
       counts.withLockedValue { $0.authenticated += 1 }
       return link
     }
-    guard authenticator.settings.authenticates else { return stranger }
+    guard authenticator.settings.authenticates || who.hasGuestCertificate else { return stranger }
     do {
-      let principal = try await authenticator.principal(of: who)
+      let principal = try await authenticator.principal(of: who, guests: guests.withLockedValue { $0 })
       counts.withLockedValue { $0.authenticated += 1 }
       return principal
     } catch {
       try refuse(
-        stranger, what, error as? BrokerError ?? BrokerError(.unauthenticated, "Authentication failed: \(error)"))
+        stranger, what, error as? BrokerError ?? BrokerError(.unauthenticated, "Authentication failed: \(error)"),
+        isEnforced: who.hasGuestCertificate)
       return stranger
     }
   }
@@ -120,10 +130,16 @@ package final class Doorkeeper: Sendable {
 
   /// Whether `require` would admit a client. It records no refusal, so it can filter the contents of a response.
   package func allows(_ permission: Permission, of principal: Principal, by policies: PolicyStore?) -> Bool {
-    principal.peerRegion == nil && (settings.onlyLogs || isGranted(permission, to: principal, by: policies))
+    principal.peerRegion == nil
+      && (settings.onlyLogs && principal.guest == nil || isGranted(permission, to: principal, by: policies))
   }
 
   private func isGranted(_ permission: Permission, to principal: Principal, by policies: PolicyStore?) -> Bool {
+    if let guest = principal.guest {
+      let authorizer: GuestAuthorizer = GuestAuthorizer(
+        settings: settings, guest: guest, namespace: permission.namespace.flatMap { policies?.cachedPolicies(for: $0) })
+      guard let role = principal.role, authorizer.allows(role.text, permission) else { return false }
+    }
     guard guards(permission.action) else { return true }
     guard let role = principal.role else { return false }
     let settings: AccessConfiguration = settings
@@ -137,14 +153,17 @@ package final class Doorkeeper: Sendable {
   /// The regions in whose names it may bring messages.
   package func regions(of principal: Principal) -> [String] {
     if let region = principal.peerRegion { return [region] }
+    guard principal.guest == nil else { return [] }
     return settings.replicators.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
       .filter { $0.count == 2 && Name($0[1]) == principal.role }.map { $0[0] }
   }
 
   /// Records a refusal, and throws it unless refusals are only logged.
-  private func refuse(_ principal: Principal, _ what: String, _ error: BrokerError) throws(BrokerError) {
-    // A peer's CA never opens more than the link, even while other refusals are only logged.
-    let onlyLogs = settings.onlyLogs && principal.peerRegion == nil
+  private func refuse(_ principal: Principal, _ what: String, _ error: BrokerError, isEnforced: Bool = false)
+    throws(BrokerError)
+  {
+    // Another region's credentials never open more than the link or the shared namespaces, even while other refusals are only logged.
+    let onlyLogs = settings.onlyLogs && principal.peerRegion == nil && principal.guest == nil && !isEnforced
     counts.withLockedValue { if error.kind == .unauthorized { $0.unauthorized += 1 } else { $0.unauthenticated += 1 } }
 
     let minute = WallClock.nowMs() / 60_000

@@ -1,7 +1,14 @@
 import Bytes
+import Catalog
 
 /// Who asks, as far as it was proven.
 package struct Principal: Hashable, Sendable, CustomStringConvertible {
+  /// Where a credential that another region has issued is valid.
+  package struct Guest: Hashable, Sendable {
+    package let region: String
+    var namespaces: Set<NamespaceName>
+  }
+
   /// Nil for a stranger.
   package var role: Name?
   /// The role of the proxy that speaks for it, which needs each permission too.
@@ -17,6 +24,8 @@ package struct Principal: Hashable, Sendable, CustomStringConvertible {
   package var claimedAddress: String?
   /// Set for the link of a peer region that has no role; ``PeerAuthorizer`` decides what it may do.
   package var peerRegion: String?
+  /// Set for a shared credential; ``GuestAuthorizer`` decides what it may do.
+  package var guest: Guest?
 
   package init(role: String? = nil, address: String = "") { (self.role, self.address) = (role.map(Name.init), address) }
 
@@ -24,6 +33,7 @@ package struct Principal: Hashable, Sendable, CustomStringConvertible {
   package var description: String {
     if let peerRegion { return "The link of region \(peerRegion)" }
     return (role.map { "Role \($0.text)" } ?? "An anonymous client")
+      + (guest.map { " with a shared credential of region \($0.region)" } ?? "")
       + (proxy.map { ", through the proxy \($0.text)," } ?? "")
   }
 }

@@ -1,9 +1,9 @@
 import COpenSSL
 
 /// Hashes, by OpenSSL's names.
-enum Digest {
+package enum Digest {
   /// Nil if the library does not have it, as in its FIPS mode.
-  static func of(_ bytes: [UInt8], _ name: String) -> [UInt8]? {
+  package static func of(_ bytes: [UInt8], _ name: String) -> [UInt8]? {
     var (digest, count) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), 0)
     return EVP_Q_digest(nil, name, nil, bytes, bytes.count, &digest, &count) == 1 ? Array(digest[..<count]) : nil
   }

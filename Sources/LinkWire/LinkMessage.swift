@@ -7,6 +7,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case gaps = 2
   case lagReports = 3
   case trust = 4
+  case credentials = 24
   case topicUse = 5
   case topicDeletion = 6
   case subscriptions = 7

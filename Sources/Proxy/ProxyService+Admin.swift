@@ -36,9 +36,8 @@ extension ProxyService {
       default: break
       }
       let isStreamed: Bool = Self.streamedPaths.contains { request.head.target.hasPrefix($0) }
-      let role: String? = request.head.headers["Authorization"] == nil ? request.peer?.commonName : nil
       let response: HTTPResponse =
-        try await isStreamed ? stream(request, for: role, on: loop) : forward(request, for: role, on: loop)
+        try await isStreamed ? stream(request, on: loop) : forward(request, on: loop)
       if !["GET", "HEAD", "OPTIONS"].contains(request.head.method), response.status < 300 {
         let what: String = "\(request.head.method) \(request.head.target.prefix { $0 != "?" })"
         logger.info(
@@ -64,18 +63,18 @@ extension ProxyService {
     return false
   }
 
-  private func stream(_ request: HTTPRequest, for role: String?, on loop: any EventLoop) async throws -> HTTPResponse {
+  private func stream(_ request: HTTPRequest, on loop: any EventLoop) async throws -> HTTPResponse {
     let relay: HTTPRelay = try await connect(to: nil) { broker, tls in
       try await HTTPRelay(
         host: broker.host, port: broker.port, tls: tls, on: loop, connectTimeout: Self.connectTime,
         idleTimeout: Self.answerTime)
     }
     return try await relay.forward(
-      Self.forwarded(request.head, for: role, at: request.remoteAddress?.ipAddress), body: request.body)
+      Self.forwarded(request.head, for: request.peer, at: request.remoteAddress?.ipAddress), body: request.body)
   }
 
   /// A body is held here before any broker has said who may send it.
-  private func forward(_ request: HTTPRequest, for role: String?, on loop: any EventLoop) async throws -> HTTPResponse {
+  private func forward(_ request: HTTPRequest, on loop: any EventLoop) async throws -> HTTPResponse {
     let (isLarge, address) = (request.body.declaredLength ?? .max > 64 << 10, request.remoteAddress?.ipAddress ?? "")
     let hasRoom =
       !isLarge
@@ -96,11 +95,11 @@ extension ProxyService {
       }
     }
     let body = try await request.body.collect(upTo: Self.largestRequest)
-    return try await forward(request.head, body, for: role, at: request.remoteAddress?.ipAddress, on: loop)
+    return try await forward(request.head, body, for: request.peer, at: request.remoteAddress?.ipAddress, on: loop)
   }
 
   private func forward(
-    _ head: HTTPRequestHead, _ body: ByteBuffer, for role: String?, at client: String?, on loop: any EventLoop
+    _ head: HTTPRequestHead, _ body: ByteBuffer, for peer: TLSPeer?, at client: String?, on loop: any EventLoop
   )
     async throws -> HTTPResponse
   {
@@ -116,7 +115,7 @@ extension ProxyService {
         alarm.cancel()
         connection.close()
       }
-      var sent: HTTPRequestHead = Self.forwarded(head, for: role, at: client)
+      var sent: HTTPRequestHead = Self.forwarded(head, for: peer, at: client)
       sent.headers.append("Content-Length", "\(body.readableBytes)")
       let answer = try await connection.send(sent, body: body)
       let leavesRegion = answer.head.headers["X-Meridian-Active-Region"] != nil
@@ -148,8 +147,13 @@ extension ProxyService {
     throw failure
   }
 
-  private static func forwarded(_ head: HTTPRequestHead, for role: String?, at client: String?) -> HTTPRequestHead {
+  private static func forwarded(_ head: HTTPRequestHead, for peer: TLSPeer?, at client: String?) -> HTTPRequestHead {
     var fields = Self.passing(head.headers)
+    let role: String? = head.headers["Authorization"] == nil ? peer?.commonName : nil
+    // Proxies of every release remove this field from what a client sends.
+    if let chain = peer?.guestChain {
+      fields.append("Forwarded", "\(TLSPeer.guestChainLabel)=\(PercentCoding.encode(chain))")
+    }
     // So the broker does not take the proxy's certificate for the client's.
     fields.append("X-Meridian-Proxy", role.map(PercentCoding.encode) ?? "")
     if let client { fields.append("X-Forwarded-For", client) }

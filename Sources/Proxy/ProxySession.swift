@@ -95,6 +95,9 @@ final class ProxySession: ConnectionOwner, @unchecked Sendable {
       let wanted = command.connect.hasProxyToBrokerURL ? command.connect.proxyToBrokerURL : nil
       var greeting = ByteBuffer()
       command.connect.passThroughProxy(for: client.peer?.commonName, at: address?.ipAddress)
+      if let chain = client.peer?.guestChain {
+        (command.connect.originalAuthMethod, command.connect.originalAuthData) = (TLSPeer.guestChainLabel, chain)
+      }
       try PulsarFrameEncoder.encode(command, into: &greeting)
       phase = .connecting
       client.pauseReading()

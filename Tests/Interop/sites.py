@@ -12,7 +12,7 @@ import subprocess
 import pulsar
 import requests
 
-from guarded import bearer, token, with_tokens
+from guarded import bearer, openssl, signed, token, with_tokens
 from meridian import BINARY, Region, free_ports, quiet
 from processes import run
 
@@ -50,9 +50,12 @@ class Site(Region):
         """Issues a new certificate and overwrites the trust file, as docker/secrets.sh does."""
         run("certs", "issue", self.name, "--dir", self.authority, "--output", self.certs)
 
-    def start(self, *arguments, **options):
+    def write_settings(self):
         lines = [f"{key}={value}\n" for key, value in self.settings.items() if value is not None]
         (self.directory / "conf").write_text("".join(lines))
+
+    def start(self, *arguments, **options):
+        self.write_settings()
         return super().start(f"--config={self.directory}/conf", *arguments, **options)
 
     def call(self, method, path, body=None):
@@ -70,11 +73,33 @@ class Site(Region):
         return pulsar.Client(self.url, credential, operation_timeout_seconds=20, logger=quiet(), **options)
 
 
+class KeyedSite(Site):
+    """Signs its tokens with a key pair and has a CRL, so it can share credentials."""
+
+    def __init__(self, directory, name, **settings):
+        self.key, self.tokens = directory / f"{name}.private", {}
+        own = {"tokenSecretKey": None, "tokenPublicKey": f"file://{self.key.with_suffix('.public')}"}
+        self.replace_key()
+        super().__init__(directory, name, **own | {"tlsCrlFilePath": directory / name / "authority/ca.crl"} | settings)
+
+    def replace_key(self):
+        openssl("genrsa", "-out", self.key, 2048)
+        openssl("pkey", "-in", self.key, "-pubout", "-out", self.key.with_suffix(".public"))
+        self.tokens.clear()
+
+    def token(self, role):
+        if role not in self.tokens:
+            self.tokens[role] = signed(
+                {"alg": "RS256"}, {"sub": role}, lambda text: openssl("sha256", "-sign", self.key, data=text)
+            )
+        return self.tokens[role]
+
+
 class Sites:
     """Sites that are not joined yet, as attributes by their names. `settings` apply to each."""
 
-    def __init__(self, directory, names=("us", "eu"), **settings):
-        self.all = [Site(directory, name, **settings) for name in names]
+    def __init__(self, directory, names=("us", "eu"), kind=Site, **settings):
+        self.all = [kind(directory, name, **settings) for name in names]
         self.environment = {"XDG_CONFIG_HOME": str(directory / "config")}
         for site in self.all:
             setattr(self, site.name, site)

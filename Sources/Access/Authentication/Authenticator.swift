@@ -8,6 +8,7 @@ import Transport
 /// Finds out who somebody is, by the settings and key files of one moment.
 package struct Authenticator: Sendable {
   private enum Provider: String { case token, tls, basic, openid }
+  private typealias Proven = (role: String, endMs: Int64?, guest: Principal.Guest?)
 
   let settings: AccessConfiguration
   private var providers: Set<Provider> = []
@@ -77,11 +78,26 @@ package struct Authenticator: Sendable {
   /// Whether the common name of a verified certificate is a role.
   var acceptsCommonNames: Bool { providers.contains(.tls) && settings.certificateRole == .commonName }
 
+  /// The token keys and the rules for roles, without CAs.
+  func offer(incarnation: UInt64) -> CredentialOffer {
+    var issued: IssuedCredentials = IssuedCredentials(incarnation: incarnation)
+    (issued.tokenKeys, issued.reservedRoles) = (keys.compactMap(\.sharedForm), settings.reservedRoles)
+    (issued.roleClaim, issued.audienceClaim) = (settings.tokens.roleClaim, settings.tokens.audienceClaim)
+    issued.audiences = settings.tokens.audiences
+    if providers.contains(.tls) { issued.certificateRole = settings.certificateRole.rawValue }
+    let hasSecretKey: Bool = issued.tokenKeys.count < keys.count
+    if hasSecretKey { issued.unshared.append("tokens signed with tokenSecretKey") }
+    if providers.contains(.basic) { issued.unshared.append("passwords") }
+    if providers.contains(.openid) { issued.unshared.append("OpenID tokens") }
+    return CredentialOffer(issued, authenticates: settings.authenticates, hasSecretKey: hasSecretKey)
+  }
+
   /// Throws an `InputError` if it proves nothing, and a `BrokerError` if that cannot be told now.
-  func principal(of who: Introduction) async throws -> Principal {
+  func principal(of who: Introduction, guests: GuestIssuers = GuestIssuers()) async throws -> Principal {
+    if let chain = who.guestChain { return try await principal(of: who, certified: guests.match(chain: chain), guests) }
     // A proxy that names nobody must not lend its own certificate to its client.
     let certificate = who.isProxied && who.originalRole == nil ? nil : who.certificate
-    var (role, endMs) = try await check(who.proof, certificate)
+    var (role, endMs, guest) = try await check(who.proof, certificate, guests)
     var principal = Principal(address: who.address)
     if settings.proxies.has(role) {
       principal.proxy = Name(role)
@@ -94,8 +110,8 @@ package struct Authenticator: Sendable {
       }
       role = original
       if settings.checksOriginalProof, let proof = who.originalProof {
-        let client = try await check(proof, nil)
-        (role, endMs) = (client.role, [endMs, client.endMs].compactMap { $0 }.min())
+        let client = try await check(proof, nil, guests)
+        (role, endMs, guest) = (client.role, [endMs, client.endMs].compactMap { $0 }.min(), client.guest)
       }
       guard !settings.proxies.has(role) else {
         throw InputError("a proxy cannot act on behalf of the proxy role \(role)")
@@ -103,8 +119,54 @@ package struct Authenticator: Sendable {
     } else if who.originalRole != nil, !who.isWebSocketService, settings.authorizes {
       throw InputError("role \(role) cannot act on behalf of another role because it is not in proxyRoles")
     }
-    (principal.role, principal.endMs) = (Name(role), endMs)
+    (principal.role, principal.endMs, principal.guest) = (Name(role), endMs, guest)
     return principal
+  }
+
+  /// A client with another region's certificate stays within that region's namespaces, whichever token it presents.
+  private func principal(of who: Introduction, certified: GuestIssuers.Match, _ guests: GuestIssuers) async throws
+    -> Principal
+  {
+    var principal: Principal = Principal(role: certified.role, address: who.address)
+    principal.guest = certified.scope
+    if !who.proof.secret.isEmpty || certified.role == nil {
+      let proven: Proven = try await check(who.proof, nil, guests)
+      (principal.role, principal.endMs) = (Name(proven.role), proven.endMs)
+      if let guest = proven.guest { principal.guest?.namespaces.formIntersection(guest.namespaces) }
+    } else if who.certificate?.guestChain == nil {
+      // Certificates are public, so only a proxy can vouch that the client has the key.
+      guard let proxy = settings.proxyRole(of: who.certificate), !settings.checksOriginalProof else {
+        throw InputError(
+          "a client certificate needs a proxy whose role is in proxyRoles, and authenticateOriginalAuthData=false")
+      }
+      principal.proxy = proxy
+    }
+    if let role = principal.role?.text, settings.reservedRoles.has(role) {
+      throw GuestIssuers.reserved(role, of: certified.scope.region)
+    }
+    return principal
+  }
+
+  /// This region's own keys take precedence over shared ones.
+  private func check(_ proof: Proof, _ certificate: TLSPeer?, _ guests: GuestIssuers) async throws -> Proven {
+    func asGuest() throws -> Proven? {
+      guard let match = try guests.match(proof, leewaySeconds: settings.tokens.leewaySeconds, nowMs: WallClock.nowMs()),
+        let role = match.role
+      else { return nil }
+      guard !settings.reservedRoles.has(role) else { throw GuestIssuers.reserved(role, of: match.scope.region) }
+      return (role, match.endMs, match.scope)
+    }
+    // Without a provider for tokens, the client would get the anonymous role.
+    if providers.isDisjoint(with: [.token, .openid]), certificate?.isVerified != true, let guest = try asGuest() {
+      return guest
+    }
+    do {
+      let own: (role: String, endMs: Int64?) = try await check(proof, certificate)
+      return (own.role, own.endMs, nil)
+    } catch let refusal as InputError {
+      guard let guest = try asGuest() else { throw refusal }
+      return guest
+    }
   }
 
   private func check(_ proof: Proof, _ certificate: TLSPeer?) async throws -> (role: String, endMs: Int64?) {
@@ -127,13 +189,7 @@ package struct Authenticator: Sendable {
       return (user, nil)
     }
     if providers.contains(.tls), let certificate, certificate.isVerified {
-      let name =
-        switch settings.certificateRole {
-        case .commonName: certificate.commonName
-        case .dnsName: certificate.dnsNames.first
-        case .uri: certificate.uris.first
-        }
-      guard let name, !name.isEmpty else {
+      guard let name = settings.certificateRole.name(in: certificate) else {
         throw InputError("the certificate has no \(settings.certificateRole.rawValue)")
       }
       return (name, nil)

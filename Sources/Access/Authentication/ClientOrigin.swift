@@ -23,14 +23,8 @@ extension Principal {
 
 extension AccessConfiguration {
   /// The role of a verified certificate of this region, if it is in `proxyRoles`.
-  fileprivate func proxyRole(of certificate: TLSPeer?) -> Name? {
+  func proxyRole(of certificate: TLSPeer?) -> Name? {
     guard let certificate, certificate.isVerified, certificate.peerRegion == nil else { return nil }
-    let role =
-      switch certificateRole {
-      case .commonName: certificate.commonName
-      case .dnsName: certificate.dnsNames.first
-      case .uri: certificate.uris.first
-      }
-    return role.flatMap { proxies.has($0) ? Name($0) : nil }
+    return certificateRole.name(in: certificate).flatMap { proxies.has($0) ? Name($0) : nil }
   }
 }

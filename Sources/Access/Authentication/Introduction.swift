@@ -17,6 +17,13 @@ package struct Introduction: Sendable {
   package var forwardedAddress: String?
   /// The region that the connection claims to be the link of.
   package var declaredRegion: String?
+  /// The chain of another region's client certificate, as Meridian's proxy reports it.
+  package var forwardedGuestChain: String?
+
+  /// Whether the client's certificate is a shared credential. Such a client is restricted even without authentication.
+  package var hasGuestCertificate: Bool { guestChain != nil }
+
+  var guestChain: String? { certificate?.guestChain ?? forwardedGuestChain }
 
   /// Whether the certificate is from the CA of a peer region. Such a connection is restricted even without authentication.
   package var isFromPeerAuthority: Bool { certificate?.peerRegion != nil }

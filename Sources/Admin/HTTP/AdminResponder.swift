@@ -83,7 +83,9 @@ struct AdminResponder: Sendable {
       let who = request.sender
       var principal = Principal(address: who.address)
       do throws(BrokerError) {
-        if doorkeeper.guards(route.action) { principal = try await doorkeeper.authenticate(who, for: what) }
+        if doorkeeper.guards(route.action) || who.hasGuestCertificate {
+          principal = try await doorkeeper.authenticate(who, for: what)
+        }
         principal = principal.located(by: who, doorkeeper.settings)
         try doorkeeper.require(permission, of: principal, by: policies, for: what)
       } catch {

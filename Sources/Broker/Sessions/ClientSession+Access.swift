@@ -6,6 +6,7 @@ import EventLoops
 import PulsarWire
 import Subscriptions
 import Topics
+import Transport
 
 /// Who the client is, for how long that holds, and what it may still do.
 extension ClientSession {
@@ -37,6 +38,13 @@ extension ClientSession {
   /// Whether this is a client of a closed region, which may still lack its grants and the keys of other regions.
   private var isShutOut: Bool { broker.clientGate.isClosed && identity.introduction?.declaredRegion == nil }
 
+  /// Nil unless the lookup is an ``AccessCheck``.
+  func checkAccess(_ command: ProtoCommandLookupTopic) -> ProtoCommandLookupTopicResponse? {
+    AccessCheck.response(to: command, from: identity.principal) {
+      doorkeeper.allows($0, of: identity.principal, by: broker.policies)
+    }
+  }
+
   func introduce(_ command: ProtoCommandConnect) {
     guard identity.introduction == nil else { return abort("client sent CONNECT twice") }
     var who = Introduction(
@@ -46,13 +54,18 @@ extension ClientSession {
     if !command.meridianClientAddress.isEmpty { who.forwardedAddress = command.meridianClientAddress }
     if !command.originalPrincipal.isEmpty { who.originalRole = command.originalPrincipal }
     who.originalProof = Proof(method: command.originalAuthMethod, secret: command.originalAuthData.utf8)
+    if who.isOriginalCommonName, command.originalAuthMethod == TLSPeer.guestChainLabel {
+      who.forwardedGuestChain = command.originalAuthData
+    }
     if command.featureFlags.hasMeridian { who.declaredRegion = command.featureFlags.meridian.region }
     // The certificate of a proxied connection is disregarded, and with it the limits on a peer.
     guard !(who.isFromPeerAuthority && who.isProxied) else {
       return abort("a connection cannot identify itself as both a peer region and a proxy")
     }
     (identity.introduction, identity.principal) = (who, Principal(address: host).located(by: who, doorkeeper.settings))
-    guard doorkeeper.settings.authenticates || who.isFromPeerAuthority else { return connect(command) }
+    guard doorkeeper.settings.authenticates || who.isFromPeerAuthority || who.hasGuestCertificate else {
+      return connect(command)
+    }
     do { try take(.address(host)) } catch { return authenticated(.failure(error)) }
     identity.greeting = Boxed(command)
     authenticate()

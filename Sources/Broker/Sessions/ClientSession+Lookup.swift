@@ -13,7 +13,7 @@ extension ClientSession {
     let autoCreates = command.hasMetadataAutoCreationEnabled ? command.metadataAutoCreationEnabled : true
     // Zero partitions tell a client that there are no transactions. That is no secret, so it needs no grant.
     let isCoordinator: Bool = command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
-    runLookup(needing: isCoordinator ? Permission(.enter) : Permission(.lookUp, try TopicName(command.topic))) {
+    runLookup(needing: isCoordinator ? Permission(.probe) : Permission(.lookUp, try TopicName(command.topic))) {
       [queries] () -> Int in
       guard !isCoordinator else { return 0 }
       let topic: TopicName = try TopicName(command.topic)
@@ -37,7 +37,7 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandLookupTopic) {
-    if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
+    if let response = checkAccess(command) ?? redirect(command) { return send(ProtoBaseCommand(response)) }
     let requestID = command.requestID
     runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)

@@ -75,6 +75,7 @@ extension PolicyStore {
     try await updateCanaries { $0.forget(name) }
     // A region that is deleted must not remain trusted.
     _ = try await metadata.update(PeerStore.prefix + name) { _ in nil }
+    try await SharedIssuerStore(metadata).removeAll(of: name)
     try await removePauses(within: ReplicationPause.Scope(to: name))
   }
 

@@ -104,6 +104,7 @@ extension PolicyStore {
   /// Deletes a namespace with its topic policies and partitioned-topic records; throws `notFound`. Topics are the caller's.
   public func deleteNamespace(_ namespace: NamespaceName) async throws {
     guard try await read(.namespace(namespace), NamespacePolicies.self) != nil else { throw Self.missing(namespace) }
+    try await SharedIssuerStore(metadata).removeAll(in: namespace)
     // The namespace goes last: a crash in between leaves something that can be deleted again.
     for prefix in [PolicyKey.topicPolicies, PolicyKey.partitionedTopics, PolicyKey.resourceQuotas] {
       for path in try await metadata.keys(prefix: "\(prefix)\(namespace)/") {

@@ -16,6 +16,7 @@ struct FailoverCommand: ParsableCommand {
       FailoverPlanCommand.self, FailoverStatusCommand.self, FailoverRunCommand.self, Cancel.self, Release.self,
       Dismiss.self,
       FailoverDivergenceCommand.self, FailoverResetEpochsCommand.self,
+      FailoverClientConfigCommand.self,
     ])
 
   /// Lets a script pass `--yes` to every command that changes a failover.

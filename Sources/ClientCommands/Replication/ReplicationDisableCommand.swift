@@ -8,7 +8,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "disable", abstract: "Stop replicating a namespace, without deleting data.",
     discussion: """
-      Stops replication and policy sync in every direction. Each region keeps its
+      Stops replication, policy sync and shared credentials. Each region keeps its
       topics, messages and policies, and the regions stay joined. The command reports
       the messages that were not yet replicated; to have none, stop the producers and
       run `meridian lag --until-ok` first.
@@ -32,6 +32,8 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
   var subscriptionsOnly: Bool = false
   @Flag(help: "Undo `enable --relay` in all regions. It is refused if a destination has no direct link.")
   var relayOnly: Bool = false
+  @Flag(help: "Undo `enable --share-credentials`, and disconnect the clients that depend on it. Replication continues.")
+  var credentialsOnly: Bool = false
   @Flag(help: "Skip regions that cannot be reached, and change only the others.") var force = false
   @Flag(help: "Show the planned changes and the number of unreplicated messages, without changing anything.")
   var dryRun = false
@@ -39,6 +41,10 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard regions.map({ Arguments.items([$0]).isEmpty }) != true else { throw ValidationError("--regions is empty") }
+    guard !credentialsOnly || !relayOnly && !subscriptionsOnly && !syncOnly else {
+      throw ValidationError(
+        "--credentials-only cannot be combined with --relay-only, --subscriptions-only or --sync-only")
+    }
     guard !relayOnly || !subscriptionsOnly && !syncOnly && regions == nil else {
       throw ValidationError("--relay-only cannot be combined with --subscriptions-only, --sync-only or --regions")
     }
@@ -51,7 +57,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     ProgressLine.begin("Disabling replication", json: false)
     let namespace = try NamespaceName(namespace.name)
     var directory: RegionSet = try mesh.regionSet()
-    let (admins, unavailable) = try await directory.regions(of: namespace)
+    let (admins, unavailable) = try await directory.regions(of: namespace, withIssuers: true)
     if let first = unavailable.first, !force {
       throw CommandFailure(lines: [first.reason, "Nothing was changed. If the region is gone, add --force."])
     }
@@ -70,6 +76,10 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
     } else if subscriptionsOnly {
       for admin in admins {
         if let change = try await admin.stoppingSubscriptions(of: namespace) { changes.append(change) }
+      }
+    } else if credentialsOnly {
+      for admin in admins {
+        changes += try await admin.stoppingCredentials(of: namespace, with: others(of: admin.name))
       }
     } else if syncOnly {
       for admin in admins {
@@ -95,7 +105,7 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
       return print(
         "Subscriptions of \(namespace) are now replicated only on request. Existing copies were not deleted.")
     }
-    let what = syncOnly ? "Policy sync" : "Replication"
+    let what = syncOnly ? "Policy sync" : credentialsOnly ? "Credential sharing" : "Replication"
     print("\(what) of \(namespace) has stopped in \(leaving.joined(separator: ", ")). No data was deleted.")
   }
 }

@@ -22,9 +22,13 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       joined: run `meridian join` first for each pair that should have a direct link.
       Repeating the command keeps relays on, and updates their topology.
 
+      With --share-credentials, each region accepts the others' application tokens and
+      client certificates for this namespace, but never as a superuser or tenant admin.
+
       Examples:
         meridian replication enable acme/orders --regions us,eu --retention 1d --subscriptions
         meridian replication enable acme/orders --regions us,eu,ap --retention 1d --relay
+        meridian replication enable acme/orders --regions us,eu --share-credentials
       """)
 
   @Argument(help: "Namespace, as tenant/namespace.") var namespace: NamespaceArgument
@@ -51,6 +55,10 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
   var subscriptions: Bool = false
   @Flag(help: "Forward messages through other regions where a direct link is missing or down.")
   var relay: Bool = false
+  @Flag(help: "Accept each region's application tokens and client certificates in the others, for this namespace only.")
+  var shareCredentials: Bool = false
+  @Flag(help: "With --share-credentials: stop accepting the keys and CAs that a region had before it was rebuilt.")
+  var forgetLostKeys: Bool = false
   @Flag(help: "Show the planned changes without applying them.") var dryRun = false
   @OptionGroup var mesh: MeshOptions
   @OptionGroup var tables: TableOptions = TableOptions([PolicyComparison.Difference].table)
@@ -62,6 +70,9 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
       throw ValidationError("--regions needs two or more different regions, such as --regions us,eu")
     }
     guard retention != nil || retentionSize == nil else { throw ValidationError("--retention-size needs --retention") }
+    guard shareCredentials || !forgetLostKeys else {
+      throw ValidationError("--forget-lost-keys needs --share-credentials")
+    }
     _ = try wantedRetention()
   }
 
@@ -75,6 +86,7 @@ struct ReplicationEnableCommand: AsyncParsableCommand {
     (operation.chosen, operation.retention) = try (source(among: admins), wantedRetention())
     (operation.subscriptions, operation.relays) = (subscriptions, relay)
     (operation.startPoint, operation.layout) = (startAt?.point, tables.layout)
+    (operation.sharesCredentials, operation.forgetsLostKeys) = (shareCredentials, forgetLostKeys)
     let plan: EnableOperation.Plan = try await operation.plan()
     print(operation.notices(of: plan))
     guard !dryRun else { return plan.changes.showDryRun() }

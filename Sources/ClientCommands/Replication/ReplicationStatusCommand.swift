@@ -12,7 +12,8 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
     discussion: """
       Shows, for each region, its destinations, its policy sync, its retention, its
       unreplicated messages, and which subscriptions it replicates.
-      It then lists pauses, relay paths, local overrides and policies that differ.
+      It then lists pauses, relay paths, shared credentials, local overrides and
+      policies that differ.
       The exit code does not depend on what is found; use `meridian lag` as a check.
 
       Example: meridian replication status acme/orders
@@ -59,6 +60,9 @@ struct ReplicationStatusCommand: AsyncParsableCommand {
         region.replicateSubscriptions == true ? "all" : "on request")
       notes += (region.pauses ?? []).map { "PAUSED: \($0.notice(in: region.name))" }
       notes += (region.via ?? [:]).map { "\(region.name):\($0.key) via \($0.value.joined(separator: ","))" }.sorted()
+      if let issuers = region.acceptsCredentialsOf, !issuers.isEmpty {
+        notes.append("\(region.name) accepts the application credentials of \(issuers.joined(separator: ", ")).")
+      }
       notes += region.overrides.map { "\(region.name) overrides \($0)" }
     }
     if !status.differences.isEmpty {

@@ -41,7 +41,7 @@ package struct Token: Sendable {
         + (fits ? "" : ": no configured key supports its algorithm \(algorithm.rawValue)"))
   }
 
-  func isSigned(by key: TokenKey) -> Bool {
+  package func isSigned(by key: TokenKey) -> Bool {
     // `crit` names extensions that a reader must know.
     guard header["crit"] == nil, let algorithm = header.text("alg").flatMap(TokenAlgorithm.init) else { return false }
     return key.verifies(signature, of: signed, algorithm)

@@ -50,6 +50,20 @@ package final class TokenKey: @unchecked Sendable {
     }
   }
 
+  /// Reads the ``sharedForm`` of a key. The result is never a secret key.
+  package convenience init(sharedForm: String) throws(InputError) {
+    try self.init(.public, encoded: Base64.decode(sharedForm) ?? [])
+  }
+
+  /// The public key as Base64 of SubjectPublicKeyInfo; nil for a secret key.
+  package var sharedForm: String? {
+    guard !algorithms.contains(where: \.isSymmetric) else { return nil }
+    var start: UnsafeMutablePointer<UInt8>?
+    let count: Int = Int(i2d_PUBKEY(handle, &start))
+    defer { CRYPTO_free(start, nil, 0) }
+    return count > 0 ? Base64.encode(UnsafeBufferPointer(start: start, count: count)) : nil
+  }
+
   deinit { EVP_PKEY_free(handle) }
 
   /// Nil if this key cannot sign so.

@@ -15,6 +15,11 @@ package struct TokenRules: Equatable, Sendable {
   package func check(_ token: Token, keys: [TokenKey], nowMs: Int64) throws(InputError) -> (role: String, endMs: Int64?)
   {
     guard keys.contains(where: token.isSigned) else { throw token.signatureProblem(keys) }
+    return try checkClaims(of: token, nowMs: nowMs)
+  }
+
+  /// For a token whose signature has been verified.
+  package func checkClaims(of token: Token, nowMs: Int64) throws(InputError) -> (role: String, endMs: Int64?) {
     let (claims, leeway) = (token.claims, Int64(leewaySeconds) * 1000)
     for name in ["exp", "nbf"] where claims[name] != nil && claims.milliseconds(name) == nil {
       throw InputError("the token's \(name) claim is not a valid timestamp")

@@ -530,6 +530,68 @@ public struct LinkTrust: Message {
   }
 }
 
+/// Asks for the receiver's public keys, CAs and CRLs. Refused unless the namespace shares credentials with the sender.
+public struct LinkCredentials: Message {
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  /// SHA-256 of the credentials that the sender has.
+  public var knownDigest: Data { get { _knownDigest ?? Data() } set { _knownDigest = newValue } }
+  public var hasKnownDigest: Bool { _knownDigest != nil }
+  public mutating func clearKnownDigest() { _knownDigest = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _knownDigest: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Credentials.namespace" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Credentials.namespace")
+      case 18: _knownDigest = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _knownDigest)
+    writer.string(10, _namespace)
+  }
+}
+
+public struct LinkCredentialsReply: Message {
+  /// JSON, as in GET /meridian/v1/credentials. Absent if it matches known_digest.
+  public var credentials: Data { get { _credentials ?? Data() } set { _credentials = newValue } }
+  public var hasCredentials: Bool { _credentials != nil }
+  public mutating func clearCredentials() { _credentials = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _credentials: Data?
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _credentials = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(10, _credentials)
+  }
+}
+
 /// Asks whether the receiver needs a topic that the sender wants to delete as inactive. Reply: TopicUseReply.
 public struct LinkTopicUse: Message {
   /// A topic or one partition.

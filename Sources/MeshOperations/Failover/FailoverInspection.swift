@@ -14,6 +14,8 @@ struct FailoverInspection: Sendable {
     ("failover epochs", EpochCheck.check),
     ("schemas", SchemaCheck.check),
     ("the client address", ClientAddressCheck.check),
+    ("credentials", CredentialCheck.check),
+    ("the application's token", ApplicationCheck.check),
     ("the routes of applications", ClientAddressCheck.routes),
   ]
 

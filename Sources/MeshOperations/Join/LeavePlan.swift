@@ -52,6 +52,7 @@ package struct LeavePlan: Sendable {
       for (name, policies) in region.namespaces.sorted(by: { $0.key < $1.key }) {
         try stopRedirecting(name, in: region)
         try revokeGrants(name, policies, in: region)
+        try stopSharingCredentials(name, in: region)
         if namespaces.isEmpty { try disallow(name, policies, in: region) }
       }
       if namespaces.isEmpty { try removePeers(of: region) } else { try unshare(namespaces, in: region) }
@@ -137,6 +138,14 @@ package struct LeavePlan: Sendable {
       )
       let rest = actions.filter { $0 != "produce" }
       if rest.isEmpty { try add(region, summary, "DELETE", path) } else { try add(region, summary, "POST", path, rest) }
+    }
+  }
+
+  private mutating func stopSharingCredentials(_ name: NamespaceName, in region: LeavingRegion) throws {
+    let issuers: [String] = region.issuers[name] ?? []
+    changes += try SharingPlan.removals(of: region.others, among: issuers, for: name, in: region.name)
+    notes += issuers.filter(region.others.contains).map {
+      "\(region.name) disconnects the clients of \(name) that use credentials of \($0)."
     }
   }
 

@@ -16,6 +16,8 @@ struct LeavingRegion: Sendable {
   /// The regions that each namespace syncs its policies with.
   var syncRegions: [NamespaceName: [String]] = [:]
   var homes: [NamespaceName: NamespaceHome] = [:]
+  /// The regions whose credentials each namespace accepts.
+  var issuers: [NamespaceName: [String]] = [:]
   /// Nil for Apache Pulsar.
   var lag: LagReport?
 }
@@ -43,6 +45,7 @@ extension LeavingRegion {
       syncRegions[namespace] = sync?.regions
       let failover: FailoverState? = try await region.find(AdminPath.failover(namespace))
       homes[namespace] = failover?.home
+      issuers[namespace] = try await region.sharedIssuers(of: namespace).keys.sorted()
     }
     // Last, so that it is as close as possible to the end of replication.
     lag = try await region.find(AdminPath.meridian(["lag"]))

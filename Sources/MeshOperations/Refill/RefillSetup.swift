@@ -47,6 +47,23 @@ package struct RefillSetup: Sendable {
       }
     }
     namespaceChanges += grants
+    try await planCredentials(isBeingCreated: plan.stored?.stage == .creating)
+  }
+
+  private mutating func planCredentials(isBeingCreated: Bool) async throws {
+    var others: [RegionCredentials] = []
+    for source in sources where try await !source.sharedIssuers(of: namespace).isEmpty {
+      if let region = try await source.credentials(of: namespace) { others.append(region) }
+    }
+    guard others.contains(where: { $0.accepted[target.name] != nil }) else { return }
+    guard let own = try await target.credentials(of: namespace) else {
+      return warnings.append("\(target.name) runs an earlier release, and will refuse the credentials of other regions")
+    }
+    let isCreated: Bool = namespaceChanges.contains { $0.path == AdminPath.namespace(namespace) }
+    let sharing: SharingPlan = try SharingPlan(
+      restoring: namespace, in: own, from: others, isNew: isCreated || isBeingCreated)
+    namespaceChanges += sharing.changes
+    warnings += sharing.notes.map { String($0.dropLast()) }
   }
 
   /// Tests the links before the namespace depends on them.

@@ -65,8 +65,9 @@ package struct RegionSet: Sendable {
   }
 
   /// All regions of a namespace: those that any of them replicates or syncs it with.
+  /// - Parameter withIssuers: also those whose credentials any of them accepts.
   package mutating func regions(
-    of namespace: NamespaceName
+    of namespace: NamespaceName, withIssuers: Bool = false
   ) async throws -> (admins: [RegionClient], unavailable: [(name: String, reason: String)]) {
     // A destination of one-way replication does not list its source.
     let replicating = try? await first { try await $0.regions(of: namespace)?.count ?? 0 > 1 }
@@ -79,6 +80,9 @@ package struct RegionSet: Sendable {
       do {
         let admin = try await region(name)
         queue += try await admin.regions(of: namespace)?.filter { seen.insert($0).inserted } ?? []
+        if withIssuers {
+          queue += try await admin.sharedIssuers(of: namespace).keys.sorted().filter { seen.insert($0).inserted }
+        }
         admins.append(admin)
       } catch {
         unavailable.append((name, "\(error)"))

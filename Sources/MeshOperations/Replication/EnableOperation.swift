@@ -39,6 +39,10 @@ package struct EnableOperation: MeshOperation {
   package var subscriptions: Bool = false
   /// Whether to turn on relays. False keeps them if they are on.
   package var relays: Bool = false
+  /// Whether the regions accept each other's application credentials. False keeps what is shared.
+  package var sharesCredentials: Bool = false
+  /// Whether to stop accepting the keys that rebuilt regions have lost.
+  package var forgetsLostKeys: Bool = false
   /// Where new regions start; nil keeps the source's policies.
   package var startPoint: ReplicationStartPoint?
   /// For the table of policies that differ.
@@ -110,7 +114,13 @@ package struct EnableOperation: MeshOperation {
     }
     // A destination gets its retention before the first message is sent to it.
     let startsSending = { (change: RegionChange) in change.path == AdminPath.namespace(namespace, "replication") }
-    let changes = join.changes.filter { !startsSending($0) } + sync + join.changes.filter(startsSending)
+    var changes = join.changes.filter { !startsSending($0) } + sync + join.changes.filter(startsSending)
+    if sharesCredentials {
+      let sharing: SharingPlan = try await SharingPlan(
+        enabling: namespace, reading: regions, forgetsLost: forgetsLostKeys)
+      changes += sharing.changes
+      notes += sharing.notes
+    }
     return Plan(
       source: source, differences: comparison.differences, join: join, changes: changes, relay: relay,
       findings: notes.map { Finding(.operation, .notice, $0) })
@@ -143,6 +153,10 @@ package struct EnableOperation: MeshOperation {
     if let relay = plan.relay { lines.append("Relays are on, over these links: \(relay.linkList).") }
     if subscriptions {
       lines.append("All of its durable subscriptions are replicated; `meridian lag --subs` shows their state.")
+    }
+    if sharesCredentials {
+      lines.append(
+        "Application credentials are shared. For client settings, run: meridian failover client-config \(namespace)")
     }
     let notes: [String] = await joiner.retentionNotices().map(\.description)
     return Outcome(lines: lines, notes: notes)

@@ -30,6 +30,10 @@ package struct ReplicationStatus: Encodable, Sendable {
     package var via: [String: [String]]?
     /// Its pauses that apply to the namespace; nil if there are none.
     package var pauses: [ReplicationPause]?
+    /// The regions whose application credentials it accepts; nil if there are none.
+    package var acceptsCredentialsOf: [String]?
+
+    fileprivate var issuers: [String] { acceptsCredentialsOf ?? [] }
   }
 
   package let namespace: String
@@ -44,6 +48,7 @@ package struct ReplicationStatus: Encodable, Sendable {
     self.namespace = namespace.description
     var reports: [(region: String, report: PolicySyncReport)] = []
     var withheld: [WithheldNotice] = []
+    var sharing: [RegionCredentials] = []
     for admin in admins {
       var region = Region(name: admin.name)
       defer { regions.append(region) }
@@ -77,6 +82,10 @@ package struct ReplicationStatus: Encodable, Sendable {
         region.pauses = pauses.isEmpty ? nil : pauses
       }
       region.via = via.isEmpty ? nil : via
+      if try await !admin.sharedIssuers(of: namespace).isEmpty, let own = try await admin.credentials(of: namespace) {
+        region.acceptsCredentialsOf = own.accepted.keys.filter { $0 != admin.name }.sorted()
+        sharing.append(own)
+      }
       guard let report = try await admin.policySync(of: namespace) else { continue }
       reports.append((admin.name, report))
       region.syncsWith = report.regions.filter { $0 != admin.name }.sorted()
@@ -93,6 +102,7 @@ package struct ReplicationStatus: Encodable, Sendable {
       "\($0.name) refuses producers until the refill ends."
     }
     notices += oneSided(\.sendsTo, "replicates to") + oneSided(\.syncsWith, "syncs policies with")
+    notices += credentialNotices(sharing, in: namespace)
     for source in regions where source.replicateSubscriptions == true {
       notices += regions.filter { source.sendsTo.contains($0.name) && $0.replicateSubscriptions == false }.map {
         "replicateSubscriptions is on in \(source.name) but off in \($0.name). It must be on in both regions."
@@ -126,6 +136,25 @@ package struct ReplicationStatus: Encodable, Sendable {
       "The relay topologies differ (\(values.joined(separator: "; "))). Run: meridian replication enable \(namespace) "
         + "--regions \(regions.map(\.name).joined(separator: ","))"
     ]
+  }
+
+  /// - Parameter sharing: the regions that accept shared credentials.
+  private func credentialNotices(_ sharing: [RegionCredentials], in namespace: NamespaceName) -> [String] {
+    var found: Set<String> = []
+    for own in sharing {
+      for other in regions where other.problem == nil && other.name != own.name && !other.issuers.contains(own.name) {
+        found.insert(
+          "\(other.name) does not accept the credentials of \(own.name). Repeat `enable --share-credentials`.")
+      }
+      for (name, record) in own.accepted {
+        if !record.lost.isEmpty { found.insert(SharingPlan.lostKeysNote(of: name, in: namespace)) }
+        if name != own.name, sharing.contains(where: { $0.name == name && $0.offer.credentials != record.current }) {
+          found.insert("\(own.name) has not received the current keys, CAs and CRLs of \(name) yet.")
+        }
+      }
+      found.formUnion(own.offer.credentials.unshared.map { "\(own.name) cannot share \($0)." })
+    }
+    return found.sorted()
   }
 
   private static func backlog(of namespace: NamespaceName, to other: String, in lag: LagReport) -> UInt64? {

@@ -36,7 +36,9 @@ struct BrokerRole: Sendable {
     for line in StartNotice.warnings(configuration) + SecurityWarnings.all(in: configuration) {
       logger.warning("\(line)")
     }
-    let tls = try tlsConfiguration(configuration, own)
+    let guests: GuestTrust = GuestTrust(metadata, logger: logger)
+    var tls = try tlsConfiguration(configuration, own)
+    tls.guestAuthorities = guests.authorities
     var links = configuration.replication
     links.tls = links.tls ?? TLSConfiguration()
     links.tls?.rules = configuration.clientTLSRules
@@ -128,6 +130,12 @@ struct BrokerRole: Sendable {
       ).start(in: parts, on: group)
     }
     sources.peers = peerTrust.start(core, in: parts, group: group)
+    let issued: OwnCredentials = OwnCredentials(
+      configuration, tls: tls, incarnation: replication.incarnation, doorkeeper: doorkeeper, peerTrust: peerTrust,
+      metadata: metadata)
+    sources.credentials = try await CredentialExchange(
+      guests, own: issued, core: core, doorkeeper: doorkeeper, metadata: metadata, logger: logger
+    ).start(broker, in: parts, group: group)
     sources.health = { try broker.ownership?.requireSession() }
     sources.metrics.append { LinkMetrics.samples(await lag.ownLinks(), cluster: configuration.clusterName) }
     sources.metrics.append { LinkMetrics.samples(canaries: replication.canaryResults, cluster: replication.region) }

@@ -39,6 +39,8 @@ package struct ProxyProcess: Sendable {
       }
       var (server, client) = (tls, tls)
       (server.verification, client.clientAuth) = (.none, .none)
+      let guests: GuestTrust = GuestTrust(metadata, logger: logger)
+      server.guestAuthorities = guests.authorities
       let front = try tls.certificateChainFile.map { _ in try TLSContext(server, role: .server) }
       let back = usesTLSWithBrokers ? try TLSContext(client, role: .client) : nil
       let certificates = CertificateWatch(
@@ -50,6 +52,7 @@ package struct ProxyProcess: Sendable {
       let watch = RegionWatch(metadata, on: group.next(), logger: logger)
       try await watch.start()
       parts.add("the broker watch") { watch.stop() }
+      try await guests.start(in: parts, on: group.next())
       let service = ProxyService(options, watch: watch, brokerTLS: back, logger: logger)
       try await open(port, tlsPort, front) { port, tls in
         let listener: ClientPort = try await ClientPort(following: watch, on: group.next(), logger: logger) {

@@ -71,6 +71,12 @@ package struct PeerTrust: Sendable {
     }
   }
 
+  /// The fingerprints of the CAs that belong to peers, even if an operator has added them to the trust file.
+  func foreignAuthorities() async throws -> Set<String> {
+    let inUse: [String] = try await readOwn().inUse
+    return Set(store.all.values.flatMap { $0.authorities.map(\.fingerprint) }).subtracting(inUse)
+  }
+
   private func readOwn() async throws -> RegionTrust {
     try await NIOThreadPool.singleton.runIfActive { try own.read(excluding: store.all) }
   }

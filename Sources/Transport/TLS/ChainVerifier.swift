@@ -1,7 +1,7 @@
 import COpenSSL
 
 /// Verifies the certificate chain of one handshake: against the context's trust roots, then against the CAs of the one peer
-/// region that the certificate can belong to, then against the CRLs.
+/// region that the certificate can belong to, then against the CAs of shared credentials, then against the CRLs.
 struct ChainVerifier {
   /// The slot of an `SSL` that points to its ``TLSEngine``.
   static let engineSlot: Int32 = CRYPTO_get_ex_new_index(CRYPTO_EX_INDEX_SSL, 0, nil, nil, nil, nil)
@@ -24,7 +24,7 @@ struct ChainVerifier {
   private var isServer: Bool { engine.context.role == .server }
 
   private func accepts() -> Bool {
-    guard X509_verify_cert(handshake) == 1 || acceptsAsPeer() else {
+    guard X509_verify_cert(handshake) == 1 || acceptsAsPeer() || acceptsAsGuest() else {
       // A server without trust roots requests certificates only to recognize peers. Other clients remain unverified.
       guard isServer, configuration.clientAuth == .none else { return false }
       ERR_clear_error()
@@ -34,7 +34,7 @@ struct ChainVerifier {
     guard let revoked = engine.context.revocations?.first(ofChain: X509_STORE_CTX_get0_chain(handshake)) else {
       return true
     }
-    engine.peerProof = nil
+    (engine.peerProof, engine.guestChain) = (nil, nil)
     X509_STORE_CTX_set_error(handshake, X509_V_ERR_CERT_REVOKED)
     engine.recordVerificationFailure(X509_V_ERR_CERT_REVOKED, of: revoked)
     return false
@@ -54,6 +54,40 @@ struct ChainVerifier {
   }
 
   private func verify(_ leaf: OpaquePointer, of region: String, with store: OpaquePointer) -> Bool {
+    verify(leaf, with: store) { chain in
+      // Regions may share a root, and the intermediate CA of one must not issue the name of another.
+      let names = TLSPeer(leaf, chain: chain).regionNames
+      guard !isServer || names.contains(where: { $0.utf8.elementsEqual(region.utf8) }) else { return false }
+      var (anchor, index) = (leaf, Int32(1))
+      while let issuer = meridian_chain_at(chain, index) { (anchor, index) = (issuer, index + 1) }
+      engine.peerProof = PeerAuthorities.Proof(region: region, fingerprint: LibraryCertificate.fingerprint(of: anchor))
+      return true
+    }
+  }
+
+  private func acceptsAsGuest() -> Bool {
+    guard isServer, let trusts = configuration.guestAuthorities?.trusts, let leaf = X509_STORE_CTX_get0_cert(handshake)
+    else { return false }
+    defer { withExtendedLifetime(trusts) {} }
+    // The reason why this region's own CAs refuse a certificate is the one to report.
+    return trusts.contains { verify(leaf, with: $0.store.handle, reportsFailure: false, accept: keepAsGuest) }
+  }
+
+  private func keepAsGuest(_ chain: OpaquePointer?) -> Bool {
+    var (text, index): (String, Int32) = ("", 0)
+    while let certificate = meridian_chain_at(chain, index) {
+      guard let pem = try? LibraryText.writing({ PEM_write_bio_X509($0, certificate) }) else { return false }
+      (text, index) = (text + pem, index + 1)
+    }
+    guard text.utf8.count <= TLSPeer.longestGuestChain else { return false }
+    engine.guestChain = text
+    return true
+  }
+
+  /// - Parameter accept: receives the verified chain.
+  private func verify(
+    _ leaf: OpaquePointer, with store: OpaquePointer, reportsFailure: Bool = true, accept: (OpaquePointer?) -> Bool
+  ) -> Bool {
     guard let attempt = X509_STORE_CTX_new() else { return false }
     defer { X509_STORE_CTX_free(attempt) }
     // The parameters carry the purpose, the security level and the expected host name.
@@ -62,19 +96,14 @@ struct ChainVerifier {
     else { return false }
     X509_STORE_CTX_set_flags(attempt, UInt(X509_V_FLAG_PARTIAL_CHAIN))
     guard X509_verify_cert(attempt) == 1 else {
+      ERR_clear_error()
+      guard reportsFailure else { return false }
       let error = X509_STORE_CTX_get_error(attempt)
       X509_STORE_CTX_set_error(handshake, error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error)
       engine.recordVerificationFailure(error, of: X509_STORE_CTX_get_current_cert(attempt))
-      ERR_clear_error()
       return false
     }
-    let chain = X509_STORE_CTX_get0_chain(attempt)
-    // Regions may share a root, and the intermediate CA of one must not issue the name of another.
-    let names = TLSPeer(leaf, chain: chain).regionNames
-    guard !isServer || names.contains(where: { $0.utf8.elementsEqual(region.utf8) }) else { return false }
-    var (anchor, index) = (leaf, Int32(1))
-    while let issuer = meridian_chain_at(chain, index) { (anchor, index) = (issuer, index + 1) }
-    engine.peerProof = PeerAuthorities.Proof(region: region, fingerprint: LibraryCertificate.fingerprint(of: anchor))
+    guard accept(X509_STORE_CTX_get0_chain(attempt)) else { return false }
     X509_STORE_CTX_set0_verified_chain(handshake, X509_STORE_CTX_get1_chain(attempt))
     X509_STORE_CTX_set_error(handshake, X509_V_OK)
     ERR_clear_error()

@@ -16,7 +16,7 @@ package final class PeerAuthorities: Sendable, Equatable {
     let handle: OpaquePointer
     let fingerprints: Set<String>
 
-    fileprivate init(_ pems: [String]) throws(TLSError) {
+    init(_ pems: [String]) throws(TLSError) {
       let certificates = try pems.map { pem throws(TLSError) in try LibraryCertificate(pem: pem) }
       guard let handle = X509_STORE_new() else { throw .configuration("failed to allocate a certificate store.") }
       self.handle = handle

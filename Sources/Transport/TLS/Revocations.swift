@@ -8,15 +8,23 @@ final class Revocations {
 
   init() {}
 
-  init(file: String) throws(TLSError) {
+  init(file: String) throws(TLSError) { _ = try LibraryPEM.read(file, "CRL file", .crl, read) }
+
+  init(pems: [String]) throws(TLSError) {
+    for pem in pems {
+      guard try !LibraryPEM.read(text: pem, .crl, read).isEmpty else {
+        throw .configuration("the text contains no CRL in PEM format.")
+      }
+    }
+  }
+
+  private func read(_ stream: OpaquePointer) -> Void? {
+    guard let list = PEM_read_bio_X509_CRL(stream, nil, LibraryText.noPassword, nil) else { return nil }
     let serial = ASN1_INTEGER_new()
     defer { ASN1_INTEGER_free(serial) }
-    _ = try LibraryPEM.read(file, "CRL file", .crl) { stream -> Void? in
-      guard let list = PEM_read_bio_X509_CRL(stream, nil, LibraryText.noPassword, nil) else { return nil }
-      // The first lookup sorts the entries, which must not happen on an event loop.
-      if serial != nil { X509_CRL_get0_by_serial(list, nil, serial) }
-      return lists.append(list)
-    }
+    // The first lookup sorts the entries, which must not happen on an event loop.
+    if serial != nil { X509_CRL_get0_by_serial(list, nil, serial) }
+    return lists.append(list)
   }
 
   deinit { for list in lists { X509_CRL_free(list) } }
@@ -62,9 +70,9 @@ final class Revocations {
     }
   }
 
-  func write(to file: String) throws {
-    try PrivateFile.write(
-      lists.map { list in try LibraryText.writing { PEM_write_bio_X509_CRL($0, list) } }.joined(), to: file, mode: 0o644
-    )
+  func pems() throws -> [String] {
+    try lists.map { list in try LibraryText.writing { PEM_write_bio_X509_CRL($0, list) } }
   }
+
+  func write(to file: String) throws { try PrivateFile.write(pems().joined(), to: file, mode: 0o644) }
 }

@@ -56,6 +56,8 @@ public struct TLSConfiguration: Sendable, Equatable {
   /// The CAs of other regions. A server accepts a certificate from them only as ``TLSPeer/peerRegion``. A client trusts those
   /// of ``TLSRules/calledRegion`` in place of the system's CAs.
   package var peerAuthorities: PeerAuthorities?
+  /// The CAs of other regions' clients. A server accepts a certificate from them only as ``TLSPeer/guestChain``.
+  package var guestAuthorities: GuestAuthorities?
 
   /// A configuration of the given parts.
   public init(

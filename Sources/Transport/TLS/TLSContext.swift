@@ -109,7 +109,7 @@ final class LibraryContext: @unchecked Sendable {
     self.role = role
     try configuration.rules.apply(to: handle, newest: configuration.maximumVersion)
     if let file = configuration.rules.revocationsFile { revocations = try Revocations(file: file) }
-    if revocations != nil || configuration.peerAuthorities != nil {
+    if revocations != nil || configuration.peerAuthorities != nil || configuration.guestAuthorities != nil {
       SSL_CTX_set_cert_verify_callback(handle, ChainVerifier.callback, nil)
     }
     try loadIdentity()

@@ -28,6 +28,8 @@ final class TLSEngine {
   private var bytesSinceKeyUpdate = 0
   /// Set by ``ChainVerifier`` if the other end's certificate was verified with the CA of a peer region.
   var peerProof: PeerAuthorities.Proof?
+  /// Set by ``ChainVerifier`` if the client's certificate was verified with one of the ``GuestAuthorities``.
+  var guestChain: String?
 
   /// - Parameter serverHostname: for a client, the name or address it connected to.
   init(context: LibraryContext, serverHostname: String?) throws(TLSError) {
@@ -53,9 +55,11 @@ final class TLSEngine {
 
   private func configureVerification(isServer: Bool) throws(TLSError) {
     if isServer {
+      let guests: GuestAuthorities? = context.configuration.guestAuthorities
+      if context.configuration.clientAuth != .none { guests?.addNames(to: ssl) }
       switch context.configuration.clientAuth {
       case .none:
-        let hasPeers = context.configuration.peerAuthorities?.isEmpty == false
+        let hasPeers = context.configuration.peerAuthorities?.isEmpty == false || guests?.trusts.isEmpty == false
         meridian_ssl_set_verify(ssl, hasPeers ? SSL_VERIFY_PEER : SSL_VERIFY_NONE)
       case .optional: meridian_ssl_set_verify(ssl, SSL_VERIFY_PEER)
       case .required: meridian_ssl_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT)
@@ -226,6 +230,8 @@ final class TLSEngine {
     var peer = TLSPeer()
     if context.role == .server, let peerProof {
       peer.peerRegion = peerProof.region
+    } else if let guestChain {
+      peer.guestChain = guestChain
     } else if let certificate = SSL_get0_peer_certificate(ssl) {
       peer = TLSPeer(certificate, chain: SSL_get0_verified_chain(ssl))
       peer.isVerified = SSL_get_verify_result(ssl) == X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE

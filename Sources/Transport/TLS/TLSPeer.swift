@@ -19,6 +19,14 @@ public struct TLSPeer: Sendable, Hashable {
   /// Set if a client's certificate was verified with the CA of this peer region. The certificate proves nothing else, so the
   /// names are empty and ``isVerified`` is false.
   package var peerRegion: String?
+  /// The chain (PEM) of a client certificate from one of the ``GuestAuthorities``. The names are then empty, and ``isVerified``
+  /// is false.
+  package var guestChain: String?
+
+  /// In bytes. A proxy passes the chain on in an HTTP header.
+  package static let longestGuestChain: Int = 16 << 10
+  /// The name under which a proxy passes the chain on.
+  package static let guestChainLabel: String = "meridian-guest-certificate"
 
   /// A peer of the given parts.
   public init(

@@ -44,7 +44,9 @@ final class TLSSession {
 
   /// Closes the connection when the other end's verified chain expires or is revoked, or its peer CA is removed.
   func watchCertificate(of connection: Connection) {
-    guard connection.peer?.isVerified == true || engine.peerProof != nil, let expiryMs = engine.peerExpiryMs else {
+    guard connection.peer?.isVerified == true || engine.peerProof != nil || engine.guestChain != nil,
+      let expiryMs = engine.peerExpiryMs
+    else {
       return
     }
     scheduleCheck(of: connection, expiryMs: expiryMs)

@@ -1,0 +1,72 @@
+/// A Pulsar client library, with the settings that let it follow a failover.
+package enum ClientLanguage: String, CaseIterable, Sendable {
+  case java, python, go
+
+  /// Source code that creates `client`, and `producer` for the variable `topic`.
+  func settings(url: String, trustFile: String?, tokenFile: String?) -> String {
+    let (url, trust, token): (String, String?, String?) = (
+      Self.quoted(url), trustFile.map(Self.quoted), tokenFile.map(Self.quoted)
+    )
+    let lines: [String?] =
+      switch self {
+      case .java: Self.java(url, trust, token)
+      case .python: Self.python(url, trust, token)
+      case .go: Self.go(url, trust, token)
+      }
+    return lines.compactMap { $0 }.joined(separator: "\n")
+  }
+
+  private static func java(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
+    [
+      "PulsarClient client = PulsarClient.builder()",
+      "    .serviceUrl(\(url))",
+      trust.map { "    .tlsTrustCertsFilePath(\($0))\n    .enableTlsHostnameVerification(true)" },
+      token.map {
+        "    .authentication(\"org.apache.pulsar.client.impl.auth.AuthenticationToken\",\n        Path.of(\($0)).toUri().toString())"
+      },
+      "    .connectionTimeout(5, TimeUnit.SECONDS)",
+      "    .maxBackoffInterval(5, TimeUnit.SECONDS)",
+      "    .keepAliveInterval(10, TimeUnit.SECONDS)",
+      "    .build();",
+      "Producer<byte[]> producer = client.newProducer().topic(topic)",
+      "    .sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();",
+    ]
+  }
+
+  private static func python(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
+    [
+      "client = pulsar.Client(",
+      "    \(url),",
+      trust.map { "    tls_trust_certs_file_path=\($0),\n    tls_validate_hostname=True," },
+      token.map { "    authentication=pulsar.AuthenticationToken(lambda: Path(\($0)).read_text().strip())," },
+      "    connection_timeout_ms=5000,",
+      ")",
+      "producer = client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True)",
+    ]
+  }
+
+  private static func go(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
+    [
+      "client, err := pulsar.NewClient(pulsar.ClientOptions{",
+      "    URL: \(url),",
+      trust.map { "    TLSTrustCertsFilePath: \($0),\n    TLSValidateHostname: true," },
+      token.map { "    Authentication: pulsar.NewAuthenticationTokenFromFile(\($0))," },
+      "    ConnectionTimeout: 5 * time.Second,",
+      "})",
+      "if err != nil {\n    return err\n}",
+      "producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: -1})",
+    ]
+  }
+
+  /// A string literal that is valid in all three languages. Java would read `\u000a` as the end of the line.
+  static func quoted(_ text: String) -> String {
+    let escaped: [String] = text.unicodeScalars.map { scalar in
+      switch scalar {
+      case "\"", "\\": "\\\(scalar)"
+      case ..<" ", "\u{7F}": "\\" + String(scalar.value + 0o1000, radix: 8).dropFirst()
+      default: String(scalar)
+      }
+    }
+    return "\"\(escaped.joined())\""
+  }
+}

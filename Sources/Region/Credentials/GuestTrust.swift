@@ -1,0 +1,57 @@
+import Access
+import Catalog
+import EventLoops
+import MetadataStore
+import Telemetry
+import Transport
+
+/// Keeps the shared credentials in the metadata store applied to the TLS ports of a broker or proxy. Thread-safe.
+final class GuestTrust: Sendable {
+  let authorities: GuestAuthorities = GuestAuthorities()
+
+  private let metadata: any MetadataStore
+  private let logger: Logger
+  /// Loads run one at a time, so that a slow one cannot overwrite the result of a later one.
+  private let loading: ConcurrencyLimit = ConcurrencyLimit(1)
+  private let applied: NIOLockedValueBox<SharedIssuerStore.Records> = NIOLockedValueBox([:])
+  private let observer: NIOLockedValueBox<@Sendable (GuestIssuers) -> Void> = NIOLockedValueBox({ _ in })
+
+  init(_ metadata: any MetadataStore, logger: Logger) { (self.metadata, self.logger) = (metadata, logger) }
+
+  var records: SharedIssuerStore.Records { applied.withLockedValue { $0 } }
+
+  /// Call it before the ports open. It reads the records, and then follows their changes.
+  func start(
+    in parts: Assembly, on loop: any EventLoop, changed: @escaping @Sendable (GuestIssuers) -> Void = { _ in }
+  ) async throws {
+    observer.withLockedValue { $0 = changed }
+    try await load()
+    let task: Task<Void, Never> = Task(on: loop) { await self.follow() }
+    parts.add("the shared credentials") { task.cancel() }
+  }
+
+  func load() async throws {
+    try await loading.withSlot { [self] in
+      let stored: SharedIssuerStore.Records = try await SharedIssuerStore(metadata).read(logger: logger)
+      guard stored != records else { return }
+      let issuers: GuestIssuers = try await NIOThreadPool.singleton.runIfActive { GuestIssuers(stored) }
+      for region in issuers.unreadable {
+        logger.error("ignoring unreadable shared credentials", metadata: ["issuer": region])
+      }
+      authorities.replace(with: issuers.trusts)
+      observer.withLockedValue { $0 }(issuers)
+      applied.withLockedValue { $0 = stored }
+    }
+  }
+
+  private func follow() async {
+    while !Task.isCancelled {
+      await logger.attempt("watch shared credentials", level: .debug) {
+        let events: AsyncStream<MetadataEvent> = try await metadata.watch(prefix: SharedIssuerStore.prefix)
+        try await load()
+        for await _ in events { try await load() }
+      }
+      await pauseUnlessCancelled(for: .seconds(1))
+    }
+  }
+}
