@@ -67,6 +67,31 @@ private struct Lane {
 }
 
 @Suite(.oneCore) struct RelayLaneStateTests {
+  @Test func aViewIsNoBarrierForADestinationThatStartedEmpty() throws {
+    var lane = Lane(at: -1)
+    lane.state.noteView(through: at(9))
+    lane.open()
+    #expect(lane.read(2, after: 1) == .send(previous: .earliest, missing: [note("*", 1), note("^", 1), note("~", 1)]))
+    _ = lane.state.stored(through: at(2))
+    try lane.reload()
+    lane.state.noteView(through: at(9))
+    lane.open()
+    #expect(lane.read(5, after: 4) == .send(previous: at(2), missing: [note("~", 4)]))
+    // The log that was trimmed under the lane may have had deletions.
+    lane.state.noteView(through: at(20))
+    #expect(lane.read(15, after: 14) == .halted)
+  }
+
+  @Test func aViewCostsOneGapForADestinationWithOlderEntries() {
+    var lane = Lane { $0.passage = .all }
+    lane.state.noteView(through: at(9))
+    lane.read(2, after: 1)
+    #expect(lane.state.halt == .barrier(next: at(2), offer: .afterHole))
+    lane.open(passing: 2)
+    #expect(lane.read(2, after: 1) == .send(previous: at(0), missing: [note("*", 1)]))
+    #expect(lane.read(5, after: 4) == .send(previous: at(2), missing: [note("~", 4)]))
+  }
+
   @Test func aRelayThatLacksAnEntryWaitsUntilTheDestinationHasIt() {
     var lane = Lane()
     lane.read(2, after: 0, missing: [note("ap", 1)])
