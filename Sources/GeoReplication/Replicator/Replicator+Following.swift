@@ -268,13 +268,14 @@ extension Replicator {
       prepareResuming(at: position, owed: owed)
       // A higher watermark of a rebuilt region is compared with the log before it moves the cursor.
       let known: Position? = position.map { min($0, state.lastStored ?? $0, state.acknowledged) }
+      let inView: Position? = continuingInView(at: known, of: incarnation)
       state.follow(nil, incarnation: incarnation)
       // In a refill, lanes are sending the rest of the restored entries.
       let restored: Position = min(topic.restoredThrough ?? .earliest, refillID == nil ? .latest : known ?? .latest)
       perform(
         state.resume(
           watermark: known, firstAvailable: firstAvailable,
-          trimmed: max(log.trimmedThrough, restored), head: log.lastConfirmed,
+          trimmed: inView ?? max(log.trimmedThrough, restored), head: log.lastConfirmed,
           owed: owed ?? .backlog(.deleted), nowMs: WallClock.nowMs()))
       saveProperties()
       relay?.renewGrant()

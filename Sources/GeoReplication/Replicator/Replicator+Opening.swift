@@ -118,6 +118,7 @@ extension Replicator {
   ) {
     prepareResuming(at: watermark, owed: owed)
     if let watermark { state.noteSent(through: min(watermark, lastSentAnywhere)) }
+    let inView: Position? = continuingInView(at: watermark, of: stream.connection.peer?.incarnation)
     stream.opened(at: watermark)
     audit.passed(watermark ?? .earliest)
     link.budget.observe(roundTrip: link.status.pathRoundTrip)
@@ -125,7 +126,8 @@ extension Replicator {
     perform(
       state.opened(
         epoch: stream.epoch, watermark: watermark, firstAvailable: firstAvailable,
-        trimmed: max(topic.log.trimmedThrough, topic.restoredThrough ?? .earliest), head: topic.log.lastConfirmed,
+        trimmed: inView ?? max(topic.log.trimmedThrough, topic.restoredThrough ?? .earliest),
+        head: topic.log.lastConfirmed,
         keepsWatermark: stream.mode == .watermark,
         owed: owed ?? .backlog(.deleted), roundTrip: link.status.pathRoundTrip,
         incarnation: stream.connection.peer?.incarnation,

@@ -17,9 +17,19 @@ extension Replicator {
   /// The oldest position that can be sent again.
   var firstAvailable: Position? { topic.history.first(after: topic.restoredThrough ?? .earliest) }
 
+  /// The watermark, if nothing after it is missing although the log is trimmed: the region started empty a moment ago, a lane
+  /// has brought it this far, and the view has the rest.
+  func continuingInView(at watermark: Position?, of incarnation: UInt64?) -> Position? {
+    guard let watermark, topic.history.viewThrough != nil else { return nil }
+    let isRestored: Bool = watermark <= topic.restoredThrough ?? .earliest
+    let isRebuilt: Bool = state.remote.incarnation != nil && state.remote.isNew(incarnation)
+    return (isRestored ? refillID != nil : isRebuilt) ? watermark : nil
+  }
+
   /// A region that has only some of the trimmed entries can hold keys whose deletions the view no longer has.
   func noteGapInView(after watermark: Position) {
-    guard state.acknowledged == .earliest, chain.compactedThrough == nil, let end = unreadViewEnd, watermark < end
+    guard state.acknowledged == .earliest, chain.compactedThrough == nil, let end = unreadViewEnd, watermark < end,
+      continuingInView(at: watermark, of: nil) == nil
     else { return }
     noteGap(after: watermark, through: end)
   }
