@@ -232,7 +232,7 @@ def run_and_kill(drill, target, changes):
             self.end_headers()
             self.wfile.write(answer.content)
 
-        do_GET = do_POST = relay
+        do_GET = do_POST = do_PUT = relay
 
     relays = [http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay) for _ in drill.admin_urls]
     for relay, url in zip(relays, drill.admin_urls.values()):

@@ -227,6 +227,8 @@ def test_enable_pause_resume_verify_and_fail_over(three, tab, client):
 
 def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
     enable(three, "demo/forced")
+    three.cli("failover", "run", "demo/forced", "--to=ap", "--yes", f"--data={three.data}")
+    expect(tab.main).to_contain_text("Active region: ap for demo/forced.")
     lost = visit(three.admin_url("ap"))
     expect(lost.title).to_have_text(HEALTHY)
     three.kill("ap")
@@ -235,7 +237,7 @@ def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
         # A forced failover needs a region to have been silent for six seconds.
         expect(tab.page.get_by_role("img", name=re.compile(r"Region ap: Unknown · ([89]|\d\d+) s old"))).to_be_visible()
         expect(arrow(tab, r"^ap → ..: Unknown, .*throughput \?")).to_have_count(2)
-        expect(arrow(tab, "→ ap: Down")).to_have_count(2)
+        expect(arrow(tab, "→ ap: Down, lag (?!0 s)")).to_have_count(2)
         tab.look("dead")
         expect(lost.title).to_have_text("The console has no current data from ap")
         expect(arrow(lost, ": Unknown")).to_have_count(6)
@@ -243,7 +245,7 @@ def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
         expect(survivor).to_have_attribute("href", re.compile(f":{three.ports['us'][2]}/console/#/$"))
         lost.look("own-region-dead")
 
-        tab.go("namespace", namespace="demo/forced")
+        expect(tab.main).to_contain_text("ap, the active region of demo/forced, is not reporting.")
         tab.press("Fail over…")
         tab.press("Review")
         expect(tab.dialog.locator(".notice.bad").first).to_contain_text("ap")
@@ -255,6 +257,7 @@ def test_a_dead_region_is_unknown_and_can_be_failed_over(three, tab, visit):
         tab.look("forced-plan")
         tab.confirm("Fail over", "--to us --force")
         tab.press("Close")
+        tab.go("namespace", namespace="demo/forced")
         expect(tab.main).to_contain_text("The last failover was forced, without ap.")
     finally:
         three.up()

@@ -164,6 +164,7 @@ def test_the_runbook_for_a_lost_region(tmp_path):
         assert base64.b64decode(binary["payloadBase64"]) == b"\xff"
         assert "File exists" in cli(sites, f"failover divergence acme/orders --export {tmp_path}/late.jsonl", 1)
         as_shop(eu, expect=[b"c\n", b"\xff"])
+        cli(sites, "failover dismiss acme/orders")
         follow("failback")
         as_shop(us, publish=[b"e"], expect=[b"e"])
         follow("planned")

@@ -59,6 +59,7 @@ def test_a_lost_region_is_failed_over_rebuilt_and_refilled(tmp_path):
         eu.admin("POST", "persistent/acme/orders/empty/replication", ["us", "eu"])
         eu.admin("PUT", "persistent/acme/orders/empty/partitions", 2)
         eu.admin("POST", "persistent/acme/orders/empty/maxProducers", 7)
+        eu.admin("POST", "persistent/acme/orders/empty/maxConsumers?isGlobal=true", 9)
         publish(us, range(10))
         consume(us, 4)
         eventually(
@@ -81,6 +82,7 @@ def test_a_lost_region_is_failed_over_rebuilt_and_refilled(tmp_path):
         assert "add --yes" in cli(sites, refill, 1)
         assert us.call("GET", "tenants/acme").status_code == 404
         assert "meridian verify acme/orders" in cli(sites, f"{refill} --yes")
+        assert us.admin("GET", "persistent/acme/orders/empty/maxConsumers?isGlobal=true") == 9
         assert entries(us) == 25
         assert us.admin("GET", "tenants/acme")["adminRoles"] == ["boss"]
         assert us.admin("GET", "persistent/acme/orders/empty/partitions")["partitions"] == 2
@@ -92,6 +94,8 @@ def test_a_lost_region_is_failed_over_rebuilt_and_refilled(tmp_path):
         assert consume(us, 21) == list(range(4, 25))
         cli(sites, "verify acme/orders")
         cli(sites, "lag --until-ok --max-wait 30s")
+        assert "Nothing to accept" in cli(sites, "accept-loss us --confirm us")
+        cli(sites, "accept-loss mars --confirm mars", 1)
 
 
 def test_one_topic_is_held_cancelled_and_replaced(tmp_path):

@@ -92,6 +92,16 @@ import Testing
     for text in doubts { #expect(text.hasPrefix("No region reports a replication backlog")) }
   }
 
+  @Test func theLatestActivationNamesTheActiveRegion() {
+    var (us, eu, home) = (Fixture.status("us", to: ["eu"]), Fixture.status("eu", to: ["us"]), NamespaceHome())
+    (home.epoch, home.region) = (1, "us")
+    us.namespaces[0].active = .init(home)
+    (home.epoch, home.region) = (2, "eu")
+    eu.namespaces[0].active = .init(home)
+    #expect(MeshOverview(Self.mesh(us, eu), tenants: nil).active.map(\.region) == ["eu"])
+    #expect(MeshOverview(Self.mesh(us, eu), tenants: ["other"]).active.isEmpty)
+  }
+
   @Test func aPulsarClusterIsNotExpectedToReport() {
     var reports = MeshReports(local: Fixture.status("us", to: ["old"]))
     #expect(MeshOverview(reports, tenants: nil).verdict == "UNKNOWN")

@@ -48,11 +48,19 @@ import Testing
     #expect(us.home.region == "eu")
   }
 
-  @Test func aCopyThatTurnsOutToSkipCancelsTheFailover() async throws {
-    us.state.withLockedValue { $0.copies = (SubscriptionCopyStats(subscription: "s", region: "eu"), skipping) }
+  @Test(arguments: [nil, 0] as [Double?])
+  func aCopyThatTurnsOutToSkipCancelsTheFailover(staleSeconds: Double?) async throws {
+    us.state.withLockedValue {
+      $0.copies = (SubscriptionCopyStats(subscription: "s", region: "eu", staleSeconds: staleSeconds), skipping)
+    }
     let reason = try await failure(of: failover())
     #expect(reason == "consumers would skip messages. The failover was cancelled, and all regions are active.")
     #expect(us.home.region == nil && us.home.transition == nil && eu.home == us.home)
+  }
+
+  @Test func clientsThatAnEarlierReleaseCannotCountAreNotReportedAsNone() async throws {
+    let result = try await failover().run { _ in }.awaitingClients(until: .distantFuture)
+    #expect(result.clients?.arrived == nil && result.lines.contains("  Not counted in us: it runs an earlier release"))
   }
 
   @Test func anActivationWhoseAnswerIsLostSucceeds() async throws {
@@ -66,6 +74,9 @@ import Testing
     var operation = try await failover()
     #expect(await failure(of: operation).contains("add --force"))
     operation.isForced = true
+    operation.isStrict = true
+    let plan = try await operation.plan()
+    #expect(operation.rejectsWarnings(of: plan) && plan.unchecked.contains { $0.subject.hasSuffix("grants of us") })
     let result = try await operation.run { _ in }
     #expect(eu.home.takeover?.regions == ["us"] && result.loss?.count == 1)
     operation.holds = true
