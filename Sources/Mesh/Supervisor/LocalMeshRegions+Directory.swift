@@ -1,6 +1,7 @@
 import AdminClient
 import FoundationEssentials
 import MeshOperations
+import Transport
 
 extension LocalMeshRegions {
   /// Reads the mesh in a directory; nil if there is none. Blocks.
@@ -9,7 +10,10 @@ extension LocalMeshRegions {
     guard let context = try? JSONDecoder().decode(MeshContext.self, from: bytes) else {
       throw MeshError("\(directory.contextFile) is damaged; run `meridian mesh up` again, or pass --admin-url")
     }
-    let identity = MeshTokens(in: directory).identity
+    let authority: String = directory.certificates + "/ca.crt"
+    var tls: TLSConfiguration = TLSConfiguration()
+    if FileManager.default.isReadableFile(atPath: authority) { tls.trustRootsFile = authority }
+    let identity: AdminIdentity = AdminIdentity(MeshTokens(in: directory).identity.credential, tls: tls)
     let regions = context.regions.map {
       RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, serviceURL: $0.pulsarUrl, identity: identity)
     }
