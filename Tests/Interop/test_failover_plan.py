@@ -121,7 +121,7 @@ def test_a_lost_region_has_one_loss_figure_and_needs_its_history_back(pair):
     assert "1 producer and 0 consumers left" in output
     eventually(lambda: "eu lacked 0 messages" in get(pair, "/meridian/v1/console/overview").json()["risk"])
 
-    shutil.rmtree(pair.data / "us")
+    shutil.rmtree(pair.data / "regions/us/data")
     pair.wan("us", "eu", "--heal")
     pair.up()
     cli(pair, "replication enable demo/lost --regions us,eu --from eu")
