@@ -31,6 +31,9 @@ struct TopicVerification: Sendable {
     report.schemas = survey.schemaDifferences
     scans = try await ask(survey.members) { [self] in try await scan($0, $1, progress) }
     (report.topics, report.regions) = (1, scans.keys.sorted())
+    report.late = scans.filter { $1.lateMessages > 0 }.map {
+      .init(topic: topic, region: $0, messages: $1.lateMessages)
+    }
     var trimmed: Set<String> = []
     let buckets: Set<DigestBucket> = Set(scans.values.flatMap(\.buckets.keys))
     for (origin, own) in Dictionary(grouping: buckets, by: \.origin).sorted(by: { $0.key < $1.key }) {

@@ -69,7 +69,7 @@ package struct EpochMerge: Sendable {
     to request: TurnRequest, _ copy: Copy, _ survey: Survey, patience: TimeAmount, now: NIODeadline
   ) -> String? {
     // A refill makes senders start again from their oldest entries.
-    if orderID != copy.order?.id { (heads, orderID) = ([:], copy.order?.id) }
+    if orderID != copy.order?.id { (heads, waits, orderID) = ([:], [:], copy.order?.id) }
     heads[request.origin] = Head(epoch: request.epoch, storedAtMs: request.storedAtMs)
     guard !copy.isExempt(request) else { return nil }
     for (region, answer) in survey.answers
@@ -99,6 +99,12 @@ package struct EpochMerge: Sendable {
             continue
           }
           obstacles.append("\(earlier), which does not replicate to it yet")
+        case .none where copy.order?.lostRegions.contains(region) == true:
+          // A forced failover stores its order in the target first.
+          guard let order = copy.order, order.sources.contains(holder), answer.orderID != order.id,
+            wait(for: region, atMost: Self.returnGrace, now: now)
+          else { continue }
+          obstacles.append(earlier)
         case .none:
           guard survey.silent.contains(region), !copy.isLeftBehind(region),
             wait(for: region, atMost: patience, now: now)

@@ -38,6 +38,8 @@ package struct OwedEntries: Codable, Hashable, Sendable {
   /// Of the region that answers.
   package var incarnation: UInt64
   package var holdings: [Holding]
+  /// The refill or collection that the answer takes into account.
+  package var orderID: Int64?
 
   package init(incarnation: UInt64, holdings: [Holding] = []) {
     (self.incarnation, self.holdings) = (incarnation, holdings)

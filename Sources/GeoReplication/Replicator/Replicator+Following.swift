@@ -265,6 +265,12 @@ extension Replicator {
       }
       let log: TopicLog = topic.log
       state.connected(to: incarnation)
+      // The region had only restored entries, which lanes send again.
+      if position == nil, refillID != nil || owed?.includes(.earliest) == true, let stored = state.lastStored,
+        stored <= topic.restoredThrough ?? .earliest
+      {
+        state.forgetStored()
+      }
       prepareResuming(at: position, owed: owed)
       // A higher watermark of a rebuilt region is compared with the log before it moves the cursor.
       let known: Position? = position.map { min($0, state.lastStored ?? $0, state.acknowledged) }

@@ -19,7 +19,7 @@ package struct VerifyOutput {
     )
     let sections: [[String]] = [
       origins, limited(serious + others, describe), limited(report.schemas) { [$0.description] },
-      limited(report.notCompared, describe), summary,
+      limited(report.late, describe), limited(report.notCompared, describe), summary,
     ]
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
@@ -62,7 +62,7 @@ package struct VerifyOutput {
     if let count = report.exportedMessages { lines.append("Exported \(counted(count, "message")).") }
     let verdict: String =
       switch report.verdict {
-      case .equal: "EQUAL"
+      case .equal: "EQUAL" + (report.late.isEmpty ? "" : ", except for the order of late messages")
       case .different: "DIFFERENT"
       case .explained: "EXPLAINED by recorded gaps"
       case .notCompared: "NOT COMPARED" + (report.comparedMessages > 0 ? " in full" : "")
@@ -92,6 +92,12 @@ package struct VerifyOutput {
     return [
       "\(difference.topic): \(difference.region) \(finding)\(difference.reason.map { " (\($0))" } ?? "")",
       "  first message: " + details.compactMap { $0 }.joined(separator: ", "),
+    ]
+  }
+
+  private func describe(_ late: VerifyReport.Late) -> [String] {
+    [
+      "\(late.topic): \(late.region) stores \(counted(late.messages, "late message")) from before a failover after newer ones"
     ]
   }
 

@@ -34,7 +34,9 @@ package struct TopicOrder: Sendable {
       holdings +=
         (topic.runningReplicators[destination.region] as? any OwingSender)?.holdings(for: destination) ?? [unstarted]
     }
-    return OwedEntries(incarnation: topic.incarnation, holdings: holdings)
+    var owed: OwedEntries = OwedEntries(incarnation: topic.incarnation, holdings: holdings)
+    owed.orderID = topic.refillOrder?.id
+    return owed
   }
 
   // MARK: In a destination

@@ -9,6 +9,7 @@ struct ScannedCopy: Sendable {
   /// The region has received each origin's entries up to here from a compacted view.
   private(set) var compactedThrough: [MessageOrigin: Position] = [:]
   private(set) var newerMessages: Int = 0
+  private(set) var lateMessages: Int = 0
   private(set) var pulsarMessages: [String: Int] = [:]
   private(set) var retention: RetentionState
 
@@ -24,6 +25,7 @@ struct ScannedCopy: Sendable {
     misplaced.merge(page.misplaced.map { ($0.origin, $0) }) { first, _ in first }
     for window in page.windows { compactedThrough[window.origin] = window.compactedThrough }
     newerMessages += page.newerMessages
+    lateMessages += page.lateMessages ?? 0
     pulsarMessages.merge(page.pulsarMessages, uniquingKeysWith: +)
     retention = page.retention
   }

@@ -47,6 +47,13 @@ package struct VerifyReport: Encodable, Sendable {
     package let first: Message
   }
 
+  /// Messages that one region stores after those of a later failover epoch, and so in another order than they were published.
+  package struct Late: Encodable, Sendable {
+    package let topic: TopicName
+    package let region: String
+    package let messages: Int
+  }
+
   /// Something that should have been compared, and was not.
   package struct Omission: Encodable, Hashable, Sendable {
     package let region: String?
@@ -95,6 +102,7 @@ package struct VerifyReport: Encodable, Sendable {
   package var schemas: [SchemaDifference] = []
   package var outside: Outside = Outside()
   package var differences: [Difference] = []
+  package var late: [Late] = []
   package var notCompared: [Omission] = []
   package var exportedMessages: Int?
 
@@ -109,6 +117,7 @@ package struct VerifyReport: Encodable, Sendable {
     schemas += other.schemas
     regions = Set(regions + other.regions).sorted()
     differences += other.differences
+    late += other.late
     notCompared += other.notCompared
     for row in other.origins {
       guard let index = origins.firstIndex(where: { $0.origin == row.origin }) else {
@@ -129,6 +138,7 @@ package struct VerifyReport: Encodable, Sendable {
     schemas = Set(schemas).sorted { $0.isFault == $1.isFault ? $0.description < $1.description : $0.isFault }
     origins.sort { $0.origin < $1.origin }
     differences.sort { $0.topic < $1.topic }
+    late.sort { ($0.topic, $0.region) < ($1.topic, $1.region) }
     func key(_ one: Omission) -> (String, String, String) {
       (one.topic?.description ?? "", one.region ?? "", one.reason)
     }

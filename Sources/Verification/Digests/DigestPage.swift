@@ -58,6 +58,8 @@ package struct DigestPage: Codable, Sendable {
   var retention: RetentionState = RetentionState()
   /// Messages after the end of their window.
   var newerMessages: Int = 0
+  /// Messages that are stored after those of a later failover epoch.
+  var lateMessages: Int?
   /// Messages from Pulsar clusters, by cluster. Their positions can repeat, so they identify nothing.
   var pulsarMessages: [String: Int] = [:]
   /// Encoded ``TableRow``s.
@@ -68,7 +70,9 @@ package struct DigestPage: Codable, Sendable {
   /// Whether the counts can be added up without overflow.
   var isPlausible: Bool {
     let counts: [Int] = (digests + misplaced).flatMap { [$0.messages, $0.bytes] } + pulsarMessages.values
-    return (counts + [newerMessages, entriesRead, bytesRead]).allSatisfy { (0..<1 << 40).contains($0) }
+    return (counts + [newerMessages, lateMessages ?? 0, entriesRead, bytesRead]).allSatisfy {
+      (0..<1 << 40).contains($0)
+    }
   }
 }
 

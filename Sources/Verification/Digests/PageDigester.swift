@@ -76,6 +76,7 @@ final class PageDigester: @unchecked Sendable {
       page.newerMessages += messages
       return nil
     }
+    if header.brokerEntryMetadata?.overtakenBy ?? 0 != 0 { page.lateMessages = (page.lateMessages ?? 0) + messages }
     let origin: MessageOrigin = page.windows[lane].origin
     for note in stamp?.missing ?? [] where note.region == MissingEntries.compacted {
       page.windows[lane].compactedThrough = Position(ledgerID: note.ledgerID, entryID: note.entryID)
