@@ -64,7 +64,7 @@ import Testing
     eu.report.links[0].behindMessages = 5
     let overview = MeshOverview(Self.mesh(Fixture.status("us", to: ["eu"]), eu), tenants: ["a"])
     #expect(overview.verdict == "UNKNOWN")
-    #expect(overview.risk == "If eu fails now, us lacks an unknown number of messages.")
+    #expect(overview.risk == "If eu had failed 0.10s ago, us would lack an unknown number of messages.")
   }
 
   @Test func silentRegionsAreListedAndMakeTheRiskUnknown() {

@@ -59,7 +59,7 @@ final class FakeRegion: AdminTransport {
       return listing
     case "facts":
       var topic = FailoverFacts.Topic(name: "t")
-      (topic.isReplicated, topic.hasRetention) = (true, true)
+      (topic.isReplicated, topic.hasRetention) = (!peers.isEmpty, true)
       if let copy = state.home.transition == nil ? state.copies?.before : state.copies?.after {
         topic.subscriptions = [.init(name: "s", isReplicated: true, copy: copy)]
       }

@@ -123,6 +123,9 @@ package struct FailoverPlan: Encodable, Sendable {
     var situation: FailoverSituation = FailoverSituation(namespace, to: to)
     let deadline: NIODeadline = .now() + TimeAmount(timeout)
     for name in atRisk.map(\.region) where home.isActive(name) {
+      // A region that only receives has nothing to move.
+      guard try mesh.region(name).listed.contains(where: { $0.namespace == "\(namespace)" && !$0.destinations.isEmpty })
+      else { continue }
       var facts: FailoverFacts = try await mesh.region(name).facts(of: namespace, to: to)
       while let problem = facts.problems.first {
         guard .now() < deadline else { throw MeshError("failed to check the subscriptions of \(name): \(problem)") }

@@ -143,7 +143,7 @@ import Testing
     let lines = LagScreen(lag: lag, verdict: .ok, style: .init(color: false, unicode: false, history: true)).lines
     #expect(
       lines.suffix(3) == [
-        "SINCE                       FOR  LINK    STATE  WHY",
+        "SINCE                       FOR  LINK   STATE  WHY",
         "2023-11-14T22:14:30.000Z  30.0s  us:eu  ok",
         "2023-11-14T22:13:20.000Z  1m10s  us:eu  DOWN   no answer",
       ])

@@ -63,6 +63,12 @@ import Testing
     #expect(result.clients?.arrived == nil && result.lines.contains("  Not counted in us: it runs an earlier release"))
   }
 
+  @Test func theTopicsOfARegionThatOnlyReceivesDoNotCancelTheFailover() async throws {
+    let regions = RegionSet([us.endpoint, FakeRegion("eu").endpoint], group: MultiThreadedEventLoopGroup.singleton)
+    let mesh = try await FailoverMesh(regions, timeout: .seconds(5))
+    #expect(try await FailoverOperation(.publicDefault, to: "us", in: mesh).run { _ in }.home?.region == "us")
+  }
+
   @Test func anActivationWhoseAnswerIsLostSucceeds() async throws {
     eu.state.withLockedValue { $0.losesActivationAnswer = true }
     let result = try await failover().run { _ in }
