@@ -51,13 +51,20 @@ package struct EpochMerge: Sendable {
     var storedAtMs: Int64 = .min
   }
 
+  /// What a region may never provide.
+  private enum Awaited: Hashable, Sendable {
+    case answer(String), stream(String), policy(String)
+  }
+
   /// How long a stream may take to open during a forced failover, or from a region that one has left behind.
   private static let returnGrace: TimeAmount = .seconds(2)
   /// Waiting streams ask more often than this, so after a longer interval the region may have answered in between.
   private static let memory: TimeAmount = .seconds(60)
 
   private var heads: [Origin: Head] = [:]
-  private var waits: [String: (since: NIODeadline, last: NIODeadline)] = [:]
+  /// Where each origin's log ended when a stream first asked for an epoch. What the origin accepts afterwards is late.
+  private var ends: [Origin: (epoch: Int, last: Position)] = [:]
+  private var waits: [Awaited: (since: NIODeadline, last: NIODeadline)] = [:]
   private var orderID: Int64?
 
   package init() {}
@@ -69,22 +76,24 @@ package struct EpochMerge: Sendable {
     to request: TurnRequest, _ copy: Copy, _ survey: Survey, patience: TimeAmount, now: NIODeadline
   ) -> String? {
     // A refill makes senders start again from their oldest entries.
-    if orderID != copy.order?.id { (heads, waits, orderID) = ([:], [:], copy.order?.id) }
+    if orderID != copy.order?.id { (heads, ends, waits, orderID) = ([:], [:], [:], copy.order?.id) }
     heads[request.origin] = Head(epoch: request.epoch, storedAtMs: request.storedAtMs)
     guard !copy.isExempt(request) else { return nil }
-    for (region, answer) in survey.answers
-    where answer.holdings.allSatisfy({ [.none, .sending].contains($0.delivery) }) {
-      waits[region] = nil
+    for (region, answer) in survey.answers {
+      waits[.answer(region)] = nil
+      if !answer.holdings.contains(where: { $0.delivery == .stalled }) { waits[.stream(region)] = nil }
     }
     if let order = copy.order, order.purpose == .refill, let source = order.sources.first(where: survey.silent.contains)
     {
       return "\(source), a source of the refill, which does not answer"
     }
+    noteEnds(in: survey, before: request.epoch)
     var obstacles: [String] = []
     for (holder, answer) in survey.answers {
       for holding in answer.holdings {
         let region: String = holding.origin.region
-        guard holding.last > copy.watermarks[holding.origin] ?? .earliest, copy.accepts(region),
+        let end: Position = ends[holding.origin].flatMap { $0.epoch >= request.epoch ? $0.last : nil } ?? .latest
+        guard min(holding.last, end) > copy.watermarks[holding.origin] ?? .earliest, copy.accepts(region),
           mayPrecede(holding.origin, request, copy, survey)
         else { continue }
         let earlier: String = "earlier messages of \(region)"
@@ -92,28 +101,40 @@ package struct EpochMerge: Sendable {
         case .sending: obstacles.append(earlier)
         case .stalled:
           let isUrgent: Bool = copy.isLeftBehind(region) || copy.order?.purpose == .failover
-          guard !isUrgent || wait(for: holder, atMost: Self.returnGrace, now: now) else { continue }
+          guard !isUrgent || wait(for: .stream(holder), atMost: Self.returnGrace, now: now) else { continue }
           obstacles.append("\(earlier), whose replication from \(holder) is paused or failing")
         case .unlisted:
-          guard copy.watermarks.isEmpty, copy.order == nil, wait(for: holder, atMost: patience, now: now) else {
+          guard copy.watermarks.isEmpty, copy.order == nil, wait(for: .policy(holder), atMost: patience, now: now)
+          else {
             continue
           }
           obstacles.append("\(earlier), which does not replicate to it yet")
         case .none where copy.order?.lostRegions.contains(region) == true:
           // A forced failover stores its order in the target first.
           guard let order = copy.order, order.sources.contains(holder), answer.orderID != order.id,
-            wait(for: region, atMost: Self.returnGrace, now: now)
+            wait(for: .policy(holder), atMost: Self.returnGrace, now: now)
           else { continue }
           obstacles.append(earlier)
         case .none:
           guard survey.silent.contains(region), !copy.isLeftBehind(region),
-            wait(for: region, atMost: patience, now: now)
+            wait(for: .answer(region), atMost: patience, now: now)
           else { continue }
           obstacles.append("\(earlier), which does not answer")
         }
       }
     }
     return obstacles.max()
+  }
+
+  /// A region that has not heard of the failover and keeps publishing would otherwise be waited for without end.
+  private mutating func noteEnds(in survey: Survey, before epoch: Int) {
+    for (region, answer) in survey.answers {
+      let origin: Origin = Origin(region: region, incarnation: answer.incarnation)
+      guard ends[origin]?.epoch ?? -1 < epoch,
+        let last = answer.holdings.filter({ $0.origin == origin && $0.delivery != .none }).map(\.last).max()
+      else { continue }
+      ends[origin] = (epoch, last)
+    }
   }
 
   private func mayPrecede(_ other: Origin, _ request: TurnRequest, _ copy: Copy, _ survey: Survey) -> Bool {
@@ -134,9 +155,9 @@ package struct EpochMerge: Sendable {
   }
 
   /// Returns false once the region has been waited for long enough.
-  private mutating func wait(for region: String, atMost limit: TimeAmount, now: NIODeadline) -> Bool {
-    let since: NIODeadline = waits[region].flatMap { now - $0.last < Self.memory ? $0.since : nil } ?? now
-    waits[region] = (since, now)
+  private mutating func wait(for awaited: Awaited, atMost limit: TimeAmount, now: NIODeadline) -> Bool {
+    let since: NIODeadline = waits[awaited].flatMap { now - $0.last < Self.memory ? $0.since : nil } ?? now
+    waits[awaited] = (since, now)
     return now - since < limit
   }
 }
