@@ -1,3 +1,4 @@
+import LogModel
 import Statistics
 
 /// What a failover from one region to another would have to move.
@@ -25,6 +26,21 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     }
   }
 
+  /// What has become of the keys of a topic's older messages.
+  package enum Keys: String, Codable, Sendable {
+    case compacted
+    /// Messages were trimmed before compaction began.
+    case compactedLate
+    case trimmed
+
+    /// Nil if the topic is neither compacted nor trimmed.
+    /// - Parameter compaction: the properties of the compaction cursor.
+    package init?(compaction: [String: Int64]?, trimmedThrough: Position) {
+      guard compaction != nil || trimmedThrough > .earliest else { return nil }
+      self = compaction.map { $0[.compactionBeganLate] == nil ? .compacted : .compactedLate } ?? .trimmed
+    }
+  }
+
   /// A persistent topic or partition.
   package struct Topic: Codable, Hashable, Sendable {
     package var name: String
@@ -33,6 +49,7 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     /// Nil if it is unknown, or the topic is not replicated to the target.
     package var backlog: Backlog?
     package var hasRetention: Bool = false
+    package var keys: Keys?
     package var subscriptions: [Subscription] = []
     /// The number of non-durable subscriptions.
     package var readers: Int = 0

@@ -75,6 +75,7 @@ extension FailoverOrder {
     var facts: FailoverFacts.Topic = FailoverFacts.Topic(name: name.description)
     guard let effective = broker.resolver.cachedEffectivePolicies(of: name) else { return facts }
     facts.hasRetention = effective.retentionTimeMinutes != 0
+    facts.keys = broker.idleTopics[name]?.profile.keys
     guard effective.plan.remoteClusters.contains(target) else { return facts }
     (facts.isReplicated, facts.backlog) = (true, FailoverFacts.Backlog(messages: 0, bytes: 0, seconds: 0))
     guard let (profile, summary) = broker.idleTopics[name], profile.replicatedSubscriptions == profile.subscriptions

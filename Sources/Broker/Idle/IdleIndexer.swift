@@ -164,6 +164,7 @@ final class IdleIndexer: Sendable {
         keepsMessages: inventory.keepsMessages, destinations: effective.plan.remoteClusters, quorum: topic.quorum),
       summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors,
       inboundGaps: inventory.inboundGaps)
+    record.profile.keys = topic.keys
     if let replicas = replication.replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
       record.profile.replicas = replicas
       record.profile.isReadyForFailover = !topic.mustEnterEpoch(effective)

@@ -1,3 +1,4 @@
+import Failover
 import Catalog
 
 /// The facts that many unloaded topics have in common. Each profile is stored once, with the number of its topics, so that
@@ -26,6 +27,7 @@ struct IdleProfile: Hashable, Sendable {
   var replicatedSubscriptions: Int = 0
   /// Whether retention or a durable subscription keeps messages.
   var keepsMessages: Bool = true
+  var keys: FailoverFacts.Keys?
   /// The regions that the topic is replicated to; nil until it has been examined.
   var destinations: Set<String>?
   /// The replication quorum that is in force.

@@ -34,6 +34,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Whether the destination's last answer showed less than the origin assumes.
   private var isDisputed: Bool = false
   private var confirmed: (messages: Int64, bytes: Int64) = (0, 0)
+  /// The view's size is known only for whole ledgers. What was confirmed since it last changed shows the progress in between.
+  private var viewProgress: (backlog: Int64, confirmed: Int64) = (0, 0)
 
   init(_ state: RelayLaneState, of topic: Topic, configuration: ReplicationConfiguration, onOffer: @escaping () -> Void)
   {
@@ -101,6 +103,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     stream?.close()
     let stream: OutboundStream = OutboundStream(of: self, origin: route.origin.region, over: link, on: connection)
     self.stream = stream
+    viewProgress = (0, 0)
     window = LinkWindow(bounds: configuration.replicator.window)
     window.begin(roundTrip: link.status.pathRoundTrip)
     link.openStream(
@@ -130,6 +133,10 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     window.acknowledged(bytes: sum.bytes, sentAt: sum.sentAt, deliveredWhenSent: sum.deliveredWhenSent, now: now)
     stream.confirmed(through: watermark, bytes: sum.bytes, oldestSentAt: oldest, now: now)
     confirmed = (confirmed.messages + Int64(sum.messages), confirmed.bytes + Int64(sum.bytes))
+    let inView: Int64 = topic.history.viewBacklog(from: sum.local.successor).bytes
+    viewProgress = (
+      inView, inView > 0 && inView == viewProgress.backlog ? viewProgress.confirmed + Int64(sum.bytes) : 0
+    )
     failure = nil
     pump()
   }
@@ -321,7 +328,9 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
 
   var backlogBytes: Int64 {
     let history: TopicHistory = topic.history
-    return history.first(after: state.place.scan.read).map(history.sizeInBytes) ?? 0
+    guard let first = history.first(after: state.place.scan.read) else { return 0 }
+    let isCurrent: Bool = stream != nil && history.viewBacklog(from: first).bytes == viewProgress.backlog
+    return history.sizeInBytes(from: first) - (isCurrent ? min(viewProgress.confirmed, viewProgress.backlog) : 0)
   }
 
   /// - Parameters:

@@ -17,7 +17,7 @@ extension Finding {
     // Before a failover.
     case schemas
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
-    case noRetention, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
+    case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
     case clientAddress, credentials, application
 
     // From the plan of another operation.

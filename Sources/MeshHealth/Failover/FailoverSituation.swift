@@ -49,7 +49,8 @@ package struct FailoverSituation: Sendable {
     let stopsAtLoss: Bool = !isForced && target?.survey.home.region != to
     return Finding.all(in: facts).with(
       .incomplete, .linkDown, .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip,
-      .staleSubscription, .noRetention, .noWayBack, .quorum, .pulsarCluster, .otherSurvivor, .refill, .gap, .loss,
+      .staleSubscription, .noRetention, .missingKeys, .noWayBack, .quorum, .pulsarCluster, .otherSurvivor, .refill,
+      .gap, .loss,
       .relayedLoss, .blockedRelay
     ).filter { $0.subject.to == to }.atLeast(.warning)
       .map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }.worstFirst

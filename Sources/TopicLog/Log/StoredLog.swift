@@ -44,6 +44,8 @@ public struct StoredLog: Sendable {
     self.needsOpening = needsOpening
   }
 
+  package var trimmedThrough: Position { chain.trimmedThrough }
+
   /// Bytes of payload in the log.
   public var totalSize: Int64 { chain.totalSize }
 

@@ -1,3 +1,4 @@
+import Compaction
 import Access
 import Catalog
 import EventLoops
@@ -69,6 +70,7 @@ extension Topic {
     facts.isReplicated = sharedPolicies.value.plan.remoteClusters.contains(target)
     facts.backlog = drainable(to: target)?.unconfirmedBacklog
     facts.hasRetention = sharedPolicies.value.retentionTimeMinutes != 0
+    facts.keys = .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
     let copies = facts.isReplicated ? subscriptionSync.copies(in: target) : []
     facts.subscriptions = subscriptions.durable.sorted { $0.name < $1.name }.map { subscription in
       FailoverFacts.Subscription(

@@ -1,3 +1,4 @@
+import Failover
 import Subscriptions
 import Statistics
 import Catalog
@@ -40,6 +41,10 @@ package struct IdleTopic: Sendable {
   /// The durable subscriptions.
   package var subscriptions: [(name: String, cursor: StoredLog.Cursor)] {
     log.cursors.filter { Self.isSubscription($0.key) }.map { (name: $0.key, cursor: $0.value) }
+  }
+
+  package var keys: FailoverFacts.Keys? {
+    .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
   }
 
   static func isSubscription(_ cursor: String) -> Bool {
