@@ -13,7 +13,7 @@ import Telemetry
 /// Keeps shared credentials current: asks each issuing region for its keys, and answers the same question. Thread-safe.
 ///
 /// A reply only updates a record that exists, so no link message can start sharing. Without a reply, the record stays in force.
-final class CredentialExchange: Sendable {
+package final class CredentialExchange: Sendable {
   private static let interval: Duration = .seconds(2)
 
   private let trust: GuestTrust
@@ -26,7 +26,7 @@ final class CredentialExchange: Sendable {
   /// This region's credentials; nil until a namespace shares them.
   private let offered: NIOLockedValueBox<IssuedCredentials?> = NIOLockedValueBox(nil)
 
-  init(
+  package init(
     _ trust: GuestTrust, own: OwnCredentials, core: BrokerCore, doorkeeper: Doorkeeper, metadata: any MetadataStore,
     logger: Logger
   ) {
@@ -36,7 +36,8 @@ final class CredentialExchange: Sendable {
 
   /// Call it before the broker starts.
   /// - Returns: what the admin API needs.
-  func start(_ broker: Broker, in parts: Assembly, group: any EventLoopGroup) async throws -> CredentialSources {
+  package func start(_ broker: Broker, in parts: Assembly, group: any EventLoopGroup) async throws -> CredentialSources
+  {
     try await trust.start(in: parts, on: group.next()) { [doorkeeper, weak broker] issuers in
       doorkeeper.use(guests: issuers)
       broker?.sessions.authenticateAgain()

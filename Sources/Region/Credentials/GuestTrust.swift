@@ -6,7 +6,7 @@ import Telemetry
 import Transport
 
 /// Keeps the shared credentials in the metadata store applied to the TLS ports of a broker or proxy. Thread-safe.
-final class GuestTrust: Sendable {
+package final class GuestTrust: Sendable {
   let authorities: GuestAuthorities = GuestAuthorities()
 
   private let metadata: any MetadataStore
@@ -16,7 +16,7 @@ final class GuestTrust: Sendable {
   private let applied: NIOLockedValueBox<SharedIssuerStore.Records> = NIOLockedValueBox([:])
   private let observer: NIOLockedValueBox<@Sendable (GuestIssuers) -> Void> = NIOLockedValueBox({ _ in })
 
-  init(_ metadata: any MetadataStore, logger: Logger) { (self.metadata, self.logger) = (metadata, logger) }
+  package init(_ metadata: any MetadataStore, logger: Logger) { (self.metadata, self.logger) = (metadata, logger) }
 
   var records: SharedIssuerStore.Records { applied.withLockedValue { $0 } }
 

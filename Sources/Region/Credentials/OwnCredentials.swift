@@ -9,7 +9,7 @@ import Transport
 ///
 /// Each broker of a cluster publishes its own under a lease. Other regions get the union, so they get the same answer from
 /// every broker while a new key or CRL is being rolled out.
-actor OwnCredentials {
+package actor OwnCredentials {
   private typealias Certificates = (authorities: [AuthorityCertificate], revocations: [String])
 
   private static let prefix: String = "/issued-credentials/"
@@ -25,7 +25,7 @@ actor OwnCredentials {
   private var foreign: Set<String> = []
   private var lease: MetadataLease?
 
-  init(
+  package init(
     _ configuration: StandaloneConfiguration, tls: TLSConfiguration, incarnation: UInt64, doorkeeper: Doorkeeper,
     peerTrust: PeerTrust, metadata: any MetadataStore
   ) {
