@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import select
 import shutil
 import socket
@@ -12,6 +13,7 @@ import socketserver
 import subprocess
 import threading
 
+import _pulsar
 import pulsar
 import pytest
 
@@ -62,7 +64,12 @@ class Python:
         return self.producer.last_sequence_id()
 
     def send(self, number, sequence_id=None):
-        self.producer.send(b"%d" % number, sequence_id=sequence_id)
+        # As a C++ application would: Python's own `send` takes the id 0 for none.
+        message = _pulsar.MessageBuilder()
+        message.content(b"%d" % number)
+        if sequence_id is not None:
+            message.sequence_id(sequence_id)
+        self.producer._producer.send(message.build())
 
     def close(self):
         self.producer.close()
@@ -130,7 +137,7 @@ def connect():
 
     yield client
     for each in clients.values():
-        each.shutdown()
+        each.close()
 
 
 @pytest.fixture
@@ -225,8 +232,6 @@ def test_a_python_producer_may_reconnect_before_its_first_receipt(sites, connect
         {"producer_name": "shop", "batching_enabled": True},
         {"producer_name": "shop", "access_mode": pulsar.ProducerAccessMode.Exclusive},
     ]
-    producers = [connect(us.url).create_producer(f"{namespace}/{i}", **kind) for i, kind in enumerate(kinds)]
-    assert {producer.last_sequence_id() for producer in producers} == {-1}
     receipts = []
 
     def publish(numbers):
@@ -234,16 +239,24 @@ def test_a_python_producer_may_reconnect_before_its_first_receipt(sites, connect
             for number in numbers:
                 producer.send_async(b"%d" % number, lambda result, _: receipts.append(result))
 
-    us.stop()
-    publish(range(50))
-    if event == "failover":
-        failover(sites, namespace, eu, "--force")
-    us.start()
-    eventually(lambda: receipts == [pulsar.Result.Ok] * 200)
-    publish(range(50, 100))
-    eventually(lambda: receipts == [pulsar.Result.Ok] * 400)
-    for producer in producers:
-        assert stored(connect(us.url), producer.topic()) == list(range(100))
+    with Balancer(us) as balancer:
+        create = connect(balancer.url).create_producer
+        producers = [create(f"{namespace}/{i}", send_timeout_millis=0, **kind) for i, kind in enumerate(kinds)]
+        choosing = create(f"{namespace}/choosing", "shop")
+        assert {producer.last_sequence_id() for producer in [*producers, choosing]} == {-1}
+        us.stop() if event == "restart" else balancer.move(namespace, None)
+        publish(range(50))
+        us.start() if event == "restart" else failover(sites, namespace, eu)
+        balancer.site = us
+        eventually(lambda: receipts == [pulsar.Result.Ok] * 200 and choosing.is_connected(), within=60)
+        publish(range(50, 100))
+        eventually(lambda: receipts == [pulsar.Result.Ok] * 400)
+        for producer in producers:
+            assert stored(connect(us.url), producer.topic()) == list(range(100))
+        # The library numbers the first of these itself.
+        for number in (0, 1, 2, 1, 3):
+            choosing.send(b"%d" % number, sequence_id=number)
+        assert stored(connect(us.url), choosing.topic()) == [0, 1, 2, 3]
 
 
 def test_a_producer_that_waited_for_the_topic_continues_its_sequence_ids(sites, applications, connect):
@@ -281,8 +294,8 @@ def test_a_cumulative_consumer_moves_between_active_regions(sites, applications,
         assert low.admin("GET", f"/meridian/v1/namespaces/{namespace}/failover")["home"]["epoch"] == 0
 
         # Nothing shows the need of a subscription that is not replicated.
-        rows = eventually(lambda: [line for line in sites.run("doctor").splitlines() if "stalled consumer" in line])
-        assert len(rows) == 1 and "till" in rows[0] and low.name in rows[0]
+        rows = eventually(lambda: re.findall(r"(\w+) +stalled consumer +consumer (\S+)", sites.run("doctor")))
+        assert rows == [(low.name, "till")]
         local.close()
 
         # The subscription's epoch is now above the one that the namespace gets.

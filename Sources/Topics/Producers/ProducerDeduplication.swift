@@ -48,16 +48,20 @@ struct ProducerDeduplication: Sendable {
     case undetermined
   }
 
+  /// Where a C++ producer continues that reconnects before its first receipt. These IDs are tracked separately, and never make
+  /// a lower ID a duplicate: Python takes an application's ID 0 for none, so such an ID can come before the application's ID 1.
+  static var renumberedIDs: Range<Int64> { 8_000_000_000_000_000..<8_010_000_000_000_000 }
+
   /// How far one producer has come.
   struct Mark: Hashable, Sendable {
     var sequence: Int64 = -1
-    /// The message whose chunks are arriving, and its last chunk seen.
+    /// The message whose chunks are arriving, and its last chunk seen. Otherwise the last renumbered message, and `Int32.max`.
     var chunkedSequence: Int64 = -1
     var chunk: Int32 = -1
 
     /// The mark of a producer whose last message this is.
     static func after(_ last: Sequence) -> Mark {
-      var mark: Mark = Mark(sequence: max(0, last.first) - 1)
+      var mark: Mark = Mark(sequence: renumberedIDs.contains(last.first) ? 0 : max(0, last.first) - 1)
       mark.advance(last)
       return mark
     }
@@ -77,6 +81,9 @@ struct ProducerDeduplication: Sendable {
 
     func covers(_ s: Sequence) -> Bool {
       if s.first <= sequence { return true }
+      if renumberedIDs.contains(s.first), renumberedIDs.contains(chunkedSequence) {
+        return (s.first, s.chunk?.index ?? .max) <= (chunkedSequence, chunk)
+      }
       guard let partial = s.partial else { return false }
       return chunkedSequence == s.first && partial.index <= chunk
     }
@@ -85,8 +92,11 @@ struct ProducerDeduplication: Sendable {
       if let partial = s.partial, !partial.isLast {
         chunkedSequence = s.first
         chunk = partial.index
+      } else if renumberedIDs.contains(s.last) {
+        (sequence, chunkedSequence, chunk) = (max(sequence, 0), s.last, .max)
       } else {
         sequence = max(sequence, s.last)
+        guard !renumberedIDs.contains(chunkedSequence) else { return }
         chunkedSequence = -1
         chunk = -1
       }

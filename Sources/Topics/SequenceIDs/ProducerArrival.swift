@@ -9,9 +9,6 @@ enum ProducerArrival: Hashable, Sendable {
   /// It may have been attached before, in any region.
   case unknown
 
-  /// More than a producer can have numbered before its first receipt.
-  static let sequenceJump: Int64 = 1 << 32
-
   /// - Parameter topicEpoch: the topic's, before the producer is admitted.
   init(_ spec: ProducerSpec, topicEpoch: Int64?) {
     if let ticket = spec.ticket {
@@ -32,7 +29,7 @@ extension ProducerSpec {
   /// applications resume from it.
   func reportedSequenceID(stored: Int64) -> Int64 {
     let mayHaveNumbered: Bool = ticket != nil || topicEpoch != nil || !isNameChosen && epoch > 0
-    guard mayHaveNumbered, ClientFamily(version: clientVersion) == .cPlusPlus, stored < .max / 2 else { return stored }
-    return stored + ProducerArrival.sequenceJump
+    guard mayHaveNumbered, ClientFamily(version: clientVersion) == .cPlusPlus else { return stored }
+    return max(stored, ProducerDeduplication.renumberedIDs.lowerBound - 1)
   }
 }

@@ -58,6 +58,23 @@ import Testing
     }
   }
 
+  @Test func renumberedMessagesAreStoredOnceAndHideNoOthers() {
+    let first = ProducerDeduplication.renumberedIDs.lowerBound
+    let chunks = (0..<3).map { ProducerDeduplication.Sequence(first + 2, chunk: ($0, 3)) }
+    // Pending messages and then new ones; a Python application whose own IDs start at 0.
+    for ids in [[0, 1, 2, first, first + 1], [first, 1, first + 1, 2]] {
+      var table = ProducerDeduplication(maximumProducers: 1)
+      let all = ids.map { ProducerDeduplication.Sequence($0) } + chunks
+      for (index, sequence) in all.enumerated() {
+        #expect(table.push("p", sequence) == .store)
+        table.persist("p", sequence)
+        for earlier in all[...index] { #expect(table.push("p", earlier) == .duplicate) }
+      }
+      #expect(table.lastPersisted("p") == 2)
+    }
+    #expect(!Mark.after(.init(first)).covers(.init(1)))
+  }
+
   @Test func topicEpochsDifferBetweenRegionsAndStillFence() {
     let (us, eu) = (RegionTag(value: 7), RegionTag(value: 65520))
     let (first, other) = (TopicEpoch.next(after: nil, in: us), TopicEpoch.next(after: 3, in: eu))

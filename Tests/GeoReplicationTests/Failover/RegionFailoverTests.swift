@@ -91,7 +91,10 @@ import Transport
 
   private func withClient(of region: GeoRegion, _ body: (PulsarClient) async throws -> Void) async throws {
     let client = try PulsarClient(serviceURL: "pulsar://127.0.0.1:\(region.port)")
-    do { try await body(client) } catch { Issue.record(error) }
+    do { try await body(client) } catch {
+      await client.close()
+      throw error
+    }
     await client.close()
   }
 
@@ -128,6 +131,8 @@ import Transport
       var (configuration, acknowledged) = (ConsumerConfiguration(), Int64(0))
       (configuration.initialPosition, configuration.replicateSubscriptionState) = (.earliest, true)
       for step in 0...2 * rounds + 1 {
+        // Virtual time for the report.
+        try await pause(for: .seconds(2))
         if step == 2 * rounds { try await cut(pair, true) }
         try await withClient(of: regions[step % 2]) { client in
           let consumer = try await client.consumer(topic: "\(topic)", subscription: "s", configuration: configuration)
