@@ -8,11 +8,11 @@ import time
 import pulsar
 import requests
 
-from guarded import bearer, token
+from guarded import bearer
 from meridian import BINARY, free_ports
 from network import Network
 from processes import Cluster
-from sites import Site
+from sites import KeyedSite
 
 REGIONS = ("us", "eu", "ap")
 NAMESPACE = "soak/traffic"
@@ -35,12 +35,13 @@ class RegionSession(requests.Session):
 class SecuredCluster(Cluster):
     def __init__(self, directory, name, binary, network):
         self.name, self.peers = name, [peer for peer in REGIONS if peer != name]
-        self.site = Site(directory, name)
-        self.admin_token, self.app_token = (token(role, 90 * 86_400, self.site.secret) for role in ("admin", "app"))
+        self.site = KeyedSite(directory, name)
+        self.admin_token, self.app_token = (self.site.token(role) for role in ("admin", "app"))
         security = {
-            key: str(value) if isinstance(value, os.PathLike) else value for key, value in self.site.settings.items()
+            key: str(value) if isinstance(value, os.PathLike) else value
+            for key, value in self.site.settings.items()
+            if value is not None
         }
-        security["brokerClientAuthenticationParameters"] = self.admin_token
         super().__init__(self.site.directory, **security, **SETTINGS)
         (self.directory / "admin.token").write_text(self.admin_token)
         self.https_ports = free_ports(len(BROKERS))
@@ -53,6 +54,7 @@ class SecuredCluster(Cluster):
                 listeners.append(f"from-{peer}:pulsar+ssl://127.0.0.1:{ports[broker]}")
             self.commands[broker] += [
                 f"--cluster={name}",
+                f"--public-urls={self.url}",
                 f"--admin-tls-port={self.https_ports[broker]}",
                 f"--advertised-listeners={','.join(listeners)}",
             ]
@@ -94,7 +96,7 @@ class Deployment:
     def run(self, *arguments):
         """Runs `meridian` with a context for each region, and with none of the caller's."""
         environment = {key: value for key, value in os.environ.items() if not key.startswith("MERIDIAN_")}
-        return subprocess.run(
+        ended = subprocess.run(
             [self._binary, *arguments],
             cwd=self.directory,
             env=environment | {"XDG_CONFIG_HOME": str(self.directory / "config")},
@@ -102,10 +104,14 @@ class Deployment:
             text=True,
             timeout=self.timeout,
         )
+        with open(self.directory / "commands.log", "a") as log:
+            print(time.strftime("%H:%M:%S"), "meridian", *arguments, f"\n{ended.stdout}{ended.stderr}", file=log)
+        return ended
 
     def cli(self, *arguments):
         ended = self.run(*arguments)
         assert ended.returncode == 0, ended.stdout + ended.stderr
+        return ended.stdout
 
     def retry(self, what, action, every=0.5):
         """Returns the result of `action` once it succeeds. Fails immediately if a process exits."""
@@ -153,14 +159,9 @@ class Deployment:
             urls = ["--admin-url", address("https", region.https_ports), "--service-url", region.url]
             files = ["--token-file", region.directory / "admin.token", "--tls-trust", region.site.ca]
             self.cli("context", "add", name, *urls, *files)
-        self.retry("join", lambda: self.cli("join", *REGIONS, "--namespace", NAMESPACE), every=5)
+        self.join("--namespace", NAMESPACE)
         links = {name: region.peers for name, region in self.regions.items()}
-        for name, region in self.regions.items():
-            for peer in region.peers:
-                record = self.retry("a cluster record", lambda: region.admin("GET", f"clusters/{peer}"))
-                record["brokerServiceUrlTls"] = address("pulsar+ssl", self.regions[peer].wan_ports[name])
-                record["listenerName"] = f"from-{name}"
-                self.admin(region, "POST", f"clusters/{peer}", record)
+        for region in self.regions.values():
             for policy, value in {
                 "retention": {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1},
                 "deduplication": True,
@@ -168,6 +169,25 @@ class Deployment:
                 "relay": {"links": links},
             }.items():
                 self.admin(region, "POST", f"namespaces/{NAMESPACE}/{policy}", value)
+
+    def join(self, *options):
+        self.retry("join", lambda: self.cli("join", *REGIONS, *options), every=5)
+        for name, region in self.regions.items():
+            for peer in region.peers:
+                record = self.retry("a cluster record", lambda: region.admin("GET", f"clusters/{peer}"))
+                record["brokerServiceUrlTls"] = address("pulsar+ssl", self.regions[peer].wan_ports[name])
+                record["listenerName"] = f"from-{name}"
+                self.admin(region, "POST", f"clusters/{peer}", record)
+
+    def rebuild(self, region):
+        """Starts a stopped region with its keys and without its data, closed to clients."""
+        for process in ("etcd", *BOOKIES):
+            shutil.rmtree(region.directory / process)
+        for broker in BROKERS:
+            if "--closed" not in region.commands[broker]:
+                region.commands[broker].append("--closed")
+        self.start(region, region.commands)
+        self.join()
 
     def down(self):
         for region in self.regions.values():

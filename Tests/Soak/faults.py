@@ -5,6 +5,7 @@ import random
 import signal
 import time
 
+import failovers
 from deployment import BOOKIES, NAMESPACE, REGIONS
 from traffic import LOGS, PARTITIONED
 
@@ -19,6 +20,7 @@ KINDS = (
     "unload topic",
     "unload namespace",
     "disconnect link",
+    *failovers.KINDS,
 )
 
 
@@ -34,6 +36,8 @@ class Fault:
     cut: tuple[str, str] | None
 
     def __str__(self):
+        if self.kind in failovers.KINDS:
+            return f"{self.kind}, with the standby {self.region} (or else {self.peer})"
         action, target = self.kind.split()
         place = {
             "link": f"{self.region}-{self.peer}",
@@ -51,22 +55,29 @@ class Fault:
         return self.cut is not None and self.kind != "cut link"
 
 
-def schedule(seed):
-    """Endless rounds of every kind. Each starts with a cut, so that even the shortest run needs a relay."""
+def schedule(seed, kinds):
+    """Endless rounds of the kinds. Each starts with a cut, so that even the shortest run needs a relay."""
     generator = random.Random(seed)
+    others = [kind for kind in kinds if kind != KINDS[0]]
     while True:
-        for kind in (KINDS[0], *generator.sample(KINDS[1:], len(KINDS) - 1)):
+        for kind in (KINDS[0], *generator.sample(others, len(others))):
             region, peer = generator.sample(REGIONS, 2)
-            cut = tuple(generator.sample(REGIONS, 2)) if generator.random() < 0.4 else None
+            cut = (
+                tuple(generator.sample(REGIONS, 2))
+                if generator.random() < 0.4 and kind not in failovers.KINDS
+                else None
+            )
             # Shorter and longer than the session timeout.
             seconds = generator.randint(1, 20)
             topic, bookie = generator.choice(LOGS), generator.choice(BOOKIES)
             yield Fault(kind, region, peer, topic, bookie, seconds, (region, peer) if kind == "cut link" else cut)
 
 
-def inject(fault, deployment, traffic):
+def inject(fault, deployment, traffic, operator):
     """Returns when the fault has ended, and the messages sent during it have been delivered."""
-    if fault.cut:
+    if fault.kind in failovers.KINDS:
+        operator.inject(fault)
+    elif fault.cut:
         with deployment.network.cut(*fault.cut):
             time.sleep(fault.seconds)
             if fault.is_during_cut:
@@ -75,6 +86,7 @@ def inject(fault, deployment, traffic):
     else:
         disrupt(fault, deployment)
     traffic.await_delivery()
+    operator.shops.await_progress()
 
 
 def disrupt(fault, deployment):

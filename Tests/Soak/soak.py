@@ -1,4 +1,4 @@
-"""Runs three regions of two brokers under random faults, then checks that they store the right messages.
+"""Runs three regions of two brokers under random faults and failovers, and checks what they store and what applications see.
 
 MERIDIAN_BIN selects the binary. Example: make soak MINUTES=60 SOAK="--rate 100 --seed 7"
 """
@@ -21,6 +21,7 @@ import traceback
 
 import requests
 
+import failovers
 from deployment import NAMESPACE, REGIONS, Deployment
 from faults import KINDS, inject, schedule
 from meridian import BINARY
@@ -31,22 +32,22 @@ def progress(text):
     print(time.strftime("%H:%M:%S"), text, flush=True)
 
 
-def inject_faults(deployment, traffic, options):
+def inject_faults(deployment, traffic, operator, options):
     injected, begun = [], time.monotonic()
-    for fault in schedule(options.seed):
+    for fault in schedule(options.seed, options.fault or KINDS):
         injected.append(fault)
         counts = traffic.counts
         progress(
             f"fault {len(injected)}: {fault} ({counts['acknowledged']:,} acknowledged, {counts['relayed']:,} relayed)"
         )
-        inject(fault, deployment, traffic)
+        inject(fault, deployment, traffic, operator)
         deployment.check_invariants()
         if (minutes := (time.monotonic() - begun) / 60) >= options.minutes:
             return injected, minutes
 
 
-def verify(deployment):
-    ended = deployment.run("verify", NAMESPACE, "--json")
+def verify(deployment, namespace):
+    ended = deployment.run("verify", namespace, "--json")
     (deployment.directory / "verify.json").write_text(ended.stdout)
     assert ended.returncode == 0, f"meridian verify exited with {ended.returncode}: {ended.stderr}{ended.stdout[:2000]}"
     report = json.loads(ended.stdout)
@@ -58,8 +59,11 @@ def soak(deployment, traffic, options):
     deployment.up()
     traffic.start()
     traffic.await_delivery()
-    faults, minutes = inject_faults(deployment, traffic, options)
-    progress("checking the regions")
+    operator = failovers.Failovers(deployment, traffic)
+    with operator.prepare() as shops:
+        faults, minutes = inject_faults(deployment, traffic, operator, options)
+        progress("checking the regions")
+        shops.check()
     traffic.drain()
     counts, kinds = traffic.counts, collections.Counter(fault.kind for fault in faults)
     print(f"Duration:   {minutes:.1f} minutes, seed {options.seed}")
@@ -75,9 +79,11 @@ def soak(deployment, traffic, options):
     assert counts["relayed"], "no message was relayed"
     stored = ", ".join(f"{count:,} in {region}" for region, count in traffic.check_history().items())
     print(f"History:    {stored}; none lost, duplicated, reordered, changed or in an excluded region")
-    compared = verify(deployment)
+    compared = verify(deployment, NAMESPACE)
     print(f"Verify:     equal, {compared:,} messages compared")
     assert compared >= counts["acknowledged"] - counts["selective"], "meridian verify did not compare every message"
+    print(f"Shops:      {shops}")
+    print(f"            The regions are equal in {verify(deployment, failovers.NAMESPACE):,} messages.")
     deployment.check_invariants()
     print("Processes:  no invariant violation, no unexpected exit")
 
@@ -100,6 +106,9 @@ def parse_options():
     parser.add_argument("--minutes", type=float, default=10, help="time after which no further fault starts")
     parser.add_argument("--rate", type=int, default=10, help="messages per second in each region")
     parser.add_argument("--seed", type=int, default=seed, help="seed of the faults; MERIDIAN_SEED or random if omitted")
+    parser.add_argument(
+        "--fault", action="append", choices=KINDS, help="inject only link cuts and this kind; repeatable"
+    )
     parser.add_argument("--timeout", type=int, default=600, help="limit of each wait, in seconds")
     parser.add_argument("--directory", default=tempfile.gettempdir(), help="parent directory of the data and logs")
     parser.add_argument("--keep", action="store_true", help="keep the data and logs even if the test passes")

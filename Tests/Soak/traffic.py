@@ -2,6 +2,7 @@
 
 import collections
 import concurrent.futures
+import contextlib
 import functools
 import itertools
 import random
@@ -49,6 +50,7 @@ class Traffic:
         self._delivered = {region: {} for region in REGIONS}
         self._clients, self._producers, self._tasks = {}, {}, []
         self._stop_publishing = threading.Event()
+        self._round = threading.Lock()
         self._pool = concurrent.futures.ThreadPoolExecutor(len(REGIONS) * len(TOPICS) + 1)
 
     def start(self):
@@ -76,10 +78,22 @@ class Traffic:
 
     def _publish(self):
         while not self._stop_publishing.wait(MESSAGES_PER_ROUND / self._rate):
-            for origin, topic, is_batched in self._producers:
-                key = str(self._random.randrange(KEYS))
-                for _ in range(BATCH if is_batched else 1):
-                    self._send(origin, topic, is_batched, key)
+            with self._round:
+                for origin, topic, is_batched in self._producers:
+                    key = str(self._random.randrange(KEYS))
+                    for _ in range(BATCH if is_batched else 1):
+                        self._send(origin, topic, is_batched, key)
+
+    @contextlib.contextmanager
+    def losing(self, region):
+        """Pauses with nothing left to replicate, so that wiping the region may lose only its local-only messages."""
+        with self._round:
+            self.await_delivery(rounds=0)
+            yield
+            with self._lock:
+                for number, sent in enumerate(self._sent):
+                    if list(sent.regions) == [region]:
+                        self._histories[region].acknowledged[sent.sequence].discard(number)
 
     def _send(self, origin, topic, is_batched, key):
         regions, options = REGIONS, {}

@@ -1,0 +1,85 @@
+"""A namespace with one active region, the applications that use it, and what an operator does to move them."""
+
+import contextlib
+import json
+import time
+
+import deployment as mesh
+from shops import PARTITIONS, Shops
+
+NAMESPACE = "soak/shop"
+KINDS = ("planned failover", "forced failover", "wipe active", "wipe standby")
+
+
+class Failovers:
+    def __init__(self, deployment, traffic):
+        self._deployment, self._traffic, self._active = deployment, traffic, mesh.REGIONS[0]
+        self.shops = None
+
+    def prepare(self):
+        """Returns the applications, which have a token of one region only."""
+        deployment, home = self._deployment, self._deployment.regions[self._active]
+        options = "--retention 30d --subscriptions --share-credentials"
+        self._repeat(f"replication enable {NAMESPACE} --regions {','.join(mesh.REGIONS)} {options}")
+        deployment.admin(home, "POST", f"namespaces/{NAMESPACE}/deduplication", True)
+        deployment.admin(home, "POST", f"namespaces/{NAMESPACE}/permissions/app", ["produce", "consume"])
+        deployment.admin(home, "PUT", f"persistent/{NAMESPACE}/orders/partitions", PARTITIONS)
+        self._move(self._active)
+        setup = json.loads(self._repeat(f"failover client-config {NAMESPACE} --json"))
+        token = deployment.directory / "app.token"
+        token.write_text(home.app_token)
+        connection = setup["serviceUrl"], token, setup["trustFile"]
+        self.shops = Shops(deployment.directory, NAMESPACE, *connection, rate=2, timeout=deployment.timeout)
+        return self.shops
+
+    def inject(self, fault):
+        deployment = self._deployment
+        standby = fault.peer if fault.region == self._active else fault.region
+        # One region at a time, so that the compacted views end at different messages.
+        deployment.admin(deployment.regions[fault.peer], "PUT", f"persistent/{NAMESPACE}/stock/compaction")
+        if fault.kind == "planned failover":
+            self._move(standby)
+        elif fault.kind == "wipe standby":
+            with self._traffic.losing(standby):
+                deployment.regions[standby].down()
+            self._refill(deployment.regions[standby])
+        else:
+            self._lose_active(standby, fault.seconds / 4, is_wiped=fault.kind == "wipe active")
+        self.shops.check()
+
+    def _lose_active(self, standby, isolated_seconds, is_wiped):
+        deployment, lost = self._deployment, self._deployment.regions[self._active]
+        self._repeat(f"failover plan {NAMESPACE} --to {standby}")
+        with contextlib.ExitStack() as stack:
+            if is_wiped:
+                stack.enter_context(self._traffic.losing(lost.name))
+            # The region acknowledges messages that it cannot replicate.
+            for peer in lost.peers:
+                stack.enter_context(deployment.network.cut(lost.name, peer))
+            time.sleep(isolated_seconds)
+            lost.down()
+            killed = time.time()
+            for peer in lost.peers:
+                deployment.network.disconnect(lost.name, peer)
+        self.shops.excuse(self._move(standby, "--force"), killed, is_wiped)
+        self.shops.await_progress()
+        if is_wiped:
+            self._refill(lost)
+            self._move(lost.name)
+        else:
+            deployment.start(lost, lost.commands)
+
+    def _refill(self, region):
+        self._deployment.rebuild(region)
+        for namespace, outcome in ((NAMESPACE, "stays closed"), (mesh.NAMESPACE, "is now open")):
+            output = self._repeat(f"replication refill {namespace} --region {region.name} --yes")
+            assert outcome in output, output
+        self._repeat(f"accept-loss {region.name} --confirm {region.name}")
+
+    def _move(self, target, options=""):
+        self._active = target
+        return self._repeat(f"failover run {NAMESPACE} --to {target} --yes {options}")
+
+    def _repeat(self, line):
+        """A command can be refused while the mesh recovers from the previous fault. commands.log has every attempt."""
+        return self._deployment.retry(line, lambda: self._deployment.cli(*line.split()), every=3)
