@@ -44,8 +44,8 @@ test-install: package ## Install the packages on bare Debian 12 and 13, and run 
 test-tsan: setup ## Run the client and replication tests, or the pytest files in TESTS, against servers built with ThreadSanitizer
 	@scripts/test-tsan.sh $(TESTS)
 
-test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client
-	@scripts/test-compose.sh
+test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client, or run the pytest files in TESTS
+	@scripts/test-compose.sh $(TESTS)
 
 fuzz: setup ## Run libFuzzer on each parser, or on those in TARGETS, for SECONDS_TO_FUZZ seconds
 	Tools/fuzz/fuzz.py --seconds $(SECONDS_TO_FUZZ) $(TARGETS)
@@ -62,7 +62,7 @@ mutants: setup ## Check that the mesh simulation finds bugs injected into the re
 faults: setup ## Kill, stop, fill and damage bookie processes under load for MINUTES minutes (MERIDIAN_SEED repeats a run)
 	MERIDIAN_FAULT_SECONDS=$$((60 * $(MINUTES))) MERIDIAN_FAULT_VERBOSE=1 swift test --filter RealFaultTests
 
-soak: build ## Run three regions of two brokers under faults for MINUTES minutes, then verify them (SOAK=--help lists the options)
+soak: build ## Run three regions of two brokers under faults and failovers for MINUTES minutes, then verify them (SOAK=--help lists the options)
 	@scripts/venv.sh
 	@$(MEASURE) Tests/Soak/soak.py --minutes $(MINUTES) $(SOAK)
 

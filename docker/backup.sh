@@ -154,7 +154,7 @@ restore_metadata() {
     stop_cluster "$region"
     fail "$region: failed to restore the metadata. To discard what etcd has, run \`docker volume rm $(project "$region")_etcd-{1,2,3}\`"
   fi
-  echo "$region: metadata restored. Run \`$0 up\`, and then re-attach the ledgers that \`meridian ledgers orphaned\` lists."
+  echo "$region: metadata restored. Run \`$0 up\`, and re-attach the newer ledgers: see docs/guides/back-up-metadata.md"
 }
 
 restore() { # file, [--metadata]

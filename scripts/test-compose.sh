@@ -3,10 +3,13 @@
 #
 # This script tests single-process regions: messages are replicated exactly once and in order while both regions run, after a
 # restart, and after the source is killed under load. Tests/Compose tests clusters: docs/two-sites.md, mesh.sh and machine.yaml.
-# Everything is removed afterwards, even if a test fails.
+# Everything is removed afterwards, even if a test fails. With arguments, the script runs only pytest, with those arguments:
+#
+#   scripts/test-compose.sh Tests/Compose/test_two_sites.py
 #
 #   MERIDIAN_BIN     binary to package instead of compiling one in the image
 #   MERIDIAN_IMAGE   existing image to test
+#   PULSAR_HOME      an Apache Pulsar installation, which adds a Java application to the failovers
 #   RUNTIME_IMAGE, SWIFT_IMAGE   base images (default: from the registry, or from docker/airgapped-base-images.sh)
 #
 # If Docker cannot be started, the script prints the reason and exits with 0. With CI set, it does so only if the kernel does not
@@ -191,6 +194,11 @@ if [ -z "${MERIDIAN_BIN:-}" ]; then
 fi
 MERIDIAN_BIN=$(readlink -f "$MERIDIAN_BIN")
 export MERIDIAN_BIN
+
+if [ $# -gt 0 ]; then
+  "$venv/bin/pytest" --durations=6 "$@"
+  exit
+fi
 
 # It publishes no port and mostly waits, so it runs concurrently with the single-process regions.
 "$venv/bin/pytest" -q Tests/Compose/test_machines.py >"$work/machines.log" 2>&1 &

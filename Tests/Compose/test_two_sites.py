@@ -1,4 +1,5 @@
-"""Runs the commands of docs/two-sites.md as they are written, with an IP address in place of each host name.
+"""Runs the commands of docs/two-sites.md and of the failover, backup and rebuild guides as they are written, with an IP
+address in place of each host name.
 
 Each host is a directory with its own copy of docker/, and an address of this machine on which only that site publishes its
 ports. `ssh` and `scp` are replaced by scripts that work on those directories.
@@ -11,6 +12,7 @@ import re
 import shutil
 import socket
 import ssl
+import time
 
 import pulsar
 import pytest
@@ -20,17 +22,21 @@ from containers import call, docker_objects
 from guarded import bearer
 from load import Load
 from meridian import BINARY, eventually
+from shops import PARTITIONS, Shops
 from topology import ROOT
 
 PAGE = (ROOT / "docs/two-sites.md").read_text()
+FAILOVER, BACKUP, REBUILD = (
+    (ROOT / f"docs/guides/{name}.md").read_text() for name in ("failover", "back-up-metadata", "rebuild-a-region")
+)
 SITES = ("us", "eu")
 SSH = '#!/bin/sh\nexport PUBLISH_ADDRESS="$1"\ncd "$HOSTS/$1" && shift && exec sh -c "$*"\n'
-SCP = '#!/bin/sh\nexec cp "$1" "$HOSTS/${2%%:*}/${2#*:}" "$3"\n'
+SCP = '#!/bin/sh\nexec cp $(printf "%s\\n" "$@" | sed "s|^\\([0-9.]*\\):|$HOSTS/\\1/|")\n'
 
 
-def blocks(heading):
+def blocks(heading, page=PAGE):
     """The shell blocks of the sections whose heading starts with a pattern, each with the place where it runs."""
-    sections = re.findall(rf"^## (?:{heading}).*?(?=^## |\Z)", PAGE, re.S | re.M)
+    sections = re.findall(rf"^## (?:{heading}).*?(?=^## |\Z)", page, re.S | re.M)
     found = re.findall(r"```sh (\w+)\n(.*?)```", "".join(sections), re.S)
     assert found
     return found
@@ -62,12 +68,25 @@ class Sites:
         command = ["bash", "-ec", script]
         if place != "workstation":
             command = ["ssh", self.addresses[place], f"set -e; cd meridian; {script}"]
+        begun = time.monotonic()
         output = call(*command, cwd=self.workstation, env=self.environment, **options)
-        print(f"{place}$ {script.strip()}\n{output}")
+        print(f"{time.strftime('%T')}, after {time.monotonic() - begun:.0f} s: {place}$ {script.strip()}\n{output}")
         return output
 
-    def follow(self, heading):
-        return "\n".join(self.run(place, script) for place, script in blocks(heading))
+    def follow(self, heading, page=PAGE):
+        return "\n".join(self.run(place, script) for place, script in blocks(heading, page))
+
+    def fail_over(self, situation):
+        """The blocks of the failover guide are labelled by situation, and all run on the workstation."""
+        scripts = [script for label, script in blocks("", FAILOVER) if label == situation]
+        assert scripts
+        return self.run("workstation", "".join(scripts))
+
+    def polled_url(self, site):
+        """What Java's ControlledClusterFailover gets, with the application's token from `us`."""
+        url = f"https://{self.addresses[site]}:8443/meridian/v1/namespaces/acme/orders/failover/service-url"
+        shop = bearer(self.file("us", "shop.token").read_text().strip())
+        return requests.get(url, headers=shop, verify=self.file(site, "ca.crt"), timeout=30).json()["serviceUrl"]
 
     def on_both(self, scripts, **options):
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -110,6 +129,7 @@ def sites(tmp_path_factory):
     try:
         sites.on_both(blocks(r"1\."))
         sites.follow(r"[23]\.")
+        assert "order 1" in sites.follow("Verify").splitlines()
         yield sites
     finally:
         last = "set +e; s=docker/site.sh; $s compose logs --tail=40 broker-1 broker-2; $s compose kill; $s down -v"
@@ -148,7 +168,6 @@ def test_the_sites_share_nothing_and_publish_only_the_listed_ports(sites):
 
 
 def test_replication_survives_renewal_failures_and_an_upgrade(sites):
-    assert "order 1" in sites.follow("Verify").splitlines()
     for site in SITES:
         assert "1440" in sites.run("workstation", f"meridian namespaces get-retention acme/orders --context {site}")
     sites.run("workstation", "meridian namespaces set-deduplication acme/orders --enable --context us")
@@ -180,3 +199,62 @@ def test_replication_survives_renewal_failures_and_an_upgrade(sites):
     for site in SITES:
         eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=120, every=1)
     sites.on_both([(site, "docker/site.sh meridian doctor") for site in SITES])
+
+
+def test_applications_survive_failovers_and_a_rebuild(sites):
+    assert sites.polled_url("us") == sites.url("us")
+    prepared = sites.fail_over("prepare")
+    assert "No problems found" in prepared
+    url = re.search(r"pulsar\+ssl://[\d.:]+,[\d.:]+", prepared)[0]
+    credentials = sites.file("us", "shop.token"), sites.workstation / "all-regions.crt"
+    sites.run(
+        "workstation", f"meridian topics create-partitioned-topic acme/orders/orders -p {PARTITIONS} --context us"
+    )
+
+    with Shops(sites.workstation, "acme/orders", url, *credentials, rate=10) as shops:
+        sites.follow("Back up a Compose site", BACKUP)
+        assert (sites.workstation / "us.backup").stat().st_mode & 0o077 == 0
+        sites.run("us", "docker/site.sh meridian metadata dump us.dump; grep -q acme/orders us.dump")
+        for situation, active in (("planned", "eu"), ("failback", "us")):
+            sites.fail_over(situation)
+            assert sites.polled_url("us") == sites.polled_url("eu") == sites.url(active)
+            shops.check()
+            sites.run("workstation", f"meridian topics compact acme/orders/stock --context {active}")
+
+        sites.run("us", "docker/site.sh compose kill")
+        killed = time.time()
+        # Inside a site, the command line reaches the proxy by an internal name.
+        inside = sites.run("eu", "docker/site.sh meridian failover plan acme/orders --to eu --force --json")
+        assert sites.url("eu") in inside.replace("\\/", "/") and ".internal" not in inside
+        shops.excuse(sites.fail_over("lost"), killed, is_wiped=True)
+        sites.run("us", "docker/site.sh down -v; rm ../us.backup")
+        shops.check()
+
+        assert "closed to clients" in sites.follow(r"1\.", REBUILD)
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection((sites.addresses["us"], 6651), 30)
+        shops.check()
+        assert "us is now open to clients" in sites.follow(r"2\.", REBUILD)
+        shops.await_progress()
+        sites.follow(r"3\.", REBUILD)
+        assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")
+        shops.check()
+        print(shops)
+        for site in SITES:
+            eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=60, every=1)
+    sites.run("workstation", "meridian verify acme/orders")
+
+
+def test_metadata_is_restored_from_a_backup(sites):
+    def cli(line):
+        return sites.run("workstation", f"meridian {line} --context us")
+
+    cli("namespaces set-retention public/default --time 1d --size 1G")
+    cli("produce before a")
+    sites.follow("Back up a Compose site", BACKUP)
+    cli("produce after b")
+    assert "us is running" in sites.run("us", "docker/site.sh restore ../us.backup", codes=(1,), merged=True)
+    sites.run("us", "docker/site.sh compose kill")
+    assert "public/default/after" in sites.follow("Restore a Compose site", BACKUP)
+    cli("ledgers adopt public/default/after")
+    assert [cli(f"consume {topic} --from earliest -n 1") for topic in ("before", "after")] == ["a", "b"]

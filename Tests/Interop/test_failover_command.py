@@ -10,7 +10,7 @@ import pulsar
 import pytest
 from guarded import SECRET, token, with_tokens
 from meridian import BINARY, eventually, quiet
-from sites import Sites
+from sites import KeyedSite, Sites
 from topology import ROOT
 from verification import differences, verify
 
@@ -135,8 +135,9 @@ def test_the_runbook_for_a_lost_region(tmp_path):
     def backlog(site):
         return site.admin("GET", f"persistent/{topic}/stats")["subscriptions"]["billing"]["msgBacklog"]
 
-    with Sites(tmp_path) as sites:
+    with Sites(tmp_path, kind=KeyedSite) as sites:
         us, eu = sites.us, sites.eu
+        (us.directory / "shop.token").write_text(us.token("shop"))
         assert "No problems found." in follow("prepare")
         as_shop(us, publish=[b"a", b"b"], expect=[b"a"])
         eventually(lambda: eu.admin("GET", f"persistent/{topic}/stats")["msgInCounter"] == 2 and backlog(eu) == 1)

@@ -55,5 +55,9 @@ import Testing
     let tunnel = RegionEndpoint(adminURL: "https://localhost:8443", serviceURL: "pulsar+ssl://127.0.0.1:6651")
     #expect(try record.seen(from: site).urls == ["", "pulsar+ssl://eu.example.com:6651", "", site.adminURL])
     #expect(try record.seen(from: tunnel) == record)
+    var state = FailoverState(namespace: "a/b", region: "eu", home: NamespaceHome(), address: record, destinations: [])
+    #expect(try state.clientAddress(seenFrom: site) == record.seen(from: site))
+    state.isAddressPublic = true
+    #expect(try state.clientAddress(seenFrom: site) == record)
   }
 }
