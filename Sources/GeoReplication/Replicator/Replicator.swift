@@ -230,6 +230,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         link.openStream(
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
           onlyExisting: state.stage.isReportingIdle, isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
+          restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
           producerID: stream.producerID, epoch: epoch, on: connection
         ).whenComplete { [weak self] result in
           guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }

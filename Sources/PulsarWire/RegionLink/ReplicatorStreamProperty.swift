@@ -12,4 +12,6 @@ public enum ReplicatorStreamProperty {
   public static let onlyExisting = "meridian.only-existing"
   /// The topic is compacted in the sender's region. A copy that starts with this stream keeps its log for compaction too.
   package static let compacted: String = "meridian.compacted"
+  /// The sender's own entries of a compacted topic that a refill has returned, and that the stream will not carry.
+  package static let restored: String = "meridian.restored"
 }

@@ -42,6 +42,9 @@ struct InboundStreams: Sendable {
       } else {
         try takeOver(producer, key, epoch: epoch)
       }
+      if !producer.isRelay, let restored = producer.spec.metadata[ReplicatorStreamProperty.restored] {
+        producer.hasUnsavedGap = RestoredKeys.noteMissing(restored, from: key.region, in: topic)
+      }
       producer.resume = topic.writer.origins.watermark(key)
       grant.resume = topic.writer.origins.stamp(key)
       grant.resume?.publishEpoch = topic.order.admittedEpoch(of: key)

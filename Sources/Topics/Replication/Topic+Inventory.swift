@@ -107,8 +107,7 @@ extension Topic {
     var (entries, bytes) = (0, 0)
     while !result.isExact, entries < Self.searchLimit.entries, bytes < Self.searchLimit.bytes {
       guard let start = await stepBack(from: end) else {
-        result.isExact = true
-        break
+        return try await inTask { [result] in try await $0.addMissingInView(to: result, of: origin, watermarks) }
       }
       var next = start
       while next < end {
@@ -124,6 +123,20 @@ extension Topic {
         }
       }
       end = start
+    }
+    return result
+  }
+
+  /// The view can be read only forwards, so the limit applies once something is known to be missing.
+  private func addMissingInView(
+    to inLog: MissingMessages, of origin: OriginKey, _ watermarks: [String: OriginPosition]
+  ) async throws -> MissingMessages {
+    var (result, next, entries): (MissingMessages, Position, Int) = (inLog, .earliest, 0)
+    while !result.isExact, entries < Self.searchLimit.entries || result.counts.values.contains(0) {
+      try Task.checkCancellation()
+      let batch: LogEntries = try await history.readView(from: next, maxEntries: Self.searchStep)
+      for entry in batch { _ = try result.count(entry, of: origin, watermarks) }
+      (next, entries, result.isExact) = (batch.last?.position.successor ?? next, entries + batch.count, batch.isEmpty)
     }
     return result
   }
