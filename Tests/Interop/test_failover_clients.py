@@ -290,6 +290,11 @@ def test_clients_leave_and_return_through_a_proxy(tmp_path):
         topic = "persistent://acme/proxied/0"
         lookup = requests.get(f"http://127.0.0.1:{admin}/lookup/v2/topic/{topic.replace('://', '/')}", timeout=30)
         assert lookup.history and lookup.json()["brokerUrl"] == eu.url
+        creation = {"allowAutoTopicCreation": True, "topicType": "partitioned", "defaultNumPartitions": 2}
+        eu.admin("POST", "namespaces/acme/proxied/autoTopicCreation", creation)
+        for number, url in enumerate([proxy, f"http://127.0.0.1:{admin}"]):
+            with contextlib.closing(pulsar.Client(url, logger=quiet())) as client:
+                assert len(client.get_topic_partitions(f"acme/proxied/new{number}")) == 2
         # Without certificates, a replicator of Apache Pulsar looks like any Java client.
         with contextlib.closing(wire.Wire(us.ports[0][0])) as raw:
             raw.ask(wire.frame(wire.CONNECT, {1: "Pulsar-Java-v4.0.8", 4: 21}))

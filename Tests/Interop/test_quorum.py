@@ -88,6 +88,8 @@ def test_a_skipped_message_fails_and_later_ones_succeed(pair, client, orders):
     sender = Sender(client, orders)
     sender.producer.send(b"first")
     assert stored(pair, "eu", orders) == 1
+    # eu keeps its schema to itself, so us accepts one that eu refuses.
+    pair.admin("eu", "POST", f"persistent/{orders.split('://')[1]}/replication", ["eu"])
     pair.admin("eu", "POST", f"schemas/{orders.split('://')[1]}/schema", {"type": "INT64", "schema": ""}, ok=(200, 202))
     incompatible = Sender(client, orders, schema=pulsar.schema.StringSchema())
     incompatible.send(data="blocks the stream")

@@ -88,9 +88,10 @@ struct SchemasCommand: AsyncParsableCommand {
 
   struct Delete: AdminChange {
     static let configuration = CommandConfiguration.verb(
-      "delete", "Delete the schema of a topic.", example: "schemas delete demo/orders/created")
+      "delete", "Delete the schema of a topic, in all regions that it is replicated to.",
+      example: "schemas delete demo/orders/created")
     @OptionGroup var target: TopicTarget
-    @Flag(name: .shortAndLong, help: "Also remove every version from the metadata store.") var force = false
+    @Flag(name: .shortAndLong, help: "Also remove every version from this region's metadata store.") var force = false
 
     func call() -> AdminCall { .delete("\(target.topic.schemaPath)/schema", query: Arguments.force(force)) }
   }

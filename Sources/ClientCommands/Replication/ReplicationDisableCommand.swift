@@ -11,7 +11,8 @@ struct ReplicationDisableCommand: AsyncParsableCommand {
       Stops replication, policy sync and shared credentials. Each region keeps its
       topics, messages and policies, and the regions stay joined. The command reports
       the messages that were not yet replicated; to have none, stop the producers and
-      run `meridian lag --until-ok` first.
+      run `meridian lag --until-ok` first. A standby that is separated from the active
+      region serves its own clients again.
 
       Examples:
         meridian replication disable acme/orders

@@ -89,7 +89,7 @@ import Testing
     }
   }
 
-  @Test func schemaVersionsAreThoseOfTheRegion() async throws {
+  @Test func schemaVersionsAreTheSameInBothRegions() async throws {
     try await GeoPair.with { pair in
       let topic = try GeoPair.topic("schema")
       func schema(_ name: String) -> ProtoSchema {
@@ -100,7 +100,7 @@ import Testing
         schema.schemaData = .init(#"{"type":"record","name":"R","fields":\#(fields)}"#.utf8)
         return schema
       }
-      // The same schema is the second version there and the first here.
+      // No replicated message uses the first version.
       try await TestProducer("first", to: topic, in: pair.eu).send(1, schema: schema("other")) {
         $0.replicateTo = ["__local__"]
       }
@@ -109,7 +109,7 @@ import Testing
       let stored = try await pair.eu.stored(topic)
       #expect(sequences(stored)["second"] == Array(0..<20))
       #expect(stored.filter { $0.producer == "second" }.allSatisfy { $0.schemaVersion == [0, 0, 0, 0, 0, 0, 0, 1] })
-      #expect(try await pair.us.stored(topic).allSatisfy { $0.schemaVersion == [0, 0, 0, 0, 0, 0, 0, 0] })
+      #expect(try await pair.us.stored(topic).allSatisfy { $0.schemaVersion == [0, 0, 0, 0, 0, 0, 0, 1] })
     }
   }
 

@@ -39,7 +39,7 @@ import Verification
       let report = try await verify(mesh)
       #expect(report.verdict == .equal && report.outside.notReplicated == 1)
       #expect(report.origins.map(\.regions) == [["us": 25, "eu": 20, "ap": 25]])
-      #expect(try await mesh["us"].stored(topic).last?.schemaVersion != mesh["eu"].stored(topic).last?.schemaVersion)
+      #expect(try await mesh["us"].stored(topic).last?.schemaVersion == mesh["eu"].stored(topic).last?.schemaVersion)
     }
   }
 
