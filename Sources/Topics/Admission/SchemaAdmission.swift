@@ -58,3 +58,12 @@ package struct SchemaAdmission: Sendable {
 extension ProducerSpec {
   package var schemaSource: SchemaSource { stream != nil ? .region : isFromReplicator ? .pulsarReplicator : .client }
 }
+
+extension BrokerError {
+  static func ambiguousSchema(_ version: Int64, of topic: TopicName) -> BrokerError {
+    BrokerError(
+      .notAllowed,
+      "The message uses schema version \(version), which the regions of topic \(topic) define differently: "
+        + "send it again with a new producer")
+  }
+}

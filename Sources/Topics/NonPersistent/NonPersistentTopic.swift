@@ -109,6 +109,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   private func attach(_ spec: ProducerSpec, schemaVersion: [UInt8]?, port: SessionPort) throws -> ProducerGrant {
     try requireOpen()
     let producer = try admission.makeProducer(spec, port: port, on: name, in: configuration.clusterName, policies)
+    producer.setSchemaVersion(schemaVersion)
     var grant = ProducerGrant(producer: producer, name: spec.name, schemaVersion: schemaVersion)
     if let region = spec.sendingRegion {
       for old in producers.values where old.spec.sendingRegion == region { disconnect(old) }
@@ -132,12 +133,24 @@ package final class NonPersistentTopic: @unchecked Sendable {
       return refusal
     }
     switch producer.kind {
-    case .client: return relayRefusal(of: send, in: run) ?? producer.refusal(ofChunk: send)
+    case .client:
+      return relayRefusal(of: send, in: run) ?? schemaRefusal(of: send, in: run, from: producer)
+        ?? producer.refusal(ofChunk: send)
     case .stream(let key, _): return OriginAdmission(carrier: key).refusal(of: nil, run.metadata(of: send))
     case .pulsarReplicator(let cluster, _):
       return OriginAdmission(carrier: OriginKey(region: cluster, incarnation: 0))
         .refusal(of: nil, run.metadata(of: send))
     }
+  }
+
+  /// A producer that has reconnected may have got an ambiguous number from another region.
+  private func schemaRefusal(of send: PublishRun.Send, in run: PublishRun, from producer: TopicProducer) -> BrokerError?
+  {
+    guard !send.isPlain, schemas.index.hasAliases, producer.spec.epoch > 0,
+      let number = run.metadata(of: send).schemaVersion.flatMap({ SchemaRecord.version(of: $0.readableBytesView) }),
+      number != producer.schemaVersion, case .ambiguous? = schemas.index.status(of: number, in: schemas.prefix(name))
+    else { return nil }
+    return .ambiguousSchema(number, of: name)
   }
 
   private func relayRefusal(of send: PublishRun.Send, in run: PublishRun) -> BrokerError? {
@@ -151,6 +164,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
 
   package func publish(_ producer: TopicProducer, _ run: PublishRun, nowMs: Int64) {
     eventLoop.assertInEventLoop()
+    if producer.needsRelabelling { return producer.relabel(run) { publish(producer, $0, nowMs: nowMs) } }
     for send in run.sends {
       if producer.isClosed || isClosed {
         producer.answer(.silent, bytes: send.body.count)

@@ -64,10 +64,7 @@ struct EntryCheck: Sendable {
     case .unknown: return unknownSchema("\(number)")
     case .ambiguous(let alias):
       guard number != producer.schemaVersion, mayHaveMoved(producer, declaring: alias) else { return nil }
-      return BrokerError(
-        .notAllowed,
-        "The message uses schema version \(number), which the regions of topic \(topic.name) define differently: "
-          + "send it again with a new producer")
+      return .ambiguousSchema(number, of: topic.name)
     }
   }
 
@@ -83,7 +80,8 @@ struct EntryCheck: Sendable {
   private func unknownSchema(_ version: String) -> BrokerError {
     BrokerError(
       .notAllowed,
-      "The message uses schema version \(version), which topic \(topic.name) does not have: register the schema first")
+      "The message uses schema version \(version), which topic \(topic.name) does not have: register the schema first"
+        + (topic.policies.failoverEpoch > 0 ? ", or send the message again if the version is from a lost region" : ""))
   }
 
   /// The topic as the registry names it.

@@ -47,14 +47,7 @@ struct TopicWriter: Sendable {
       if quorum.refusal != nil { topic.producers.disconnect(producer) }
     }
     if case .stream(let origin, _) = kind { return publish(run, of: origin, from: producer, nowMs: nowMs) }
-    if producer.needsRelabelling, let version = producer.schemaVersion {
-      // Resent messages come first, so the first run without one ends the relabelling.
-      producer.needsRelabelling = false
-      if let relabelled = run.relabelled(as: version) {
-        publish(producer, relabelled, nowMs: nowMs)
-        return producer.needsRelabelling = true
-      }
-    }
+    if producer.needsRelabelling { return producer.relabel(run) { publish(producer, $0, nowMs: nowMs) } }
     var entries = EntryRun(bodies: run.bytes, entries: run.count, headBytes: run.count * (isOfClient ? 36 : 80))
     var accepted: [PendingPublish] = []
     accepted.reserveCapacity(run.count)

@@ -145,8 +145,7 @@ struct ProducerRegistry: Sendable {
     try topic.requireNoRefillHold(of: kind)
     let producer = try topic.admission.makeProducer(
       spec, port: port, on: topic.name, in: topic.localCluster, topic.policies)
-    producer.schemaVersion = schemaVersion.flatMap { SchemaRecord.version(of: $0) }
-    producer.needsRelabelling = schemaVersion != nil && ClientFamily(version: spec.clientVersion) == .cPlusPlus
+    producer.setSchemaVersion(schemaVersion)
     var grant = ProducerGrant(producer: producer, name: spec.name, schemaVersion: schemaVersion)
     switch kind {
     case .client:

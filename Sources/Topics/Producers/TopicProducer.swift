@@ -136,9 +136,9 @@ package final class TopicProducer: @unchecked Sendable {
   package private(set) var isClosed = false
   private var isMute = false
   /// The version that it was given for its schema.
-  var schemaVersion: Int64?
+  private(set) var schemaVersion: Int64?
   /// Set while it may resend messages that another region's number labels, although all its messages have one schema.
-  var needsRelabelling: Bool = false
+  private(set) var needsRelabelling: Bool = false
   /// True until the topic is free for it.
   var isWaiting = false
   var arrival: ProducerArrival = .new
@@ -159,6 +159,20 @@ package final class TopicProducer: @unchecked Sendable {
 
   /// Unique among the topic's producers.
   package var name: String { spec.name }
+
+  func setSchemaVersion(_ version: [UInt8]?) {
+    schemaVersion = version.flatMap { SchemaRecord.version(of: $0) }
+    needsRelabelling = version != nil && ClientFamily(version: spec.clientVersion) == .cPlusPlus
+  }
+
+  /// Publishes the run under the producer's own schema version. Resent messages come first, so the first run without
+  /// another version ends the relabelling.
+  func relabel(_ run: PublishRun, publish: (PublishRun) -> Void) {
+    let changed: PublishRun? = schemaVersion.flatMap(run.relabelled)
+    needsRelabelling = false
+    publish(changed ?? run)
+    needsRelabelling = changed != nil
+  }
 
   init(id: ProducerAdmission.ID, spec: ProducerSpec, kind: Kind, port: SessionPort, nowMs: Int64) {
     self.id = id

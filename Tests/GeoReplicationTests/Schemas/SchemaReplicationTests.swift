@@ -91,7 +91,8 @@ import Verification
     try await GeoMesh.with(GeoMesh.triangle, relays: false, namespace: { $0.residencyDeny = ["ap"] }) { mesh in
       #expect(try await post("a", in: mesh["us"]) == 0)
       await eventually {
-        try await mesh["us"].broker.schemaExchange.send([topic], in: mesh.namespace, to: "ap", isNeeded: true) == .incomplete
+        try await mesh["us"].broker.schemaExchange.send([topic], in: mesh.namespace, to: "ap", isNeeded: true)
+          == .incomplete
       }
       #expect(try await history(mesh["eu"]) == [0: "a"])
       #expect(try await history(mesh["ap"]).isEmpty)
@@ -138,6 +139,19 @@ import Verification
       try await mesh.restart("us")
       let alias = try #require(mesh["us"].broker.context.schemas.index.aliases(in: SchemaStore.prefix(topic))[0])
       #expect(try await mesh["eu"].broker.schemas.schema(of: topic, version: alias).schema.type == .avro)
+    }
+  }
+
+  @Test func aProducerThatMayHaveMovedCannotUseAnAmbiguousNumber() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.replicationClusters = [] }) { mesh in
+      for region in mesh.regions { try await post(region.name, in: region) }
+      try await mesh.update { $0.replicationClusters = ["eu", "us"] }
+      await eventually { mesh["eu"].broker.context.schemas.index.hasAliases }
+      for epoch: UInt64 in [0, 1] {
+        let producer = TestProducer("p\(epoch)", to: topic, in: mesh["eu"], epoch: epoch)
+        try? await producer.send(1, within: .seconds(1)) { $0.schemaVersion = .init(bytes: SchemaRecord.bytes(of: 0)) }
+        #expect(producer.acknowledged == 1 - epoch)
+      }
     }
   }
 

@@ -11,9 +11,12 @@ final class TestProducer: Sendable {
   private let region: GeoRegion
   private let topic: TopicName
   let name: String
+  /// How often it claims to have reconnected.
+  private let epoch: UInt64
   private let progress = NIOLockedValueBox((next: UInt64(0), acknowledged: UInt64(0)))
 
-  init(_ name: String, to topic: TopicName, in region: GeoRegion) {
+  init(_ name: String, to topic: TopicName, in region: GeoRegion, epoch: UInt64 = 0) {
+    self.epoch = epoch
     self.name = name
     self.topic = topic
     self.region = region
@@ -56,6 +59,7 @@ final class TestProducer: Sendable {
       command.producerID = 1
       command.requestID = connection.makeID()
       command.producerName = name
+      command.epoch = epoch
       if let schema { command.schema = schema }
       let promise = loop.makePromise(of: Void.self)
       connection.request(ProtoBaseCommand(command), id: command.requestID, timeout: .seconds(5)).whenComplete {
