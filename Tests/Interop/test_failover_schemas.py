@@ -247,3 +247,22 @@ def test_a_version_that_was_never_replicated_is_not_reused_after_a_forced_failov
     apps.senders[apps.producer("python", us, topic, TIPPED)](count + 1)
     apps.expect(consumers, count + 2, "700")
     eventually(lambda: history(mesh, "us", topic) == history(mesh, "eu", topic))
+
+
+def test_a_topic_that_was_deleted_everywhere_starts_at_version_0(mesh):
+    topic = f"{mesh.namespace}/again"
+    mesh.admin("us", "PUT", f"persistent/{topic}")
+    assert upload(mesh, "us", topic, OLD, NEW) == [0, 1]
+    mesh.cli("topics", "delete", topic, "--all-regions", "--force", "--admin-url", mesh.admin_url("us"))
+    assert upload(mesh, "eu", topic, TAXED) == [0]
+    eventually(lambda: history(mesh, "us", topic) == {0: TAXED})
+
+
+def test_the_receiver_of_one_way_replication_stops_redirecting_when_it_is_separated(mesh, apps):
+    space = namespace(mesh, "one-way", is_replicated=False)
+    mesh.admin("us", "POST", f"namespaces/{space}/replication", mesh.names)
+    fail_over(mesh, space, "us")
+    apps.client(mesh.url("eu")).create_producer(f"{space}/before").send(b"moves")
+    cli(mesh, "replication", "disable", space)
+    apps.client(mesh.url("eu")).create_producer(f"{space}/after").send(b"stays")
+    assert mesh.admin("us", "GET", f"persistent/{space}") == [f"persistent://{space}/before"]

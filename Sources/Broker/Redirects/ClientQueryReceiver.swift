@@ -19,8 +19,10 @@ struct ClientQueryReceiver: Sendable {
       }
       mayCreate = false
     }
-    // A rebuilt region has no failover record, and none of the topics.
-    guard broker.resolver.home(of: namespace).epoch > 0, broker.queries.activeRegion(of: namespace) == nil else {
+    // A rebuilt region lacks the topics. It is closed, or has no failover record.
+    guard broker.resolver.home(of: namespace).epoch > 0, broker.queries.activeRegion(of: namespace) == nil,
+      !broker.router.isClosed(for: namespace)
+    else {
       throw BrokerError.notReady("Namespace \(namespace) is not active in region \(broker.policies.localCluster)")
     }
     do {

@@ -184,6 +184,7 @@ final class SchemaExchange: SchemaPeers {
     let topic: TopicName = try TopicName(offer.topic)
     guard topic.namespace == namespace else { throw BrokerError.badRequest("Topic \(topic) is not in \(namespace)") }
     try await admit(sender, to: topic)
+    try await linkAdmission.requireNoPendingDeletion(of: topic, in: sender.region)
     let policies: EffectivePolicies = try await resolver.effectivePolicies(topic, resolver.namespacePolicies(namespace))
     return try await context.schemas.merge(
       offer.meanings.map { try SchemaSet.Meaning($0) }, offer.records.map { try SchemaRecord($0) }, into: topic,
@@ -197,6 +198,7 @@ final class SchemaExchange: SchemaPeers {
     }
     try await admit(sender, to: topic)
     var reply: LinkSchemaClaimReply = LinkSchemaClaimReply()
+    guard context.loader.deletions.cached(topic)?.awaits(sender.region) != true else { return reply }
     // An earlier incarnation may have used the number without telling anyone.
     guard !message.hasIncarnation || message.incarnation == local.incarnation else { return reply }
     reply.isGranted = try await context.schemas.grant(
@@ -209,7 +211,6 @@ final class SchemaExchange: SchemaPeers {
     try context.configuration.doorkeeper.require(
       Permission(.replicate, topic), of: sender.principal, by: context.policies)
     try await linkAdmission.requireAccepted(sender.region, of: topic, broughtBy: sender.principal)
-    try await linkAdmission.requireNoPendingDeletion(of: topic, in: sender.region)
     try resolver.requireNotBeingDeleted(topic)
   }
 }

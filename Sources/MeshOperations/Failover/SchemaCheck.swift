@@ -11,7 +11,9 @@ enum SchemaCheck {
       try await summaries(of: plan.namespace, in: $0)
     }
     let target: String = plan.target.name
-    guard let own = try await summaries(of: plan.namespace, in: plan.target) else { return [unsupported(target)] }
+    guard let own = try await summaries(of: plan.namespace, in: plan.target) else {
+      return [unsupported(target, known: lists.flatMap { $0 ?? [] }, plan)]
+    }
     let present: [TopicName: [SchemaSummary]] = Dictionary(grouping: own, by: \.topic)
     let others: [TopicName: [SchemaSummary]] = Dictionary(grouping: lists.flatMap { $0 ?? [] }, by: \.topic)
     let differences: [SchemaDifference] = Set(present.keys).union(others.keys).sorted().flatMap {
@@ -35,15 +37,23 @@ enum SchemaCheck {
       let items: [String] = differences.filter { $0.kind == rule.kind }.map(\.description)
       return items.isEmpty ? nil : plan.finding(.schemas, rule.severity, rule.text, items: items, remedy: rule.remedy)
     }
-    let older: [PlanCheck] = zip(plan.sources, lists).filter { $1 == nil }.map { unsupported($0.0.name) }
+    let older: [PlanCheck] = zip(plan.sources, lists).filter { $1 == nil }.map {
+      unsupported($0.0.name, known: own, plan)
+    }
     let lost: [PlanCheck] = plan.survey.unreachable.keys.sorted().map {
       .unchecked("the schemas of \($0)", because: "the region did not answer")
     }
     return [.checked(older.isEmpty && lost.isEmpty ? "schemas" : "the schemas of \(target)", findings)] + older + lost
   }
 
-  private static func unsupported(_ region: String) -> PlanCheck {
-    .unchecked("the schemas of \(region)", because: "its release does not report them")
+  /// Such a region numbers its versions by itself.
+  private static func unsupported(_ region: String, known: [SchemaSummary], _ plan: FailoverInspection) -> PlanCheck {
+    let topics: [String] = Set(known.map(\.topic)).sorted().map(\.description)
+    let warning: Finding = plan.finding(
+      .schemas, .warning, "\(region) may number the schemas of these topics differently", items: topics,
+      remedy: "Their clients could use the wrong schema after a move. Upgrade \(region) first.")
+    return .unchecked(
+      "the schemas of \(region)", because: "its release does not report them", topics.isEmpty ? [] : [warning])
   }
 
   /// Nil if the region's release has no such list.

@@ -89,7 +89,8 @@ import Verification
 
   @Test func aDeniedRegionGetsNoSchemas() async throws {
     try await GeoMesh.with(GeoMesh.triangle, relays: false, namespace: { $0.residencyDeny = ["ap"] }) { mesh in
-      #expect(try await post("a", in: mesh["us"]) == 0)
+      let version = try await post("a", in: mesh["us"])
+      #expect(version == 0)
       await eventually {
         try await mesh["us"].broker.schemaExchange.send([topic], in: mesh.namespace, to: "ap", isNeeded: true)
           == .incomplete
