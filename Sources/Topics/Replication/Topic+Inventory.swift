@@ -25,7 +25,7 @@ package struct TopicInventory: Sendable {
   package let unservedCursors: [String]
   package let inboundGaps: [InboundGaps]
   package var origins: [Origin] = []
-  /// The oldest stored entry; it changes when the log is trimmed.
+  /// The oldest stored entry, or the end of the view before it; it changes when the log is trimmed.
   package var firstEntry: OriginPosition?
   /// The copies of its replicated subscriptions, in all destinations.
   package var copies: [SubscriptionCopyStats] = []
@@ -77,7 +77,9 @@ extension Topic {
           key: key, position: position, storedAtMs: watermarks.stamp(key).storedAtMs,
           hasStream: inbound.stream(of: key) != nil)
       },
-      firstEntry: log.firstPosition.map { OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID) })
+      firstEntry: (history.viewThrough ?? log.firstPosition).map {
+        OriginPosition(ledgerID: $0.ledgerID, entryID: $0.entryID)
+      })
     inventory.quorum = quorumStats
     inventory.relays = relayStats
     inventory.stalledConsumers = StalledConsumer.all(in: self)

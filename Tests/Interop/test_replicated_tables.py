@@ -1,0 +1,195 @@
+"""Compacted topics without retention, through failovers, refills and an added region."""
+
+import contextlib
+import itertools
+import os
+import shutil
+import subprocess
+
+import pulsar
+import pytest
+
+from meridian import BINARY, eventually
+from sites import Sites
+from test_compaction import compact, path, publish, read, subscribe, trim
+from verification import differences, verify
+
+NUMBERS = itertools.count()
+
+
+class Table:
+    """One topic in a namespace of its own, whose active region is `us`."""
+
+    def __init__(self, sites):
+        self.sites, self.namespace = sites, f"acme/n{next(NUMBERS)}"
+        self.topic = f"persistent://{self.namespace}/t"
+        self.pair = sites.all[:2]
+        self.run("replication enable {} --regions us,eu --subscriptions")
+        self.run("failover run {} --to us --yes --ignore-problems --wait-for-clients 0s")
+        for site in self.pair:
+            site.admin("PUT", path(self.topic), ok=(204, 409))
+            site.admin(
+                "POST", f"namespaces/{self.namespace}/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0}
+            )
+
+    def run(self, line, code=0):
+        return self.sites.run(*line.format(self.namespace).split(), code=code)
+
+    def settle(self):
+        self.run("lag --until-ok --max-wait 30s --namespace {}")
+
+    def move(self, site):
+        self.run(f"failover run {{}} --to {site.name} --yes --ignore-problems --wait-for-clients 0s")
+
+    def publish(self, site, pairs, **options):
+        with contextlib.closing(site.client()) as client:
+            publish(client, self.topic, pairs, **options)
+        self.settle()
+
+    def shrink(self, *sites):
+        for site in sites:
+            compact(site.admin, self.topic)
+            trim(site.admin, self.topic)
+
+    def read(self, site, **options):
+        with contextlib.closing(site.client()) as client:
+            return read(client, self.topic, **options)
+
+    def values(self, site):
+        return {key: value for key, value in dict(self.read(site)).items() if value}
+
+    def consume(self, site, count, acknowledged=slice(None)):
+        with contextlib.closing(site.client()) as client:
+            consumer = subscribe(client, self.topic)
+            messages = [consumer.receive(20_000) for _ in range(count)]
+            for message in messages[acknowledged]:
+                consumer.acknowledge(message)
+            return [(message.partition_key(), message.data().decode()) for message in messages]
+
+    def verify(self, **options):
+        return verify(self.namespace, **options, **self.sites.environment)
+
+
+@pytest.fixture(scope="module")
+def sites(tmp_path_factory):
+    with Sites(tmp_path_factory.mktemp("tables"), ("us", "eu", "ap")) as sites:
+        yield sites
+
+
+@pytest.fixture
+def table(sites):
+    return Table(sites)
+
+
+def rebuild(site):
+    site.kill()
+    shutil.rmtree(site.directory / "data")
+    site.start()
+
+
+def keys(numbers, value):
+    return [(f"k{number}", value) for number in numbers]
+
+
+@pytest.mark.parametrize("has_log", [False, True])
+def test_a_subscription_continues_in_the_view(table, has_log):
+    us, eu = table.pair
+    compact(eu.admin, table.topic)
+    table.publish(us, keys(range(10), "old") + keys(range(10), "new"))
+    table.shrink(*([us] if has_log else [us, eu]))
+    table.consume(us, 3)
+    table.move(eu)
+    assert table.consume(eu, 4) == keys(range(3, 7), "new")
+    table.move(us)
+    assert table.consume(us, 3) == keys(range(7, 10), "new")
+    table.publish(us, [("last", "1")])
+    table.move(eu)
+    assert table.consume(eu, 1) == [("last", "1")]
+
+
+@pytest.mark.parametrize("leaves_first", [False, True])
+def test_a_consumer_never_ends_with_an_older_value(table, leaves_first):
+    us, eu = table.pair
+    pairs = [("x", "1"), ("a", "old"), ("a", "new"), ("y", "1")]
+    table.consume(us, 0)
+    table.publish(us, pairs)
+    compact(us.admin, table.topic)
+    assert table.consume(us, 2, slice(leaves_first, None)) == [("x", "1"), ("a", "new")]
+    table.move(eu)
+    expected = pairs if leaves_first else pairs[3:]
+    assert table.consume(eu, len(expected)) == expected
+
+
+def test_a_reader_continues_at_an_id_in_the_view(table):
+    us, eu = table.pair
+    table.publish(us, keys(range(10), "old") + keys(range(10), "new"))
+    table.shrink(us, eu)
+    with contextlib.closing(us.client()) as client:
+        reader = client.create_reader(table.topic, pulsar.MessageId.earliest, is_read_compacted=True)
+        ids = [reader.read_next(20_000).message_id() for _ in range(4)]
+    table.move(eu)
+    assert table.read(eu, start=ids[-1]) == keys(range(4, 10), "new")
+
+
+def test_a_missing_view_is_found_and_restored_but_never_spread(table):
+    us, eu = table.pair
+    table.publish(us, keys(range(10), "old") + keys(range(0, 10, 2), "new"), batch=5)
+    table.shrink(us)
+    trim(eu.admin, table.topic)
+    expected = table.read(us)
+    assert differences(table.verify(expect="different")) == {("eu", "missingKey"): 10}
+    assert "may lack keys" in table.run("failover plan {} --to eu")
+    assert "would lose keys" in table.run("replication refill {}/t --region us --replace --yes", 1)
+    table.run("replication refill {}/t --region eu --replace --yes")
+    assert table.verify()["comparedKeys"] == 10
+    assert "may lack keys" not in table.run("failover plan {} --to eu")
+    table.shrink(eu)
+    table.run("replication refill {}/t --region us --replace --yes")
+    table.settle()
+    assert table.read(us) == table.read(us, compacted=False) == expected
+
+
+def test_an_added_and_a_rebuilt_region_get_the_table(table):
+    us, eu = table.pair
+    table.publish(us, keys(range(300), "1") + keys(range(0, 300, 3), "2") + [("gone", "1")], batch=10)
+    table.shrink(us, eu)
+    table.move(eu)
+    table.publish(eu, [("k1", "3"), ("gone", ""), ("k1", "4")])
+    table.shrink(eu)
+    table.publish(eu, [("k2", "5")])
+    expected = table.values(eu)
+    assert len(expected) == 300
+
+    table.run("replication enable {} --regions us,eu,ap --subscriptions")
+    table.settle()
+    assert table.verify()["comparedKeys"] == 300
+
+    # The view of eu then has both restored and new messages of its own.
+    table.run("replication refill {}/t --region eu --replace --yes")
+    table.publish(eu, [("k2", "5")])
+    table.shrink(eu)
+    # The first two batches have 11 messages left.
+    first = table.consume(eu, 12, slice(11))
+    rebuild(us)
+    table.run("replication refill {} --region us --from eu --yes")
+    table.settle()
+    us.admin("PUT", f"{path(table.topic)}/unload")
+    us.admin("POST", f"{path(table.topic)}/trim")
+    assert table.verify()["comparedKeys"] == 300
+    table.run("failover run {} --to us --yes")
+    assert table.values(us) == expected
+    assert table.consume(us, 1) == first[11:]
+
+
+def test_a_rebuilt_region_without_the_table_is_a_loss(table):
+    us, eu = table.pair
+    table.publish(us, keys(range(20), "1"))
+    table.shrink(eu)
+    rebuild(us)
+    table.run("join us eu")
+    loss = f"missing 20 messages that it published earlier in {table.namespace} "
+    command = [BINARY, "lag", "--context", "eu"]
+    environment = os.environ | table.sites.environment
+    eventually(
+        lambda: loss in subprocess.run(command, env=environment, capture_output=True, text=True).stdout, within=60
+    )
