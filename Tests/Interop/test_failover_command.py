@@ -9,7 +9,7 @@ import subprocess
 import pulsar
 import pytest
 from guarded import SECRET, token, with_tokens
-from meridian import BINARY, eventually, quiet
+from meridian import BINARY, eventually, free_ports, quiet
 from sites import KeyedSite, Sites
 from topology import ROOT
 from verification import differences, verify
@@ -32,7 +32,9 @@ def cli(sites, line, code=0):
 def test_the_plan_finds_what_would_stop_clients_and_run_refuses(sites):
     def findings(code):
         plan = json.loads(cli(sites, "failover plan acme/plain --to eu --json", code))
-        return {(one["severity"], one["code"]): one["items"] for one in plan["findings"]}
+        found = {(one["severity"], one["code"]): one["items"] for one in plan["findings"]}
+        assert found.pop(("warning", "credentials"), None) is not None
+        return found
 
     cli(sites, "join us eu --namespace acme/plain")
     cli(sites, "namespaces grant-permission acme/plain --role shop --actions consume --context us")
@@ -81,12 +83,13 @@ def test_all_namespaces_move_and_are_released(sites):
     for name in ("a", "b"):
         cli(sites, f"replication enable acme/{name} --regions us,eu")
     # One context is enough to find the other.
-    cli(sites, "failover run --all --to eu --yes --context us --service-url pulsar+ssl://localhost:1")
+    url = f"pulsar+ssl://localhost:{free_ports(1)[0]}"
+    cli(sites, f"failover run --all --to eu --yes --context us --service-url {url}")
     cli(sites, "failover run --all --to eu --yes")
     cli(sites, "failover cancel --all")
     assert {"acme/a", "acme/b"} <= set(homes())
     for home in homes().values():
-        assert home["region"] == "eu" and "pulsar+ssl://localhost:1" in home["address"].values()
+        assert home["region"] == "eu" and url in home["address"].values()
     assert re.search(r"us +1 +sent to eu +sent to eu", cli(sites, "failover status acme/a"))
     cli(sites, "failover release --all")
     assert not any("region" in home for home in homes().values())
