@@ -127,7 +127,9 @@ struct TopicWriter: Sendable {
         send, of: run, from: producer.kind, named: producer.name, deduplicates: deduplicates, &pending, &mark)
       {
       case .store:
-        if logEpoch > 0, !producer.spec.namesEpochs { mark.origin?.publishEpoch = assumedEpoch(of: origin) }
+        if logEpoch > 0, mark.origin?.publishEpoch == 0 {
+          mark.origin?.publishEpoch = assumedEpoch(of: origin, from: producer)
+        }
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
         stamp(&pending, &header, isLocal: false)
@@ -189,7 +191,9 @@ struct TopicWriter: Sendable {
   }
 
   /// An entry of an unknown epoch counts as new, unless a forced failover has left its region behind.
-  private func assumedEpoch(of origin: OriginKey) -> UInt32 {
+  private func assumedEpoch(of origin: OriginKey, from producer: TopicProducer) -> UInt32 {
+    // Entries that were stored during a rollback have no epoch, and must not lose to older ones of their origin.
+    guard !producer.spec.namesEpochs else { return topic.order.admittedEpoch(of: origin) }
     let reached: UInt32 = topic.writerState.progress.logEpoch
     guard let home = topic.fence?.home, home.takeover?.regions.contains(origin.region) == true else { return reached }
     return min(reached, UInt32(clamping: home.epoch - 1))
