@@ -305,7 +305,8 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
-        "Admin", "AdminClient", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient", "Verification",
+        "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
+        "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
         "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),

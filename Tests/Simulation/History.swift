@@ -94,7 +94,7 @@ final class History {
     self.stage = stage
     self.shape = shape
     policies = PolicyOperator(stage)
-    hasApplications = shape.scenario != .unloading
+    hasApplications = shape.scenario != .unloading && shape.story == nil
     isApart = shape.operation?.startsApart == true
   }
 

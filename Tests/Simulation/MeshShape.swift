@@ -17,7 +17,7 @@ struct MeshShape {
     case resident
     /// It has no quorum, and shares its connections with a topic that has one.
     case bystander
-    /// It fails over. Only a ``FailoverScenario`` uses it.
+    /// It fails over. Only a ``FailoverScenario`` and an ``ApplicationScenario`` use it.
     case moving
 
     var topic: String { "persistent://sim/\(rawValue)/t" }
@@ -45,6 +45,7 @@ struct MeshShape {
   private(set) var relay: RelayTopology?
   var plot: RelayPlot?
   private(set) var operation: OperationPlot?
+  private(set) var story: Story?
   /// Whether brokers run their admin servers and exchange mesh reports. Few seeds do, because it costs CPU time.
   private(set) var hasAdmin: Bool = false
 
@@ -57,7 +58,7 @@ struct MeshShape {
   var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
 
   /// The topics that faults aim at.
-  var targets: [Kind] { scenario == .failover ? [.moving] : topics }
+  var targets: [Kind] { scenario == .failover || story != nil ? [.moving] : topics }
 
   /// Two regions with the product's defaults for links.
   init() { links.isResentSoon = true }
@@ -113,6 +114,15 @@ struct MeshShape {
     quorum = quorum.map { ReplicationQuorum(regions: dice.number(2...regions.count), maxLagMs: $0.maxLagMs) }
   }
 
+  /// A story is long, so its regions are small and close.
+  init(_ story: Story, _ dice: Dice) {
+    self.init(dice, scenario: .applications)
+    (self.story, hasAdmin, topics) = (story, true, [])
+    regions = Array(Self.names.prefix(story.has(.thirdRegion) ? 3 : 2))
+    (brokers, bookies, roundTrip) = (dice.percent(25) ? 2 : 1, 2, .milliseconds(dice.pick([2, 10, 20])))
+    entriesPerLedger = story.has(.trimming) || story.has(.offload) ? 6 : 50_000
+  }
+
   mutating func arrange(_ layout: Layout, count: Int) {
     regions = Array(Self.names.prefix(count))
     (self.layout, relay) = (layout, layout.topology(of: regions))
@@ -138,7 +148,10 @@ struct MeshShape {
   }
 
   /// The regions that `region` is set up with, including itself.
-  func initialRegions(of region: String) -> [String] { operation?.startsApart == true ? [region] : regions }
+  func initialRegions(of region: String) -> [String] {
+    if story?.steps.contains(.addRegion) == true { return region == regions.last ? [region] : regions.dropLast() }
+    return operation?.startsApart == true ? [region] : regions
+  }
 
   /// All brokers of a region, as clients and links are given them.
   func hosts(of region: String, port: Int) -> String {

@@ -46,6 +46,12 @@ final class Stage: LogHandler, @unchecked Sendable {
     if let violation { throw violation }
   }
 
+  /// Lets time pass, until `isDone` or the limit.
+  func wait(_ limit: TimeAmount, until isDone: () -> Bool = { false }) throws(Violation) {
+    let end: NIODeadline = now + limit
+    try run(atMost: limit) { now >= end || isDone() ? nil : "waiting" }
+  }
+
   func fail(_ text: String) {
     guard violation == nil else { return }
     note("BROKEN: \(text)")

@@ -13,7 +13,8 @@ public final class TopicSimulation {
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
-    self.init(MeshShape(seed: seed, stage.dice), stage)
+    let story: Story? = Story.seeds.contains(seed) ? Story(seed: seed, stage.dice) : nil
+    self.init(story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice), stage)
   }
 
   init(_ shape: MeshShape, _ stage: Stage) {
@@ -28,7 +29,8 @@ public final class TopicSimulation {
   public var digest: UInt64 { stage.digest }
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
-    let required: [String] = Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
+    let required: [String] =
+      shape.story == nil ? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue) : Story.milestones
     return stage.tally.counts.merging(required.map { ($0, 0) }, uniquingKeysWith: +)
   }
 

@@ -6,6 +6,8 @@ whether the mistake is switched on.
 
 from collections.abc import Sequence
 
+from simulate import STORIES
+
 Mistake = tuple[str, str, str, str]
 
 REPLICATION: list[Mistake] = [
@@ -331,6 +333,58 @@ RELAYS: dict[str, list[Mistake]] = {
 # The number of cases of RelayPlot.
 PLOTS: int = 22
 
+# By the index of the plot in Story.swift.
+APPLICATIONS: dict[int, list[Mistake]] = {
+    2: [
+        ("story: a moved producer keeps a stale sequence id", "TopicWriter", "guard chosen != present", "@, !ON"),
+        ("story: ids are not raised for a consumer that moves", "MessageIDFloor", "guard new > level", "@, !ON"),
+    ],
+    3: [("story: a C++ producer numbers from the start again", "ProducerArrival", "guard mayHaveNumbered", "@, !ON")],
+    4: [
+        (
+            "story: a subscription's copy skips the view",
+            "ViewReplica",
+            "run.originFirst > start[run.origin] ?? .earliest",
+            "@, !ON",
+        )
+    ],
+    12: [("story: a second refill reports a loss", "InheritedRefills", "guard region != target", "@, !ON")],
+    6: [("story: a refill leaves out the compacted view", "TopicHistory", "log.trimmedThrough > .earliest", "@, !ON")],
+    8: [
+        (
+            "story: a third region stores epochs as they arrive",
+            "OutboundStream",
+            "guard connection.linkCapabilities.supports(.orderTurn)",
+            "@, !ON",
+        )
+    ],
+    9: [
+        (
+            "story: both sides of a cut use the next schema version",
+            "SchemaNumbering",
+            "return ((max(last, 0) >> 40)",
+            "if ON { return last + 1 }; @",
+        ),
+        ("story: a late message wins in a table", "Precedence", "broker.overtakenBy != 0", "@ && !ON"),
+    ],
+    14: [
+        (
+            "story: a standby answers from its own knowledge",
+            "ClientQueries",
+            "$0 == context.policies.localCluster ?",
+            "ON || @",
+        ),
+        (
+            "story: a new partition inherits nothing",
+            "TopicCreator",
+            "where !inheritance.subscriptions.isEmpty",
+            "@ && !ON",
+        ),
+    ],
+    20: [("story: a rebuilt region keeps its epoch", "NamespaceHome+Epochs", "present.epoch < epoch", "@ && !ON")],
+}
+STORY_PLOTS: int = 22
+
 # Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
@@ -340,6 +394,7 @@ GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (FAILOVER_SAFETY, range(11, 1200, 24)),
     *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),
     *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
+    *((group, STORIES[plot::STORY_PLOTS][:16]) for plot, group in APPLICATIONS.items()),
 ]
 MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]
 SEEDS: dict[str, Sequence[int]] = {mistake[0]: seeds for group, seeds in GROUPS for mistake in group}

@@ -16,6 +16,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # A process keeps the memory of its seeds, so it gets only a few.
 SEEDS_PER_PROCESS = 25
+# The seeds that run applications (Story.seeds). A story costs about three other seeds, so a series has fewer of them.
+STORIES: range = range(1_000_000, 2_000_000)
+SEEDS_PER_STORY: int = 6
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -72,7 +75,17 @@ def run_all(
             yield from runs
 
 
-def simulate(binary: Path, seeds: range) -> bool:
+def with_stories(seeds: range) -> list[int]:
+    """Spreads stories among the seeds, so that all processes have similar work."""
+    mixed: list[int] = []
+    for seed in seeds:
+        mixed.append(seed)
+        if seed % SEEDS_PER_STORY == SEEDS_PER_STORY - 1 and seed not in STORIES:
+            mixed.append(STORIES[seed // SEEDS_PER_STORY % len(STORIES)])
+    return mixed
+
+
+def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     begun = time.monotonic()
     counts: Counter[str] = Counter()
     runs = []
@@ -106,7 +119,7 @@ def main() -> int:
     if options.replay is not None:
         command = ["stdbuf", "-oL", options.binary, "--log", str(options.replay)]
         return subprocess.run(command, env={**os.environ, **REPEATABLE}).returncode
-    return 0 if simulate(options.binary, range(options.first, options.first + options.seeds)) else 1
+    return 0 if simulate(options.binary, with_stories(range(options.first, options.first + options.seeds))) else 1
 
 
 if __name__ == "__main__":

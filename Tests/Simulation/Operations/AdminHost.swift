@@ -48,11 +48,26 @@ final class AdminHost: @unchecked Sendable {
     sources.health = { try core.broker.ownership?.requireSession() }
   }
 
+  /// Call it before the broker starts.
+  func shareCredentials(of core: BrokerCore, in parts: Assembly) async throws {
+    var settings: StandaloneConfiguration = StandaloneConfiguration()
+    settings.clusterName = metadata.machine.region
+    let doorkeeper: Doorkeeper = core.broker.configuration.doorkeeper
+    let own: OwnCredentials = OwnCredentials(
+      settings, tls: trust.brokerTLS, incarnation: core.replication.incarnation, doorkeeper: doorkeeper,
+      peerTrust: trust, metadata: metadata)
+    sources.credentials = try await CredentialExchange(
+      GuestTrust(metadata, logger: logger), own: own, core: core, doorkeeper: doorkeeper, metadata: metadata,
+      logger: logger
+    ).start(core.broker, in: parts, group: metadata.machine.process)
+  }
+
   /// The server ends with its process. A graceful shutdown would close connections in the order of their addresses.
   func listen(for core: BrokerCore) async throws {
     let machine: Machine = metadata.machine
     var configuration: AdminServerConfiguration = AdminServerConfiguration()
     (configuration.port, configuration.brokerID, configuration.consoleEnabled) = (Self.port, machine.name, false)
+    configuration.doorkeeper = core.broker.configuration.doorkeeper
     configuration.incarnation = core.replication.incarnation
     configuration.runtimeConfiguration = { ["clusterName": machine.region] }
     server = try await AdminServer.start(

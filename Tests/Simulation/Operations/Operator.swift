@@ -7,18 +7,20 @@ final class Operator: @unchecked Sendable {
   typealias Command<Value> = @Sendable (RegionSet) async throws -> Value
 
   /// A place outside all regions, which cuts between regions do not affect.
-  private static let office: String = "office"
+  static let office: String = "office"
 
   private let mesh: TopicSimulation
+  private let names: [String]
   private var machines: [Machine] = []
 
-  init(_ mesh: TopicSimulation) { self.mesh = mesh }
+  /// - Parameter regions: those that the operator has contexts for; nil for all.
+  init(_ mesh: TopicSimulation, regions: [String]? = nil) { (self.mesh, names) = (mesh, regions ?? mesh.shape.regions) }
 
   private var stage: Stage { mesh.stage }
 
   /// All regions, as a command on `machine` reaches them.
   func regions(from machine: Machine, beforeChange: @escaping @Sendable () -> Void = {}) throws -> RegionSet {
-    let endpoints: [RegionEndpoint] = try mesh.shape.regions.map { name in
+    let endpoints: [RegionEndpoint] = try names.map { name in
       let url: String = mesh.shape.adminURL(of: name)
       let transport: OperatorTransport = try OperatorTransport(
         to: name, at: url, from: machine, beforeChange: beforeChange)

@@ -104,14 +104,17 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
         client: ledgers, metadata: metadata, name: name, configuration: soon, logger: logger)
       parts.add("auto-recovery") { await repair.shutdown() }
     }
+    if region.startsClosed { try await ClientGate.closeIfNew(metadata, logger: logger) }
     var links = region.shape.links
     links.tls = try Certificates.of(region.name)
     var configuration: BrokerConfiguration = try configuration
+    if let issuer = region.issuer { configuration.doorkeeper = try issuer.makeDoorkeeper() }
     if region.shape.hasAdmin { admin = try await AdminHost(&configuration, &links, metadata, logger: logger) }
     let core = try await BrokerCore(
       configuration, links: links, cluster: region.shape.ownRecord(of: region.name), namespaces: [], metadata: metadata,
       ledgers: ledgers,
       member: .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
+      archives: region.shape.story?.has(.offload) == true ? MemoryArchives(of: region, on: machine) : nil,
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
     let afterTurn = machine.process.afterTurn
@@ -125,6 +128,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       try await self.call(other) { await $0.lagPart() }
     }
     await admin?.startReports(of: core, regionLag, in: parts)
+    if region.issuer != nil { try await admin?.shareCredentials(of: core, in: parts) }
     try await core.start(in: parts) { LoadReport() }
     machine.process.afterTurn = afterTurn
     try await admin?.listen(for: core)
@@ -175,6 +179,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.managedLedgerCursorMaxEntriesPerLedger = region.shape.entriesPerLedger
       broker.managedLedgerMinLedgerRolloverTime = .zero
       if !region.shape.isTailCached { broker.managedLedgerCacheSize = 0 }
+      region.shape.story?.configure(&broker)
       return broker
     }
   }

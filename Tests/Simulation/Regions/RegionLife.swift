@@ -4,6 +4,7 @@ import Broker
 import Catalog
 import EventLoops
 import MetadataStore
+import SimulatedStore
 import Topics
 
 /// One life of a region: its metadata, its bookies, its brokers, and an application.
@@ -15,6 +16,8 @@ final class RegionLife: @unchecked Sendable {
   let internet: Internet
   let history: History
   let metadata = MetadataServer()
+  let issuer: TokenIssuer?
+  let objects: SimulatedObjectStore = SimulatedObjectStore()
   private(set) var bookies: [BookieHost] = []
   private(set) var brokers: [BrokerHost] = []
   var application: Application?
@@ -27,6 +30,7 @@ final class RegionLife: @unchecked Sendable {
   var hadWrongClock = false
   /// Whether brokers start without the capabilities for relays.
   var runsPreviousRelease: Bool = false
+  var startsClosed: Bool = false
   private(set) var isLost = false
 
   init(_ name: String, _ shape: MeshShape, _ internet: Internet, _ history: History) {
@@ -34,6 +38,7 @@ final class RegionLife: @unchecked Sendable {
     self.shape = shape
     self.internet = internet
     self.history = history
+    issuer = shape.story?.has(.sharedCredentials) == true ? try! TokenIssuer() : nil
     number = history.lives.count
     history.lives.append(self)
     metadata.onChange = { [unowned self] in
@@ -111,6 +116,10 @@ final class RegionLife: @unchecked Sendable {
       } catch let error as BrokerError where error.kind == .conflict {
         continue
       }
+    }
+    let members: [String] = shape.initialRegions(of: name)
+    if let story = shape.story, members.count > 1, policies.cachedPolicies(for: Witness.topic.namespace) == nil {
+      try await policies.createNamespace(Witness.topic.namespace, story.policies(for: members))
     }
     if shape.syncsPolicies { try await PolicyOperator.setUp(policies, regions: shape.regions) }
     isSetUp = true

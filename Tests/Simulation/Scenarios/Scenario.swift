@@ -31,7 +31,7 @@ extension Scenario {
 
 /// The scenario of a seed. `Tools/simulate/mutants.py` relies on the assignment.
 enum ScenarioKind {
-  case subscriptions, quorum, failover, unloading, relays, operations
+  case subscriptions, quorum, failover, unloading, relays, operations, applications
 
   init?(seed: UInt64) {
     switch seed % 6 {
@@ -52,6 +52,7 @@ enum ScenarioKind {
     case .failover: FailoverScenario(mesh)
     case .unloading: UnloadingScenario(mesh)
     case .operations: mesh.shape.operation.map { OperationScenario(mesh, $0) }
+    case .applications: mesh.shape.story.map { ApplicationScenario(mesh, $0) }
     case .relays: mesh.shape.plot.map { RelayScenario(mesh, $0) }
     }
   }

@@ -1,0 +1,341 @@
+import AdminClient
+import Catalog
+import EventLoops
+import MeshOperations
+import Statistics
+
+/// Takes applications through the steps of a ``Story``. The ``Witness`` and the ``Audit`` check what they see.
+final class ApplicationScenario: Scenario, @unchecked Sendable {
+  private let mesh: TopicSimulation
+  private let story: Story
+  private let witness: Witness
+  private let admin: StoryOperator
+  private let links: RelayOperator
+  private let shop: Shop
+  private let audit: Audit
+  /// The standby that was last active, rebuilt or added. Failovers and refills prefer it.
+  private var favorite: String?
+  /// When the faults of the current step end.
+  private var calm: NIODeadline
+
+  init(_ mesh: TopicSimulation, _ story: Story) {
+    (self.mesh, self.story, witness, calm) = (mesh, story, Witness(story, mesh), mesh.stage.now)
+    (admin, links) = (StoryOperator(mesh, story), RelayOperator(mesh))
+    shop = Shop(regions: admin.members, mesh, witness)
+    audit = Audit(mesh, witness, shop, admin)
+  }
+
+  private var stage: Stage { mesh.stage }
+  private var dice: Dice { stage.dice }
+  /// Where an operator changes the topic.
+  private var leader: String { admin.active ?? admin.members[0] }
+
+  /// The steps inject their own.
+  var hasFaults: Bool { false }
+
+  func start() throws {
+    stage.note("STORY \(story.summary)")
+    do { try play() } catch { witness.report("stopped", "\(error)") }
+    stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
+    guard witness.violations.isEmpty else {
+      throw Violation(witness.violations.flatMap { $0.text.split(separator: "\n") }.joined(separator: " | "))
+    }
+  }
+
+  func finish() {}
+
+  private func play() throws {
+    try open()
+    for step in story.steps {
+      stage.note("STEP \(step)")
+      guard !step.isEnding else {
+        try conclude()
+        try StoryEnding(mesh: mesh, witness: witness, shop: shop, admin: admin, audit: audit)
+          .play(step, active: activeRegion(), standby: standby())
+        return stage.tally.note("step \(step)")
+      }
+      if dice.percent(30) { dice.pick(shop.consumers).appetite = dice.number(0...2) }
+      let slow: [LibraryConsumer] = shop.consumers.filter { $0.appetite != .max }
+      try play(step)
+      for consumer in slow { consumer.appetite = .max }
+      try stage.wait(calm - stage.now)
+      try shop.awaitReady()
+      shop.withEachProducer { [self] in
+        $0.publishesWhenClosed = false
+        if witness.remembersSequenceIDs { $0.replay() }
+        if step != .compact && step != .subscribe { $0.publish() }
+      }
+      try audit.settle()
+      stage.tally.note("step \(step)")
+    }
+    try conclude()
+    try audit.finish()
+    let settings: [Story.Feature] = [
+      .thirdRegion, .allActive, .uploadedSchemas, .namespaceSubscriptions, .eventTime, .sharedCredentials,
+    ]
+    for feature in settings where story.has(feature) { stage.tally.note(feature) }
+  }
+
+  private func open() throws {
+    mesh.history.allowsGapRecords = true
+    if story.has(.sharedCredentials) { try admin.enable(in: admin.members) }
+    if !story.has(.allActive) { _ = try activeRegion() }
+    for region in admin.members {
+      let path: String = AdminClient.path(of: Witness.topic) + (story.has(.partitions) ? "/partitions" : "")
+      try admin.send("PUT", path, body: story.has(.partitions) ? "\(shop.partitions)" : nil, in: region)
+    }
+    shop.deploy(try admin.newSchema(in: leader))
+    shop.subscribe("cumulative", .cumulative)
+    shop.subscribe("reader", .reader)
+    shop.subscribe("view", .reader, readsCompacted: true)
+    try shop.awaitReady()
+    shop.withEachProducer { for _ in 0..<3 { $0.publish() } }
+    try audit.settle()
+  }
+
+  private func conclude() throws {
+    for consumer in shop.consumers { consumer.appetite = .max }
+    try audit.settle()
+  }
+
+  /// Notes the features that are seen to take effect.
+  func check() {
+    for broker in mesh.regions.flatMap(\.brokers) {
+      if broker.lag?.links.contains(where: { $0.via?.isEmpty == false }) == true { stage.tally.note(.relays) }
+      if broker.lag?.namespaces.contains(where: { $0.reason.contains("bandwidth limit") }) == true {
+        stage.tally.note(.bandwidthLimit)
+      }
+    }
+  }
+
+  private func play(_ step: Story.Step) throws {
+    switch step {
+    case .plannedFailover: try failOver(to: standby())
+    case .forcedFailover, .disaster: try force(losingDisks: step == .disaster)
+    case .failoverAheadOfThird: try failOverAheadOfThird()
+    case .refill, .refillActive:
+      let active: RegionLife = try activeRegion()
+      try audit.settle()
+      let target: RegionLife = step == .refill ? standby() : active
+      wipe(target)
+      try refill(target.name)
+    case .replace:
+      let target: RegionLife = try activeRegion()
+      witness.remembersSequenceIDs = false
+      disturb()
+      try admin.refill(target.name, replacing: Witness.topic)
+    case .addRegion:
+      disturb()
+      try admin.enable(in: mesh.shape.regions)
+      favorite = admin.members.last
+      audit.noteJoined(standby())
+    case .restart:
+      shop.deploy()
+      try shop.awaitReady()
+      shop.withEachProducer { $0.publishesWhenClosed = true }
+      for broker in admin.region(leader).brokers { broker.stop() }
+      try stage.wait(.seconds(1))
+      disturb()
+    case .wander:
+      for client in shop.clients { client.regions.reverse() }
+      if dice.percent(70) { shop.deploy() }
+    case .evolve:
+      disturb()
+      try admin.newSchema(in: leader).map(shop.deploy)
+      try admin.newSchema(in: leader).map(shop.switchSchema)
+    case .grow: try grow()
+    case .compact: try compact()
+    case .subscribe:
+      let count: Int = shop.consumers.count
+      shop.subscribe("slow-table-\(count)", dice.pick([.cumulative, .individual]), readsCompacted: true).appetite = 2
+      shop.subscribe("table-\(count)", .individual, readsCompacted: true)
+    case .pause, .fillBacklog: try pause(untilFull: step == .fillBacklog)
+    case .rest:
+      shop.setUnreachable(Set(admin.members))
+      try stage.wait(.seconds(8)) { mesh.regions.flatMap(\.brokers).allSatisfy(\.topics.isEmpty) }
+      if admin.region(leader).brokers.allSatisfy(\.topics.isEmpty) { stage.tally.note(.idleUnloading) }
+      if dice.percent(50) { try failOver(to: standby()) }
+      shop.setUnreachable([])
+    case .failBackWithoutHistory, .separate, .removeLink: break
+    }
+  }
+
+  /// Schedules messages and faults for the next moments.
+  private func disturb() {
+    shop.publish(3, withinMs: 500)
+    calm = max(calm, stage.now + .milliseconds(500))
+    let faults: [Fault] = Fault.allCases.filter { ![.rebuiltRegion, .intruder, .applicationCrash].contains($0) }
+    for fault in dice.pick(story.has(.faults) ? dice.number(1...2) : 0, of: faults) {
+      let (time, length): (TimeAmount, TimeAmount) = (stage.milliseconds(0...500), stage.milliseconds(100...2000))
+      stage.after(time) { self.shop.publish(1, withinMs: 0) }
+      stage.after(time + .nanoseconds(mesh.shape.roundTrip.nanoseconds / 2) + stage.microseconds(0...3000)) { [self] in
+        fault.inject(into: mesh, dice.pick(admin.regions), for: length)
+        stage.tally.note(.faults)
+      }
+      calm = max(calm, stage.now + time + length)
+    }
+  }
+
+  // MARK: Failovers
+
+  /// Gives the namespace an active region if it has none.
+  private func activeRegion() throws -> RegionLife {
+    if admin.active == nil { try admin.failOver(to: dice.pick(admin.members)) }
+    return admin.region(leader)
+  }
+
+  private func standby() -> RegionLife {
+    admin.region(favorite ?? dice.pick(admin.members.filter { $0 != admin.active }))
+  }
+
+  private func failOver(to target: RegionLife) throws {
+    favorite = admin.active
+    shop.withEachProducer { $0.publishesWhenClosed = self.dice.percent(50) }
+    disturb()
+    try admin.failOver(to: target.name) { self.shop.publish(1, withinMs: 20) }
+  }
+
+  private func failOverAheadOfThird() throws {
+    let (old, target): (RegionLife, RegionLife) = (try activeRegion(), standby())
+    for third in admin.regions where third !== old && third !== target { links.cut(old, from: third) }
+    shop.withEachProducer { $0.publish() }
+    try failOver(to: target)
+    shop.withEachProducer { $0.publish() }
+    try stage.wait(.seconds(story.has(.relays) ? 4 : 1))
+    if dice.percent(30) { try failOver(to: old) }
+    links.heal()
+  }
+
+  /// Both sides of a cut accept messages and register schemas.
+  private func force(losingDisks: Bool) throws {
+    let (old, target): (RegionLife, RegionLife) = (try activeRegion(), standby())
+    let first: Int = witness.events.count
+    (witness.isSplit, witness.remembersSequenceIDs, favorite) = (true, false, old.name)
+    shop.publish(2, withinMs: 250)
+    for other in admin.regions where other !== old {
+      stage.after(stage.milliseconds(0...240)) { self.links.cut(old, from: other) }
+    }
+    try stage.wait(.milliseconds(250))
+    let evolves: Bool = dice.percent(60)
+    if evolves { try admin.newSchema(in: old.name).map(shop.switchSchema) }
+    shop.withEachProducer { $0.publish() }
+    try stage.wait(.milliseconds(500))
+
+    var outage: Internet.Trouble?
+    if losingDisks {
+      shop.setUnreachable([old.name])
+      old.lose()
+    } else if dice.percent(50) {
+      // The command cannot fence the region, and one application may stay there.
+      outage = mesh.trouble(from: Operator.office, to: old.name, for: .hours(1))
+      outage?.isCut = true
+      for client in dice.pick(dice.number(1...2), of: shop.clients) { client.unreachable = [old.name] }
+    }
+    if losingDisks { shop.publish(3) } else { disturb() }
+    try admin.failOver(to: target.name, isForced: true)
+    // Without a restart, Java keeps using a version that only the old region knows.
+    if evolves, let next = try admin.newSchema(in: target.name), losingDisks || dice.percent(60) { shop.deploy(next) }
+    try stage.wait(.seconds(1)) { shop.isReady }
+    shop.withEachProducer { $0.publish() }
+    try stage.wait(.milliseconds(500))
+    links.heal()
+    outage?.isCut = false
+    if losingDisks {
+      for event in witness.events[first...] where event.attempts.last == old.number && event.acknowledgedAt != nil {
+        if !story.has(.quorum) { event.mayBeLost = true }
+      }
+      wipe(old)
+      try refill(old.name)
+      for third in admin.regions where third !== target && third.name != old.name {
+        try complete(third, from: target, after: first)
+      }
+    }
+    try stage.run(atMost: .seconds(30)) {
+      admin.regions.first { $0.home(of: .moving).region != target.name }.map { "\($0.name) misses the failover" }
+    }
+    shop.setUnreachable([])
+    try stage.wait(calm - stage.now)
+    for event in witness.events[first...] where event.attempts.contains(old.number) { event.isLate = true }
+    try audit.settle()
+    witness.isSplit = false
+  }
+
+  // MARK: Refills
+
+  private func wipe(_ region: RegionLife) {
+    if region.name != admin.active { favorite = region.name }
+    witness.remembersSequenceIDs = false
+    // Without a closed start, the operator keeps the clients away.
+    shop.setUnreachable(story.has(.closedStart) ? [] : [region.name])
+    mesh.rebuild(region, staysEmpty: true)
+    admin.region(region.name).startsClosed = story.has(.closedStart)
+  }
+
+  private func refill(_ region: String) throws {
+    try stage.wait(.milliseconds(250))
+    disturb()
+    try admin.refill(region)
+    if story.has(.closedStart) { try admin.open(region) }
+    audit.noteJoined(admin.region(region))
+    shop.setUnreachable([])
+  }
+
+  /// Only the target of a forced failover collects a lost region's last messages. `lag` asks for the refill of the others.
+  private func complete(_ third: RegionLife, from target: RegionLife, after first: Int) throws {
+    let stranded: [Event] = witness.events[first...].filter { $0.attempts.first != target.number }
+    var lacking: Event? { stranded.first { $0.isStored(in: target) && !$0.isStored(in: third) } }
+    try stage.wait(.seconds(6)) { lacking == nil }
+    guard lacking != nil else { return }
+    if try !admin.findings().contains(where: { $0.severity >= .warning }), let lacking {
+      witness.report("R7, survivors", "lag says OK, although \(third.name) lacks \(lacking)")
+    }
+    try admin.refill(third.name)
+    audit.noteJoined(third)
+  }
+
+  // MARK: The topic
+
+  private func compact() throws {
+    disturb()
+    let regions: [String] = admin.members.filter { $0 == leader || dice.percent(story.has(.trimming) ? 85 : 30) }
+    try admin.compact((0..<shop.partitions).map(witness.topic), in: regions)
+    guard story.has(.trimming) else { return }
+    try conclude()
+    try stage.wait(.milliseconds(2500))
+  }
+
+  /// A new partition has an operator's subscription with its settings.
+  private func grow() throws {
+    let (region, name): (RegionLife, String) = (try activeRegion(), "archive-\(shop.partitions)")
+    let path: String = AdminClient.path(of: Witness.topic)
+    try admin.send(
+      "PUT", "\(path)/subscription/\(name)", query: ["replicated": "true"],
+      body: #"{"ledgerId":-1,"entryId":-1,"properties":{"team":"audit"}}"#, in: region.name)
+    disturb()
+    try admin.send("POST", "\(path)/partitions", body: "\(shop.partitions + 1)", in: region.name)
+    try shop.discoverPartition()
+    let stats: TopicStats = try admin.get(
+      AdminClient.path(of: witness.topic(shop.partitions - 1)) + "/stats", in: region.name)
+    if stats.subscriptions[name]?.isReplicated != true
+      || stats.subscriptions[name]?.subscriptionProperties["team"] == nil
+    {
+      witness.report("R14, new partitions", "the subscription \(name) has lost its replication or its properties")
+    }
+    stage.tally.note(.partitions)
+  }
+
+  private func pause(untilFull: Bool) throws {
+    let (path, source): (String, RegionLife) = ("/meridian/v1/replication/pauses", admin.region(leader))
+    let scope: [String: String] = ["to": dice.pick(admin.members.filter { $0 != leader })]
+    try admin.send("POST", path, query: scope, in: source.name)
+    shop.withEachProducer { $0.publish() }
+    var isFull: Bool {
+      source.brokers.contains { $0.lag?.namespaces.contains { $0.backlogLimit?.isReached == true } == true }
+    }
+    if untilFull { try stage.wait(.seconds(13)) { isFull } }
+    if isFull { stage.tally.note(.backlogLimit) }
+    disturb()
+    try stage.wait(.seconds(1))
+    try admin.send("DELETE", path, query: scope, in: source.name)
+  }
+}

@@ -1,0 +1,96 @@
+import EventLoops
+
+/// A Java and a C++ application that run through a whole story. Methods that throw advance the time.
+final class Shop: @unchecked Sendable {
+  let clients: [LibraryClient]
+  private(set) var partitions: Int
+  private(set) var consumers: [LibraryConsumer] = []
+  private var producers: [LibraryProducer] = []
+  private var schema: RecordSchema?
+  private var deployments: Int = 0
+  private let witness: Witness
+
+  /// The two are configured with different regions.
+  init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness) {
+    let order: [String] = mesh.stage.dice.pick(regions.count, of: regions)
+    (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.dice.number(1...2) : 1)
+    clients = [
+      LibraryClient("java", .java, regions: order, mesh, witness),
+      LibraryClient("python", .cPlusPlus, regions: order.reversed(), mesh, witness),
+    ]
+  }
+
+  private var stage: Stage { witness.stage }
+
+  var isReady: Bool { producers.allSatisfy(\.isCreated) && consumers.allSatisfy(\.isReady) }
+
+  func awaitReady() throws { try stage.run(atMost: .seconds(30)) { isReady ? nil : "an application cannot connect" } }
+
+  func setUnreachable(_ regions: Set<String>) { for client in clients { client.unreachable = regions } }
+
+  @discardableResult
+  func subscribe(_ name: String, _ kind: LibraryConsumer.Kind, readsCompacted: Bool = false) -> LibraryConsumer {
+    let consumer: LibraryConsumer = LibraryConsumer(
+      name, kind, readsCompacted: readsCompacted, partitions: partitions, stage.dice.pick(clients))
+    consumers.append(consumer)
+    return consumer
+  }
+
+  /// Restarts the producers. Those with a name keep it.
+  func deploy(_ next: RecordSchema? = nil) {
+    for producer in producers { producer.close() }
+    (schema, producers, deployments) = (next ?? schema, [], deployments + 1)
+    for partition in 0..<partitions { addProducers(to: partition) }
+  }
+
+  /// Java's producers change their schema without a restart.
+  func switchSchema(to next: RecordSchema) {
+    for producer in producers where producer.client.library == .java { producer.schema = next }
+  }
+
+  /// The active region has one more partition. Each client must learn that at its configured region.
+  func discoverPartition() throws {
+    partitions += 1
+    let answers: NIOLockedValueBox<[Int]> = NIOLockedValueBox([])
+    for client in clients {
+      client.persist {
+        let count: Int = try await client.partitions()
+        answers.withLockedValue { $0.append(count) }
+      }
+    }
+    try stage.run(atMost: .seconds(30)) {
+      answers.withLockedValue(\.count) < clients.count ? "no partition count" : nil
+    }
+    if let stale = answers.withLockedValue({ $0 }).first(where: { $0 != partitions }) {
+      witness.report("R14, partitions", "a client is told of \(stale) partitions instead of \(partitions)")
+    }
+    for consumer in consumers { consumer.grow(to: partitions) }
+    addProducers(to: partitions - 1)
+    try awaitReady()
+  }
+
+  /// Publishes entries at random moments, without waiting.
+  func publish(_ count: Int, withinMs: Int = 100) {
+    for producer in (0..<count).map({ _ in stage.dice.pick(producers) }) {
+      let size: Int = witness.story.has(.batches) ? stage.dice.pick([1, 1, 2, 3]) : 1
+      producer.client.execute(after: stage.milliseconds(0...withinMs)) { producer.publish(count: size) }
+    }
+  }
+
+  func withEachProducer(_ body: @escaping (LibraryProducer) -> Void) {
+    for producer in producers { producer.client.execute { body(producer) } }
+    stage.world.run()
+  }
+
+  private func addProducers(to partition: Int) {
+    let roles: [(name: String?, client: LibraryClient)] = [
+      ("till", clients[0]), ("shop", clients[1]), ("billing", stage.dice.pick(clients)), (nil, clients[1]),
+    ]
+    for role in partition == 0 ? roles : stage.dice.pick(1, of: roles) {
+      producers.append(
+        LibraryProducer(
+          "\(role.client.machine.name)-\(role.name ?? "unnamed")-\(partition).\(deployments)", name: role.name,
+          partition: partition, schema: schema, choosesIDs: role.name == "billing", role.client))
+    }
+  }
+}

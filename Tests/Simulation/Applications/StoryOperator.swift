@@ -1,0 +1,190 @@
+import AdminClient
+import Catalog
+import EventLoops
+import Failover
+import MeshHealth
+import MeshOperations
+import Statistics
+import Verification
+
+/// The commands of a story. Each goes through the admin API, is repeated until it succeeds, and advances the time.
+final class StoryOperator: @unchecked Sendable {
+  private static let namespace: NamespaceName = Witness.topic.namespace
+
+  /// The regions of the namespace.
+  private(set) var members: [String]
+  /// Nil while all regions are active.
+  private(set) var active: String?
+  private let mesh: TopicSimulation
+  private let story: Story
+  private var schemas: Int = 0
+
+  init(_ mesh: TopicSimulation, _ story: Story) {
+    (self.mesh, self.story, members) = (mesh, story, mesh.shape.initialRegions(of: mesh.shape.regions[0]))
+  }
+
+  private var stage: Stage { mesh.stage }
+  private var admin: Operator { Operator(mesh, regions: members) }
+
+  var regions: [RegionLife] { members.map(region) }
+
+  func region(_ name: String) -> RegionLife { mesh.regions.filter { $0.name == name }[0] }
+
+  /// A conflict means that an earlier attempt has taken effect.
+  func send(_ method: String, _ path: String, query: [String: String] = [:], body: String? = nil, in region: String)
+    throws
+  {
+    try admin.complete("\(method) \(path) in \(region)") { _ in
+      do {
+        _ = try await self.client(of: region).send(method, path, query: query, body: body.map { Array($0.utf8) })
+      } catch let error as AdminClientError where error.status == 409 {
+        self.stage.note("OPERATOR: \(error)")
+      }
+    }
+  }
+
+  func get<Value: Decodable & Sendable>(_ path: String, in region: String) throws -> Value {
+    try admin.complete("GET \(path) in \(region)") { _ in try await self.client(of: region).get(path) }
+  }
+
+  /// Returns a schema that no region knows. Before it, another one is uploaded that no message ever uses.
+  func newSchema(in region: String) throws -> RecordSchema? {
+    guard story.has(.schemas) else { return nil }
+    schemas += 2
+    let (unused, next): (RecordSchema, RecordSchema) = (.init(field: schemas - 1), .init(field: schemas))
+    for schema in story.has(.uploadedSchemas) ? [unused, next] : [unused] {
+      try send(
+        "POST", "/admin/v2/schemas/\(Self.namespace)/\(Witness.topic.localName)/schema",
+        body: #"{"type":"AVRO","schema":\#(schema.text.debugDescription),"properties":{}}"#, in: region)
+    }
+    return next
+  }
+
+  func compact(_ topics: [TopicName], in regions: [String]) throws {
+    try admin.complete("compact in \(regions)") { [self] _ in
+      for client in try regions.map(client) {
+        for path in topics.map({ AdminClient.path(of: $0) + "/compaction" }) {
+          try await client.put(path)
+          var state: CompactionStatus = CompactionStatus(.running)
+          while state.status == .running {
+            try await pause(for: TimeAmount.milliseconds(100))
+            state = try await client.get(path)
+          }
+          guard state.status == .success else { throw Violation("the compaction ends with \(state)") }
+        }
+      }
+    }
+    stage.tally.note(.compaction)
+  }
+
+  // MARK: Failovers
+
+  func failOver(to target: String, isForced: Bool = false, onStep: @escaping @Sendable () -> Void = {}) throws {
+    try admin.complete("fail over to \(target)\(isForced ? " by force" : "")") { [self] regions in
+      var operation: FailoverOperation = try await failover(to: target, regions)
+      operation.isForced = isForced
+      let plan: FailoverPlan = try await operation.plan()
+      if let problem = plan.findings.first(where: { $0.severity == .critical }) { throw Violation("\(problem.lines)") }
+      _ = try await operation.run(plan) { [stage] progress in
+        stage.note("OPERATOR: \(progress.lines)")
+        if progress.event == .draining || progress.event == .activating { onStep() }
+      }
+    }
+    active = target
+  }
+
+  func planFailover(to target: String) throws -> FailoverPlan {
+    try admin.complete("plan a failover to \(target)") { try await self.failover(to: target, $0).plan() }
+  }
+
+  func release() throws {
+    guard active.take() != nil else { return }
+    try admin.complete("release") {
+      let regions: FailoverMesh = try await FailoverMesh($0, timeout: .seconds(3))
+      _ = try await HomeOperation(.release, of: Self.namespace, in: regions).run { _ in }
+    }
+  }
+
+  private func failover(to target: String, _ regions: RegionSet) async throws -> FailoverOperation {
+    let reached: FailoverMesh = try await FailoverMesh(regions, timeout: .seconds(3))
+    var operation: FailoverOperation = FailoverOperation(Self.namespace, to: target, in: reached)
+    operation.serviceURLs = ["pulsar://\(mesh.shape.hosts(of: target, port: 6650))"]
+    operation.stepTimeout = .seconds(4)
+    return operation
+  }
+
+  // MARK: Regions
+
+  func refill(_ target: String, replacing topic: TopicName? = nil) throws {
+    try admin.complete("refill \(target)") { [stage] regions in
+      var request: RefillRequest = RefillRequest(Self.namespace)
+      (request.topic, request.options.replaces) = (topic, topic != nil)
+      var operation: RefillOperation = RefillOperation(request, of: target, in: regions)
+      operation.stallTimeout = .seconds(15)
+      let notes: [String] = try await operation.run { stage.note("OPERATOR: \($0)") }
+      stage.note("OPERATOR: \(notes)")
+    }
+  }
+
+  func open(_ region: String) throws {
+    try admin.complete("open \(region)") { [stage] in
+      let opening: RegionOpening = RegionOpening(region, in: $0)
+      let plan: RegionOpening.Plan = try await opening.plan()
+      if let obstacle = plan.findings.first { throw Violation(obstacle.text) }
+      if plan.isClosed { stage.tally.note(.closedStart) }
+      try await opening.run(plan) { _ in }
+    }
+  }
+
+  func enable(in regions: [String]) throws {
+    members = regions
+    try admin.complete("enable replication") { [self] in
+      let clients: [RegionClient] = try await clients(in: $0)
+      // Relays use only the links that exist.
+      if story.has(.relays) { _ = try await JoinOperation(clients, namespaces: []).run { _ in } }
+      var operation: EnableOperation = EnableOperation(Self.namespace, in: clients)
+      operation.chosen = active
+      operation.sharesCredentials = story.has(.sharedCredentials)
+      _ = try await operation.run { _ in }
+    }
+  }
+
+  /// Does what `replication disable` does.
+  func disable() throws {
+    try admin.complete("disable replication") { [self] in
+      let clients: [RegionClient] = try await clients(in: $0)
+      let plan: LeavePlan = try await LeavePlan(
+        reading: clients, others: { name in members.filter { $0 != name } }, namespaces: [Self.namespace])
+      try await clients.apply(plan.changes) { _ in }
+    }
+  }
+
+  // MARK: Reports
+
+  func verify() throws -> VerifyReport {
+    try admin.complete("verify") {
+      var operation: VerifyOperation = VerifyOperation(Self.namespace, in: $0)
+      operation.wait = .seconds(2)
+      return try await operation.run { _ in }
+    }
+  }
+
+  /// What `meridian lag` reports.
+  func findings() throws -> [Finding] {
+    try admin.complete("lag") { [self] _ in
+      let reports: MeshReports = try await client(of: members[0]).get("/meridian/v1/mesh/reports")
+      let view: MeshView = MeshView(reports, at: mesh.shape.adminURL(of: members[0]))
+      return Finding.all(in: HealthFacts(view.lag(asOfMs: WallClock.nowMs(), withSubscriptions: false)))
+    }
+  }
+
+  private func client(of region: String) throws -> AdminClient {
+    try AdminClient(url: mesh.shape.adminURL(of: region), timeout: .seconds(5))
+  }
+
+  private func clients(in regions: RegionSet) async throws -> [RegionClient] {
+    var (regions, clients): (RegionSet, [RegionClient]) = (regions, [])
+    for name in members { clients.append(try await regions.region(name)) }
+    return clients
+  }
+}
