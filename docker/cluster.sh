@@ -68,6 +68,13 @@ require_image() { # image
     --build-arg MERIDIAN_COMMIT="$(git -C "$docker_dir" rev-parse --short=12 HEAD 2>/dev/null || true)" certs >&2
 }
 
+# Runs a container's health check now. Docker runs it only every few seconds, which adds up over a start or a roll.
+passes_check() { # container
+  local word check=()
+  while IFS= read -r word; do check+=("$word"); done <<<"$(docker inspect -f '{{join .Config.Healthcheck.Test "\n"}}' "$1")"
+  docker exec "$1" timeout 12 "${check[@]:1}" >/dev/null 2>&1
+}
+
 # Waits until the services are healthy. A container that is unhealthy or restarts is given time to recover, because both happen
 # on a busy host while etcd elects a leader.
 await_healthy() { # region, services...
@@ -75,6 +82,7 @@ await_healthy() { # region, services...
   for service in "${@:2}"; do
     id=$(container "$region" "$service")
     while state=$(docker inspect -f '{{.State.Health.Status}} {{.RestartCount}}' "$id") && [ "${state% *}" != healthy ]; do
+      if passes_check "$id"; then break; fi
       if [ $SECONDS -ge $deadline ]; then
         docker logs --tail 20 "$id" >&2
         fail "$region: $service is not healthy after $start_timeout s and ${state#* } restarts; the end of its log is above"
