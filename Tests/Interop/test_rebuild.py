@@ -8,9 +8,11 @@ import pulsar
 import pytest
 import requests
 
-from meridian import eventually, free_ports, quiet
+from meridian import eventually, free_ports
 from processes import Cluster, run
 from sites import KeyedSite, Sites
+
+LOGGER = pulsar.ConsoleLogger(pulsar.LoggerLevel.Error)
 
 
 def listens(port):
@@ -70,9 +72,9 @@ def test_clients_stay_away_from_a_rebuilt_region_until_its_last_refill(sites, tm
     # Links need the TLS port, so it is open. There, `us` knows one token but no grant, and does not know the other token.
     tokens = [pulsar.AuthenticationToken(site.token("shop")) for site in sites.all]
     primary, secondary = (pulsar.ServiceInfo(site.url, tokens[0]) for site in sites.all)
-    clients = [pulsar.Client(pulsar.AutoClusterFailover(primary, [secondary], check_interval_ms=100), logger=quiet())]
+    clients = [pulsar.Client(pulsar.AutoClusterFailover(primary, [secondary], check_interval_ms=100), logger=LOGGER)]
     clients += [
-        pulsar.Client(both["serviceUrl"], t, tls_trust_certs_file_path=str(trust), logger=quiet()) for t in tokens
+        pulsar.Client(both["serviceUrl"], t, tls_trust_certs_file_path=str(trust), logger=LOGGER) for t in tokens
     ]
     eventually(lambda: clients[0].get_service_info().service_url == eu.url)
 
