@@ -50,7 +50,7 @@ package struct FailoverSituation: Sendable {
     return Finding.all(in: facts).with(
       .incomplete, .linkDown, .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip,
       .staleSubscription, .noRetention, .missingKeys, .noWayBack, .quorum, .pulsarCluster, .otherSurvivor, .refill,
-      .gap, .loss,
+      .closed, .gap, .loss,
       .relayedLoss, .blockedRelay
     ).filter { $0.subject.to == to }.atLeast(.warning)
       .map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }.worstFirst
