@@ -124,7 +124,7 @@ let targets: [Target] = [
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
-  floor("Verification", ["COpenSSL", "Catalog", "Compaction", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
+  floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
   floor("Failover", ["Catalog", "LogModel", "Statistics"] + ground, cold),
   floor(
     "Subscriptions",

@@ -289,7 +289,7 @@ def test_grouped_acknowledgements_of_the_view_are_replicated(mesh, orders):
     def backlog():
         return mesh.admin("eu", "GET", f"{path(orders)}/stats")["subscriptions"].get("s", {}).get("msgBacklog")
 
-    with contextlib.closing(mesh.client("us")) as near, contextlib.closing(mesh.client("eu")) as far:
+    with contextlib.closing(mesh.client("us")) as near:
         options = {"initial_position": EARLIEST, "replicate_subscription_state_enabled": True}
         near.subscribe(orders, "s", **options).close()
         publish(near, orders, [(f"k{number // 2}", str(number)) for number in range(6)])

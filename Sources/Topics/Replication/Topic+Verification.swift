@@ -1,3 +1,5 @@
+import PulsarWire
+import Bytes
 import Compaction
 import Access
 import Catalog
@@ -61,6 +63,14 @@ extension Topic: DigestSource {
         }
       }
     }
+  }
+
+  package func tableUpdates(in entry: EntryHeader) -> [(key: ByteBuffer, value: ByteBuffer?)]? {
+    TableUpdate.all(in: entry)?.map { ($0.key, $0.value) }
+  }
+
+  package func isCompactedBatch(_ entry: ByteBuffer, messages: Int) -> Bool {
+    CompactedBatch.checkedBits(of: entry, messages: messages) != nil
   }
 
   package func retentionState() async -> RetentionState { await eventLoop.perform { self.currentRetention } }

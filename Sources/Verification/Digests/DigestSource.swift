@@ -1,3 +1,4 @@
+import PulsarWire
 import Bytes
 import EventLoops
 import LogModel
@@ -9,6 +10,10 @@ package protocol DigestSource: Sendable {
   /// At least one entry, unless the log ends at `position`.
   func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry]
   func tableReader() async -> TableReader
+  /// The keys and values of an entry in order, with nil for a deletion; nil if its keys cannot be read. Thread-safe.
+  func tableUpdates(in entry: EntryHeader) -> [(key: ByteBuffer, value: ByteBuffer?)]?
+  /// Whether compaction has removed some of a batch's messages. Thread-safe.
+  func isCompactedBatch(_ entry: ByteBuffer, messages: Int) -> Bool
   func retentionState() async -> RetentionState
   /// The bytes that identify a schema in every region; empty if the version was removed.
   func schemaIdentity(of version: [UInt8]) async throws -> [UInt8]
@@ -28,7 +33,7 @@ extension DigestSource {
     if let shard = request.table { return try await tablePage(request, shard) }
     let deadline: NIODeadline = .now() + .seconds(1)
     let maxBytes: Int = request.export == nil ? request.maxBytes : min(request.maxBytes, 1 << 20)
-    var digester: PageDigester = PageDigester(request, local: localOrigin)
+    var digester: PageDigester = PageDigester(request, of: self)
     var (after, wasOvertaken): (Position, Bool) = (request.after, false)
     var (count, bytes): (Int, Int) = (0, 0)
     repeat {
@@ -41,7 +46,7 @@ extension DigestSource {
       }
       let trimmed: Position = await retentionState().trimmedThrough
       if trimmed > after {
-        (digester, after, wasOvertaken) = (PageDigester(request, local: localOrigin), trimmed, true)
+        (digester, after, wasOvertaken) = (PageDigester(request, of: self), trimmed, true)
         continue
       }
       after = batch.last?.position ?? request.through

@@ -1,4 +1,3 @@
-import Compaction
 import Bytes
 import Catalog
 import FoundationEssentials
@@ -18,6 +17,7 @@ final class PageDigester: @unchecked Sendable {
   private static let maximumPulsarClusters: Int = 16
 
   private let request: DigestRequest
+  private let log: any DigestSource
   private let local: (region: String, incarnation: UInt64?)
   private let hasher: FingerprintHasher = FingerprintHasher()
   private var page: DigestPage
@@ -26,7 +26,9 @@ final class PageDigester: @unchecked Sendable {
   private var schemas: [ByteBuffer: (sum: Fingerprint, isRemoved: Bool)] = [:]
   private var head: ByteBuffer = ByteBuffer()
 
-  init(_ request: DigestRequest, local: MessageOrigin) {
+  init(_ request: DigestRequest, of log: any DigestSource) {
+    let local: MessageOrigin = log.localOrigin
+    self.log = log
     (self.request, self.local) = (request, (local.region, UInt64(local.incarnation)))
     page = DigestPage(windows: request.windows)
     lanes = request.windows.map { Lane(region: $0.origin.region, incarnation: UInt64($0.origin.incarnation)) }
@@ -82,9 +84,7 @@ final class PageDigester: @unchecked Sendable {
       page.windows[lane].compactedThrough = Position(ledgerID: note.ledgerID, entryID: note.entryID)
     }
     // The rest of such a batch is compared as part of the table.
-    if stamp != nil, metadata.facts.listsCompactedBatch,
-      CompactedBatch.checkedBits(of: entry.payload, messages: messages) != nil
-    {
+    if stamp != nil, metadata.facts.listsCompactedBatch, log.isCompactedBatch(entry.payload, messages: messages) {
       page.windows[lane].compactedThrough = place.position
       return nil
     }

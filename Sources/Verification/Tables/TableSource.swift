@@ -1,5 +1,4 @@
 import Bytes
-import Compaction
 import EventLoops
 import LogModel
 import PulsarWire
@@ -10,7 +9,7 @@ package typealias TableReader = @Sendable (_ after: Position, _ maxBytes: Int) a
 extension DigestSource {
   /// Reads one page of rows, which is limited in bytes, rows and time.
   func tablePage(_ request: DigestRequest, _ shard: TableShard) async throws -> DigestPage {
-    let (deadline, local): (NIODeadline, MessageOrigin) = (.now() + .seconds(1), localOrigin)
+    let deadline: NIODeadline = .now() + .seconds(1)
     let read: TableReader = await tableReader()
     var page: DigestPage = DigestPage(windows: request.windows)
     var (after, rows): (Position, [TableRow]) = (request.after, [])
@@ -19,7 +18,7 @@ extension DigestSource {
       let batch: [LogEntry] = try await read(after, min(request.maxBytes - page.bytesRead, 256 << 10))
         .filter { $0.position <= request.through }
       let part: TableDigester.Part = try await hashing.runIfActive {
-        try TableDigester(request, shard, local: local).digest(batch)
+        try TableDigester(request, shard, of: self).digest(batch)
       }
       rows += part.rows
       after = part.last ?? request.through
@@ -39,11 +38,12 @@ private struct TableDigester {
 
   private let request: DigestRequest
   private let shard: TableShard
+  private let log: any DigestSource
   private let local: MessageOrigin
   private let hasher: FingerprintHasher = FingerprintHasher()
 
-  init(_ request: DigestRequest, _ shard: TableShard, local: MessageOrigin) {
-    (self.request, self.shard, self.local) = (request, shard, local)
+  init(_ request: DigestRequest, _ shard: TableShard, of log: any DigestSource) {
+    (self.request, self.shard, self.log, local) = (request, shard, log, log.localOrigin)
   }
 
   /// Stops after the entry that fills a page.
@@ -69,7 +69,7 @@ private struct TableDigester {
     let window: Int? = request.windows.firstIndex { isForAll && $0.origin == origin && place.position <= $0.through }
     // Compaction keeps every entry whose keys cannot be read, so each counts as a key of its own.
     let updates: [(key: ByteBuffer, value: ByteBuffer?)] =
-      TableUpdate.all(in: header)?.map { ($0.key, $0.value) } ?? [(header.payload, header.payload)]
+      log.tableUpdates(in: header) ?? [(header.payload, header.payload)]
     for update in updates {
       let key: UInt64 = try hasher.hash(update.key, ByteBuffer()).prefix
       guard shard.contains(key) else { continue }

@@ -115,6 +115,12 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
     }
   }
 
+  func tableUpdates(in entry: EntryHeader) -> [(key: ByteBuffer, value: ByteBuffer?)]? {
+    guard let key = try? MessageMetadataView(entry.metadata).keyBytes else { return [] }
+    return [(key, entry.payloadRange.isEmpty ? nil : entry.payload)]
+  }
+
+  func isCompactedBatch(_ entry: ByteBuffer, messages: Int) -> Bool { false }
   func retentionState() -> RetentionState { state.retention }
   func schemaIdentity(of version: [UInt8]) -> [UInt8] { Array((schemas[version] ?? "").utf8) }
 }
