@@ -62,7 +62,9 @@ def test_a_healthy_mesh_and_a_cut_link(three, tab):
             expect(tab.title).to_have_text("Down: eu → us and us → eu")
             expect(arrow(tab, ": OK")).to_have_count(4)
             expect(tab.page.get_by_role("img", name="Region eu: Up · heard via ap")).to_be_visible()
-            expect(tab.main.locator(".verdict")).to_contain_text(re.compile(r"If us fails now, eu lacks at most .*[1-9]"))
+            expect(tab.main.locator(".verdict")).to_contain_text(
+                re.compile(r"If us fails now, eu lacks at most .*[1-9]")
+            )
             expect(tab.rows("Links").first).to_contain_text("us → eu")
             tab.look("cut")
             arrow(tab, "us → eu").click()

@@ -86,7 +86,7 @@ def test_a_dead_region_is_unknown_and_backlogs_are_scoped(regions):
     publish(us, "hidden/n/new", 7)
     publish(us, "acme/orders/new", 2)
     for role, count in ("watcher", 9), ("alice", 2):
-        eventually(lambda role=role, count=count: f"up to {count} messages" in get(us, "overview", role)["risk"])
+        eventually(lambda role=role, count=count: f"at most {count} messages" in get(us, "overview", role)["risk"])
     eventually(lambda: "from eu (last report" in get(us, "overview")["risk"])
     assert "hidden" not in json.dumps([get(us, route, "alice") for route in ROUTES])
     us.stop()
