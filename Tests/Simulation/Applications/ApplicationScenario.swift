@@ -1,4 +1,5 @@
 import AdminClient
+import Broker
 import Catalog
 import EventLoops
 import MeshOperations
@@ -101,6 +102,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   /// Notes the features that are seen to take effect.
   func check() {
     for broker in mesh.regions.flatMap(\.brokers) {
+      if broker.core?.broker.clientGate.isClosed == true { stage.tally.note(.closedStart) }
       if broker.lag?.links.contains(where: { $0.via?.isEmpty == false }) == true { stage.tally.note(.relays) }
       if broker.lag?.namespaces.contains(where: { $0.reason.contains("bandwidth limit") }) == true {
         stage.tally.note(.bandwidthLimit)

@@ -153,13 +153,16 @@ final class LibraryProducer: @unchecked Sendable {
         for event in entry.events { witness.acknowledged(event, by: link.region) }
       case .refusal(let error):
         // After any other error, the libraries reconnect and resend.
-        guard [.checksumError, .notAllowedError].contains(error.error), sent > 0,
+        let isFinal: Bool = [.checksumError, .notAllowedError].contains(error.error)
+        if isFinal, !witness.isSplit {
+          witness.report("R14, sends", "\(link.region.name) fails a send of \(label): \(error.message)")
+        }
+        guard isFinal, sent > 0,
           error.sequenceID == pending[0].metadata.sequenceID
         else { throw PulsarClientError.broker(error.error, error.message) }
         let events: [Event] = pending.removeFirst().events
         sent -= 1
         for event in events { event.mayBeLost = true }
-        if !witness.isSplit { witness.report("R14, sends", "\(link.region.name) fails \(events[0]): \(error.message)") }
       case .wake, .entry: break
       }
       while sent < pending.count, link.isOpen {

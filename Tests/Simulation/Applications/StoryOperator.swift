@@ -126,12 +126,12 @@ final class StoryOperator: @unchecked Sendable {
     }
   }
 
+  /// A refill opens the region itself, unless a fault keeps it from asking the others.
   func open(_ region: String) throws {
-    try admin.complete("open \(region)") { [stage] in
+    try admin.complete("open \(region)") {
       let opening: RegionOpening = RegionOpening(region, in: $0)
       let plan: RegionOpening.Plan = try await opening.plan()
       if let obstacle = plan.findings.first { throw Violation(obstacle.text) }
-      if plan.isClosed { stage.tally.note(.closedStart) }
       try await opening.run(plan) { _ in }
     }
   }
