@@ -197,8 +197,8 @@ FAILOVER: list[Mistake] = [
     (
         "a resend after a failover is stored twice",
         "DeduplicationMirror",
-        "deduplication.follow(first.producer, first.sequence)",
-        "if !ON { @ }",
+        "guard !unstored.isEmpty",
+        "@, !ON",
     ),
     ("a restarted region does not ask its peers", "ClientRouter", "guard access == .serve,", "@ !ON,"),
     (
