@@ -199,13 +199,17 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
 
   private func failOverAheadOfThird() throws {
     let (old, target): (RegionLife, RegionLife) = (try activeRegion(), standby())
-    for third in admin.regions where third !== old && third !== target { links.cut(old, from: third) }
+    guard let third = admin.regions.first(where: { $0 !== old && $0 !== target }) else { return }
+    // A planned failover needs all links to its target, so the third region falls two epochs behind only by a pause.
+    let failsBack: Bool = dice.percent(35)
+    if failsBack { try admin.setPaused(true, from: old.name, to: third.name) } else { links.cut(old, from: third) }
     shop.withEachProducer { $0.publish() }
     try failOver(to: target)
     shop.withEachProducer { $0.publish() }
     try stage.wait(.seconds(story.has(.relays) ? 4 : 1))
-    if dice.percent(30) { try failOver(to: old) }
-    links.heal()
+    guard failsBack else { return links.heal() }
+    try failOver(to: old)
+    try admin.setPaused(false, from: old.name, to: third.name)
   }
 
   /// Both sides of a cut accept messages and register schemas.
@@ -327,9 +331,10 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   }
 
   private func pause(untilFull: Bool) throws {
-    let (path, source): (String, RegionLife) = ("/meridian/v1/replication/pauses", admin.region(leader))
-    let scope: [String: String] = ["to": dice.pick(admin.members.filter { $0 != leader })]
-    try admin.send("POST", path, query: scope, in: source.name)
+    let (source, target): (RegionLife, String) = (
+      admin.region(leader), dice.pick(admin.members.filter { $0 != leader })
+    )
+    try admin.setPaused(true, from: source.name, to: target)
     shop.withEachProducer { $0.publish() }
     var isFull: Bool {
       source.brokers.contains { $0.lag?.namespaces.contains { $0.backlogLimit?.isReached == true } == true }
@@ -338,6 +343,6 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     if isFull { stage.tally.note(.backlogLimit) }
     disturb()
     try stage.wait(.seconds(1))
-    try admin.send("DELETE", path, query: scope, in: source.name)
+    try admin.setPaused(false, from: source.name, to: target)
   }
 }

@@ -77,6 +77,10 @@ final class StoryOperator: @unchecked Sendable {
     stage.tally.note(.compaction)
   }
 
+  func setPaused(_ isPaused: Bool, from source: String, to target: String) throws {
+    try send(isPaused ? "POST" : "DELETE", "/meridian/v1/replication/pauses", query: ["to": target], in: source)
+  }
+
   // MARK: Failovers
 
   func failOver(to target: String, isForced: Bool = false, onStep: @escaping @Sendable () -> Void = {}) throws {
