@@ -136,7 +136,13 @@ struct FailoverChecks {
 
   /// - Parameter destinations: the regions that the target replicates the namespace to.
   private mutating func checkLinks(_ survey: FailoverSurvey, destinations: [String]) {
-    let sources: [String] = survey.states.values.filter { $0.destinations.contains(target) }.map(\.region)
+    let senders: [String] = survey.states.values.filter { $0.destinations.contains(target) }.map(\.region)
+    let drained: [String] = senders.filter { !survey.home.isActive($0) && hasNoBacklog($0) }
+    let sources: [String] = senders.filter { !drained.contains($0) }
+    add(
+      .warning, .linkDown, "these standbys have nothing to drain, but their links to \(target) are down",
+      items: drained.compactMap { name in outage(from: name, to: target).map { "from \(name): \($0)" } },
+      remedy: "They may fall behind until the links are repaired.")
     add(
       isForced || survey.home.region == target ? .warning : .critical, .linkDown,
       "these links to \(target) are down and cannot drain",
@@ -154,6 +160,14 @@ struct FailoverChecks {
       .warning, .otherSurvivor, "these regions may have messages of a lost region that \(target) lacks",
       items: survey.states.keys.filter { $0 != target },
       remedy: "A forced failover collects them first, and reports what it could not collect.")
+  }
+
+  private func hasNoBacklog(_ source: String) -> Bool {
+    guard let report = situation.reports.first(where: { $0.local.region == source })?.local.report else { return false }
+    return report.links.contains { $0.to == target && $0.behindMessages == 0 }
+      || report.namespaces.contains {
+        $0.to == target && $0.namespace == situation.namespace.description && $0.behindMessages == 0
+      }
   }
 
   /// Why a link is down; nil if it is not.
