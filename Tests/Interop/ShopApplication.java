@@ -26,7 +26,8 @@ public class ShopApplication {
 
   ShopApplication(String url, String tokenFile, String trustFile, String namespace) throws Exception {
     ordersTopic = namespace + "/orders";
-    stockTopic = namespace + "/stock";
+    // A table view reads the compacted view only if the name starts with the domain.
+    stockTopic = "persistent://" + namespace + "/stock";
     client = PulsarClient.builder().serviceUrl(url).tlsTrustCertsFilePath(trustFile).enableTlsHostnameVerification(true)
         .authentication("org.apache.pulsar.client.impl.auth.AuthenticationToken", Path.of(tokenFile).toUri().toString())
         .connectionTimeout(5, TimeUnit.SECONDS).maxBackoffInterval(5, TimeUnit.SECONDS).keepAliveInterval(10, TimeUnit.SECONDS)
