@@ -5,7 +5,8 @@ import shutil
 
 import pulsar
 import pytest
-from meridian import eventually
+import requests
+from meridian import Mesh, eventually
 from sites import Sites
 
 
@@ -100,3 +101,26 @@ def test_with_relays_a_refill_includes_what_an_earlier_refill_returned(sites):
     cli(sites, "replication refill relayed/orders --region us --yes")
     assert read(us, topic) == list(range(25))
     cli(sites, "verify relayed/orders")
+
+
+def test_a_standby_that_is_cut_off_from_the_target_does_not_stop_a_failover(tmp_path):
+    mesh = Mesh(tmp_path, ("us", "eu", "ap"))
+
+    def run(line):
+        ended = mesh.cli(*line.split(), "--data", str(mesh.data))
+        return ended.stdout + ended.stderr
+
+    def state():
+        links = requests.get(mesh.admin_url("ap") + "/meridian/v1/lag", timeout=30).text
+        return links.replace(" ", "")
+
+    try:
+        mesh.up()
+        run("failover run demo/orders --to us --yes")
+        run("produce demo/orders/t --count 5 --context us")
+        run("lag --until-ok --max-wait 30s")
+        mesh.wan("eu", "ap", "--cut")
+        eventually(lambda: '"state":"down"' in state(), within=40)
+        assert "nothing to drain" in run("failover run demo/orders --to eu --yes")
+    finally:
+        mesh.down()
