@@ -154,7 +154,13 @@ restore_metadata() {
     stop_cluster "$region"
     fail "$region: failed to restore the metadata. To discard what etcd has, run \`docker volume rm $(project "$region")_etcd-{1,2,3}\`"
   fi
-  echo "$region: metadata restored. Run \`$0 up\`, and re-attach the newer ledgers: see docs/guides/back-up-metadata.md"
+  start_cluster "$region"
+  export_credentials
+  echo "$region: metadata restored. If ledgers are listed below, re-attach them with \`meridian ledgers adopt TOPIC\`."
+  # A bookie notices that the metadata lacks its newer ledgers only when it collects garbage.
+  compose "$region" run --rm -T --entrypoint sh meridian -ec '
+    for number in 1 2 3 4; do meridian bookie gc --all --admin-url "http://bookie-$number:8000" >/dev/null; done
+    meridian ledgers orphaned'
 }
 
 restore() { # file, [--metadata]

@@ -6,7 +6,7 @@
 #   docker/site.sh up ... --closed       start a rebuilt site closed to clients, until its refill ends
 #   docker/site.sh backup FILE           save the site's keys, settings and metadata; keep the file private
 #   docker/site.sh restore FILE          restore the keys and settings, to rebuild a site that has lost its messages
-#   docker/site.sh restore FILE --metadata    also restore the metadata, for a stopped site whose bookies have their data
+#   docker/site.sh restore FILE --metadata    also restore the metadata, and start the site; its bookies must have their data
 #   docker/site.sh token ROLE [LIFETIME] print a token for an application, valid for 30d by default
 #   docker/site.sh renew                 replace all certificates and the superuser's token, without a restart
 #   docker/site.sh meridian ARGUMENTS    run the CLI inside the site as its superuser, e.g. meridian doctor

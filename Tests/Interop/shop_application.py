@@ -1,6 +1,6 @@
 """An application that must survive failovers: SERVICE_URL TOKEN_FILE TRUST_FILE NAMESPACE RATE. shops.py checks its output.
 
-It has the settings of `meridian failover client-config`, and retries nothing itself. For each number, it publishes an Avro
+It has the settings of `meridian failover client-config`, and resends nothing itself. For each number, it publishes an Avro
 order and changes one key of the table `stock`. It consumes the orders of all applications, and keeps a view of the table.
 
 Each input line is a command: `pause`, `resume`, `view`, `new-view`, or `evolve` and an Avro schema. The first line is the
@@ -37,6 +37,15 @@ def run_or_exit(job):
     os._exit(1)
 
 
+def connected(create, *arguments, **options):
+    """The library reconnects what exists, but gives up creating something if one connection attempt times out."""
+    while True:
+        try:
+            return create(*arguments, **options)
+        except pulsar.ConnectError:
+            time.sleep(1)
+
+
 class Shop:
     def __init__(self, url, token_file, trust_file, namespace, rate):
         self.orders_topic, self.stock_topic, self.rate = f"{namespace}/orders", f"{namespace}/stock", float(rate)
@@ -49,17 +58,24 @@ class Shop:
             logger=pulsar.FileLogger(pulsar.LoggerLevel.Info, "python-client.log"),
         )
         schema = AvroSchema(None, json.loads(sys.stdin.readline()))
-        self.consumer = self.client.subscribe(self.orders_topic, NAME, pulsar.ConsumerType.Failover, schema=schema)
+        self.consumer = connected(
+            self.client.subscribe, self.orders_topic, NAME, pulsar.ConsumerType.Failover, schema=schema
+        )
         self.stock, self.view = self.producer(self.stock_topic, StringSchema()), self.new_view()
         self.orders, self.fields, self.is_paused, self.lock = None, 0, True, threading.Lock()
 
     def producer(self, topic, schema, **options):
-        return self.client.create_producer(
-            topic, schema=schema, send_timeout_millis=0, block_if_queue_full=True, **options
+        return connected(
+            self.client.create_producer,
+            topic,
+            schema=schema,
+            send_timeout_millis=0,
+            block_if_queue_full=True,
+            **options,
         )
 
     def new_view(self):
-        return self.client.create_table_view(self.stock_topic, schema=StringSchema())
+        return connected(self.client.create_table_view, self.stock_topic, schema=StringSchema())
 
     def produce(self):
         def answered(topic, number, result, _):
