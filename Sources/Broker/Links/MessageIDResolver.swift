@@ -111,6 +111,7 @@ final class MessageIDResolver: Sendable {
       if mayDiscard { spec.options.idEpoch = resolver.homeEpoch(of: loaded.name.namespace) }
       return ConsumerIDs(ids: current, mayDiscard: mayDiscard, namespaceEpoch: current.epoch)
     }
+    spec.options.resumes = true
     let start = try await resolve(id, in: topic, ids: current) ?? ResolvedID(position: .earliest, isExact: false)
     if start.position == id, current.epoch == 0 { return ConsumerIDs() }
     guard let ids = current.continuing(after: id, at: start.position) else {

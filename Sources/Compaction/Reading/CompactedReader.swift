@@ -9,6 +9,9 @@ import TopicLog
 package final class CompactedReader: @unchecked Sendable {
   package typealias Completion = (Result<LogEntries, TopicLogError>) -> Void
 
+  /// Whether the consumer may have values even if it starts at the beginning, as it can after a failover.
+  package var mayHaveValues: Bool = false
+
   private let compaction: TopicCompaction
   private let cursor: TopicCursor?
   private let stored: ViewAndLogReader
@@ -50,7 +53,7 @@ package final class CompactedReader: @unchecked Sendable {
   }
 
   private func hidesTombstones(in entries: LogEntries) -> Bool {
-    entries.label(at: 0).position <= hidesTombstonesThrough
+    !mayHaveValues && entries.label(at: 0).position <= hidesTombstonesThrough
   }
 
   private func hasLateMessages(_ entries: LogEntries) -> Bool {

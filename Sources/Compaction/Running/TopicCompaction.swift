@@ -62,7 +62,7 @@ package final class TopicCompaction: @unchecked Sendable {
 
   package var view: CompactedView { state.view }
   package var order: CompactionOrder { configuration.order }
-  var logEpoch: Int { host?.logEpoch ?? 0 }
+  package var logEpoch: Int { host?.logEpoch ?? 0 }
   /// Nil until the topic is compacted or has a threshold.
   package var cursor: TopicCursor? { log.cursors[CompactionCursor.name] }
   package var isRunning: Bool { task != nil || isRequested }

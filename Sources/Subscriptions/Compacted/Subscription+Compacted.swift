@@ -30,6 +30,8 @@ extension Subscription {
   /// Reads again when the active consumer wants the other form of the topic.
   func followActiveConsumer(_ compacted: CompactedDelivery) {
     let isWanted: Bool = activeConsumer?.options.wantsCompacted ?? false
+    compacted.reader.mayHaveValues =
+      activeConsumer?.options.resumes == true || replica != nil && compacted.compaction.logEpoch > 0
     guard isWanted != compacted.isActive else { return }
     compacted.isActive = isWanted
     rewind()

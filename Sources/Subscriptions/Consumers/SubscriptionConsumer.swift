@@ -22,6 +22,8 @@ package struct ConsumerOptions: Sendable {
   package var acceptsAnySchema: Bool = false
   /// Whether it asked for the last message of each key only.
   package var wantsCompacted = false
+  /// Whether it is a reader that starts at a message ID.
+  package var resumes: Bool = false
   /// Set if an exclusive consumer wants only some keys. Other entries are skipped without being acknowledged.
   package var keyFilter: KeyHashFilter?
   /// The epoch of its message IDs, if it is durable and can acknowledge cumulatively. See ``MessageIDLevel``.

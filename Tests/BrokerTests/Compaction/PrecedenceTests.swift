@@ -68,8 +68,9 @@ import Testing
     private(set) var table: [String: String] = [:]
     private(set) var last: CompactedView.LastMessage?
 
-    init(_ copy: Copy, cursor: TopicCursor? = nil) {
+    init(_ copy: Copy, cursor: TopicCursor? = nil, mayHaveValues: Bool = false) {
       (self.copy, reader) = (copy, CompactedReader(copy.compaction, cursor: cursor))
+      reader.mayHaveValues = mayHaveValues
     }
 
     @discardableResult
@@ -187,6 +188,17 @@ import Testing
       expiry.begin(through: Position(ledgerID: 1, entryID: $0), isConnected: true, retentionMs: 100, nowMs: $0).entryID
     }
     #expect(expired == [-1, -1, 0, -1, 100])
+  }
+
+  @Test func aMovedConsumerThatStartsOverReceivesTombstones() async throws {
+    try await SubscriptionHarness.with { harness in
+      let copy = try await Copy(harness)
+      copy.areRegionsConnected = false
+      for message in [("a", "1"), ("a", ""), ("b", "1")] { try await copy.store([(message.0, message.1, 0)], epoch: 1) }
+      try await copy.compact()
+      #expect(try await TableView(copy).catchUp().received == ["b=1"])
+      #expect(try await TableView(copy, mayHaveValues: true).catchUp().received == ["a=", "b=1"])
+    }
   }
 
   @Test func theStateKeepsItsRulesAndOpensWithoutThem() throws {
