@@ -200,16 +200,14 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   private func failOverAheadOfThird() throws {
     let (old, target): (RegionLife, RegionLife) = (try activeRegion(), standby())
     guard let third = admin.regions.first(where: { $0 !== old && $0 !== target }) else { return }
-    // A planned failover needs all links to its target, so the third region falls two epochs behind only by a pause.
-    let failsBack: Bool = dice.percent(35)
-    if failsBack { try admin.setPaused(true, from: old.name, to: third.name) } else { links.cut(old, from: third) }
+    let isPaused: Bool = dice.percent(35)
+    if isPaused { try admin.setPaused(true, from: old.name, to: third.name) } else { links.cut(old, from: third) }
     shop.withEachProducer { $0.publish() }
     try failOver(to: target)
     shop.withEachProducer { $0.publish() }
     try stage.wait(.seconds(story.has(.relays) ? 4 : 1))
-    guard failsBack else { return links.heal() }
-    try failOver(to: old)
-    try admin.setPaused(false, from: old.name, to: third.name)
+    if dice.percent(50) { try failOver(to: old) }
+    if isPaused { try admin.setPaused(false, from: old.name, to: third.name) } else { links.heal() }
   }
 
   /// Both sides of a cut accept messages and register schemas.
