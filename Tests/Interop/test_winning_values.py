@@ -43,6 +43,9 @@ def test_late_messages_lose_through_compactions_and_two_rebuilds(tmp_path):
         with contextlib.closing(eu.client()) as client:
             reader = client.create_reader(TOPIC, pulsar.MessageId.earliest, is_read_compacted=True)
             assert drain(reader) == [("a", "new")]
+            # A reader whose id cannot be translated starts over, but may have a value for the deleted key.
+            moved = client.create_reader(TOPIC, pulsar.MessageId(-1, 1 << 33, 0, -1), is_read_compacted=True)
+            assert [moved.read_next(5000).partition_key() for _ in range(2)] == ["a", "b"]
             us.start()
             eventually(lambda: entries(eu) == 5, within=30)
             assert drain(reader) == [("c", "late")]
