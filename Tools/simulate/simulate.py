@@ -89,7 +89,8 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     begun = time.monotonic()
     counts: Counter[str] = Counter()
     runs = []
-    for run in run_all(binary, seeds, {}):
+    size: int = SEEDS_PER_PROCESS // 3 if all(seed in STORIES for seed in seeds) else SEEDS_PER_PROCESS
+    for run in run_all(binary, seeds, {}, size):
         runs.append(run)
         counts.update(run.counts)
         if run.failure:
