@@ -22,7 +22,7 @@ x-service: &service
 
 # Compose abandons `up` when a dependency turns unhealthy, so the start period allows for a host that is short of CPU. It ends
 # with the first successful check.
-x-check: &check { interval: 5s, timeout: 12s, start_period: 600s, retries: 3 }
+x-check: &check { interval: "${HEALTH_INTERVAL:-5s}", timeout: 12s, start_period: 600s, retries: 3 }
 
 x-etcd: &etcd
   <<: *service

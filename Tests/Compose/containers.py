@@ -6,6 +6,8 @@ import subprocess
 from topology import ROOT
 
 IMAGE = os.environ["MERIDIAN_IMAGE"]
+# The health checks of 20 containers would starve a small machine. mesh.sh and site.sh run a check when they wait for it.
+os.environ.setdefault("HEALTH_INTERVAL", "120s")
 
 
 def call(*command, cwd=ROOT, env=None, codes=(0,), merged=False):

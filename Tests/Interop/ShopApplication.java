@@ -89,11 +89,26 @@ public class ShopApplication {
   Void consume() throws Exception {
     while (true) {
       Message<GenericRecord> message = consumer.receive();
-      GenericRecord record = message.getValue();
+      GenericRecord record = decode(message);
       Map<String, Object> order = new HashMap<>();
       for (Field field : record.getFields()) order.put(field.getName(), record.getField(field));
       report("received", message.getProperty("id"), order);
       consumer.acknowledgeCumulativeAsync(message);
+    }
+  }
+
+  /** The client asks one host of the URL for a schema that it has not seen yet, and does not try another if that host is down. */
+  static <T> T decode(Message<T> message) throws Exception {
+    while (true) {
+      try {
+        return message.getValue();
+      } catch (RuntimeException error) {
+        Throwable cause = error;
+        while (cause != null && !(cause instanceof PulsarClientException)) cause = cause.getCause();
+        if (cause == null) throw error;
+        report("retry", error.toString());
+        Thread.sleep(200);
+      }
     }
   }
 

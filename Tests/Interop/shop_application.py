@@ -37,13 +37,21 @@ def run_or_exit(job):
     os._exit(1)
 
 
-def connected(create, *arguments, **options):
-    """The library reconnects what exists, but gives up creating something if one connection attempt times out."""
+def connected(request, *arguments, **options):
+    """The library reconnects what exists, but gives up a request that is in flight when a region fails."""
     while True:
         try:
-            return create(*arguments, **options)
-        except pulsar.ConnectError:
+            return request(*arguments, **options)
+        except (pulsar.ConnectError, pulsar.Timeout) as error:
+            report("retry", str(error))
             time.sleep(1)
+
+
+class PatientAvroSchema(AvroSchema):
+    """If a region dies during the download of a message's schema, AvroSchema decodes the message with the wrong one."""
+
+    def _get_writer_schema(self, topic, version):
+        return connected(super()._get_writer_schema, topic, version)
 
 
 class Shop:
@@ -57,7 +65,7 @@ class Shop:
             connection_timeout_ms=5000,
             logger=pulsar.FileLogger(pulsar.LoggerLevel.Info, "python-client.log"),
         )
-        schema = AvroSchema(None, json.loads(sys.stdin.readline()))
+        schema = PatientAvroSchema(None, json.loads(sys.stdin.readline()))
         self.consumer = connected(
             self.client.subscribe, self.orders_topic, NAME, pulsar.ConsumerType.Failover, schema=schema
         )
