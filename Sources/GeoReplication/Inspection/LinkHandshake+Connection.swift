@@ -17,7 +17,9 @@ extension LinkHandshake {
   }
 
   static func names(of capabilities: LinkCapabilities) -> [String] {
-    let streams: [(LinkCapabilities, String)] = [(.runs, "runs"), (.compression, "compression"), (.canary, "canary")]
+    let streams: [(LinkCapabilities, String)] = [
+      (.runs, "runs"), (.compression, "compression"), (.canary, "canary"), (.compactedViews, "compactedViews"),
+    ]
     return streams.filter { capabilities.contains($0.0) }.map(\.1)
       + LinkMessageKind.allCases.filter(capabilities.supports).map { "\($0)" }
   }
