@@ -18,6 +18,8 @@ COMPILER = re.compile(r"^(?:/|Sources|Tests).*:\d+:\d+: error: |^error: ")
 PYTEST = re.compile(r"^(?:FAILED|ERROR) |^=+ .*\b(?:failed|errors?)\b.* =+$|^E  ")
 LONGEST_LINE = 400
 MOST_LINES = 80
+# One long explanation, such as the snapshot of a page, must not push out the names of the failed tests.
+MOST_LINES_OF_AN_ERROR = 8
 
 
 def failures(log):
@@ -27,8 +29,12 @@ def failures(log):
     crashed = False
     complete = False
     follows = False
+    explained = 0
     for line in log.splitlines():
         line = re.sub(r"\x1b\[[0-9;]*m", "", line).rstrip()
+        explained = explained + 1 if re.match(r"E( |$)", line) else 0
+        if explained > MOST_LINES_OF_AN_ERROR:
+            continue
         started, ended = STARTED.match(line), ENDED.match(line)
         if started:
             running[started.group(1)] = True

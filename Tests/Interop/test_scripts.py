@@ -70,3 +70,9 @@ FAILED Tests/Interop/test_client.py::test_x - assert 1 == 2
 def test_a_log_without_a_name_shows_its_end(tmp_path):
     said = said_of(tmp_path, "\n".join(f"line {n}" for n in range(100)))
     assert said[0].startswith("no test is named") and said[-1] == "line 99" and len(said) == 16
+
+
+def test_a_long_explanation_does_not_hide_the_failed_test(tmp_path):
+    snapshot = "".join(f"E     - row {number}\n" for number in range(300))
+    said = said_of(tmp_path, f"E   AssertionError\n{snapshot}\nFAILED test_page.py::test_x\n")
+    assert (said[0], said[-1]) == ("E   AssertionError", "FAILED test_page.py::test_x")
