@@ -11,6 +11,7 @@ final class FakeRegion: AdminTransport {
   struct State {
     var home = NamespaceHome()
     var isDown = false
+    var tlsURL = ""
     /// The copy of its only subscription, before and after a failover begins.
     var copies: (before: SubscriptionCopyStats, after: SubscriptionCopyStats)?
     var losesActivationAnswer = false
@@ -74,7 +75,7 @@ final class FakeRegion: AdminTransport {
     default: return nil
     }
     let address = BrokerAddress(
-      serviceURL: "pulsar://\(name).invalid:6650", serviceURLTLS: "", webServiceURL: "", webServiceURLTLS: "")
+      serviceURL: "pulsar://\(name).invalid:6650", serviceURLTLS: state.tlsURL, webServiceURL: "", webServiceURLTLS: "")
     let own = FailoverState(
       namespace: "public/default", region: name, home: state.home, address: address, destinations: peers)
     if path == "/meridian/v1/failover" { return [own] }

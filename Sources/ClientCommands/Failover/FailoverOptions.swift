@@ -63,7 +63,7 @@ struct FailoverTarget: ParsableArguments {
     name: .customLong("service-url"),
     help: ArgumentHelp(
       "URL of the target that clients are sent to. Repeat for each scheme that clients use.",
-      discussion: "Default: the URLs of the target's context, unless they are loopback; then its own cluster record.",
+      discussion: "Default: its publicServiceUrls, else its context's URLs unless loopback, else its cluster record.",
       valueName: "url"))
   var serviceURLs: [String] = []
   @Option(

@@ -27,6 +27,22 @@ enum ClientAddressCheck {
     }
   }
 
+  /// A client keeps its scheme, so it cannot follow to an address that lacks that scheme.
+  static func schemes(_ plan: FailoverInspection) -> [PlanCheck] {
+    var lacking: [String] = []
+    for source in plan.sources where plan.survey.home.isActive(source.name) {
+      guard let theirs = plan.survey.states[source.name]?.address else { continue }
+      if plan.address.serviceURL.isEmpty { lacking.append(theirs.serviceURL) }
+      if plan.address.serviceURLTLS.isEmpty { lacking.append(theirs.serviceURLTLS) }
+    }
+    lacking.removeAll { $0.isEmpty }
+    let warning: Finding = plan.finding(
+      .clientAddress, .warning, "clients of these URLs cannot follow: \(plan.target.name) has no URL with their scheme",
+      items: lacking,
+      remedy: "Add one with --service-url, or set publicServiceUrls in each region to the URLs that clients use.")
+    return [.checked("the URL schemes of \(plan.target.name)", lacking.isEmpty ? [] : [warning])]
+  }
+
   static func routes(_ plan: FailoverInspection) -> [PlanCheck] {
     [.unchecked("the network routes and trusted CAs of applications", because: "they can differ on each host")]
   }

@@ -58,6 +58,16 @@ import Testing
     #expect(us.home.region == nil && us.home.transition == nil && eu.home == us.home)
   }
 
+  @Test func aSchemeThatOnlyTheOldRegionOffersIsAWarning() async throws {
+    us.state.withLockedValue { $0.tlsURL = "pulsar+ssl://us.invalid:6651" }
+    var operation = try await failover()
+    let lacking = try await operation.plan().lines.joined(separator: " ")
+    #expect(lacking.contains("eu has no URL with their scheme") && !lacking.contains("No problems found"))
+    operation.serviceURLs = ["pulsar+ssl://eu.invalid:6651"]
+    let complete = try await operation.plan().lines.joined(separator: " ")
+    #expect(!complete.contains("eu has no URL with their scheme"))
+  }
+
   @Test func clientsThatAnEarlierReleaseCannotCountAreNotReportedAsNone() async throws {
     let result = try await failover().run { _ in }.awaitingClients(until: .distantFuture)
     #expect(result.clients?.arrived == nil && result.lines.contains("  Not counted in us: it runs an earlier release"))
