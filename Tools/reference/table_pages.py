@@ -47,7 +47,7 @@ fields:
 | `code` | One of the codes below. Match on this field in scripts. Later releases may add codes. |
 | `reason` | An explanation for people. The wording can change between releases. |
 
-Apache Pulsar and Meridian 0.1 send only `reason`.
+Apache Pulsar sends only `reason`.
 """
 
 
