@@ -41,6 +41,23 @@ def test_routes_and_descriptions_must_match(monkeypatch):
         rest_page.render(routes, [], {"Section": {"base": "", "PUT /old": "Gone."}})
 
 
+def test_policy_commands_share_a_row_that_keeps_their_options(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "Tools/reference")
+    import cli_page
+
+    def command(name, *options, subcommands=()):
+        rest = {"abstract": "Text.", "discussion": ""}
+        flags = [{"names": [o], "values": [], "isOptional": False, "isRepeating": False, **rest} for o in options]
+        return {"name": name, "aliases": [], "parameters": flags, "subcommands": subcommands, **rest}
+
+    verbs = [command("get-ttl"), command("set-ttl", "--time"), command("remove-ttl", "--type"), command("get-id")]
+    groups = [command(name, subcommands=verbs) for name in ("namespaces", "topics")]
+    page = cli_page.render(command("meridian", subcommands=groups))
+    (row,) = [line for line in page.splitlines() if line.startswith("| `ttl` | `namespaces`, `topics` |")]
+    assert "`--time` (required)" in row and "For `remove`: `--type` (required)" in row
+    assert "-ttl" not in page and "### meridian topics get-id" in page
+
+
 def test_a_difference_from_pulsar_needs_a_reason(tmp_path):
     report = tmp_path / "report"
     report.write_text("same\ttenants get a\t\nREFUSED\t!broker-stats mbeans\tno JVM\nDIFFERS\ttenants get b\tnew\n")
