@@ -5,7 +5,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
   /// Source code that creates `client`, and `producer` for the variable `topic`.
   func settings(url: String, trustFile: String?, tokenFile: String?) -> String {
     let (url, trust, token): (String, String?, String?) = (
-      Self.quoted(url), trustFile.map(Self.quoted), tokenFile.map(Self.quoted)
+      Self.quoted(self == .go ? Self.repeatingHosts(of: url) : url), trustFile.map(Self.quoted),
+      tokenFile.map(Self.quoted)
     )
     let lines: [String?] =
       switch self {
@@ -48,6 +49,7 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
   private static func go(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
     [
       "client, err := pulsar.NewClient(pulsar.ClientOptions{",
+      "    // Behind a proxy, the client needs each host twice. Repeat CreateProducer and Subscribe if they fail.",
       "    URL: \(url),",
       trust.map { "    TLSTrustCertsFilePath: \($0),\n    TLSValidateHostname: true," },
       token.map { "    Authentication: pulsar.NewAuthenticationTokenFromFile(\($0))," },
@@ -56,6 +58,15 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       "if err != nil {\n    return err\n}",
       "producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: -1})",
     ]
+  }
+
+  /// After a lookup through a proxy, Go connects to the next host of its URL. With two regions that are listed once, every
+  /// reconnect can look up in the active region and then connect to the other one.
+  private static func repeatingHosts(of url: String) -> String {
+    let parts: [Substring] = url.split(separator: "/")
+    guard parts.count == 2 else { return url }
+    let hosts: [String] = parts[1].split(separator: ",").map { (host: Substring) -> String in "\(host),\(host)" }
+    return "\(parts[0])//\(hosts.joined(separator: ","))"
   }
 
   /// A string literal that is valid in all three languages. Java would read `\u000a` as the end of the line.
