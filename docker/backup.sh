@@ -27,10 +27,12 @@ with_keys() { # program, arguments...
 }
 
 has_messages() {
-  local volume
+  local volume files
   for volume in "$(project "$region")"_ledgers-{1,2,3,4}; do
     docker volume inspect "$volume" >/dev/null 2>&1 || continue
-    [ -z "$(docker run --rm --no-healthcheck --network none -v "$volume:/data:ro" --entrypoint ls "$image" /data)" ] || return 0
+    files=$(docker run --rm --no-healthcheck --network none -v "$volume:/data:ro" --entrypoint ls "$image" /data) ||
+      fail "$region: failed to read the volume $volume, so it is unknown whether the bookies have data"
+    [ -z "$files" ] || return 0
   done
   return 1
 }
