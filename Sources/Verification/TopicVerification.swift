@@ -46,7 +46,8 @@ struct TopicVerification: Sendable {
       report.add(comparison.finish())
       trimmed.formUnion(comparison.trimmedRegions)
     }
-    if survey.needsTables || scans.values.contains(where: { !$0.compactedThrough.isEmpty }) {
+    let origins: Int = Set(buckets.map(\.origin)).count
+    if survey.needsTables(origins: origins) || scans.values.contains(where: { !$0.compactedThrough.isEmpty }) {
       trimmed.subtract(try await compareTables())
     }
     for region in trimmed where !report.origins.contains(where: { $0.regions[region] != nil }) {

@@ -73,10 +73,12 @@ struct TopicSurvey: Sendable {
   }
 
   /// Whether equal logs do not prove that `readCompacted` consumers build equal tables.
-  var needsTables: Bool {
+  ///
+  /// - Parameter origins: how many origins have entries. Logs are equal however they interleave them.
+  func needsTables(origins: Int) -> Bool {
     let all: [TopicCopy] = members.compactMap { copies[$0] }
     return all.contains { $0.hasCompactedHistory || $0.table?.isCompacted == true }
-      && all.contains { $0.retention.trimmedThrough > .earliest }
+      && (origins > 1 || all.contains { $0.retention.trimmedThrough > .earliest })
   }
 
   /// Whether a region is still catching up, or has been compacted since the start.

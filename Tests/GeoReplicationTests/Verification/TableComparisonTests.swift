@@ -42,6 +42,21 @@ import TopicLog
     #expect(try await verify().findings == [finding])
   }
 
+  @Test(arguments: [false, true]) func wholeLogsInDifferentOrdersCanGiveDifferentTables(isSameOrder: Bool) async throws
+  {
+    let (first, second) = (MemoryCopy("us", 1, to: ["eu"]), MemoryCopy("eu", 2, to: ["us"]))
+    first.publish(1, payload: ByteBuffer(string: "old")) { $0.partitionKey = "a" }
+    if isSameOrder { try second.receive([0], from: first) }
+    second.publish(1, payload: ByteBuffer(string: "new")) { $0.partitionKey = "a" }
+    try first.receive([second.log.count - 1], from: second)
+    if !isSameOrder { try second.receive([0], from: first) }
+    first.state.table = .init(isCompacted: true, horizon: .earliest)
+    let report = try await Verifier(sites: ["us": first, "eu": second], bytesPerSecond: 1 << 30)
+      .verify([GeoPair.topic("t")])
+    #expect(report.comparedKeys == 1)
+    #expect(report.differences.count == (isSameOrder ? 0 : 1))
+  }
+
   @Test func keysWithLocalOrNewerMessagesAreLeftOut() async throws {
     put("d", "1")
     put("a", "local", to: ["us"])
