@@ -149,6 +149,22 @@ def test_a_missing_view_is_found_and_restored_but_never_spread(table):
     assert table.read(us) == table.read(us, compacted=False) == expected
 
 
+def test_a_copy_whose_compaction_began_later_replaces_no_other(table):
+    us, eu = table.pair
+    table.publish(us, [("early", "1")])
+    for site in table.pair:
+        trim(site.admin, table.topic)
+    compact(us.admin, table.topic)
+    table.publish(us, keys(range(10), "1"))
+    table.shrink(us)
+    trim(eu.admin, table.topic)
+    compact(eu.admin, table.topic)
+    assert "would lose keys" in table.run("replication refill {}/t --region us --replace --yes", 1)
+    assert "keeps compacted topics" in table.run("failover plan {} --to eu").partition("Not checked:")[2]
+    table.run("replication refill {}/t --region eu --replace --yes")
+    assert table.verify()["comparedKeys"] == 10
+
+
 def test_an_added_and_a_rebuilt_region_get_the_table(table):
     us, eu = table.pair
     table.publish(us, keys(range(300), "1") + keys(range(0, 300, 3), "2") + [("gone", "1")], batch=10)

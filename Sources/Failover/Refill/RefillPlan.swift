@@ -102,6 +102,9 @@ package struct RefillPlan: Sendable {
         return "--replace would lose keys of the compacted topic \(topic.name): \(source.key) has trimmed messages "
           + "that only \(target) keeps, or runs a release that cannot send them"
       }
+      if own.hasLoss == nil, topic.sources.values.allSatisfy({ !$0.covers(table) || $0.hasLoss == true }) {
+        return "--replace would lose keys of the compacted topic \(topic.name): the other copies have a replication gap"
+      }
     }
     guard own.localMessages > 0 else { return nil }
     guard own.destinations.contains(where: order.sources.contains) else {

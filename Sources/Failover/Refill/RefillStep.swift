@@ -100,6 +100,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package struct Table: Codable, Hashable, Sendable {
     /// Whether messages were trimmed before compaction could keep them.
     package var beganLate: Bool
+    /// When the origin stored the oldest message that is kept. Only if compaction began late.
+    package var oldestMs: Int64?
 
     package init(beganLate: Bool) { self.beganLate = beganLate }
   }
@@ -120,6 +122,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var oldest: Origin?
   /// The regions whose messages the copy has only from some point on.
   package var lateOrigins: [String] = []
+  /// True if it has recorded that it lacks messages which their origin could no longer send.
+  package var hasLoss: Bool?
   /// The regions that it is replicated to.
   package var destinations: [String] = []
   /// Whether the topic's own list of regions leaves out the target.
@@ -131,7 +135,11 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package init() {}
 
   /// Whether the copy has trimmed no message that `other` may keep.
-  func covers(_ other: Table) -> Bool { start != nil || table.map { !$0.beganLate || other.beganLate } == true }
+  func covers(_ other: Table) -> Bool {
+    guard start == nil else { return true }
+    guard let table else { return false }
+    return !table.beganLate || other.beganLate && (table.oldestMs ?? Int64.max) <= (other.oldestMs ?? Int64.max)
+  }
 
   /// Whether the copy has never stored a message.
   package var isUnused: Bool { localMessages == 0 && entries == 0 && watermarks.isEmpty }

@@ -28,6 +28,11 @@ extension Topic {
         let position: Position = Position(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
         copy.oldest = .init(region: stamp.region, incarnation: stamp.incarnation, position: position)
       }
+      if copy.table?.beganLate == true {
+        // A copy with a damaged view keeps nothing, and can still be replaced.
+        let oldestMs: Int64? = try? await topic.oldestKeptMs()
+        copy.table?.oldestMs = oldestMs
+      }
       for subscription in topic.subscriptions.durable.sorted(by: { $0.name < $1.name }) {
         // A standby that sends to no region has replicas too.
         let report: SubscriptionReport? = subscription.isReplicated ? try await subscription.replica?.snapshot() : nil
@@ -46,6 +51,16 @@ extension Topic {
     }
   }
 
+  /// When the origin stored the first entry of the compacted view, or else of the log. Must run in a task on the loop.
+  private func oldestKeptMs() async throws -> Int64? {
+    var entries: LogEntries = try await history.readView(from: .earliest, maxEntries: 1)
+    if entries.isEmpty, log.totalEntries > 0 { entries = try await read(from: .earliest, maxEntries: 1) }
+    guard let first: LogEntry = entries.first else { return nil }
+    let broker: BrokerEntryMetadataView? = try EntryHeader.parse(first.payload).brokerEntryMetadata
+    let storedAtMs: Int64 = broker?.origin?.storedAtMs ?? 0
+    return storedAtMs > 0 ? storedAtMs : broker?.brokerTimestampMs
+  }
+
   private var refillFacts: RefillTopic {
     var copy: RefillTopic = RefillTopic()
     (copy.entries, copy.bytes) = (Int64(log.totalEntries), log.sizeInBytes(from: .earliest))
@@ -55,6 +70,7 @@ extension Topic {
       let view: (entries: Int64, bytes: Int64) = history.viewBacklog(from: .earliest)
       (copy.entries, copy.bytes) = (copy.entries + view.entries, copy.bytes + view.bytes)
     }
+    for gaps in inboundGaps.values where gaps.records.contains(where: { $0.reason == .lost }) { copy.hasLoss = true }
     copy.localMessages = writer.pushedCounters.localMessages
     copy.destinations = sharedPolicies.value.plan.remoteClusters.sorted()
     for (origin, last) in watermarks.sorted(by: { $0.key.description < $1.key.description }) {
