@@ -33,7 +33,8 @@ final class SupersessionSearch: @unchecked Sendable {
       entries = try await reader.read(from: next)
     }
     var next: Position? = try await firstPosition(afterEpoch: found.lowestEpoch)
-    while let from: Position = next.flatMap(rival), from <= end {
+    // The range can have grown beyond the log's earlier end.
+    while let from: Position = next.flatMap(rival), from <= max(end, found.range.upperBound) {
       entries = try await reader.read(from: from)
       next = entries.last?.position.successor
       let rivals: LogEntries = LogEntries(entries.filter { rival(from: $0.position) == $0.position })

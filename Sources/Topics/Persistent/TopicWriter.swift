@@ -58,7 +58,13 @@ struct TopicWriter: Sendable {
       if let fence = topic.fence { header.localEpoch = UInt32(clamping: fence.home.epoch) }
       let reached: UInt32 = enter(header.localEpoch)
       // The region has not heard of a forced failover yet. One that only receives never will, and its messages are not late.
-      if reached != 0, !topic.sharedPolicies.value.plan.remoteClusters.isEmpty { header.overtakenBy = reached }
+      if reached != 0 {
+        let onlyReceives: Bool = topic.sharedPolicies.value.plan.remoteClusters.isEmpty
+        if onlyReceives { header.localEpoch = reached } else { header.overtakenBy = reached }
+      }
+    } else {
+      // Apache Pulsar's entries count as new. The search for a later epoch relies on epochs that never fall in the log.
+      header.localEpoch = topic.writerState.progress.logEpoch
     }
     for index in 0..<run.count {
       let send = run.sends[index]
@@ -79,6 +85,7 @@ struct TopicWriter: Sendable {
       case .store:
         if deduplicates || !isOfClient {
           header.origin = mark.origin
+          if !isOfClient { header.origin?.publishEpoch = topic.writerState.progress.logEpoch }
           marks.append(mark)
         }
         stamp(&pending, &header, isLocal: isOfClient)
@@ -182,7 +189,7 @@ struct TopicWriter: Sendable {
   // MARK: Storing
 
   /// Entries of this failover epoch are about to be stored. Returns the later epoch that the log has reached, or 0.
-  private func enter(_ epoch: UInt32) -> UInt32 {
+  func enter(_ epoch: UInt32) -> UInt32 {
     let reached: UInt32 = topic.writerState.progress.logEpoch
     guard epoch > reached else { return epoch < reached ? reached : 0 }
     topic.writerState.progress.logEpoch = epoch

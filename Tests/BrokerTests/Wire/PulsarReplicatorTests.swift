@@ -62,6 +62,22 @@ import TopicLog
     }
   }
 
+  /// Otherwise the search for the values that supersede late messages would pass over some.
+  @Test func anEntryKeepsTheFailoverEpochOfTheLog() async throws {
+    try await TestRegion.with(links: true) { region in
+      let client = try await connect(region, deduplicates: true)
+      let loaded = try await region.broker.topics.existingTopic(try TopicName(topic))
+      _ = try await loaded.onLoop { $0.writer.enter(2) }
+      try await send(client, "7:3")
+      #expect(try await receipt(client) == "7:3")
+      let entries = try await loaded.read(from: .earliest, maxEntries: 1)
+      let entry = try #require(entries.first)
+      let stored = try EntryHeader.parse(entry.payload).brokerEntryMetadata
+      #expect(stored?.publishEpoch == 2 && stored?.overtakenBy == 0)
+      try await client.close()
+    }
+  }
+
   @Test func aReplicatorCreatesNoTopicWithoutAutoCreation() async throws {
     try await TestRegion.with(links: true) { region in
       try await region.policies.updateNamespace(.publicDefault) {
