@@ -36,7 +36,8 @@ extension Subscription {
         "Subscription \(name) is \(type?.rawValue ?? "not in use"): its messages cannot be acknowledged cumulatively.")
     }
     if isPlausible(id.position) {
-      consumer.hasAcknowledgedCumulatively = true
+      // A consumer that has moved can still acknowledge a message of its previous region, and discard all of this one's.
+      if !consumer.hasAcknowledgedCumulatively { consumer.hasAcknowledgedCumulatively = isOwn(id.position) }
       replica?.acknowledgedCumulatively(id.position, by: consumer)
     }
     if let compacted = activeCompacted, isPlausible(id.position),
@@ -91,6 +92,12 @@ extension Subscription {
   /// Readers send entry -1 for "nothing before the first entry"; ids beyond the end were never handed out.
   private func isPlausible(_ position: Position) -> Bool {
     position.ledgerID >= 0 && position.entryID >= 0 && position <= log.lastConfirmed
+  }
+
+  /// Whether this region has issued the id. An entry of the compacted view may be gone from the log.
+  private func isOwn(_ position: Position) -> Bool {
+    let range: MessageIDLevel = MessageIDLevel(epoch: 0, ledgerID: position.ledgerID)
+    return range == MessageIDLevel(epoch: 0, ledgerID: log.lastConfirmed.ledgerID) || log.contains(position)
   }
 
   private func countAcknowledged(_ messages: Int, by consumer: SubscriptionConsumer, markDeleteBefore: Position) {

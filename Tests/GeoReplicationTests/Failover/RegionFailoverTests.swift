@@ -3,8 +3,10 @@ import EventLoops
 import Failover
 import MetadataStore
 import PulsarClient
+import Subscriptions
 import TestSupport
 import Testing
+import TopicLog
 @testable import Topics
 import Transport
 
@@ -114,6 +116,17 @@ import Transport
     }
   }
 
+  /// As the Java and C++ clients do for a message that was being processed during a move. The Swift client drops such IDs.
+  private func acknowledgeForeignID(in region: GeoRegion) async throws {
+    let loaded = try await region.broker.topics.existingTopic(topic)
+    let count: Int = try await loaded.onLoop { local -> Int in
+      guard let subscription = local.subscriptions["s"], let consumer = subscription.consumers.first else { return 0 }
+      _ = subscription.acknowledgeCumulative(consumer, Acknowledgement(Position(ledgerID: 1, entryID: 0)))
+      return 1
+    }
+    #expect(count == 1)
+  }
+
   /// A consumer moves to the region with the lower IDs during a cut, after `rounds` earlier round trips.
   @Test(arguments: [(0, false), (0, true), (2, true)])
   func aConsumerThatOvertakesItsReportGetsHigherIDs(rounds: Int, isForced: Bool) async throws {
@@ -136,7 +149,10 @@ import Transport
         if step == 2 * rounds { try await cut(pair, true) }
         try await withClient(of: regions[step % 2]) { client in
           let consumer = try await client.consumer(topic: "\(topic)", subscription: "s", configuration: configuration)
-          if step > 2 * rounds { try await isForced ? failOver(to: regions[1]) : cut(pair, false) }
+          if step > 2 * rounds {
+            try await acknowledgeForeignID(in: regions[1])
+            try await isForced ? failOver(to: regions[1]) : cut(pair, false)
+          }
           var message: ReceivedMessage
           repeat {
             message = try #require(try await consumer.receive(timeout: .seconds(60)))
