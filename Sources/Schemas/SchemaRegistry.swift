@@ -64,6 +64,14 @@ package final class SchemaRegistry: Sendable {
     try await store.notes(of: prefix(topic)).removedThrough
   }
 
+  /// Whether a stored number is known to stand for the same schema in another region.
+  package func isAgreed(_ record: SchemaRecord, of topic: TopicName, with region: String) async throws -> Bool {
+    guard try await !stored(topic).ambiguous.contains(record.version) else { return false }
+    if record.author != nil || record.aliasOf != nil { return true }
+    let notes: SchemaNotes = try await store.notes(of: prefix(topic))
+    return record.version <= (notes.agreedThrough?[region] ?? -1)
+  }
+
   /// One page of the topics that have schemas; empty after the last one.
   package func topics(in namespace: NamespaceName, after: TopicName?) async throws -> [TopicName] {
     try await store.topics(in: namespace, after: after)
@@ -193,15 +201,17 @@ package final class SchemaRegistry: Sendable {
 
   /// Adds another region's versions under their own numbers.
   /// - Parameter changedAtMs: when that history last changed; nil to accept it even if the topic was deleted here since.
+  /// - Parameter region: whose history it is, if that is known.
   package func merge(
     _ offer: [SchemaSet.Meaning], _ records: [SchemaRecord], into topic: TopicName, changedAtMs: Int64?,
-    strategy: SchemaCompatibilityStrategy
+    strategy: SchemaCompatibilityStrategy, from region: String? = nil
   ) async throws -> SchemaSet.Merge {
     let prefix: String = prefix(topic)
     var hasAdded: Bool = false
     while true {
       let set: SchemaSet = try await store.read(prefix)
       if hasAdded, !set.aliases.isEmpty || index.versions(in: prefix) != nil { index.note(set, in: prefix) }
+      if let region { try await noteAgreement(of: set, with: offer, from: region, in: prefix) }
       if set.numbered.map(\.meaning) == offer { return SchemaSet.Merge() }
       let notes: SchemaNotes = try await store.notes(of: prefix)
       if set.numbered.isEmpty, let changedAtMs, let deletedAtMs = notes.topicDeletedAtMs, changedAtMs <= deletedAtMs {
@@ -213,6 +223,23 @@ package final class SchemaRegistry: Sendable {
         guard try await store.add(record, to: prefix) else { break }
       }
       hasAdded = true
+    }
+  }
+
+  /// Versions from before replication have no author, so only an offer shows that another region shares their numbers.
+  private func noteAgreement(of set: SchemaSet, with offer: [SchemaSet.Meaning], from region: String, in prefix: String)
+    async throws
+  {
+    guard set.numbered.contains(where: { $0.author == nil }) else { return }
+    let offered: Set<SchemaSet.Meaning> = Set(offer)
+    let shared: ArraySlice<SchemaRecord> = set.numbered.prefix(while: { offered.contains($0.meaning) })
+    guard let last = shared.last(where: { $0.author == nil })?.version else { return }
+    let notes: SchemaNotes = try await store.notes(of: prefix)
+    guard notes.agreedThrough?[region] != last else { return }
+    try await store.updateNotes(of: prefix) { stored in
+      var agreed: [String: Int64] = stored.agreedThrough ?? [:]
+      agreed[region] = last
+      stored.agreedThrough = agreed
     }
   }
 

@@ -66,7 +66,7 @@ package final class ClientQueries: Sendable {
     } catch let error as BrokerError where error.kind == .notReady || error.kind == .schemaNotFound {
       // A number that the regions have agreed on never changes its meaning.
       guard let version, let own = try await context.schemas.get(topic, version: version),
-        own.author != nil || own.aliasOf != nil, try await !context.schemas.stored(topic).ambiguous.contains(version)
+        try await context.schemas.isAgreed(own, of: topic, with: region)
       else { throw error }
       return own
     }

@@ -188,7 +188,8 @@ final class SchemaExchange: SchemaPeers {
     let policies: EffectivePolicies = try await resolver.effectivePolicies(topic, resolver.namespacePolicies(namespace))
     return try await context.schemas.merge(
       offer.meanings.map { try SchemaSet.Meaning($0) }, offer.records.map { try SchemaRecord($0) }, into: topic,
-      changedAtMs: offer.hasChangedAtMs ? offer.changedAtMs : nil, strategy: policies.schemaCompatibility)
+      changedAtMs: offer.hasChangedAtMs ? offer.changedAtMs : nil, strategy: policies.schemaCompatibility,
+      from: sender.region)
   }
 
   func receive(_ message: LinkSchemaClaim, from sender: LinkSender) async throws -> LinkSchemaClaimReply {

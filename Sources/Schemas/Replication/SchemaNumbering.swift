@@ -47,6 +47,8 @@ struct SchemaNotes: Codable, Equatable, Sendable {
   var removedThrough: Int64?
   /// When the topic was deleted here. Regions that delete it a moment later must not bring its schemas back.
   var topicDeletedAtMs: Int64?
+  /// By region, the last version without an author up to which that region has offered the same history.
+  var agreedThrough: [String: Int64]?
 
   /// Returns whether `author` may use the number. No other author gets it afterwards.
   mutating func grant(_ version: Int64, to author: SchemaAuthor, last: Int64?) -> Bool {

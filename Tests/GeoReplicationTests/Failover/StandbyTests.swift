@@ -48,6 +48,19 @@ import Topics
     }
   }
 
+  @Test func aCutOffStandbyAnswersAVersionFromBeforeReplicationOnceItIsShared() async throws {
+    try await GeoMesh.with(["us-eu"], relays: false, namespace: { $0.replicationClusters = [] }) { mesh in
+      let (schema, registry) = (SchemaDefinition(type: .string, data: []), mesh["us"].broker.context.schemas)
+      let own = try await mesh["us"].broker.schemas.postSchema(schema, to: topic)
+      #expect(try await registry.isAgreed(own, of: topic, with: "eu") == false)
+      try await mesh.update { $0.replicationClusters = ["eu", "us"] }
+      await eventually { try await registry.isAgreed(own, of: topic, with: "eu") }
+      try await activate("eu", mesh)
+      try await mesh.cut("us", "eu")
+      #expect(try await mesh["us"].broker.queries.schema(of: topic, version: 0)?.schema.type == .string)
+    }
+  }
+
   @Test func aSeparatedStandbyServesItsClientsAndRejoinsAsAStandby() async throws {
     try await GeoMesh.with(GeoMesh.triangle, relays: false) { mesh in
       func active() -> [String?] { mesh.regions.map { $0.broker.resolver.home(of: mesh.namespace).region } }
