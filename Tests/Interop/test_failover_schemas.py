@@ -249,6 +249,20 @@ def test_a_version_that_was_never_replicated_is_not_reused_after_a_forced_failov
     eventually(lambda: history(mesh, "us", topic) == history(mesh, "eu", topic))
 
 
+def test_the_printed_python_schema_fails_instead_of_guessing(mesh, apps, tmp_path):
+    flags = ["--language", "python", "--trust-file", str(tmp_path / "regions.crt")]
+    printed, names = cli(mesh, "failover", "client-config", mesh.namespace, *flags), {"pulsar": pulsar}
+    exec(printed[printed.index("class CheckedAvroSchema") :], names)
+    topic, client = namespace(mesh, "checked", is_replicated=False) + "/orders", apps.client(mesh.url("us"))
+    early, late = (client.subscribe(topic, name, schema=names["CheckedAvroSchema"](None, NEW)) for name in "ab")
+    client.create_producer(topic, schema=AvroSchema(None, TAXED)).send({"id": 0, "tax": 1, "cents": 700})
+    assert early.receive(20_000).value() == {"id": 0, "cents": 700}
+    mesh.admin("us", "DELETE", f"schemas/{topic}/schema?force=true")
+    # AvroSchema would return the tax as the cents.
+    with pytest.raises(pulsar.TopicNotFound):
+        late.receive(20_000).value()
+
+
 def test_a_topic_that_was_deleted_everywhere_starts_at_version_0(mesh):
     topic = f"{mesh.namespace}/again"
     mesh.admin("us", "PUT", f"persistent/{topic}")

@@ -43,6 +43,12 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       "    connection_timeout_ms=5000,",
       ")",
       "producer = client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True)",
+      "# For consumers. If the download of a message's schema fails, AvroSchema decodes with the wrong one.",
+      "class CheckedAvroSchema(pulsar.schema.AvroSchema):",
+      "    def decode_message(self, message):",
+      "        if message.int_schema_version() >= 0:",
+      "            self._get_writer_schema(message.topic_name(), message.int_schema_version())",
+      "        return super().decode_message(message)",
     ]
   }
 
