@@ -27,8 +27,10 @@ struct ReplicatedSequences: Sendable {
     var latest: Record? { records.max { $0.storedAtMs < $1.storedAtMs } }
   }
 
-  /// The limit of its part of a snapshot.
+  /// Its limit in memory, and that of a snapshot, which must fit into one metadata record.
   private static let maximumBytes: Int = 1 << 20
+  /// What it may add to a snapshot that is full already.
+  private static let reservedBytes: Int = 64 << 10
   private static let producerBytes: Int = 14
 
   private var producers: NameMap<Producer> = [:]
@@ -99,17 +101,24 @@ struct ReplicatedSequences: Sendable {
   private mutating func dropOldest() {
     for (name, producer) in oldestFirst where bytes > Self.maximumBytes / 8 * 7 {
       producers[name] = nil
-      bytes -= producer.records.reduce(Self.producerBytes + name.utf8.count) { $0 + $1.size }
+      bytes -= Self.size(of: producer, named: name)
     }
+  }
+
+  private static func size(of producer: Producer, named name: String) -> Int {
+    producer.records.reduce(producerBytes + name.utf8.count) { $0 + $1.size }
   }
 
   // MARK: Snapshot
 
-  /// Writes nothing if it is empty.
+  /// Appends the latest producers that the snapshot has room for. Writes nothing if it is empty.
   func encode(into buffer: inout ByteBuffer) {
     guard !producers.isEmpty else { return }
-    buffer.writeInteger(UInt32(producers.count))
-    for (name, producer) in oldestFirst {
+    var kept: ArraySlice<(key: String, value: Producer)> = oldestFirst[...]
+    var excess: Int = bytes - max(Self.reservedBytes, Self.maximumBytes - buffer.readableBytes)
+    while excess > 0, let oldest = kept.popFirst() { excess -= Self.size(of: oldest.value, named: oldest.key) }
+    buffer.writeInteger(UInt32(kept.count))
+    for (name, producer) in kept {
       Self.write(name, into: &buffer)
       buffer.writeInteger(producer.localAtMs)
       buffer.writeInteger(UInt32(producer.records.count))

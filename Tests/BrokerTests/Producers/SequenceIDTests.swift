@@ -1,4 +1,5 @@
 import Bytes
+import MetadataStore
 import TestSupport
 import Testing
 
@@ -96,6 +97,22 @@ import Testing
       table.mark(for: $0, ticket("us"), present: nil, region: "eu", incarnation: 1, nowMs: now)
     }
     #expect(marks == [nil, Mark(sequence: 4)])
+  }
+
+  @Test func aSnapshotWithBothTablesFullFitsIntoAMetadataRecord() throws {
+    var progress = TopicProgress(maximumProducers: 10_000)
+    let names = (0..<1500).map { String(repeating: "n", count: 1000) + "\($0)" }
+    for (index, name) in names.enumerated() {
+      progress.judge.deduplication.follow(name, ProducerDeduplication.Sequence(4))
+      progress.judge.mirror.replicated.record(
+        name, Mark(sequence: 4), region: "us", incarnation: 1, storedAtMs: now + Int64(index))
+    }
+    let bytes = progress.encode()
+    #expect(bytes.count < MetadataKey.maximumValueLength)
+    let restored = try #require(TopicProgress(maximumProducers: 10_000, snapshot: bytes))
+    let mark = restored.judge.mirror.replicated.mark(
+      for: names[1499], ticket("us"), present: nil, region: "eu", incarnation: 1, nowMs: now)
+    #expect(mark == Mark(sequence: 4))
   }
 
   @Test(arguments: UInt64(0)..<20) func aSnapshotIsReadBackAndATruncatedOneIsRefused(seed: UInt64) throws {
