@@ -10,9 +10,9 @@ struct FailoverClientConfigCommand: AsyncParsableCommand {
     commandName: "client-config",
     abstract: "Write the trust bundle and print the settings that clients need to fail over.",
     discussion: """
-      Writes the CA certificates of the namespace's regions to one file, and connects to
-      each region with it. Prints a service URL with all regions, and settings for Java,
-      Python and Go. All regions must be reachable. No region is changed.
+      Writes the CA certificates of the namespace's regions to one file, and connects
+      to each region with it. Prints a service URL with all regions, and settings for
+      Java, Python and Go. All regions must be reachable. No region is changed.
 
       Example: meridian failover client-config acme/orders --token-file shop.token
       """)
