@@ -87,7 +87,12 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   /// A report or a reply has arrived through relays.
   func heard(loadID: Int64, from region: String) {
-    if let last = remoteLoadIDs.updateValue(loadID, forKey: region), last != loadID { resync(region) }
+    let last: Int64? = remoteLoadIDs.updateValue(loadID, forKey: region)
+    guard last != loadID else { return }
+    // The region has the topic loaded now. A save that waited for this topic's unloading could load it there again, and
+    // the two regions would take turns forever.
+    for (_, replica) in replicas { replica.reporter.requestSave(in: region) }
+    if last == nil { schedule(in: .zero) } else { resync(region) }
   }
 
   /// Replies on a stream have no load ID, so the next one that arrives counts as new.
