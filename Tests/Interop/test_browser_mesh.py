@@ -83,7 +83,8 @@ def test_the_keyboard_and_the_themes(tab):
     expect(tab.card("History").get_by_role("status")).to_contain_text(re.compile(r"us → eu[\d.]+ ms"))
     tab.page.reload()
     expect(tab.title).to_have_text(HEALTHY)
-    for key in ("Tab", "Enter", "Tab", "Tab", "Tab", "Enter"):
+    # The namespace and the two other consoles precede the button.
+    for key in ("Tab", "Enter", *["Tab"] * 4, "Enter"):
         tab.page.keyboard.press(key)
     expect(tab.dialog).to_contain_text("Enable replication")
     for key in ("Escape", "/", *"us "):
@@ -200,7 +201,10 @@ def test_enable_pause_resume_verify_and_fail_over(three, tab, client):
     tab.press("Review")
     tab.confirm("Pause", "meridian replication pause")
     tab.press("Close")
-    client.create_producer("demo/payments/received").send(b"held")
+    producer = client.create_producer("demo/payments/received")
+    producer.send(b"held")
+    # The mesh would warn about a producer that does not follow the failover below.
+    producer.close()
     expect(tab.rows("Pauses")).to_contain_text("new disks")
     expect(tab.rows("Links").first).to_contain_text("us → euPaused")
     tab.look("namespace")
