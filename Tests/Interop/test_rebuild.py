@@ -1,5 +1,6 @@
 """A region's public address, and a rebuilt region that stays closed to clients until it is refilled."""
 
+import contextlib
 import json
 import shutil
 import socket
@@ -8,6 +9,7 @@ import pulsar
 import pytest
 import requests
 
+import wire
 from meridian import eventually, free_ports
 from processes import Cluster, run
 from sites import KeyedSite, Sites
@@ -52,6 +54,13 @@ def test_clients_stay_away_from_a_rebuilt_region_until_its_last_refill(sites, tm
     # Pulsar's migration call names no address.
     us.admin("POST", "namespaces/acme/orders/migration", True)
     assert polled(us, "acme/orders").json() == {"serviceUrl": f"pulsar://localhost:{eu.pulsar_port}"}
+    # The standby asks the active region on behalf of an HTTP client. Go cannot be told to keep its address.
+    public = f"pulsar://localhost:{eu.pulsar_port}"
+    owner = us.call("GET", f"/lookup/v2/topic/persistent/{topic}")
+    assert owner.json()["brokerUrl"] == public and "127.0.0.1" not in owner.text
+    with contextlib.closing(wire.Wire(eu.pulsar_port)) as raw:
+        raw.ask(wire.frame(wire.CONNECT, {1: "Pulsar Go v0.14.0", 3: eu.token("shop"), 4: 20, 5: "token"}))
+        assert public.encode() in raw.ask(wire.frame(wire.LOOKUP, {1: f"persistent://{topic}", 2: 1}))[1]
     trust = tmp_path / "all.crt"
     both = json.loads(
         run("failover", "client-config", "acme/orders", "--json", "--trust-file", trust, **sites.environment)
@@ -108,13 +117,24 @@ def test_brokers_and_proxies_listen_only_for_links_until_the_region_opens(tmp_pa
     link_ports = free_ports(2)
     for broker, port in enumerate(link_ports):
         mesh = f"mesh:pulsar+ssl://127.0.0.1:{port}"
-        own = f"internal:pulsar://127.0.0.1:{cluster.ports[broker][0]}"
+        own = f"internal:pulsar://127.0.0.1:{cluster.ports[broker][0]},world:pulsar://localhost:{cluster.ports[broker][0]}"
         cluster.commands[broker] += [f"--bind-addresses={mesh}", f"--advertised-listeners={own},{mesh}"]
+        cluster.commands[broker] += [f"--public-urls={cluster.url.replace('127.0.0.1', 'localhost')}"]
     with cluster:
-        proxy = cluster.proxy("proxy")[0]
+        proxy, _, admin = cluster.proxy("proxy")
         client_ports = [proxy, *cluster.ports[0][:2], *cluster.ports[1][:2]]
         assert all(map(listens, link_ports)) and not any(map(listens, client_ports))
         assert "is now open" in cluster.cli("replication", "open", "--region", "us", "--yes")
         eventually(lambda: all(map(listens, client_ports)))
         run("produce", "t", "a", "--service-url", f"pulsar://127.0.0.1:{proxy}")
         assert "already open" in cluster.cli("replication", "open", "--region", "us")
+
+        # An HTTP lookup through the proxy returns the owner's listener on the public host, unless it comes from inside.
+        lookup = f"http://127.0.0.1:{admin}/lookup/v2/topic/persistent/public/default/t"
+        owner = cluster.ports[cluster.owner("persistent://public/default/t")][0]
+        for host in ("localhost", "127.0.0.1"):
+            answer = requests.get(lookup, headers={"Host": f"{host}:{admin}"}, timeout=30)
+            assert answer.json()["brokerUrl"] == f"pulsar://{host}:{owner}"
+        with contextlib.closing(pulsar.Client(f"http://localhost:{admin}", logger=LOGGER)) as client:
+            for number in range(8):
+                client.create_producer(f"t{number}").send(b"a")

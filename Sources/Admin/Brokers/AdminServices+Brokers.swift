@@ -1,3 +1,4 @@
+import Broker
 import Catalog
 import HTTP
 import Ownership
@@ -28,6 +29,15 @@ extension AdminServices {
     request.query["listenerName"] ?? request.headers["X-Pulsar-ListenerName"] ?? usedAddress(of: request)?.name
   }
 
+  /// The region's public address, if the caller has connected to it and has selected no listener.
+  func usedPublicAddress(of request: AdminRequest) -> PublicAddress? {
+    guard let outside = PublicAddress(sources.member?.configuration.publicAddress) else { return nil }
+    let selected: String = listener(of: request) ?? ""
+    let isProxied: Bool = request.headers["X-Meridian-Proxy"] != nil
+    guard selected.isEmpty, outside.matches(host: request.headers["Host"], isProxied: isProxied) else { return nil }
+    return outside
+  }
+
   private func usedAddress(of request: AdminRequest) -> ListenerAddress? {
     ListenerChoice.find(
       request.headers, isTLS: request.isTLS, in: sources.member?.configuration.advertisedListeners ?? [])
@@ -50,7 +60,13 @@ extension AdminServices {
   /// 307 to the same path at another broker; nil if `owner` is none, or this one.
   func redirect(_ request: AdminRequest, to owner: BrokerSession?) throws -> AdminResponse? {
     guard let owner, owner.broker != brokerID() else { return nil }
-    let address = try owner.listeners.address(for: listener(of: request))
+    var address: BrokerAddress = try owner.listeners.address(for: listener(of: request))
+    // A proxy follows the redirect itself. A load balancer passes it on to its client.
+    if request.headers["X-Meridian-Proxy"] == nil,
+      let published = usedPublicAddress(of: request)?.listener(of: owner.listeners)
+    {
+      address = published
+    }
     // Behind a load balancer that terminates TLS, the client's scheme is the listener's, not this connection's.
     let isTLS = usedAddress(of: request)?.isTLS ?? request.isTLS
     let base = isTLS ? address.webServiceURLTLS : address.webServiceURL

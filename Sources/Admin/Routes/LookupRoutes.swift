@@ -35,8 +35,12 @@ struct LookupRoutes {
           status: 307, headers: [("Location", location), ("X-Meridian-Active-Region", PercentCoding.encode(region))])
       case .owner(let owner): address = owner
       case nil:
-        address = try await services.broker.router.lookup(
-          topic, listener: listener, isAuthoritative: request.flag("authoritative"))
+        if let member = services.sources.member, services.usedPublicAddress(of: request) != nil {
+          address = try await member.router.lookupFromOutside(topic, isAuthoritative: request.flag("authoritative"))
+        } else {
+          address = try await services.broker.router.lookup(
+            topic, listener: listener, isAuthoritative: request.flag("authoritative"))
+        }
       }
       return try .json(
         Answer(

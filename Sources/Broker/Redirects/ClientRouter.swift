@@ -36,12 +36,27 @@ public final class ClientRouter: Sendable {
     -> BrokerAddress
   {
     try await counters.counting(\.lookups) {
-      // Any broker can receive a canary.
-      if CanaryName(name) != nil { return try ports.listeners.address(for: listener) }
-      _ = try await resolver.namespacePolicies(name.namespace)
-      let owner = try await context.ownership?.remoteOwner(of: name, isAuthoritative: isAuthoritative)
-      return try (owner?.listeners ?? ports.listeners).address(for: listener)
+      let owner: BrokerListeners = try await ownerListeners(of: name, isAuthoritative: isAuthoritative)
+      return try owner.address(for: listener)
     }
+  }
+
+  /// Where the topic is served for an HTTP client outside the region, which has selected no listener.
+  package func lookupFromOutside(_ name: TopicName, isAuthoritative: Bool = false) async throws -> BrokerAddress {
+    let owner: BrokerListeners = try await counters.counting(\.lookups) {
+      try await ownerListeners(of: name, isAuthoritative: isAuthoritative)
+    }
+    guard let outside = PublicAddress(context.configuration.publicAddress) else { return owner.standard }
+    guard let ownership = context.ownership else { return outside.oneHost }
+    return outside.route(to: owner, isOnlyBroker: ownership.others.isEmpty)
+  }
+
+  private func ownerListeners(of name: TopicName, isAuthoritative: Bool) async throws -> BrokerListeners {
+    // Any broker can receive a canary.
+    if CanaryName(name) != nil { return ports.listeners }
+    _ = try await resolver.namespacePolicies(name.namespace)
+    let owner = try await context.ownership?.remoteOwner(of: name, isAuthoritative: isAuthoritative)
+    return owner?.listeners ?? ports.listeners
   }
 
   package func clientAccess(to namespace: NamespaceName, for client: ClientAccess.Client) -> ClientAccess {
@@ -109,7 +124,12 @@ public final class ClientRouter: Sendable {
   func receive(_ message: LinkTopicOwner, from sender: LinkSender) async throws -> LinkTopicOwnerReply {
     let topic = try TopicName(message.topic)
     try linkAdmission.requireReplicator(sender, into: topic.namespace)
-    let owner = try await lookup(topic, listener: message.hasListener ? message.listener : nil)
+    let owner: BrokerAddress
+    if message.hasListener, !message.listener.isEmpty {
+      owner = try await lookup(topic, listener: message.listener)
+    } else {
+      owner = try await lookupFromOutside(topic)
+    }
     var reply = LinkTopicOwnerReply()
     (reply.service, reply.secureService) = (owner.serviceURL, owner.serviceURLTLS)
     (reply.admin, reply.secureAdmin) = (owner.webServiceURL, owner.webServiceURLTLS)

@@ -18,7 +18,7 @@ public final class BrokerPorts: Sendable {
   }
 
   /// The listener that `meridian join` selects.
-  private static let linkListener: String = "mesh"
+  static let linkListener: String = "mesh"
 
   private let context: BrokerContext
   private let ports: NIOLockedValueBox<Ports> = NIOLockedValueBox(Ports())

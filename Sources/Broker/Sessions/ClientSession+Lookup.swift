@@ -51,7 +51,8 @@ extension ClientSession {
       var response = ProtoCommandLookupTopicResponse()
       response.requestID = requestID
       switch result {
-      case .success(let (address, isNewElsewhere)):
+      case .success(let (owner, isNewElsewhere)):
+        let address: BrokerAddress = session.publicAddress(for: command.topic) ?? owner
         // As in Pulsar, a broker that has just been chosen confirms it itself.
         let redirects = isNewElsewhere && !command.authoritative && session.client?.isProxied == false
         response.response = redirects ? .redirect : .connect
@@ -82,6 +83,17 @@ extension ClientSession {
       client?.features.hasMeridian == false, let namespace: NamespaceName = try? TopicName(topic).namespace
     else { return false }
     return library.staysAtRedirectTarget || broker.resolver.home(of: namespace).region == nil
+  }
+
+  /// A standalone broker's public address, for a client that cannot be told to keep the address that it connected to.
+  private func publicAddress(for topic: String) -> BrokerAddress? {
+    guard let outside = PublicAddress(broker.initialConfiguration.publicAddress), broker.ownership == nil,
+      broker.configuration.advertisedListeners.isEmpty, client?.features.hasMeridian == false,
+      !library.isUsedByReplicators, !keepsItsAddress(for: topic)
+    else { return nil }
+    let address: BrokerAddress = outside.oneHost
+    let url: String = isTLS ? address.serviceURLTLS : address.serviceURL
+    return url.isEmpty ? nil : address
   }
 
   private func lookupCode(of error: BrokerError) -> ProtoServerError {
