@@ -47,6 +47,22 @@ enum ClientAddressCheck {
     [.unchecked("the network routes and trusted CAs of applications", because: "they can differ on each host")]
   }
 
+  /// A cluster record can have an internal address, and a connection from inside the region does not reveal that.
+  static func recordedAddress(_ plan: FailoverInspection) -> [PlanCheck] {
+    let name: String = plan.target.name
+    guard let state = plan.survey.states[name], state.isAddressPublic != true,
+      state.address.serviceURLs == plan.address.serviceURLs
+    else { return [] }
+    let urls: String = plan.address.serviceURLs.joined(separator: " or ")
+    let warning: Finding = plan.finding(
+      .clientAddress, .warning, "\(name) has no public address, so clients get \(urls), which can be internal",
+      remedy: "If clients cannot reach it, set publicServiceUrls in \(name), or run the command with --service-url.")
+    let check: PlanCheck = PlanCheck.unchecked(
+      "whether clients outside \(name) can reach \(urls)",
+      because: "the address is from its cluster record, not from publicServiceUrls", plan.mayConnect ? [] : [warning])
+    return [check]
+  }
+
   private static func hosts(of url: String) throws -> [ServiceAddress] {
     let address: ServiceAddress = try ServiceAddress(url)
     return [ServiceAddress(host: address.host, port: address.port, isTLS: address.isTLS)]

@@ -15,6 +15,7 @@ struct FailoverInspection: Sendable {
     ("schemas", SchemaCheck.check),
     ("compacted topics", TableCheck.check),
     ("the client address", ClientAddressCheck.check),
+    ("the source of the client address", ClientAddressCheck.recordedAddress),
     ("URL schemes", ClientAddressCheck.schemes),
     ("credentials", CredentialCheck.check),
     ("the application's token", ApplicationCheck.check),

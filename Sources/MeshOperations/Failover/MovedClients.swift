@@ -51,7 +51,10 @@ package struct MovedClients: Encodable, Sendable {
       let change: RegionChange = try RegionChange(
         target.name, "", "PUT", AdminPath.failover(namespace, "clients"),
         ClientMove(epoch: plan.home.epoch, left: left, present: present))
-      _ = try await withTimeout(Self.callTimeout, on: loop) { [target] in try await target.send(change) }
+      let isStored: Bool = try await withTimeout(Self.callTimeout, on: loop) { [target] in
+        try await MovedClients.send(change, to: target)
+      }
+      guard isStored else { throw MeshError("it runs an earlier release") }
     } catch {
       (uncounted[target.name], isExpected) = ("\(error)", false)
     }
@@ -85,9 +88,22 @@ package struct MovedClients: Encodable, Sendable {
   /// Ends the warning about the clients that have not arrived. Returns the active region; nil if all are active.
   package static func dismiss(_ namespace: NamespaceName, in mesh: FailoverMesh) async throws -> String? {
     guard let active = try await mesh.survey(of: namespace).home.region else { return nil }
-    try await mesh.region(active).client.send(
-      RegionChange(active, "", "DELETE", AdminPath.failover(namespace, "clients")))
+    let change: RegionChange = try RegionChange(active, "", "DELETE", AdminPath.failover(namespace, "clients"))
+    let region: RegionClient = try mesh.region(active).client
+    guard try await send(change, to: region) else {
+      throw MeshError(
+        "region \(active) runs an earlier release that does not count clients, so there is no warning to dismiss")
+    }
     return active
+  }
+
+  /// Returns false if the region's release lacks the route.
+  private static func send(_ change: RegionChange, to region: RegionClient) async throws -> Bool {
+    do { _ = try await region.client.send(change.method, change.path, body: change.body) } catch {
+      guard error.status == 404 else { throw region.failure(error) }
+      return false
+    }
+    return true
   }
 
   private func clients(in region: RegionClient, minimumAgeMs: Int64 = 0) async throws -> NamespaceClients {

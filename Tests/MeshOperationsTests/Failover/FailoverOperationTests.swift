@@ -73,6 +73,27 @@ import Testing
     #expect(result.clients?.arrived == nil && result.lines.contains("  Not counted in us: it runs an earlier release"))
   }
 
+  @Test func aTargetOfAnEarlierReleaseIsExplained() async throws {
+    _ = try await failover().run { _ in }
+    // A standby is not asked for its clients, so storing the count is the first call that fails.
+    let back = try await FailoverOperation(.publicDefault, to: "us", in: mesh()).run { _ in }
+    #expect(back.lines.contains("  Not counted in us: it runs an earlier release"))
+    let regions = try await mesh()
+    let error = await #expect(throws: MeshError.self) {
+      _ = try await MovedClients.dismiss(.publicDefault, in: regions)
+    }
+    #expect(error?.description.hasPrefix("region us runs an earlier release") == true)
+  }
+
+  @Test func aPlanThatCannotConnectWarnsAboutTheAddressOfAClusterRecord() async throws {
+    var operation = try await failover()
+    let recorded = try await operation.plan().lines.joined(separator: " ")
+    #expect(recorded.contains("eu has no public address, so clients get pulsar://eu.invalid:6650"))
+    operation.serviceURLs = ["pulsar://public.invalid:6650"]
+    let chosen = try await operation.plan().lines.joined(separator: " ")
+    #expect(!chosen.contains("no public address"))
+  }
+
   @Test func theTopicsOfARegionThatOnlyReceivesDoNotCancelTheFailover() async throws {
     let regions = RegionSet([us.endpoint, FakeRegion("eu").endpoint], group: MultiThreadedEventLoopGroup.singleton)
     let mesh = try await FailoverMesh(regions, timeout: .seconds(5))
