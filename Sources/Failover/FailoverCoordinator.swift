@@ -72,6 +72,12 @@ package struct FailoverCoordinator: Sendable {
     let address = options.address ?? (home.region == target ? home.address : nil) ?? state.address
     // Before any client is stopped.
     try home.activating(target, at: address, lost: lost, nowMs: 0).validate()
+    if !options.isForced {
+      let planned: NamespaceHome = home.beginning(to: target, nowMs: WallClock.nowMs())
+      for region in survey.states.keys.sorted() where region != target && home.isActive(region) {
+        try await sendSchemas(from: region, before: planned)
+      }
+    }
 
     try await onEvent(.draining)
     let uncollected: [String]
@@ -164,6 +170,26 @@ package struct FailoverCoordinator: Sendable {
   }
 
   // MARK: Steps
+
+  /// Only shortens the pause for clients, so a region that keeps failing is left to the steps, which report the reason.
+  private func sendSchemas(from region: String, before home: NamespaceHome) async throws {
+    guard let site = sites[region] else { return }
+    var request: SchemaPreparation = SchemaPreparation(home: home, isFirst: true)
+    var deadline: NIODeadline?
+    while true {
+      try Task.checkCancellation()
+      do {
+        if try await site.sendSchemas(request, of: namespace) { return }
+        request.isFirst = false
+        deadline = nil
+      } catch {
+        let limit: NIODeadline = deadline ?? (NIODeadline.now() + TimeAmount(patience))
+        guard NIODeadline.now() < limit else { return }
+        deadline = limit
+        try await pause(for: .milliseconds(100))
+      }
+    }
+  }
 
   private func collect(_ lost: Set<String>, in target: String, _ survey: FailoverSurvey) async throws -> [String] {
     // The target rejects the messages that an earlier failover holds.

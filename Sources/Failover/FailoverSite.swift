@@ -12,6 +12,13 @@ package protocol FailoverSite: Sendable {
   func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState
   /// Skips the replication backlog of a region whose messages are held.
   func discardHeld(of namespace: NamespaceName) async throws -> FailoverState
+  /// Sends a page of schema histories to the target. Returns whether it was the last.
+  func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool
+}
+
+extension FailoverSite {
+  /// A region that cannot be asked sends all its histories in the last step.
+  package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool { true }
 }
 
 /// A new record, and the one that it follows from.

@@ -29,6 +29,11 @@ struct FailoverRoutes {
       let home = try request.json(NamespaceHome.self, "failover record")
       return try audited(await broker.failover.settle(home, of: request.namespace))
     }
+    routes.post("\(one)/schemas", needs: .operate) { request in
+      let preparation: SchemaPreparation = try request.json(SchemaPreparation.self, "request for schemas")
+      let isDone: Bool = try await broker.failover.sendSchemas(preparation, of: request.namespace)
+      return try .json(SchemaPreparation.Answer(isDone: isDone))
+    }
     routes.post("\(one)/discard", needs: .operate) { try audited(await broker.failover.discardHeld(of: $0.namespace)) }
     routes.get("\(one)/facts", needs: .administer) { request in
       try .json(await broker.failover.facts(of: request.namespace, to: query("to", request)))

@@ -45,13 +45,24 @@ package struct RegionFailover: FailoverSite {
     }
     var settled: FailoverState = try await state(of: namespace, after: .settle)
     // No client can register a schema here any more.
-    if settled.pending.isEmpty, let move = stored.transition, move.step == .movingSubscriptions, stored.isActive(local)
+    if settled.pending.isEmpty, let move = stored.transition, move.step == .movingSubscriptions, stored.isActive(local),
+      move.to != local
     {
-      do { _ = try await broker.schemaExchange.send(namespace, to: move.to, isNeeded: true) } catch {
+      do { try await SchemaHandover(of: namespace, to: move.to, in: stored, by: broker).finish() } catch {
         settled.pending = ["\(move.to) has not confirmed the schemas: \(error)"]
       }
     }
     return settled
+  }
+
+  package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool {
+    try request.home.validate()
+    guard let target = request.home.transition?.to else {
+      throw BrokerError.badRequest("Invalid failover record: expected a transition")
+    }
+    _ = try await storedHome(of: namespace)
+    let handover: SchemaHandover = SchemaHandover(of: namespace, to: target, in: request.home, by: broker)
+    return try await handover.prepare(isFirst: request.isFirst)
   }
 
   /// Why a region cannot be reached; nil if it can.

@@ -102,22 +102,34 @@ final class SchemaExchange: SchemaPeers {
     -> Outcome
   {
     guard !topics.isEmpty, !isPulsar(region, in: namespace) else { return .unneeded }
-    guard try replication.supports(.schemas, region, in: namespace) else { return .incomplete }
+    let unconfirmed: Set<TopicName> = try await offer(topics, in: namespace, to: region, isNeeded: isNeeded)
+    return unconfirmed.isEmpty ? .sent : .incomplete
+  }
+
+  /// Returns the topics whose histories the region has not accepted.
+  func offer(_ topics: [TopicName], in namespace: NamespaceName, to region: String, isNeeded: Bool) async throws
+    -> Set<TopicName>
+  {
+    guard !topics.isEmpty, !isPulsar(region, in: namespace),
+      try replication.supports(.schemas, region, in: namespace)
+    else { return Set(topics) }
     // The region still has the versions of the topic that was deleted.
     let ready: [TopicName] = topics.filter { context.loader.deletions.cached($0)?.awaits(region) != true }
-    var outcome: Outcome = ready.count == topics.count ? .sent : .incomplete
+    var unconfirmed: Set<TopicName> = Set(topics).subtracting(ready)
     for start in stride(from: 0, to: ready.count, by: Self.topicsPerMessage) {
       let names: [TopicName] = Array(ready[start...].prefix(Self.topicsPerMessage))
       let sets: [SchemaSet] = try await names.concurrentMap(atOnce: 16) { try await self.context.schemas.stored($0) }
       let histories: [History] = zip(names, sets).map { ($0, $1.history) }.filter { !$0.1.isEmpty }
-      outcome = max(outcome, try await deliver(histories, in: namespace, to: region, isNeeded: isNeeded))
+      let refused: Set<String> = try await deliver(histories, in: namespace, to: region, isNeeded: isNeeded)
+      unconfirmed.formUnion(names.filter { refused.contains($0.description) })
     }
-    return outcome
+    return unconfirmed
   }
 
   /// Offers the histories, and then sends each definition that the region asks for, at most once.
+  /// Returns the names of the topics that it has not accepted.
   private func deliver(_ histories: [History], in namespace: NamespaceName, to region: String, isNeeded: Bool)
-    async throws -> Outcome
+    async throws -> Set<String>
   {
     var message: LinkSchemas = LinkSchemas()
     message.namespace = namespace.description
@@ -127,18 +139,18 @@ final class SchemaExchange: SchemaPeers {
       if !isNeeded { offer.changedAtMs = records.map(\.timestampMs).max() ?? 0 }
       return offer
     }
-    var (unsent, outcome): ([[SchemaRecord]], Outcome) = (histories.map(\.records), .sent)
+    var (unsent, refused): ([[SchemaRecord]], Set<String>) = (histories.map(\.records), [])
     while !message.topics.isEmpty {
       guard let reply = try await replication.routeIfSupported(message, to: region, in: namespace),
         reply.topics.count == message.topics.count
-      else { return .incomplete }
+      else { return refused.union(message.topics.map(\.topic)) }
       var (next, bytes): ([(offer: LinkSchemaOffer, rest: [SchemaRecord])], Int) = ([], 0)
       for (index, answer) in reply.topics.enumerated() {
         var offer: LinkSchemaOffer = message.topics[index]
         let wanted: Set<SchemaSet.Meaning> = Set(try answer.wanted.map { try SchemaSet.Meaning($0) })
         var rest: ArraySlice<SchemaRecord> = unsent[index].filter { wanted.contains($0.meaning) }[...]
         if answer.hasRefusal || rest.count < wanted.count {
-          outcome = .incomplete
+          refused.insert(offer.topic)
           context.logger.debug(
             "failed to replicate schemas", metadata: ["topic": offer.topic, "region": region, "reason": answer.refusal])
         }
@@ -152,7 +164,7 @@ final class SchemaExchange: SchemaPeers {
       }
       (message.topics, unsent) = (next.map(\.offer), next.map(\.rest))
     }
-    return outcome
+    return refused
   }
 
   // MARK: Answering

@@ -66,6 +66,20 @@ extension RegionClient: FailoverSite {
   package func discardHeld(of namespace: NamespaceName) async throws -> FailoverState {
     try await post(AdminPath.failover(namespace, "discard"))
   }
+
+  package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool {
+    let body: [UInt8] = try PolicyJSON.encode(request)
+    let reply: [UInt8]
+    do throws(AdminClientError) {
+      reply = try await client.send("POST", AdminPath.failover(namespace, "schemas"), body: body).body
+    } catch {
+      // A release without this route.
+      guard error.status == 404 || error.status == 405 else { throw failure(error) }
+      return true
+    }
+    let answer: SchemaPreparation.Answer = try decode(reply)
+    return answer.isDone
+  }
 }
 
 /// A region that did not answer when the command started. It is not asked again, so that it delays no step.

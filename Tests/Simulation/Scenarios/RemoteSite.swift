@@ -25,6 +25,10 @@ struct RemoteSite: FailoverSite, RefillSite, @unchecked Sendable {
     try await call { try await $0.failover.discardHeld(of: namespace) }
   }
 
+  func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool {
+    try await call { try await $0.failover.sendSchemas(request, of: namespace) }
+  }
+
   var refill: (any RefillSite)? { self }
 
   func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
