@@ -54,6 +54,7 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
 
   private static func go(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
     [
+      "// These settings are derived from the Go library's source, and are untested.",
       "client, err := pulsar.NewClient(pulsar.ClientOptions{",
       "    // Behind a proxy, the client needs each host twice. Repeat CreateProducer and Subscribe if they fail.",
       "    URL: \(url),",
