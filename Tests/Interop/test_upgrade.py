@@ -8,9 +8,11 @@ import itertools
 import json
 import os
 import signal
+import subprocess
 
 import pulsar
 import pytest
+import requests
 from pulsar.schema import AvroSchema
 
 import test_compaction as compaction
@@ -18,7 +20,7 @@ import test_replicated_subscriptions as subscriptions
 from load import Load, connect
 from meridian import BINARY, eventually
 from processes import Cluster, run
-from test_topic_lifecycle import FOREVER, Site
+from test_topic_lifecycle import FOREVER, Site, joined
 from verification import verify
 
 PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
@@ -162,3 +164,31 @@ def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
     for load, site in itertools.product(loads, sites):
         load.verify(site.url)
     verify("demo/orders", *(f"--admin-url={site.admin_url}" for site in sites))
+
+
+def test_release_0_2_0_refuses_a_log_with_compacted_batches(tmp_path):
+    if "0.2.0" not in subprocess.check_output([PREVIOUS, "--version"], text=True):
+        pytest.skip("later releases read such a log")
+    with joined(tmp_path, us=BINARY, eu=BINARY) as (us, eu):
+        topics = {name: f"persistent://demo/orders/{name}" for name in ("ordinary", "copied")}
+        us.admin("POST", "namespaces/demo/orders/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0})
+        for name, topic in topics.items():
+            us.topic("PUT", name)
+            compaction.compact(us.admin, topic)
+            with contextlib.closing(us.client()) as client:
+                compaction.publish(client, topic, [("a", "1"), ("b", "1"), ("a", "2")], batch=3)
+            eventually(lambda name=name: eu.read(name) == ["1", "1", "2"])
+            compaction.compact(us.admin, topic)
+            compaction.trim(us.admin, topic)
+        compaction.compact(eu.admin, topics["ordinary"])
+        regions = [f"--admin-url={site.admin_url}" for site in (us, eu)]
+        run("replication", "refill", topics["copied"], "--region", "eu", "--replace", "--yes", *regions)
+        for site in (us, eu):
+            site.stop()
+            site.binary = PREVIOUS
+            site.up()
+        for site, name in [(us, "ordinary"), (us, "copied"), (eu, "ordinary")]:
+            with contextlib.closing(site.client()) as client:
+                assert compaction.read(client, topics[name]) == [("b", "1"), ("a", "2")]
+        answer = requests.get(f"{eu.admin_url}/admin/v2/persistent/demo/orders/copied/internalStats", timeout=60)
+        assert not answer.ok and "compacted-batches" in answer.text

@@ -96,6 +96,78 @@ struct TopicRecordTests {
     #expect(chain.releasable(rules, replayed: .latest, nowMs: 999).isEmpty)
   }
 
+  private func features() async throws -> [String] {
+    try TopicRecord(try #require(try await metadata.get(key)), of: name).requiredFeatures
+  }
+
+  /// Appends a compacted batch, and an ordinary entry after it.
+  private func appendBatch(to log: TopicLog) async throws -> [Result<Position, TopicLogError>] {
+    try await log.eventLoop.run {
+      await withCheckedContinuation { continuation in
+        nonisolated(unsafe) var results: [Result<Position, TopicLogError>] = []
+        for isCompacted in [true, false] {
+          let run = EntryRun(head: ByteBuffer(), body: ByteBuffer(string: isCompacted ? "batch" : "plain"))
+          log.append(run, hasCompactedBatches: isCompacted) { _, result in
+            results.append(result)
+            if results.count == 2 { continuation.resume(returning: results) }
+          }
+        }
+      }
+    }
+  }
+
+  @Test("requires a feature from the first compacted batch until the last is trimmed")
+  func compactedBatches() async throws {
+    let former = try await TopicLog.fake(ledgers, metadata)
+    _ = try await former.openCursor("c", initial: .earliest)
+    _ = try await former.append("first")
+    #expect(try await features() == [])
+    let positions = try await appendBatch(to: former).map { try $0.get() }
+    #expect(try await former.read(from: positions[0]).first?.payload == ByteBuffer(string: "batch"))
+    #expect(positions[0] < positions[1])
+    #expect(try await features() == ["compacted-batches"])
+
+    let log = try await TopicLog.fake(ledgers, metadata) {
+      $0.retentionTime = Duration.zero
+      $0.retentionSize = 0
+    }
+    let later = try await log.append("later")
+    #expect(try await log.on { [positions[0], later].map(log.mayHaveCompactedBatches(from:)) } == [true, false])
+    #expect(try await features() == ["compacted-batches"])
+    try await log.deleteCursor("c")
+    try await log.trim()
+    #expect(try await features() == [])
+    try await log.close()
+  }
+
+  @Test("stores no compacted batch unless the record says so")
+  func unsavedBatch() async throws {
+    let log = try await TopicLog.fake(ledgers, metadata)
+    _ = try await log.append("first")
+    metadata.state.withLockedValue { $0.putsThatFail = 5 }
+    let stored = try await appendBatch(to: log).compactMap { try? $0.get() }
+    #expect(stored.isEmpty)
+    let next = try await TopicLog.fake(ledgers, metadata)
+    #expect(try await next.on { next.totalEntries } == 1)
+    try await next.close()
+  }
+
+  @Test("requires a feature while a cursor is in the compacted view")
+  func viewTransfer() async throws {
+    let former = try await TopicLog.fake(ledgers, metadata)
+    _ = try await former.openCursor("r", initial: .earliest, properties: [CursorKey.sentViewLedger.rawValue: -1])
+    try await former.saveViewTransfer()
+    try await former.close()
+    #expect(try await features() == ["view-transfer"])
+    let log = try await TopicLog.fake(ledgers, metadata)
+    try await log.saveViewTransfer()
+    #expect(try await log.on { log.isViewTransferSaved })
+    try await log.deleteCursor("r")
+    try await log.saveViewTransfer()
+    try await log.close()
+    #expect(try await features() == [])
+  }
+
   @Test("keeps side ledgers across a takeover until they are released or the topic is deleted")
   func sideLedgers() async throws {
     let former = try await TopicLog.fake(ledgers, metadata)

@@ -233,6 +233,11 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
 
   private func take(_ entries: LogEntries, on stream: OutboundStream?) throws {
     guard stream?.admits(entries) != false else { return }
+    if let stream, !entries.isEmpty, topic.log.mayHaveCompactedBatches(from: entries.label(at: 0).position),
+      !stream.connection.linkCapabilities.contains(.compactedViews)
+    {
+      return fail("region \(route.destination) must be upgraded before it can receive a compacted view")
+    }
     if entries.isEmpty { state.passView() }
     let now: NIODeadline = .now()
     for index in entries.indices {

@@ -66,6 +66,7 @@ extension Replicator {
     LateStart(properties: properties)?.write(into: &properties, cursor: state.acknowledged)
     let isInView: Bool = state.acknowledged < topic.log.trimmedThrough && (isSavedInView || unreadViewEnd != nil)
     if isInView || isSavedInView { properties[.sentViewLedger, .sentViewEntry] = isInView ? state.acknowledged : nil }
+    if isInView != isSavedInView { topic.log.saveViewTransferSoon() }
     isSavedInView = isInView
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
   }

@@ -36,6 +36,7 @@ extension Replicator {
     guard state.stage.flow == .sending else { return false }
     let log = topic.log
     if let end = unreadViewEnd, !enterView(through: end, on: stream), self.stream !== stream { return false }
+    if unreadViewEnd != nil, awaitsViewTransferRecord() { return false }
     guard state.lastRead < log.lastConfirmed, let first = topic.history.first(after: state.lastRead) else {
       figures.limiter = .none
       finishSkipping(isAtEnd: true)

@@ -2,6 +2,7 @@ import Compaction
 import EventLoops
 import LinkWire
 import Statistics
+import Telemetry
 import TopicLog
 import Topics
 
@@ -48,6 +49,25 @@ extension Replicator {
     }
     passView(through: end)
     return false
+  }
+
+  /// Whether the view must wait until the topic's record keeps out the releases that would skip the rest of it.
+  func awaitsViewTransferRecord() -> Bool {
+    if !isSavedInView { saveProperties() }
+    guard isSavedInView, !topic.log.isViewTransferSaved else { return false }
+    guard !isSavingViewTransfer else { return true }
+    isSavingViewTransfer = true
+    let log: TopicLog = topic.log
+    eventLoop.makeFutureWithTask { try await log.saveViewTransfer() }.whenComplete { [weak self] result in
+      guard let self else { return }
+      isSavingViewTransfer = false
+      if case .failure(let error) = result {
+        logger.warning("failed to save the topic's record; retrying", metadata: ["reason": "\(error)"])
+      }
+      // Otherwise the next tick tries again.
+      if log.isViewTransferSaved { pump() }
+    }
+    return true
   }
 
   func noteViewIsSent(through end: Position) {

@@ -29,6 +29,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   var chain: ChainNotes
   /// Whether the cursor's properties have a position in the compacted view, where the cursor itself cannot be.
   var isSavedInView: Bool
+  var isSavingViewTransfer: Bool = false
   /// The gaps that this replicator last wrote to the cursor's properties.
   var gapsInCursor: ReplicationGaps?
   private(set) var stream: OutboundStream?

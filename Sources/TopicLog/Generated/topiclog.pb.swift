@@ -61,6 +61,10 @@ struct TopicRecord: Message {
   var condemnedCopies: [ArchivedLedgerRecord] = []
   /// See SideLedgers.
   var sideLedgers: [Int64] = []
+  /// Ledgers with a lower id may have batches from another region's compacted view.
+  var compactedBatchesBefore: Int64 = 0
+  /// A replicator's position is in the compacted view.
+  var sendsView: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _terminatedAt: Boxed<PositionRecord>?
@@ -99,6 +103,8 @@ struct TopicRecord: Message {
       case 106:
         var list = try reader.nested()
         while !list.isAtEnd { self.sideLedgers.append(try list.int64()) }
+      case 112: self.compactedBatchesBefore = try reader.int64()
+      case 120: self.sendsView = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -107,6 +113,8 @@ struct TopicRecord: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.sendsView { writer.bool(120, self.sendsView) }
+    if self.compactedBatchesBefore != 0 { writer.int64(112, self.compactedBatchesBefore) }
     if !self.sideLedgers.isEmpty {
       let end = writer.count
       for value in self.sideLedgers.reversed() { writer.int64(value) }

@@ -34,6 +34,8 @@ final class LedgerRoller: @unchecked Sendable {
   private unowned let log: TopicLog
   private var pipeline: AppendPipeline
   private var pending: Deque<PendingAppend> = []
+  /// The appends that wait for the topic's record; nil unless it is being saved for them.
+  private var held: [PendingAppend]?
   private var writer: SegmentWriter?
   private var writerOpenedAt = NIODeadline.now()
   /// The ledger that is rolled over whatever its size and age.
@@ -97,10 +99,32 @@ final class LedgerRoller: @unchecked Sendable {
   /// Appends a run that is not empty. `completion` is called once, or part by part; each part lies in one ledger.
   func append(_ run: EntryRun, completion: @escaping TopicLog.RunCompletion) {
     log.eventLoop.assertInEventLoop()
+    guard held == nil else {
+      held?.append(PendingAppend(rest: run, completion: completion))
+      return
+    }
     let action = pipeline.append(count: run.count)
     if case .refuse(let error) = action { return completion(0..<run.count, .failure(error)) }
     pending.append(PendingAppend(rest: run, completion: completion))
     perform(action)
+  }
+
+  /// Later appends are written only after the topic's record has been saved. If that fails, the log ends.
+  func holdUntilRecordIsSaved() {
+    guard held == nil else { return }
+    held = []
+    log.spawn { await self.saveRecordAndRelease() }
+  }
+
+  private func saveRecordAndRelease() async {
+    do {
+      if log.endReason == nil { try await log.record.save() }
+    } catch {
+      log.fail(error as? TopicLogError ?? .metadata(topic: log.name, reason: "\(error)"))
+    }
+    let waiting: [PendingAppend] = held ?? []
+    held = nil
+    for run in waiting { append(run.rest, completion: run.completion) }
   }
 
   private func perform(_ action: AppendPipeline.Action) {
@@ -136,8 +160,12 @@ final class LedgerRoller: @unchecked Sendable {
   private func failPending(_ error: TopicLogError) {
     let failed = pending
     pending = []
+    // They must not be stored after the entries before them have failed.
+    let waiting: [PendingAppend] = held ?? []
+    held?.removeAll()
     inFlightBytes = 0
     for run in failed { run.completion(run.confirmed..<run.confirmed + run.rest.count, .failure(error)) }
+    for run in waiting { run.completion(0..<run.rest.count, .failure(error)) }
     resumeDrainWaiters()
   }
 

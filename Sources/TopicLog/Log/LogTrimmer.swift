@@ -71,6 +71,7 @@ final class LogTrimmer: @unchecked Sendable {
       for id in ids { if let segment = log.chain.segment(id) { log.record.condemn(segment) } }
       log.chain.trim(ids)
       log.reader.forget(ids)
+      log.record.views.trimmed(firstLedger: log.chain.segments.first?.ledgerID)
       // The record lets go of them before they vanish.
       try await log.record.save()
     }

@@ -51,6 +51,7 @@ extension TopicLog {
     // What recovery found out, unless the record says so already.
     if !wasClean || !self.record.condemned.isEmpty { try await self.record.save() }
     try await registry.recoverCursors()
+    if self.record.views.isSending { saveViewTransferSoon() }
     if self.record.hasGarbage { spawn { await self.trimmer.collectGarbage() } }
     if !chain.segments.isEmpty { startMaintenance() }
   }

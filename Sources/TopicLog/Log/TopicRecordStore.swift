@@ -17,6 +17,7 @@ final class TopicRecordStore: @unchecked Sendable {
   private var condemnedCopies: [ArchivedLedgerRecord] = []
   @Rare var terminatedAt: Position?
   var sideLedgers: [Int64] = []
+  var views: ViewReplication = ViewReplication()
   private lazy var rounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
     try await log?.record.putRecord()
   }
@@ -114,6 +115,7 @@ final class TopicRecordStore: @unchecked Sendable {
       condemned = Set(record.condemnedLedgers)
       condemnedCopies = record.condemnedCopies
       sideLedgers = record.sideLedgers
+      views = ViewReplication(record)
       if record.hasTerminatedAt {
         terminatedAt = record.terminatedAt.position
         log.roller.refuse(.terminated(topic: log.name))
@@ -165,6 +167,7 @@ final class TopicRecordStore: @unchecked Sendable {
     record.condemnedLedgers = condemned.sorted()
     record.condemnedCopies = condemnedCopies
     record.sideLedgers = sideLedgers
+    views.write(to: &record)
     record.deleting = isDeleting
     if let terminatedAt { record.terminatedAt = PositionRecord(terminatedAt) }
     if log.chain.trimmedThrough > .earliest { record.trimmedThrough = PositionRecord(log.chain.trimmedThrough) }
@@ -179,8 +182,11 @@ final class TopicRecordStore: @unchecked Sendable {
         try await log.backoff(attempt)
         guard epoch > 0, let version = recordVersion else { throw TopicLogError.closed(topic: log.name) }
         if case .fenced? = log.endReason { throw TopicLogError.fenced(topic: log.name) }
-        recordVersion = try await log.metadata.put(
-          log.keys.topic, try makeRecord().encoded(), expected: .exactly(version))
+        let record: TopicRecord = makeRecord()
+        // A write that seems to fail may still take effect.
+        if !record.sendsView { views.isSendingSaved = false }
+        recordVersion = try await log.metadata.put(log.keys.topic, try record.encoded(), expected: .exactly(version))
+        views.isSendingSaved = record.sendsView
         return
       } catch MetadataError.versionMismatch {
         // Either another owner, or an earlier write of ours whose answer was lost.

@@ -9,6 +9,8 @@ extension TopicRecord {
   private enum Feature: String {
     case offload
     case sideLedgers = "side-ledgers"
+    case compactedBatches = "compacted-batches"
+    case viewTransfer = "view-transfer"
   }
 
   init(_ stored: MetadataRecord, of name: String) throws(TopicLogError) {
@@ -30,6 +32,8 @@ extension TopicRecord {
       record.requiredFeatures.append(Feature.offload.rawValue)
     }
     if !sideLedgers.isEmpty { record.requiredFeatures.append(Feature.sideLedgers.rawValue) }
+    if compactedBatchesBefore > 0 { record.requiredFeatures.append(Feature.compactedBatches.rawValue) }
+    if sendsView { record.requiredFeatures.append(Feature.viewTransfer.rawValue) }
     let bytes: [UInt8] = try record.serializedBytes()
     return record.requiredFeatures.isEmpty ? bytes : [0] + bytes
   }

@@ -224,7 +224,8 @@ struct TopicWriter: Sendable {
     let sum = PublishCounters(accepted[...])
     topic.writerState.traffic.accepted(sum, nowMs: nowMs)
     let start = NIODeadline.now()
-    topic.log.append(entries) { indices, result in
+    let hasCompactedBatches: Bool = producer.kind.isReplicator && run.sends.contains { $0.mayBeCompacted }
+    topic.log.append(entries, hasCompactedBatches: hasCompactedBatches) { indices, result in
       switch result {
       case .success(var position):
         let now = NIODeadline.now()

@@ -30,6 +30,8 @@ package struct PublishRun: Sendable {
     fileprivate(set) var sequence = ProducerDeduplication.Sequence(0, through: 0, chunk: nil)
     fileprivate(set) var isEncrypted = false
     fileprivate(set) var hasReplicateTo: Bool = false
+    /// Whether it may be a batch from which compaction has removed messages.
+    fileprivate(set) var mayBeCompacted: Bool = false
     /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
     fileprivate(set) var isPlain = true
     fileprivate var metadata = 0..<0
@@ -152,6 +154,7 @@ package struct PublishRun: Sendable {
         region = send.metadata.lowerBound + name.lowerBound..<send.metadata.lowerBound + name.upperBound
         send.isEncrypted = facts.isEncrypted
         send.hasReplicateTo = facts.hasReplicateTo
+        send.mayBeCompacted = facts.listsCompactedBatch
         send.isPlain =
           !facts.isReplicated && facts.markerType == nil && facts.deliverAtTimeMs == nil && !facts.hasSchemaVersion
         send.messages = facts.messageCount(inBytes: send.body.count)

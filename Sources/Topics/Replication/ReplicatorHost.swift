@@ -57,6 +57,7 @@ final class ReplicatorHost: @unchecked Sendable {
     LateStart(initial)?.write(into: &properties)
     let cursor = try await topic.log.openCursor(
       Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
+    if properties[.sentViewLedger] != nil { try await topic.log.saveViewTransfer() }
     await topic.perform { [self] topic in
       starts[cluster] = nil
       guard let slot = slots[cluster], slot.end == nil, let factory, topic.state != .closed else {
@@ -119,6 +120,7 @@ final class ReplicatorHost: @unchecked Sendable {
     await end?.settled()
     do {
       try await topic.log.deleteCursor(Topic.replicatorCursorName(cluster))
+      topic.log.saveViewTransferSoon()
       topic.logger.info("replication disabled; deleted the replication cursor", metadata: ["cluster": cluster])
     } catch {
       topic.logger.error(
