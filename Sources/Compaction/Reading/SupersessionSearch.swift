@@ -50,8 +50,12 @@ final class SupersessionSearch: @unchecked Sendable {
   }
 
   private func firstPosition(afterEpoch epoch: Int32) async throws -> Position? {
-    let isBefore: @Sendable (LogEntry) -> Bool = {
-      (try? EntryHeader.parse($0.payload))?.brokerEntryMetadata?.logEpoch ?? 0 <= epoch
+    guard epoch < .max else { return nil }
+    // An entry without an epoch may have been stored during a rollback, after later epochs. The search then ends too early,
+    // which only costs reads.
+    let isBefore: @Sendable (LogEntry) -> Bool = { entry in
+      let reached: Int = (try? EntryHeader.parse(entry.payload))?.brokerEntryMetadata?.logEpoch ?? 0
+      return reached > 0 && reached <= Int(epoch)
     }
     let horizon: Position = compaction.view.horizon
     if let inView: Position = try await compaction.firstPosition(after: isBefore) { return inView }

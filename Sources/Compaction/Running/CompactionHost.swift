@@ -4,6 +4,8 @@ package protocol CompactionHost: AnyObject {
   var logEpoch: Int { get }
   /// Whether the topic exchanges messages with other regions, or has done so.
   var hasOtherRegions: Bool { get }
-  /// Whether all those regions can deliver their messages now.
+  /// Whether the topic has stored messages of more than one origin.
+  var hasSeveralOrigins: Bool { get }
+  /// Whether all those regions are connected.
   var areRegionsConnected: Bool { get }
 }

@@ -188,12 +188,20 @@ package final class TopicCompaction: @unchecked Sendable {
     state.request(through: log.lastConfirmed, nowMs: WallClock.nowMs())
     if isNew, order == .eventTime || host?.hasOtherRegions == true {
       let expired: Position = state.tombstones.begin(
-        through: log.lastConfirmed, isConnected: host?.areRegionsConnected ?? true,
+        through: log.lastConfirmed, mayExpire: mayExpireTombstones,
         retentionMs: configuration.tombstoneRetention.components.seconds * 1000, nowMs: WallClock.nowMs())
       state.run?.tombstonesExpireThrough = expired
       state.run?.order = configuration.order
     }
     try await save()
+  }
+
+  /// A region cannot know that an older value exists nowhere else. One that is still on its way needs the tombstone to lose
+  /// by epoch or event time, and a new region needs the tombstone if another origin still has the value.
+  private var mayExpireTombstones: Bool {
+    guard let host else { return true }
+    let isNeeded: Bool = host.hasOtherRegions && (order == .eventTime || host.logEpoch > 0 || host.hasSeveralOrigins)
+    return !isNeeded && host.areRegionsConnected
   }
 
   private func runPass() async throws {

@@ -14,6 +14,7 @@ import Testing
   private final class Copy: CompactionHost, @unchecked Sendable {
     var logEpoch = 0
     let hasOtherRegions = true
+    var hasSeveralOrigins: Bool { counts.count > 1 }
     var areRegionsConnected = false
     let harness: SubscriptionHarness
     var compaction: TopicCompaction!
@@ -174,10 +175,10 @@ import Testing
   @Test func aTombstoneExpiresOnlyWhenTheRegionsWereConnectedTwice() async throws {
     try await SubscriptionHarness.with { harness in
       let copy = try await Copy(harness)
-      try await copy.store([("a", "", 0)], epoch: 1)
+      try await copy.store([("a", "", 0)], epoch: 0)
       for (isConnected, entries) in [(false, 2), (false, 2), (true, 2), (false, 2), (true, 1)] as [(Bool, Int64)] {
         copy.areRegionsConnected = isConnected
-        try await copy.store([("b", "1", 0)], epoch: 1)
+        try await copy.store([("b", "1", 0)], epoch: 0)
         try await copy.compact()
         #expect(try await harness.on { copy.compaction.view.entries } == entries)
         #expect(try await TableView(copy).catchUp().received == ["b=1"])
@@ -185,9 +186,42 @@ import Testing
     }
     var expiry = TombstoneExpiry()
     let expired = [0, 99, 100, 150, 200].map {
-      expiry.begin(through: Position(ledgerID: 1, entryID: $0), isConnected: true, retentionMs: 100, nowMs: $0).entryID
+      expiry.begin(through: Position(ledgerID: 1, entryID: $0), mayExpire: true, retentionMs: 100, nowMs: $0).entryID
     }
     #expect(expired == [-1, -1, 0, -1, 100])
+  }
+
+  @Test(arguments: ["epoch", "event time", "origin"])
+  func aTombstoneStaysIfAnotherRegionMayHaveAnOlderValue(winsBy: String) async throws {
+    try await SubscriptionHarness.with { harness in
+      let copy = try await Copy(harness, winsBy == "event time" ? .eventTime : .log)
+      let epoch = winsBy == "epoch" ? 1 : 0
+      copy.areRegionsConnected = true
+      if winsBy == "origin" { try await copy.store([("a", "old", 1)], epoch: 0, origin: 1) }
+      try await copy.store([("a", "", 2)], epoch: epoch)
+      for _ in 0..<3 {
+        try await copy.store([("b", "1", 2)], epoch: epoch)
+        try await copy.compact()
+      }
+      #expect(try await TableView(copy, mayHaveValues: true).catchUp().received == ["a=", "b=1"])
+      if winsBy != "origin" { try await copy.store([("a", "old", 1)], epoch: 0, origin: 1) }
+      try await copy.compact()
+      #expect(try await TableView(copy).catchUp().table == ["b": "1"])
+    }
+  }
+
+  @Test(arguments: [false, true]) func entriesWithoutAnEpochHideNoWinningValue(isCompacted: Bool) async throws {
+    try await SubscriptionHarness.with { harness in
+      let copy = try await Copy(harness)
+      try await copy.store([("a", "new", 0)], epoch: 2)
+      // As during a rollback.
+      copy.logEpoch = 0
+      for number in 0..<20 { try await copy.store([("k\(number)", "1", 0)], epoch: 0) }
+      copy.logEpoch = 2
+      if isCompacted { try await copy.compact() }
+      try await copy.store([("a", "late", 0)], epoch: 1)
+      #expect(try await TableView(copy).catchUp().table["a"] == "new")
+    }
   }
 
   @Test func aMovedConsumerThatStartsOverReceivesTombstones() async throws {
