@@ -165,6 +165,22 @@ def test_a_copy_whose_compaction_began_later_replaces_no_other(table):
     assert table.verify()["comparedKeys"] == 10
 
 
+def test_a_region_added_after_a_refill_is_told_how_to_get_the_keys(table):
+    us, eu = table.pair
+    table.publish(us, keys(range(10), "1"))
+    table.shrink(us, eu)
+    table.run("replication refill {}/t --region us --replace --yes")
+    table.publish(us, [("k0", "2")])
+    table.run("replication enable {} --regions us,eu,ap --subscriptions")
+    command = [BINARY, "lag", "--namespace", table.namespace]
+    environment = os.environ | table.sites.environment
+    advice = "replication refill TOPIC --region ap --replace"
+    eventually(lambda: advice in subprocess.run(command, env=environment, capture_output=True, text=True).stdout)
+    table.run("replication refill {}/t --region ap --replace --yes")
+    table.settle()
+    assert table.verify()["comparedKeys"] == 10
+
+
 def test_an_added_and_a_rebuilt_region_get_the_table(table):
     us, eu = table.pair
     table.publish(us, keys(range(300), "1") + keys(range(0, 300, 3), "2") + [("gone", "1")], batch=10)

@@ -59,7 +59,18 @@ struct LinkGaps: Equatable {
     let names: String = open.prefix(3).map { $0 ?? "unlisted namespaces" }.joined(separator: ", ")
     let option: String? = open.count == 1 ? open[0].map { " --namespace \($0)" } : nil
     return "`meridian verify` shows what is missing in \(names)\(open.count > 3 ? " and \(open.count - 3) more" : ""). "
-      + "To accept the loss, run: meridian accept-loss --link \(name)\(option ?? "")"
+      + refillAdvice + "To accept the loss, run: meridian accept-loss --link \(name)\(option ?? "")"
+  }
+
+  /// The keys that a refill has restored in the origin are reported as a gap from the start of a range of ledger IDs.
+  private var refillAdvice: String {
+    let isRestorable: Bool = records.contains { (record: TopicGap) -> Bool in
+      let gap: ReplicationGap = record.gap
+      return (gap.reason ?? .lost) == .lost && gap.fromLedgerId >= 0 && gap.fromEntryId < 0
+    }
+    guard isRestorable else { return "" }
+    return "If \(name.from) still has the keys of a compacted topic, run "
+      + "`meridian replication refill TOPIC --region \(name.to) --replace`. "
   }
 
   static func cause(of gap: ReplicationGap, to: String) -> String {
