@@ -381,6 +381,11 @@ struct TopicWriter: Sendable {
     if let present, chosen?.sequence ?? -1 <= present.sequence { topic.writerState.lowerings.made &+= 1 }
   }
 
+  /// The last IDs of a producer's name in this region and, as far as they have been replicated, in the others.
+  func knownSequenceIDs(of name: String) -> [Int64] {
+    topic.writerState.progress.judge.mirror.replicated.sequenceIDs(of: name) + [lastSequenceID(of: name)]
+  }
+
   /// How often a sequence ID was lowered since the topic was loaded, and how many of those changes are durable.
   var lowerings: (made: UInt32, saved: UInt32) { topic.writerState.lowerings }
 

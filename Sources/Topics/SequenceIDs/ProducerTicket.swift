@@ -12,8 +12,12 @@ struct ProducerTicket: Hashable, Sendable {
   /// From the top: the marker, 16 bits of the region, 12 of the sequence ID and 33 of the time.
   let topicEpoch: Int64
 
-  init(region: RegionTag, lastSequenceID: Int64, nowMs: Int64) {
-    let (place, digest): (Int64, Int64) = (Int64(region.value) << 45, Self.digest(lastSequenceID) << 33)
+  /// - Parameter others: the other IDs that regions may have for the producer's name. If a higher one has the same digest, the
+  ///   ticket names no ID, so that a message can be repeated but not lost.
+  init(region: RegionTag, lastSequenceID: Int64, others: [Int64] = [], nowMs: Int64) {
+    let own: Int64 = Self.digest(lastSequenceID)
+    let isAmbiguous: Bool = others.contains { $0 > lastSequenceID && Self.digest($0) == own }
+    let (place, digest): (Int64, Int64) = (Int64(region.value) << 45, isAmbiguous ? 0 : own << 33)
     topicEpoch = Self.marker | place | digest | nowMs & Self.timeMask
   }
 

@@ -62,6 +62,9 @@ struct ReplicatedSequences: Sendable {
     if !producers.isEmpty { producers[name]?.localAtMs = storedAtMs }
   }
 
+  /// The last ID of that name in each region.
+  func sequenceIDs(of name: String) -> [Int64] { producers[name]?.records.map(\.mark.sequence) ?? [] }
+
   /// The mark to judge an attaching producer by; nil for none. In doubt it is too low, so that a message is repeated and not lost.
   /// - Parameter present: this region's mark for that name.
   func mark(
@@ -81,7 +84,7 @@ struct ReplicatedSequences: Sendable {
       if let own = producer.records.first(where: { $0.tag == ticket.region && $0.storedAtMs >= sinceMs }) {
         return own.mark
       }
-      let known: [Int64] = producer.records.map(\.mark.sequence) + [present?.sequence ?? -1]
+      let known: [Int64] = sequenceIDs(of: name) + [present?.sequence ?? -1]
       return known.filter(ticket.wasJudged).min().map { Mark(sequence: $0) }
     case .moved(let origin):
       return origin == nil || producer.records.contains { $0.tag == origin } ? newer?.mark : nil

@@ -37,6 +37,20 @@ import Testing
     #expect(judged(ticket("us", incarnation: 2), ("us", 150, 1)) == nil)
   }
 
+  @Test func aStaleIDWithTheSameDigestDoesNotMatchATicket() {
+    let (stale, told): (Int64, Int64) = (4093 + 9, 9)
+    var issuer = ReplicatedSequences()
+    issuer.record("shop", Mark(sequence: stale), region: "eu", incarnation: 1, storedAtMs: now - 100)
+    let others = issuer.sequenceIDs(of: "shop")
+    let us = RegionTag(region: "us", incarnation: 1)
+    let issued = ProducerTicket(region: us, lastSequenceID: told, others: others, nowMs: now)
+    let mark = ReplicatedSequences().mark(
+      for: "shop", .returning(issued), present: Mark(sequence: stale), region: "eu", incarnation: 1, nowMs: now)
+    #expect(mark == nil && issued.region == us && issued.attachedAtMs(nowMs: now) == now)
+    let harmless = ProducerTicket(region: us, lastSequenceID: stale, others: [told, stale, stale + 1], nowMs: now)
+    #expect(harmless.wasJudged(by: stale))
+  }
+
   @Test func aNamesakeInAnotherRegionDoesNotAffectANewOrStayingProducer() {
     for id: Int64 in [9, 500] {
       #expect(judged(ticket("eu"), ("us", id, 1)) == 199)
