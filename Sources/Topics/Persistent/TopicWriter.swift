@@ -224,7 +224,8 @@ struct TopicWriter: Sendable {
     let sum = PublishCounters(accepted[...])
     topic.writerState.traffic.accepted(sum, nowMs: nowMs)
     let start = NIODeadline.now()
-    topic.log.append(entries) { indices, result in
+    let hasCompactedBatches: Bool = producer.kind.isReplicator && run.sends.contains { $0.mayBeCompacted }
+    topic.log.append(entries, hasCompactedBatches: hasCompactedBatches) { indices, result in
       switch result {
       case .success(var position):
         let now = NIODeadline.now()
@@ -378,6 +379,11 @@ struct TopicWriter: Sendable {
     guard chosen != present else { return }
     topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: chosen)
     if let present, chosen?.sequence ?? -1 <= present.sequence { topic.writerState.lowerings.made &+= 1 }
+  }
+
+  /// The last IDs of a producer's name in this region and, as far as they have been replicated, in the others.
+  func knownSequenceIDs(of name: String) -> [Int64] {
+    topic.writerState.progress.judge.mirror.replicated.sequenceIDs(of: name) + [lastSequenceID(of: name)]
   }
 
   /// How often a sequence ID was lowered since the topic was loaded, and how many of those changes are durable.
