@@ -71,6 +71,7 @@ class Shop:
         )
         self.stock, self.view = self.producer(self.stock_topic, StringSchema()), self.new_view()
         self.orders, self.fields, self.is_paused, self.lock = None, 0, True, threading.Lock()
+        self.latest_view = None
 
     def producer(self, topic, schema, **options):
         return connected(
@@ -122,9 +123,11 @@ class Shop:
                 elif command == "view":
                     self.view.for_each(table.__setitem__)
                 elif command == "new-view":
-                    view = self.new_view()
-                    view.for_each(table.__setitem__)
-                    view.close()
+                    # The library can crash if a view is closed right after its creation, so the next one closes it.
+                    if self.latest_view is not None:
+                        self.latest_view.close()
+                    self.latest_view = self.new_view()
+                    self.latest_view.for_each(table.__setitem__)
                 else:
                     self.is_paused = command == "pause"
             report("done", table)
