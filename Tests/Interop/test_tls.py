@@ -266,7 +266,7 @@ def bookie_answers(port, trust, shown):
 
 
 def test_bookies_are_closed_one_by_one_under_load(tmp_path):
-    """The steps of docs/guides/secure-bookies.md."""
+    """The steps of docs/guides/certificates.md#secure-the-bookies."""
     run("certs", "init", "--dir", tmp_path)
     own, trust = certificate(tmp_path, "broker"), str(tmp_path / "ca.crt")
     cluster, bookies = Cluster(tmp_path), [f"bookie-{number}" for number in (1, 2, 3)]
