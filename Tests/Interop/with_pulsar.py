@@ -77,6 +77,6 @@ class Example(Topology):
         assert ended.returncode == 0, ended.stdout + ended.stderr
         return ended.stdout
 
-    def step(self, heading, page="docs/guides/migrate-from-pulsar.md"):
+    def step(self, heading, page="docs/guides/replicate-with-pulsar.md"):
         """Runs the block marked `sh step` below a heading."""
         return self.shell(re.search(rf"# {heading}\n.*?```sh step\n(.*?)```", (ROOT / page).read_text(), re.S)[1])

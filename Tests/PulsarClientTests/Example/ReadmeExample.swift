@@ -1,6 +1,6 @@
 import PulsarClient
 
-/// The example of docs/guides/swift-client.md, in the same words: that it compiles here shows that it compiles for a reader.
+/// The example of docs/guides/clients.md, in the same words: that it compiles here shows that it compiles for a reader.
 func readmeExample() async throws {
   let client = try PulsarClient(serviceURL: "pulsar://localhost:16650")
 

@@ -3,11 +3,11 @@ import Foundation
 import Testing
 
 @Suite(.oneCore) struct ReadmeExampleTests {
-  /// ``readmeExample()`` is compiled; this keeps it and docs/guides/swift-client.md the same.
+  /// ``readmeExample()`` is compiled; this keeps it and docs/guides/clients.md the same.
   @Test func theExampleOfTheReadmeIsTheOneThatIsCompiled() throws {
     let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     let readme = try String(
-      contentsOf: here.appendingPathComponent("../../../docs/guides/swift-client.md"), encoding: .utf8)
+      contentsOf: here.appendingPathComponent("../../../docs/guides/clients.md"), encoding: .utf8)
     let compiled = try String(contentsOf: here.appendingPathComponent("ReadmeExample.swift"), encoding: .utf8)
     let block = try #require(readme.components(separatedBy: "```swift\n").dropFirst().first)
     let example = try #require(block.components(separatedBy: "\n```").first)
