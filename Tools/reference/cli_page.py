@@ -17,7 +17,7 @@ INTRODUCTION = """
 Commands exit with 0 on success, 1 on failure and 64 on invalid usage. `meridian lag` has its own exit codes.
 
 Two commands show the state of a mesh: [`meridian lag`](../guides/monitor-lag.md) says how far each region is behind,
-and [`meridian doctor`](../guides/doctor.md) finds faults and says how to correct them.
+and [`meridian doctor`](../guides/monitor-lag.md#find-faults-with-doctor) finds faults and says how to correct them.
 """
 
 

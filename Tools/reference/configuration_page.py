@@ -9,7 +9,7 @@ These are the keys of the file that `--config` passes to `meridian standalone`, 
 `meridian bookie run`. The file can contain JSON, YAML or `key=value` lines. Command-line flags override the file.
 An empty value closes a plaintext port, is an error for a security switch, and otherwise means the default.
 An unknown key is an error. Changes take effect after a restart. Keys marked **Dynamic** can also be
-[changed at run time](../guides/dynamic-configuration.md).
+[changed at run time](../guides/configure.md#change-settings-without-a-restart).
 
 `meridian config show` prints the effective values, and `meridian config explain KEY` describes one key.
 See [Configure a server](../guides/configure.md) for examples. In the tables, an empty default means "not set".

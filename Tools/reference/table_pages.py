@@ -34,7 +34,7 @@ A topic's policy overrides its namespace's policy, which overrides the broker's 
   `meridian namespaces set-retention`. If it is empty, the policy has either commands of its own or only REST routes.
 - **default** is the built-in value, in the JSON form that the REST API uses. For rates, TTLs and `max_` limits,
   0 means unlimited. A retention of 0 keeps no acknowledged messages.
-- **sync** is *synced* if [policy sync](../concepts/policy-sync.md) copies the policy to the namespace's other regions, and
+- **sync** is *synced* if [policy sync](../concepts/policies.md#policy-sync) copies the policy to the namespace's other regions, and
   *regional* if each region always keeps its own value.
 """
 

@@ -21,7 +21,7 @@ extension KeyClassification {
     KeyPromise(
       "webSocketServiceEnabled", only: .no,
       "the broker has no built-in WebSocket service; run Pulsar's service as a separate process "
-        + "(docs/guides/websocket.md)"),
+        + "(docs/guides/functions.md#serve-websocket-clients)"),
     KeyPromise(
       "enablePackagesManagement", "functionsWorkerEnablePackageManagement", only: .no,
       "package management is not supported"),
@@ -66,7 +66,7 @@ extension KeyClassification {
     KeyPromise(
       "configurationMetadataStoreUrl", "configurationStoreServers", "globalZookeeperServers", "metadataSyncEventTopic",
       "configurationMetadataSyncEventTopic", only: .empty,
-      "regions do not share a configuration store; use policy sync (docs/concepts/policy-sync.md)"),
+      "regions do not share a configuration store; use policy sync (docs/concepts/policies.md#policy-sync)"),
     KeyPromise(
       "bookkeeperMetadataServiceUri", only: .empty,
       "brokers find their bookies in the metadata store of the region (metadataStoreUrl)"),
@@ -102,7 +102,7 @@ extension KeyClassification {
     KeyPromise(
       "delayedDeliveryTrackerFactoryClassName", only: .javaClass(["InMemoryDelayedDeliveryTrackerFactory"]),
       "the index of delayed messages is not stored; it is rebuilt from the backlog "
-        + "(docs/concepts/delayed-messages.md)"),
+        + "(docs/concepts/policies.md#delayed-messages)"),
     KeyPromise(
       "dispatchThrottlingOnBatchMessageEnabled", only: .no, "dispatch rate limits count each message of a batch"),
     KeyPromise(

@@ -67,7 +67,8 @@ public enum StartNotice {
     let lines = [
       "THIS BOOKIE IS OPEN: it is reachable from other machines and does not enforce authentication",
       "anyone who can reach it can read and destroy ledgers",
-      "set \(missing.joined(separator: " and ")) (docs/guides/secure-bookies.md); --insecure shortens this warning",
+      "set \(missing.joined(separator: " and ")) (docs/guides/certificates.md#secure-the-bookies); "
+        + "--insecure shortens this warning",
     ]
     return configuration.isKnownToBeOpen ? [lines[0]] : lines
   }

@@ -43,7 +43,9 @@ extension BookieProcessConfiguration {
     .directories(
       "ledgerDirectories", \.bookie.ledgerDirectories,
       "Entry log directories; the first one also stores the index."),
-    .integer("numIOThreads", \.numIOThreads, 0...1024, "Number of event loop threads; 0 means one per CPU core."),
+    .integer(
+      "numIOThreads", \.numIOThreads, 0...1024,
+      "Number of event loop threads; 0 means one per CPU core up to four, and three quarters of more cores."),
     BookieSetting(
       "logLevel", "Minimum log level: trace, debug, info, notice, warning or error.",
       show: { $0.logLevel }, read: { $0.logLevel = try LogLevelText.read($1) }),

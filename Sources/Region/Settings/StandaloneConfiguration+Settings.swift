@@ -81,7 +81,9 @@ extension StandaloneConfiguration {
       "metricsGatewayTargets",
       "HTTP URLs of the bookies, proxies and etcd members whose metrics observers may read through this broker.",
       show: { $0.metricsGateway.text }, read: { $0.metricsGateway = try MetricsGateway($1) }),
-    .integer("numIOThreads", \.numIOThreads, 0...1024, "Number of event loop threads; 0 means one per CPU core."),
+    .integer(
+      "numIOThreads", \.numIOThreads, 0...1024,
+      "Number of event loop threads; 0 means one per CPU core up to four, and three quarters of more cores."),
     RegionSetting(
       "logLevel", "Minimum log level: trace, debug, info, notice, warning or error.",
       show: { $0.logLevel }, read: { $0.logLevel = try LogLevelText.read($1) }),
