@@ -112,7 +112,7 @@ class Sites:
         )
 
     def run(self, *arguments, code=0):
-        """Runs `meridian` with the contexts, and returns standard output and standard error."""
+        """Runs `meridian` with the contexts, and returns standard output and standard error. `code=None` accepts any."""
         ended = subprocess.run(
             [BINARY, *map(str, arguments)],
             stdout=subprocess.PIPE,
@@ -121,7 +121,7 @@ class Sites:
             timeout=150,
             env=os.environ | self.environment,
         )
-        assert ended.returncode == code, ended.stdout
+        assert code in (None, ended.returncode), ended.stdout
         return ended.stdout
 
     def __enter__(self):

@@ -293,7 +293,9 @@ def test_a_cumulative_consumer_moves_between_active_regions(sites, applications,
         assert low.admin("GET", f"/meridian/v1/namespaces/{namespace}/failover")["home"]["epoch"] == 0
 
         # Nothing shows the need of a subscription that is not replicated.
-        rows = eventually(lambda: re.findall(r"(\w+) +stalled consumer +consumer (\S+)", sites.run("doctor")))
+        # The exit code also depends on the clients of other tests, which closed right after their failovers.
+        stalled = re.compile(r"(\w+) +stalled consumer +consumer (\S+)")
+        rows = eventually(lambda: stalled.findall(sites.run("doctor", code=None)))
         assert rows == [(low.name, "till")]
         local.close()
 

@@ -268,9 +268,12 @@ def test_each_region_compacts_by_itself_and_replication_loses_nothing(mesh, orde
     pairs = [(f"k{number % 3}", str(number)) for number in range(30)]
     with contextlib.closing(mesh.client("us")) as near, contextlib.closing(mesh.client("eu")) as far:
         far.subscribe(orders, "keep").close()
+        # Only a new copy of a compacted topic would get the subscription `__compaction`.
+        publish(near, orders, pairs[:1])
+        eventually(lambda: read(far, orders) == pairs[:1], what="eu has the first message")
         mesh.wan("us", "eu", "--cut")
         try:
-            publish(near, orders, pairs)
+            publish(near, orders, pairs[1:])
             compact(us, orders)
             us("PUT", f"{path(orders)}/unload")
             us("POST", f"{path(orders)}/trim")

@@ -186,8 +186,10 @@ def test_conflicting_numbers_are_translated_and_named(mesh, apps):
     apps.expect(consumers, 1, "700")
     local = apps.client(mesh.url("eu")).create_producer(topic, schema=AvroSchema(None, TAXED))
     cli(mesh, "replication", "enable", space, "--regions", "us,eu")
-    named = f"{topic}: eu translates schema versions 0, 1"
-    eventually(lambda: named in " ".join(cli(mesh, "failover", "plan", space, "--to", "eu", ok=(0, 1)).split()))
+    # Until us knows of the conflict too, it gives a new producer the ambiguous number.
+    for region in ("us", "eu"):
+        named = f"{topic}: {region} translates schema versions 0, 1"
+        eventually(lambda: named in " ".join(cli(mesh, "failover", "plan", space, "--to", region, ok=(0, 1)).split()))
     producers += [apps.producer(language, us, topic) for language in LANGUAGES]
     count = apps.send_during(producers, lambda: fail_over(mesh, space, "eu"))
     apps.expect(producers, count, "ok")

@@ -23,6 +23,8 @@ ABSENT = re.compile(
     r"node_|container_|zookeeper|SERVER_STATUS.* == 0|"
     r"directMemory|FORCE_WRITE_QUEUE|bookie_entries_count"
 )
+# No namespace fails over here. test_client_ids.py and test_failover_plan.py check these metrics.
+AFTER_A_FAILOVER = {"meridian_failover_epochs_left", "meridian_failover_missing_clients"}
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
 
@@ -63,7 +65,7 @@ def regions(tmp_path_factory):
             )
             with Load(us.url, [f"persistent://demo/orders/t{number}" for number in range(8)]) as load:
                 consumer = load.client.subscribe(load.topics[0], "s", replicate_subscription_state_enabled=True)
-                consumer.receive(20_000)
+                consumer.acknowledge(consumer.receive(20_000))
                 yield us, eu
             load.verify(eu.url)
     finally:
@@ -121,7 +123,7 @@ def test_no_panel_is_empty(prometheus):
     rules = (SHIPPED / "prometheus/alerts.yml").read_text()
     # etcd's size is not known right after the start.
     watched = re.findall(r"\b(?:meridian|pulsar|bookie|auditor|replication|etcd)_(?!metadata)\w+", rules)
-    for query in panels + watched:
+    for query in panels + [name for name in watched if name not in AFTER_A_FAILOVER]:
         eventually(lambda query=query: prometheus(query), every=0.5, what=f"{query} has data")
     assert prometheus('0 < pulsar_broker_publish_latency{quantile="0.5"} < 1000')
     assert prometheus("sum(pulsar_entry_size_le_128) > 10") and not prometheus("pulsar_entry_size_le_1_kb > 0")
@@ -165,7 +167,7 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     # The audit log is off here, and etcd's size is not known right after the start.
     optional = {"meridian_audit_lost_lines_total", "meridian_metadata_bytes", "meridian_metadata_quota_bytes"}
     # Two regions have nothing to relay.
-    optional |= {name for name in described if name.startswith("meridian_relay_")}
+    optional |= {name for name in described if name.startswith("meridian_relay_")} | AFTER_A_FAILOVER
     assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
 
 
