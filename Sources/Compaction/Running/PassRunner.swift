@@ -17,11 +17,12 @@ final class PassRunner: @unchecked Sendable {
   private var pass: CompactionPass
   private var output: SegmentBuilder
 
-  init(_ run: CompactionState.Run, of log: TopicLog, _ configuration: CompactionConfiguration) {
+  init(_ run: CompactionState.Run, of log: TopicLog, _ configuration: CompactionConfiguration, hasSeveralOrigins: Bool)
+  {
     self.log = log
     base = ViewScanner(run.base, in: log.sideLedgers)
     checkpointBytes = configuration.checkpointBytes
-    pass = CompactionPass(run, configuration)
+    pass = CompactionPass(run, configuration, hasSeveralOrigins: hasSeveralOrigins)
     output = SegmentBuilder(after: run.draft?.view.segments ?? [], in: log.sideLedgers)
   }
 
@@ -32,7 +33,7 @@ final class PassRunner: @unchecked Sendable {
       try await NIOThreadPool.singleton.runIfActive { self.pass.scan(entries) }
     }
     next = .earliest
-    while pass.baseCanWin, next <= base.view.horizon, let entries: LogEntries = try await read(from: &next) {
+    while pass.needsBaseComparison, next <= base.view.horizon, let entries: LogEntries = try await read(from: &next) {
       try await NIOThreadPool.singleton.runIfActive { self.pass.compare(base: entries) }
     }
     do {

@@ -215,7 +215,8 @@ package final class TopicCompaction: @unchecked Sendable {
     guard run.base.horizon < run.target else {
       return try await advance(to: .init(view: run.base, rewrittenThrough: run.base.horizon), removedMessages: 0)
     }
-    try await PassRunner(run, of: log, configuration).run(checkpoint: advance)
+    try await PassRunner(run, of: log, configuration, hasSeveralOrigins: host?.hasSeveralOrigins == true)
+      .run(checkpoint: advance)
   }
 
   private func advance(to draft: CompactionState.Draft, removedMessages: Int64) async throws {

@@ -4,8 +4,8 @@ import TopicLog
 /// Decides which messages one pass keeps. It merges a view with the part of the log that follows it.
 ///
 /// The pass first *scans* that part of the log and numbers its messages from 1, remembering the winning number of each key.
-/// It then *rewrites* the view and the same part of the log. The view's keys are distinct, so they need no memory: its
-/// messages all have the number 0, and lose against any scanned message unless ``compare(base:)`` finds otherwise.
+/// It then *rewrites* the view and the same part of the log. The view's keys need no memory: its messages all have the
+/// number 0, and lose against any scanned message unless ``compare(base:)`` finds otherwise.
 struct CompactionPass: Sendable {
   private enum Fate {
     case kept, keptUntilExpiry, removed
@@ -16,7 +16,11 @@ struct CompactionPass: Sendable {
   private let retainsNullKey: Bool
   private let order: CompactionOrder
   private let tombstonesExpireThrough: Position
-  private var precedences: PrecedenceList = PrecedenceList()
+  private var precedences: NumberedValues<Precedence> = NumberedValues()
+  /// Whether a scanned message can lose against an earlier one.
+  private var hasLosers: Bool = false
+  /// Nil if all regions keep the same value of each key anyway.
+  private var concurrent: ConcurrentWrites?
   private var table: KeyTable = KeyTable()
   private var scanned: UInt32 = 0
   private var rewritten: UInt32 = 0
@@ -26,7 +30,8 @@ struct CompactionPass: Sendable {
   /// The output so far, without the segments written since the pass began.
   private(set) var draft: CompactionState.Draft
 
-  init(_ run: CompactionState.Run, _ configuration: CompactionConfiguration) {
+  init(_ run: CompactionState.Run, _ configuration: CompactionConfiguration, hasSeveralOrigins: Bool = false) {
+    concurrent = hasSeveralOrigins && run.order == .log ? ConcurrentWrites() : nil
     baseHorizon = run.base.horizon
     maxKeys = configuration.maxKeysPerPass
     retainsNullKey = configuration.retainsNullKey
@@ -44,15 +49,18 @@ struct CompactionPass: Sendable {
     for entry in entries where entry.position <= end {
       let isInBase: Bool = entry.position <= baseHorizon
       let precedence: Precedence = Precedence(entry, order)
+      let stamp: ConcurrentWrites.Stamp? = concurrent == nil ? nil : ConcurrentWrites.Stamp(entry)
       switch EntryContents(entry.payload) {
       case .chunk(let key, let message, isLast: true):
-        if !isInBase { note(key.map(digest), precedence) }
+        if !isInBase { note(key.map(digest), precedence, stamp, isTombstone: false) }
         table.set(isInBase ? 0 : scanned, for: digest(chunked: message))
-      case .single(let key, _, _) where !isInBase: note(key.map(digest), precedence)
+      case .single(let key, let isTombstone, _) where !isInBase:
+        note(key.map(digest), precedence, stamp, isTombstone: isTombstone)
       case .batch(let batch) where !isInBase:
         for message in batch.messages {
           note(
-            message.isCompactedOut ? nil : digest(message, in: batch), precedence.of(eventTimeMs: message.eventTimeMs))
+            message.isCompactedOut ? nil : digest(message, in: batch), precedence.of(eventTimeMs: message.eventTimeMs),
+            stamp, isTombstone: message.isTombstone)
         }
       default: break
       }
@@ -62,10 +70,12 @@ struct CompactionPass: Sendable {
   }
 
   /// A precedence takes the memory of about three keys.
-  private var isFull: Bool { table.count + 3 * max(0, precedences.count - 1) >= maxKeys || scanned >= 1 << 31 }
+  private var isFull: Bool {
+    table.count + 3 * max(0, precedences.count - 1) + (concurrent?.size ?? 0) >= maxKeys || scanned >= 1 << 31
+  }
 
   /// Whether the scan must be followed by ``compare(base:)``.
-  var baseCanWin: Bool { precedences.canLose }
+  var needsBaseComparison: Bool { hasLosers || concurrent != nil }
 
   /// Takes the view's entries, and notes which of their messages win against the scanned ones.
   mutating func compare(base entries: LogEntries) {
@@ -73,7 +83,11 @@ struct CompactionPass: Sendable {
       EntryContents(entry.payload).forEachKeyedMessage(Precedence(entry, order)) { message in
         let key: KeyTable.Digest = digest(message.key)
         guard message.isComplete, let rival: UInt32 = table.value(for: key), rival > 0 else { return }
-        if !precedences[rival].replaces(message.precedence) { table.set(0, for: key) }
+        if !precedences[rival].replaces(message.precedence) {
+          table.set(0, for: key)
+        } else if concurrent != nil, !message.isTombstone {
+          concurrent?.compare(ConcurrentWrites.Stamp(entry), of: key, winner: rival)
+        }
       }
     }
   }
@@ -115,7 +129,7 @@ struct CompactionPass: Sendable {
     case .chunk(let key, let message, isLast: false):
       // A chunk shares the fate of its message's last chunk, and stays until that has been seen.
       let number: UInt32? = table.value(for: digest(chunked: message))
-      guard number.map({ isLatest(key.map(digest), number: $0) }) ?? true else { return nil }
+      guard number.map({ stays(key.map(digest), number: $0) }) ?? true else { return nil }
       draft.view.hasChunks = true
       return payload
     case .batch(let batch):
@@ -141,14 +155,20 @@ struct CompactionPass: Sendable {
     return payload
   }
 
-  private mutating func note(_ key: KeyTable.Digest?, _ precedence: Precedence) {
+  private mutating func note(
+    _ key: KeyTable.Digest?, _ precedence: Precedence, _ stamp: ConcurrentWrites.Stamp?, isTombstone: Bool
+  ) {
     scanned += 1
     guard let key else { return }
     if precedence.canLose, let rival: UInt32 = table.value(for: key), !precedence.replaces(precedences[rival]) {
       return
     }
+    if let stamp {
+      concurrent?.note(stamp, isTombstone: isTombstone, number: scanned, of: key, replacing: table.value(for: key))
+    }
     table.set(scanned, for: key)
     precedences.append(precedence, of: scanned)
+    hasLosers = hasLosers || precedence.canLose
   }
 
   private mutating func nextNumber(at position: Position) -> UInt32 {
@@ -161,7 +181,7 @@ struct CompactionPass: Sendable {
     // An earlier opaque entry may hold a value of this key, which would come back without the tombstone.
     let isDeletion: Bool = isTombstone && key != nil && !draft.view.hasOpaqueEntries
     let number: UInt32 = nextNumber(at: position)
-    let wins: Bool = isLatest(key, number: number)
+    let wins: Bool = stays(key, number: number)
     if wins, !isDeletion { return .kept }
     // A tombstone of the view was counted when it entered it.
     if number > 0 || !isDeletion { removedMessages += 1 }
@@ -170,8 +190,10 @@ struct CompactionPass: Sendable {
     return .keptUntilExpiry
   }
 
-  private func isLatest(_ key: KeyTable.Digest?, number: UInt32) -> Bool {
-    key.map { table.value(for: $0) ?? number == number } ?? retainsNullKey
+  private func stays(_ key: KeyTable.Digest?, number: UInt32) -> Bool {
+    guard let key else { return retainsNullKey }
+    guard let winner: UInt32 = table.value(for: key), winner != number else { return true }
+    return concurrent?.keeps(number, of: key, winner: winner) == true
   }
 
   private func digest(_ key: ByteBuffer) -> KeyTable.Digest { key.withUnsafeReadableBytes { table.digest($0) } }

@@ -11,7 +11,7 @@ struct KeyTable: Sendable {
     case chunkedMessage
   }
 
-  struct Digest: Sendable {
+  struct Digest: Hashable, Sendable {
     fileprivate let high: UInt64
     fileprivate let low: UInt32
     fileprivate let shard: Int

@@ -30,9 +30,11 @@ import Testing
     }
 
     @discardableResult
-    func store(_ writes: [Write], epoch: Int, origin: Int = 0) async throws -> Position {
+    func store(_ writes: [Write], epoch: Int, origin: Int = 0, atMs: Int64 = 0) async throws -> Position {
       counts[origin, default: 0] += 1
-      var stamp = OriginStamp(region: "r\(origin)", incarnation: 1, ledgerID: Int64(origin), entryID: counts[origin]!)
+      var stamp = OriginStamp(
+        region: "r\(origin)", incarnation: 1, ledgerID: Int64(origin) << 33, entryID: counts[origin]!)
+      stamp.storedAtMs = atMs
       stamp.publishEpoch = .init(epoch)
       var front = BrokerEntryMetadataView(brokerTimestampMs: 1, origin: stamp)
       if epoch < logEpoch { front.overtakenBy = .init(logEpoch) }
@@ -221,6 +223,47 @@ import Testing
       if isCompacted { try await copy.compact() }
       try await copy.store([("a", "late", 0)], epoch: 1)
       #expect(try await TableView(copy).catchUp().table["a"] == "new")
+    }
+  }
+
+  /// Every order of arrival keeps the same message, so a new copy gets it whichever view it takes that origin from.
+  @Test(arguments: 0..<8) func everyViewKeepsTheNewestOfConcurrentWrites(seed: Int) async throws {
+    try await SubscriptionHarness.with(entriesPerLedger: 7) { harness in
+      var random = SeededGenerator(seed: UInt64(seed))
+      var origins = (0..<3).map { origin in
+        (0..<12).map { (atMs: Int64(3 * $0 + origin), writes: Self.writes("\(origin).\($0)", &random)) }
+      }
+      let copy = try await Copy(harness, maxKeys: 4 + 20 * seed)
+      var (table, newest, deleted): ([String: String], [String: (Int64, String)], Set<String>) = ([:], [:], [])
+      while let origin = origins.indices.filter({ !origins[$0].isEmpty }).randomElement(using: &random) {
+        let (atMs, writes) = origins[origin].removeFirst()
+        for (key, value, _) in writes {
+          table[key] = value.isEmpty ? nil : value
+          if value.isEmpty { deleted.insert(key) }
+          if atMs >= newest[key]?.0 ?? 0 { newest[key] = (atMs, value) }
+        }
+        try await copy.store(writes, epoch: 0, origin: origin, atMs: atMs)
+        if Int.random(in: 0..<6, using: &random) == 0 { try await copy.compact() }
+      }
+      try await copy.compact()
+      let view = try await TableView(copy).catchUp()
+      #expect(view.table == table)
+      for (key, write) in newest where !deleted.contains(key) { #expect(view.received.contains("\(key)=\(write.1)")) }
+    }
+  }
+
+  @Test func aViewKeepsASecondValueOnlyUntilANewerWrite() async throws {
+    try await SubscriptionHarness.with { harness in
+      let copy = try await Copy(harness)
+      func write(_ value: String, in origin: Int, atMs: Int64) async throws -> [String] {
+        try await copy.store([("k", value, 0)], epoch: 0, origin: origin, atMs: atMs)
+        try await copy.compact()
+        return try await TableView(copy).catchUp().received
+      }
+      #expect(try await write("a", in: 0, atMs: 10) == ["k=a"])
+      #expect(try await write("b", in: 1, atMs: 9) == ["k=a", "k=b"])
+      #expect(try await write("c", in: 1, atMs: 11) == ["k=c"])
+      #expect(try await write("", in: 0, atMs: 10) == [])
     }
   }
 
