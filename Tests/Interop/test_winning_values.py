@@ -4,6 +4,7 @@ import contextlib
 import shutil
 
 import pulsar
+import pytest
 from meridian import eventually
 from sites import Sites
 from test_compaction import compact, drain, publish, read
@@ -63,6 +64,43 @@ def test_late_messages_lose_through_compactions_and_two_rebuilds(tmp_path):
             sites.run("failover", "run", "acme/orders", "--to", site.name, "--yes")
             assert table(site) == expected
         sites.run("lag", "--until-ok", "--max-wait", "30s")
+
+
+@pytest.mark.parametrize("reconnects", [False, True])
+def test_a_table_that_receives_an_old_value_again_also_receives_the_new_one(tmp_path, reconnects):
+    def subscribe(client):
+        return client.subscribe(TOPIC, "s", is_read_compacted=True, replicate_subscription_state_enabled=True)
+
+    def backlog(site):
+        return site.admin("GET", "persistent/acme/orders/prices/stats")["subscriptions"]["s"]["msgBacklog"]
+
+    def take(consumer):
+        message = consumer.receive(20_000)
+        consumer.acknowledge(message)
+        return message.data()
+
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        sites.run(*ENABLE)
+        with contextlib.closing(us.client()) as client:
+            consumer = subscribe(client)
+            write(us, [("a", "old")])
+            eventually(lambda: backlog(eu) == 1)
+            eu.stop()
+            write(us, [("a", "new")])
+            assert [take(consumer), take(consumer)] == [b"old", b"new"]
+        eventually(lambda: backlog(us) == 0)
+        us.stop()
+        eu.start()
+        sites.run("failover", "run", "acme/orders", "--to", "eu", "--force", "--yes", "--ignore-problems")
+        with contextlib.closing(eu.client()) as client:
+            consumer = subscribe(client)
+            assert take(consumer) == b"old"
+            if reconnects:
+                consumer.close()
+            us.start()
+            sites.run("lag", "--subs", "--until-ok", "--max-wait", "30s")
+            assert take(subscribe(client) if reconnects else consumer) == b"new"
 
 
 def test_event_time_compaction_converges_with_all_regions_active(tmp_path):

@@ -332,6 +332,7 @@ struct CodedRecord: Message {
   var viewHorizon: CodedPosition { get { _viewHorizon?.value ?? CodedPosition() } set { _viewHorizon = Boxed(newValue) } }
   var hasViewHorizon: Bool { _viewHorizon != nil }
   mutating func clearViewHorizon() { _viewHorizon = nil }
+  var tableTakeover: UInt32 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -363,6 +364,7 @@ struct CodedRecord: Message {
       case 88: self.hasPassedUnacknowledged = try reader.bool()
       case 96: self.viewStage = try reader.uint32()
       case 106: try reader.message(&_viewHorizon)
+      case 112: self.tableTakeover = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -371,6 +373,7 @@ struct CodedRecord: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.tableTakeover != 0 { writer.uint32(112, self.tableTakeover) }
     writer.message(106, _viewHorizon)
     if self.viewStage != 0 { writer.uint32(96, self.viewStage) }
     if self.hasPassedUnacknowledged { writer.bool(88, self.hasPassedUnacknowledged) }

@@ -37,6 +37,8 @@ struct ReplicaRecord: Hashable, Sendable {
   var viewStage: ViewStage = .outside
   /// The horizon of the last compacted view that a consumer has read in this region.
   var viewHorizon: Position?
+  /// The epoch of the last forced failover after which a `readCompacted` consumer attached in this region; 0 if there is none.
+  var tableTakeover: UInt32 = 0
   /// Where the span of the next local entry starts.
   private var lastLocal: Position
   /// Local positions after `translated` that the cursor passed without an acknowledgement.
@@ -68,6 +70,7 @@ struct ReplicaRecord: Hashable, Sendable {
   func following(_ old: ReplicaRecord) -> ReplicaRecord {
     var next = self
     next.hasPassedUnacknowledged = old.hasPassedUnacknowledged
+    next.tableTakeover = old.tableTakeover
     return next
   }
 
@@ -182,7 +185,7 @@ extension ReplicaRecord {
     (coded.translated, coded.lastLocal) = (CodedPosition(translated), CodedPosition(lastLocal))
     (coded.expired, coded.acknowledged) = (expired.bounds, acknowledged.coded)
     coded.hasPassedUnacknowledged = hasPassedUnacknowledged
-    coded.viewStage = viewStage.rawValue
+    (coded.viewStage, coded.tableTakeover) = (viewStage.rawValue, tableTakeover)
     if let viewHorizon { coded.viewHorizon = CodedPosition(viewHorizon) }
     if let startLimit { coded.startLimit = MessageSet(through: startLimit).coded }
     coded.early = early.sorted { $0.key < $1.key }.map { reporter, set in
@@ -200,7 +203,7 @@ extension ReplicaRecord {
     if coded.hasExcluded { resolve(anchor: try MessageSet(coded.excluded).ends) }
     (translated, lastLocal) = (coded.translated.position, coded.lastLocal.position)
     (expired, acknowledged, early) = (try SpanSet(bounds: coded.expired), try MessageSet(coded.acknowledged), [:])
-    hasPassedUnacknowledged = coded.hasPassedUnacknowledged
+    (hasPassedUnacknowledged, tableTakeover) = (coded.hasPassedUnacknowledged, coded.tableTakeover)
     viewStage = ViewStage(rawValue: coded.viewStage) ?? .passed
     if coded.hasViewHorizon { viewHorizon = coded.viewHorizon.position }
     if coded.hasStartLimit { startLimit = try MessageSet(coded.startLimit).ends }

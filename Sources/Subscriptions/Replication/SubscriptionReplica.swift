@@ -108,6 +108,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     save()
   }
 
+  /// A `readCompacted` consumer attaches in the epoch that a forced failover began.
+  package func tableAttached(afterTakeover epoch: Int) {
+    record.tableTakeover = UInt32(clamping: epoch)
+    save()
+  }
+
   /// A `readCompacted` consumer has passed entries, including those that compaction removed.
   func passedCompacted() {
     if record.viewStage == .reading || record.excluded == nil { view.consumedBefore = viewStart }
@@ -233,7 +239,10 @@ package final class SubscriptionReplica: @unchecked Sendable {
 
   // MARK: From other regions
 
-  package func receive(_ progress: SubscriptionReport.Progress, from region: String) async throws -> SubscriptionReply {
+  /// - Parameter epoch: the namespace's failover epoch.
+  package func receive(_ progress: SubscriptionReport.Progress, from region: String, epoch: Int) async throws
+    -> SubscriptionReply
+  {
     idFloor.raise(to: progress.idFloor)
     // Afterwards, so that they do not get the messages that this report acknowledges.
     defer { disconnectConsumersBelowFloor() }
@@ -253,7 +262,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       isRestarted = true
     }
     let revision = revision
-    var rest = progress.acknowledged
+    var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
     if progress.skippedView, progress.generation == generation, subscription?.counters.out.totalMessages == 0,
       record.skipView(through: progress.start)
     {
@@ -273,6 +282,14 @@ package final class SubscriptionReplica: @unchecked Sendable {
     var excluded: OriginVector = record.excluded ?? [:]
     if progress.readsView, index.history.viewThrough != nil { excluded = excluded.lowered(to: record.start ?? [:]) }
     return isKept ? .applied(backlogEntries: cursor.backlogEntries, excluded: excluded) : .busy
+  }
+
+  /// Whether a `readCompacted` consumer may have been sent values here that it had already replaced in another region. That
+  /// region's acknowledgements would keep it from receiving the newer values again.
+  private func replaysTable(in epoch: Int) -> Bool {
+    if epoch > 0, Int(record.tableTakeover) == epoch { return true }
+    guard let consumer = subscription?.activeConsumer else { return false }
+    return consumer.options.wantsCompacted && consumer.firstSentMs != nil
   }
 
   /// Acknowledges, up to a local position, the entries for an Apache Pulsar cluster that came from here or from `origins`.

@@ -70,7 +70,7 @@ final class ReportInbox: @unchecked Sendable {
         isReplicated: progress.isFlagged, replication: replication)
     }
     let replica = try topic.subscriptionSync.replica(of: subscription, flags: progress.isFlagged)
-    let reply = try await replica.receive(progress, from: region)
+    let reply = try await replica.receive(progress, from: region, epoch: Int(topic.policies.failoverEpoch))
     return existing == nil && !progress.isResync ? .resync : reply
   }
 

@@ -82,6 +82,7 @@ package struct SubscriptionRegistry: Sendable {
         if spec.options.wantsCompacted { subscription.useCompaction(topic.compactor.use()) }
         if let home = topic.fence?.home, home.takeover != nil, spec.options.idEpoch != nil {
           subscription.replica?.idFloor.allowForTakeover(in: home.epoch)
+          if spec.options.wantsCompacted { subscription.replica?.tableAttached(afterTakeover: home.epoch) }
         }
         var options: ConsumerOptions = spec.options
         options.idEpoch = spec.options.idEpoch.map { subscription.replica?.idFloor.epoch(atLeast: $0) ?? $0 }
