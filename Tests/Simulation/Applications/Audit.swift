@@ -83,7 +83,18 @@ final class Audit {
   }
 
   private func read(compacted: Bool) throws -> [LibraryConsumer] {
-    let kind: String = compacted ? "table" : "log"
+    var readers: [LibraryConsumer] = try runReaders(compacted ? "table" : "log", compacted: compacted)
+    // Without retention, a reader waits in vain if the log is trimmed after it has asked for the last message.
+    if !compacted, story.has(.trimming), !readers.allSatisfy(\.isReady) {
+      readers = zip(readers, try runReaders("trimmed-log", compacted: false)).map { first, second in
+        !first.isReady && Set(second.log.map(\.number)).isSubset(of: first.log.map(\.number)) ? second : first
+      }
+    }
+    for fault in readers.compactMap(\.fault) { witness.report(compacted ? "R16, tables" : "R1, logs", fault) }
+    return readers
+  }
+
+  private func runReaders(_ kind: String, compacted: Bool) throws -> [LibraryConsumer] {
     let clients: [LibraryClient] = admin.members.map {
       LibraryClient("\(kind)-of-\($0)", .java, regions: [$0], mesh, witness)
     }
@@ -91,7 +102,6 @@ final class Audit {
       LibraryConsumer($0.machine.name, .snapshot, readsCompacted: compacted, partitions: shop.partitions, $0)
     }
     try stage.wait(.seconds(15)) { readers.allSatisfy(\.isReady) }
-    for fault in readers.compactMap(\.fault) { witness.report(compacted ? "R16, tables" : "R1, logs", fault) }
     for client in clients { client.machine.crash() }
     return readers
   }

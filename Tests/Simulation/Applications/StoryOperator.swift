@@ -169,7 +169,12 @@ final class StoryOperator: @unchecked Sendable {
     try admin.complete("verify") {
       var operation: VerifyOperation = VerifyOperation(Self.namespace, in: $0)
       operation.wait = .seconds(2)
-      return try await operation.run { _ in }
+      let report: VerifyReport = try await operation.run { _ in }
+      // An automatic compaction can finish at any time.
+      if let change = report.notCompared.first(where: { $0.reason.hasSuffix("repeat the command") }) {
+        throw Violation(change.reason)
+      }
+      return report
     }
   }
 
