@@ -17,7 +17,8 @@ import pulsar
 
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS, MOST_FIELDS, DEFAULT = 2, 64, -1
-COMMANDS = {"python": [sys.executable, HERE / "shop_application.py"]}
+# The C++ library's table view recurses for each message that is already queued, and thousands overflow the default stack.
+COMMANDS = {"python": ["prlimit", f"--stack={512 << 20}:", sys.executable, HERE / "shop_application.py"]}
 if "PULSAR_HOME" in os.environ and shutil.which("java"):
     options = "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.level=INFO".split()
     COMMANDS["java"] = ["java", *options, "-cp", os.environ["PULSAR_HOME"] + "/lib/*", HERE / "ShopApplication.java"]
