@@ -226,7 +226,7 @@ def test_a_standalone_becomes_a_cluster_and_is_restored_from_a_dump(tmp_path):
         return run("consume", "t", "--from", "earliest", "-n", count, "--service-url", cluster.url).split()
 
     def as_in_the_manual(verb):
-        page = "standalone-to-cluster" if verb == "migrate" else "back-up-metadata"
+        page = "run-a-cluster" if verb == "migrate" else "back-up-metadata"
         (line,) = re.findall(rf"meridian (metadata {verb} --[^`\n]*)", (ROOT / f"docs/guides/{page}.md").read_text())
         line = line.replace("etcd://10.0.0.1:2379/restored", cluster.metadata + "-again").replace("us.dump", str(dump))
         run(*line.replace("etcd://10.0.0.1:2379", cluster.metadata).replace(":data/", f":{data}/").split())
