@@ -394,7 +394,7 @@ GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (FAILOVER_SAFETY, range(11, 1200, 24)),
     *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),
     *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
-    *((group, STORIES[plot::STORY_PLOTS][:16]) for plot, group in APPLICATIONS.items()),
+    *((group, STORIES[plot::STORY_PLOTS][:32]) for plot, group in APPLICATIONS.items()),
 ]
 MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]
 SEEDS: dict[str, Sequence[int]] = {mistake[0]: seeds for group, seeds in GROUPS for mistake in group}
