@@ -7,6 +7,7 @@ import Telemetry
 final class EtcdUpkeep: Sendable {
   private let task: Task<Void, Never>
   private let watch: Task<Void, Never>
+  private let renewal: Task<Void, Never>
   private let lastFill: NIOLockedValueBox<MetadataFill?>
 
   /// How full the fullest member was; nil: none has said it.
@@ -30,8 +31,8 @@ final class EtcdUpkeep: Sendable {
         do { try await pause(for: client.configuration.quotaInterval) } catch { return }
       }
     }
-    task = Task(on: client.eventLoop) {
-      var compaction = EtcdCompaction(age: client.configuration.historyAge)
+    // Apart from the calls, which wait for as long as etcd refuses the old certificate.
+    renewal = Task(on: client.eventLoop) {
       while true {
         do { try await pause(for: client.configuration.upkeepInterval) } catch { return }
         do {
@@ -42,6 +43,12 @@ final class EtcdUpkeep: Sendable {
           logger.warning(
             "failed to reload etcd certificates; keeping the current ones", metadata: ["error": "\(error)"])
         }
+      }
+    }
+    task = Task(on: client.eventLoop) {
+      var compaction = EtcdCompaction(age: client.configuration.historyAge)
+      while true {
+        do { try await pause(for: client.configuration.upkeepInterval) } catch { return }
         guard compaction.isDue(.now) else { continue }
         do {
           var look = EtcdRangeRequest()
@@ -73,5 +80,6 @@ final class EtcdUpkeep: Sendable {
   func end() {
     task.cancel()
     watch.cancel()
+    renewal.cancel()
   }
 }

@@ -155,6 +155,13 @@ import Transport
     }
   }
 
+  private final class Reloads: LogHandler {
+    let count = NIOLockedValueBox(0)
+    func log(_ entry: Logger.Entry) {
+      if entry.message == "reloaded etcd certificates" { count.withLockedValue { $0 += 1 } }
+    }
+  }
+
   @Test func renewedCertificatesAreShownToANewServer() async throws {
     try await TemporaryDirectory.with { directory in
       let roots = directory.file("roots.pem")
@@ -175,12 +182,20 @@ import Transport
         configuration.tls?.trustCertsFilePath = roots
         configuration.tls?.certificateFilePath = files.certificateFile
         configuration.tls?.keyFilePath = files.privateKeyFile
-        configuration.operationTimeout = .seconds(20)
+        configuration.operationTimeout = .seconds(300)
         configuration.upkeepInterval = .milliseconds(50)
-        try await closing(try await EtcdStore.open(configuration, logger: Logger(label: "test"))) { store in
+        // A compaction is always due, and waits for the server meanwhile.
+        configuration.historyAge = .milliseconds(120)
+        let reloads = Reloads()
+        let logger = Logger(label: "test", factory: { _ in reloads })
+        try await closing(try await EtcdStore.open(configuration, logger: logger)) { store in
           try await store.put("/a", [1])
           server.stop()
-          _ = try issue()
+          for _ in 0..<2 {
+            let before = reloads.count.withLockedValue { $0 }
+            _ = try issue()
+            await eventually(within: .seconds(200)) { reloads.count.withLockedValue { $0 } > before }
+          }
           try server.launch()
           #expect(try await store.get("/a")?.value == [1])
         }
