@@ -31,6 +31,15 @@ public struct PolicyFacts: Sendable {
     case neverAbsent
   }
 
+  /// How another region or a Pulsar cluster may set a policy here.
+  package enum Arrival: Sendable {
+    case never
+    /// Only among a topic's global policies.
+    case asGlobal
+    /// By policy sync, and among a topic's global policies.
+    case synced
+  }
+
   /// What it says, to follow "Show" and "Set".
   public let summary: String
   /// Nil: namespaces do not have it.
@@ -43,12 +52,13 @@ public struct PolicyFacts: Sendable {
   public var missing: MissingFeature?
   /// Whether a tenant's admin may not set it on a namespace.
   public var isForSuperusers = false
-  /// Whether it belongs to one region, so that it is neither copied by a join nor synced.
-  public var isRegional = false
+  package var arrival: Arrival = .never
   /// Whether it is a map of which each element is synced by itself.
   public var isSyncedByElement = false
   package var answer: Answer = .plain
 
+  /// Whether it belongs to one region, so that it is neither copied by a join nor synced.
+  public var isRegional: Bool { arrival != .synced }
   var isSyncedWhole: Bool { !isRegional && !isSyncedByElement }
 }
 

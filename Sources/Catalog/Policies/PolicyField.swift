@@ -72,7 +72,7 @@ public struct PolicyField<Value: PolicyValue, Stored: PolicyValue>: PolicyDeclar
   func shown(ifUnset value: Value) -> Self { changed { $0.shownIfUnset = value } }
   func checked(_ check: @escaping Check) -> Self { changed { $0.check = check } }
   func checkedByRoute(_ check: @escaping Check) -> Self { changed { $0.routeCheck = check } }
-  func regional() -> Self { changed { $0.facts.isRegional = true } }
+  func arrives(_ arrival: PolicyFacts.Arrival) -> Self { changed { $0.facts.arrival = arrival } }
   func syncedByElement() -> Self { changed { $0.facts.isSyncedByElement = true } }
   func forSuperusers() -> Self { changed { $0.facts.isForSuperusers = true } }
 
