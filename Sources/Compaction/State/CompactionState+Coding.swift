@@ -32,12 +32,14 @@ extension CompactionState {
     var input: Numbers = Numbers(buffer: ByteBuffer(bytes: Array(attachment.dropFirst())))
     view = try input.view()
     if try input.flag() {
-      let (target, startedAtMs, removed): (Position, Int64, Int64) = try (input.position(), input.next(), input.next())
+      let (target, startedAtMs, removed): (Position, Int64, Int64) = try (
+        input.position(), input.count(), input.count()
+      )
       run = Run(target: target, startedAtMs: startedAtMs, base: try input.view(), removedMessages: removed)
       if try input.flag() { run?.draft = try Draft(view: input.view(), rewrittenThrough: input.position()) }
     }
     if try input.flag() {
-      lastSuccess = try Outcome(finishedAtMs: input.next(), durationMs: input.next(), removedMessages: input.next())
+      lastSuccess = try Outcome(finishedAtMs: input.count(), durationMs: input.count(), removedMessages: input.count())
     }
     guard input.buffer.readableBytes > 0 else { return }
     view.hasTombstones = try input.flag()
@@ -76,6 +78,13 @@ private struct Numbers {
     return number
   }
 
+  /// A count or a time, which leaves room to add to it.
+  mutating func count(addedTo total: Int64 = 0) throws(CompactionError) -> Int64 {
+    let number: Int64 = try next()
+    guard number >= 0, number < (1 << 56) - total else { throw .damaged("its state has the invalid number \(number)") }
+    return number
+  }
+
   mutating func flag() throws(CompactionError) -> Bool { try next() != 0 }
 
   mutating func position() throws(CompactionError) -> Position { try Position(ledgerID: next(), entryID: next()) }
@@ -88,9 +97,13 @@ private struct Numbers {
       view.lastMessage = try CompactedView.LastMessage(
         position: position(), batchIndex: Int32(clamping: next()), batchSize: Int32(clamping: next()))
     }
+    var (entries, size): (Int64, Int64) = (0, 0)
     for _ in 0..<max(0, try next()) {
-      view.segments.append(
-        try CompactedView.Segment(ledgerID: next(), blocks: next(), entries: next(), size: next(), last: position()))
+      let segment: CompactedView.Segment = try CompactedView.Segment(
+        ledgerID: next(), blocks: count(), entries: count(addedTo: entries), size: count(addedTo: size),
+        last: position())
+      (entries, size) = (entries + segment.entries, size + segment.size)
+      view.segments.append(segment)
     }
     return view
   }
