@@ -317,8 +317,9 @@ let targets: [Target] = [
     name: "Fuzzing",
     dependencies: named(
       [
-        "Bookie", "BookieWire", "Catalog", "Compression", "Credentials", "HTTP", "Inputs", "JSONCoding", "Ledgers",
-        "Mesh", "Protobuf", "Proxy", "PulsarWire", "Region", "TopicLog",
+        "Bookie", "BookieWire", "Broker", "Catalog", "Checksums", "Compaction", "Compression", "Credentials",
+        "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "LinkWire", "Mesh", "ObjectStore",
+        "Offload", "Protobuf", "Proxy", "PulsarWire", "Region", "Schemas", "Subscriptions", "TopicLog", "Topics",
       ] + ground),
     path: "Tests/Fuzzing", exclude: ["Corpus"], swiftSettings: strict),
   tests("Fuzzing", []),

@@ -3,6 +3,7 @@ import Bytes
 /// The parsers that meet the outside. Each has a folder of inputs in `Corpus`.
 public enum FuzzTarget: String, CaseIterable, Sendable {
   case frames, protobuf, http, json, jwt, properties, topology, bookie, journal, entrylog, index, compressed
+  case xml, credentials, avro, descriptors, pattern, link, offload, view
 
   /// Throws if the main parser of the target refuses the bytes. A trap is a finding.
   public func feed(_ bytes: [UInt8]) throws {
@@ -19,9 +20,20 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
     case .journal: try StorageFuzzing.journal(bytes)
     case .entrylog: try StorageFuzzing.entryLog(bytes)
     case .index: try StorageFuzzing.index(bytes)
+    case .xml: try StoreFuzzing.xml(bytes)
+    case .credentials: try StoreFuzzing.credentials(bytes)
+    case .avro: try SchemaFuzzing.avro(bytes)
+    case .descriptors: try SchemaFuzzing.descriptors(bytes)
+    case .pattern: try PatternFuzzing.pattern(bytes)
+    case .link: try LinkFuzzing.link(bytes)
+    case .offload: try OffloadFuzzing.object(bytes)
+    case .view: try ViewFuzzing.view(bytes)
     }
   }
 }
+
+/// The refusal of a parser that has no error of its own.
+struct Refusal: Error {}
 
 extension [UInt8] {
   /// As a network might deliver them; the last byte chooses the size.
