@@ -8,9 +8,50 @@ extension AdminServices {
   func offloadPolicy(in namespace: NamespaceName, topic: TopicName? = nil) async throws -> OffloadPolicy {
     var own: TopicPolicies?
     if let topic { own = try await policies.topicPolicies(for: topic).effective }
-    return OffloadPolicy(
-      topic: own, namespace: try await policies.policies(for: namespace),
-      broker: sources.offload?.defaults ?? OffloadFields())
+    return OffloadPolicy(topic: own, namespace: try await policies.policies(for: namespace), broker: offloadDefaults)
+  }
+
+  var offloadDefaults: OffloadFields { sources.offload?.defaults ?? OffloadFields() }
+
+  /// The policy to store for a request that sets a namespace's. Throws if the caller may not set it.
+  func authorizedNamespaceOffloadPolicy(_ request: AdminRequest) async throws -> JSONValue {
+    let namespace: NamespaceName = try request.namespace
+    let stored: JSONValue? = try await policies.policies(for: namespace).offloadPolicies
+    let policy: JSONValue = try restoringSecrets(of: stored, over: OffloadFields(), request)
+    if let topic = policies.topicWithRedirectedKey(
+      in: namespace, by: OffloadFields(policy), insteadOf: OffloadFields(stored), broker: offloadDefaults)
+    {
+      try requireSuperuser(
+        request, to: "change the driver or endpoint that the key of \(topic) is used with; set them on that topic first"
+      )
+    }
+    try await authorize(offload: policy, request)
+    return policy
+  }
+
+  /// The policy to store for a request that sets a topic's. Throws if the caller may not set it.
+  func authorizedOffloadPolicy(of topic: TopicName, _ request: AdminRequest) async throws -> JSONValue {
+    let record: TopicPolicyRecord = try await policies.topicPolicies(for: topic)
+    let stored: JSONValue? = try (request.flag("isGlobal") ? record.global : record.local).offloadPolicies
+    let namespace: NamespacePolicies = try await policies.policies(for: topic.namespace)
+    let policy: JSONValue = try restoringSecrets(of: stored, over: OffloadFields(namespace), request)
+    try await authorize(offload: policy, over: OffloadFields(namespace), request)
+    return policy
+  }
+
+  /// The request's policy, with the stored secret in place of each `***`.
+  private func restoringSecrets(of stored: JSONValue?, over inherited: OffloadFields, _ request: AdminRequest) throws
+    -> JSONValue
+  {
+    func server(_ policy: JSONValue?) -> OffloadPolicy.Server {
+      OffloadPolicy(topic: OffloadFields(policy), namespace: inherited, broker: offloadDefaults).server
+    }
+    let sent: JSONValue = try request.value(JSONValue.self, "offloadPolicies")
+    let policy: JSONValue = sent.keepingSecrets(of: stored)
+    if policy != sent, server(policy) != server(stored) {
+      try requireSuperuser(request, to: "use a hidden secret with another driver or endpoint; send the secret itself")
+    }
+    return policy
   }
 
   /// Refuses a new policy that only a superuser may set, unless the caller is one. A superuser approves only a place that

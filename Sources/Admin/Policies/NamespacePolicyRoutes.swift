@@ -15,12 +15,14 @@ struct NamespacePolicyRoutes {
     for endpoint in NamespacePolicyEndpoint.all {
       let key = PolicySyncKey.policy(endpoint.path)
       routes.get("\(one)/\(endpoint.path)", needs: .administer) { request in
-        var shown: NamespacePolicies = try await policies.policies(for: request.namespace).hidingSecrets
-        shown.offloadPolicies = shown.offloadPolicies ?? shown.separateOffloadSettings
-        return try endpoint.get(shown, services.configuration.defaults, cluster)
+        var stored: NamespacePolicies = try await policies.policies(for: request.namespace)
+        let offload: OffloadPolicy = OffloadPolicy(topic: nil, namespace: stored, broker: OffloadFields())
+        stored.offloadPolicies = offload.completing(stored.offloadPolicies)
+        return try endpoint.get(stored.hidingSecrets, services.configuration.defaults, cluster)
       }
       routes.set("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) { request in
         var warning: String?
+        var offload: JSONValue?
         switch endpoint.path {
         case "persistence":
           let persistence = try request.value(PersistencePolicies.self, endpoint.path)
@@ -30,10 +32,7 @@ struct NamespacePolicyRoutes {
         case "persistence/bookieAffinity":
           let persistence = try await policies.policies(for: try request.namespace).persistence
           warning = try await services.shortage(of: request.value(BookieAffinityGroup.self, endpoint.path), persistence)
-        case "offloadPolicies":
-          let stored: JSONValue? = try await policies.policies(for: try request.namespace).offloadPolicies
-          let policy: JSONValue = try request.value(JSONValue.self, endpoint.path).keepingSecrets(of: stored)
-          try await services.authorize(offload: policy, request)
+        case "offloadPolicies": offload = try await services.authorizedNamespaceOffloadPolicy(request)
         case "migration":
           guard let broker = services.sources.member else { break }
           try await Migration(broker: broker).setMigrated(request.value(Bool.self, endpoint.path), request.namespace)
@@ -41,9 +40,8 @@ struct NamespacePolicyRoutes {
         default: break
         }
         try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
-          let before = $0.offloadPolicies
           try endpoint.set(&$0, request, cluster)
-          $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
+          if let offload { $0.offloadPolicies = offload }
           $0.alignOffloadPolicy(changedAt: endpoint.path)
         }
         if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
@@ -83,8 +81,9 @@ struct NamespacePolicyRoutes {
       try .json(await policies.policies(for: try request.namespace).replicationClusters)
     }
     routes.post("\(one)/replication", needs: .administer) { request in
-      try await policies.setReplicationClusters(
-        try request.namespace, request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters"))
+      let clusters: [String] = request.isBodyEmpty ? [] : try request.json([String].self, "list of clusters")
+      try await services.authorize(replicationClusters: clusters, request)
+      try await policies.setReplicationClusters(try request.namespace, clusters)
       return .noContent
     }
     routes.get("\(one)/allowedClusters", needs: .administer) { request in

@@ -84,11 +84,15 @@ struct TopicPolicyRoutes {
     let services = services
     routes.get("\(one)/\(endpoint.path)", needs: .administer) { request in
       let topic = try request.topic(domain)
-      let inherited = try await policies.policies(for: topic.namespace).hidingSecrets
+      let inherited: NamespacePolicies = try await policies.policies(for: topic.namespace)
       let record = try await policies.topicPolicies(for: topic)
       if try request.flag("applied") {
         let defaults: PolicyDefaults = services.shownDefaults(for: record.effective, in: inherited)
-        return try endpoint.get(record.effective.hidingSecrets, (inherited, defaults), cluster)
+        var applied: TopicPolicies = record.effective
+        let offload: OffloadPolicy = OffloadPolicy(
+          topic: applied, namespace: inherited, broker: services.offloadDefaults)
+        applied.offloadPolicies = offload.completing(applied.offloadPolicies ?? inherited.offloadPolicies)
+        return try endpoint.get(applied.hidingSecrets, (inherited.hidingSecrets, defaults), cluster)
       }
       let own = try request.flag("isGlobal") ? record.global : record.local
       return try endpoint.get(own.hidingSecrets, nil, cluster)
@@ -105,19 +109,16 @@ struct TopicPolicyRoutes {
       if endpoint.path == "persistence" {
         try await services.check(try request.value(PersistencePolicies.self, endpoint.path))
       }
+      try await services.authorize(topicPolicy: endpoint.facts, request)
+      var offload: JSONValue?
       if endpoint.path == "offloadPolicies" {
-        let record: TopicPolicyRecord = try await policies.topicPolicies(for: request.wholeTopic(domain))
-        let stored: JSONValue? = try (request.flag("isGlobal") ? record.global : record.local).offloadPolicies
-        try await services.authorize(
-          offload: request.value(JSONValue.self, endpoint.path).keepingSecrets(of: stored),
-          over: OffloadFields(policies.policies(for: request.namespace)), request)
+        offload = try await services.authorizedOffloadPolicy(of: request.wholeTopic(domain), request)
       }
       try await policies.updateTopicPolicies(
         try request.wholeTopic(domain), isGlobal: try request.flag("isGlobal"), request.edit(of: .policy(endpoint.path))
       ) {
-        let before = $0.offloadPolicies
         try endpoint.set(&$0, request)
-        $0.offloadPolicies = $0.offloadPolicies?.keepingSecrets(of: before)
+        if let offload { $0.offloadPolicies = offload }
       }
       if endpoint.path == "delayedDelivery" { return services.storedDelayedDelivery(request) }
       if endpoint.path == "retention" {

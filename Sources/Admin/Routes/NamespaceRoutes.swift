@@ -36,9 +36,7 @@ struct NamespaceRoutes {
       // The body may be a copy of another namespace, whose refill does not apply to this one.
       body.refilled = nil
       if body.refill?.stage != .creating { body.refill = nil }
-      if body.relay != nil || body.refill != nil || body.replicationWeight != nil || body.replicationBandwidth != nil {
-        try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
-      }
+      try services.authorizeCreation(with: body, request)
       if let bundles = try request.queryNumber("bundles"), bundles != 0 {
         guard (1...65_536).contains(bundles) else {
           throw PolicyError(.badRequest, "Invalid number of bundles \(bundles): must be between 1 and 65536")
@@ -47,7 +45,6 @@ struct NamespaceRoutes {
       }
       var warning: String?
       if let affinity = body.bookieAffinityGroup {
-        try services.configuration.doorkeeper.require(Permission(.operate), of: request.principal, by: policies)
         warning = try await services.shortage(of: affinity, body.persistence)
       }
       if let offload = body.offloadPolicies { try await services.authorize(offload: offload, request) }
@@ -58,6 +55,7 @@ struct NamespaceRoutes {
       return services.stored(lacking: MissingFeature.requested(by: body), warning: warning)
     }
     routes.delete(one, needs: .administer) { request in
+      try await services.authorizeDeletion(request)
       try await services.broker.deleter.deleteNamespace(try request.namespace, force: try request.flag("force"))
       let warning: String =
         "Deleted by force, which Pulsar refuses by default; forceDeleteNamespaceAllowed=false prevents it"

@@ -109,7 +109,7 @@ public final class TopicDeleter: Sendable {
     if !force, context.policies.cachedPolicies(for: namespace) != nil {
       let partitioned = TopicDomain.allCases.flatMap { context.policies.partitionedTopics(in: namespace, domain: $0) }
       let topics = try await catalog.listTopics(in: namespace)
-      if let example = (topics + partitioned).first(where: { !$0.localName.hasPrefix("__") }) {
+      if let example = (topics + partitioned).first(where: { !$0.isSystemTopic }) {
         throw PolicyError(
           code: .notEmpty, "Cannot delete non-empty namespace \(namespace): it still contains \(example)")
       }

@@ -14,6 +14,14 @@ package struct OffloadFields: Hashable, Sendable {
   package static let keySecret: String = "s3ManagedLedgerOffloadCredentialSecret"
   package static let role: String = "s3ManagedLedgerOffloadRole"
   package static let readPriorities: [String] = ["tiered-storage-first", "bookkeeper-first"]
+  /// The fields that a namespace can also set separately.
+  static let numbers: [String] = [thresholdBytes, thresholdSeconds, deletionLagMs]
+
+  /// A read priority as Pulsar's admin client reads it in JSON, such as `BOOKKEEPER_FIRST`.
+  package static func jsonName(ofReadPriority text: String) throws(InputError) -> String {
+    let word: String = try WordText.read(text, of: readPriorities)
+    return word.uppercased().split(separator: "-").joined(separator: "_")
+  }
 
   /// Null and empty fields are left out.
   private var values: [String: String] = [:]
@@ -53,14 +61,15 @@ package struct OffloadFields: Hashable, Sendable {
 }
 
 extension NamespacePolicies {
-  /// The thresholds and the deletion lag in the form of an offload policy; nil if none of them is set.
-  package var separateOffloadSettings: JSONValue? {
+  /// The policies with the values in force in place of separate settings that the offload policy overrides.
+  package var withOffloadSettingsInForce: NamespacePolicies {
     let applied: OffloadFields = OffloadFields(self)
-    var fields: NameMap<JSONValue> = [:]
-    for key in [OffloadFields.thresholdBytes, OffloadFields.thresholdSeconds, OffloadFields.deletionLagMs] {
-      fields[key] = applied[key].flatMap { Int64($0) }.map(JSONValue.integer)
-    }
-    return fields.isEmpty ? nil : .object(fields)
+    func number(_ key: String) -> Int64? { applied[key].flatMap { Int64($0) } }
+    var shown: NamespacePolicies = self
+    shown.offloadThreshold = number(OffloadFields.thresholdBytes) ?? self.offloadThreshold
+    shown.offloadThresholdInSeconds = number(OffloadFields.thresholdSeconds) ?? self.offloadThresholdInSeconds
+    shown.offloadDeletionLagMs = number(OffloadFields.deletionLagMs) ?? self.offloadDeletionLagMs
+    return shown
   }
 
   /// Copies a separate offload setting into the offload policy if that has the same field, so that the later change applies.

@@ -1,4 +1,6 @@
+import Bytes
 import Inputs
+import JSONCoding
 
 /// The offload settings that apply to a topic. Each field is the topic's, else the namespace's, else the broker's.
 package struct OffloadPolicy: Sendable {
@@ -15,6 +17,12 @@ package struct OffloadPolicy: Sendable {
     package let key: Key?
     /// Whether it is a directory, or an endpoint for the broker's credentials, that the broker's configuration lacks.
     package let needsSuperuser: Bool
+  }
+
+  /// Who receives the signed requests. A signature can be replayed, so a key is used only with the server it was set for.
+  package struct Server: Hashable, Sendable {
+    let driver: OffloadDriver?
+    let endpoint: String?
   }
 
   /// When ledgers go. Nil means never.
@@ -38,6 +46,48 @@ package struct OffloadPolicy: Sendable {
     self.init(
       topic: OffloadFields(topic?.offloadPolicies), namespace: namespace.map { OffloadFields($0) } ?? OffloadFields(),
       broker: broker)
+  }
+
+  private init(levels: [OffloadFields]) { self.levels = levels }
+
+  package var server: Server {
+    // Without a valid driver, no request is sent.
+    guard let kind = try? driver() else { return Server(driver: nil, endpoint: nil) }
+    let endpoint: String? = value(kind.keys("ServiceEndpoint"), kind)
+    return Server(driver: kind, endpoint: endpoint.map { (try? OffloadPlace.checked(endpoint: $0)) ?? $0 })
+  }
+
+  /// Whether the topic's own key would go to another server, other than the broker's, if the namespace had these settings.
+  package func redirectsKey(under namespace: OffloadFields) -> Bool {
+    let next: Server = OffloadPolicy(topic: levels[0], namespace: namespace, broker: levels[2]).server
+    return levels[0][OffloadFields.keySecret] != nil && next.driver != nil && next != server
+      && next != OffloadPolicy(broker: levels[2]).server
+  }
+
+  /// The most specific stored policy, with the values that it inherits. It contains secrets. Nil if nothing is set.
+  package func completing(_ stored: JSONValue?) -> JSONValue? {
+    guard stored != nil || isRequested || !levels[1].isEmpty else { return nil }
+    guard case .object(var fields) = stored ?? JSONValue.object([:]) else { return stored }
+    let own: OffloadFields = OffloadFields(stored)
+    func inherit(_ keys: [String], _ text: String?) {
+      guard let text, keys.allSatisfy({ own[$0] == nil }) else { return }
+      fields[keys[0]] = JSONValue.string(text)
+    }
+    for name in OffloadFields.numbers where own[name] == nil {
+      if let number = self[name].flatMap({ Int64($0) }) { fields[name] = JSONValue.integer(number) }
+    }
+    for name in [OffloadFields.driver, OffloadFields.readPriority] { inherit([name], self[name]) }
+    guard let kind = server.driver else { return .object(fields) }
+    guard kind != .filesystem else {
+      inherit([OffloadFields.directory], value([OffloadFields.directory], kind))
+      return .object(fields)
+    }
+    for name in ["Bucket", "Region", "ServiceEndpoint"] { inherit(kind.keys(name), value(kind.keys(name), kind)) }
+    // Half a key is not used.
+    let used: Key? = try? key(kind)
+    inherit([OffloadFields.keyID], used?.id)
+    inherit([OffloadFields.keySecret], used?.secret)
+    return .object(fields)
   }
 
   /// Whether it asks for offloading at all: it has a driver or a threshold.
@@ -111,7 +161,8 @@ package struct OffloadPolicy: Sendable {
   }
 
   private func key(_ driver: OffloadDriver) throws(InputError) -> Key? {
-    for level in levels(for: driver).prefix(levels.count - 1) {
+    for (index, level) in levels(for: driver).prefix(levels.count - 1).enumerated() {
+      guard OffloadPolicy(levels: Array(levels.dropFirst(index))).server == server else { return nil }
       switch (level[OffloadFields.keyID], level[OffloadFields.keySecret]) {
       case (nil, nil): continue
       case (let id?, let secret?) where secret != "***": return Key(id: id, secret: secret)

@@ -37,6 +37,18 @@ extension JSONValue {
     }
   }
 
+  /// An offload policy as the admin API shows it.
+  package var shownAsOffloadPolicy: JSONValue {
+    guard case .object(var fields) = hidingSecrets else { return hidingSecrets }
+    // An invalid priority is shown as it was stored.
+    if case .string(let text)? = fields[OffloadFields.readPriority],
+      let name = try? OffloadFields.jsonName(ofReadPriority: text)
+    {
+      fields[OffloadFields.readPriority] = JSONValue.string(name)
+    }
+    return .object(fields)
+  }
+
   private func shown(under key: String) -> JSONValue {
     Self.isSecret(key) && self != .null && self != .string("") ? Self.hidden : hidingSecrets
   }
@@ -59,8 +71,8 @@ extension String {
 extension NamespacePolicies {
   /// The policies as the admin API shows them.
   package var hidingSecrets: NamespacePolicies {
-    var shown = self
-    shown.offloadPolicies = self.offloadPolicies?.hidingSecrets
+    var shown: NamespacePolicies = withOffloadSettingsInForce
+    shown.offloadPolicies = self.offloadPolicies?.shownAsOffloadPolicy
     return shown
   }
 }
@@ -69,7 +81,7 @@ extension TopicPolicies {
   /// The policies as the admin API shows them.
   package var hidingSecrets: TopicPolicies {
     var shown = self
-    shown.offloadPolicies = self.offloadPolicies?.hidingSecrets
+    shown.offloadPolicies = self.offloadPolicies?.shownAsOffloadPolicy
     return shown
   }
 }

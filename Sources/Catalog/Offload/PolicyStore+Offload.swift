@@ -13,4 +13,19 @@ extension PolicyStore {
     }
     return all.filter(\.policy.isRequested)
   }
+
+  /// A topic whose own key would go to another server if its namespace had the settings `new` instead of `old`.
+  package func topicWithRedirectedKey(
+    in namespace: NamespaceName, by new: OffloadFields, insteadOf old: OffloadFields, broker: OffloadFields
+  ) -> TopicName? {
+    func isRedirected(_ policies: TopicPolicies) -> Bool {
+      OffloadPolicy(topic: OffloadFields(policies.offloadPolicies), namespace: old, broker: broker)
+        .redirectsKey(under: new)
+    }
+    var topics: [TopicName] = []
+    for (topic, record) in allTopicPolicies() where topic.namespace == namespace {
+      if isRedirected(record.local) || isRedirected(record.global) { topics.append(topic) }
+    }
+    return topics.min()
+  }
 }

@@ -74,7 +74,7 @@ struct OffloadPolicyOptions: PolicyOptions {
       var texts: [String: String?] = [
         OffloadFields.driver: driver, OffloadFields.directory: directory.map { "file://\($0)" },
         OffloadFields.keyID: keyID, OffloadFields.keySecret: key,
-        OffloadFields.readPriority: try priority.map { try WordText.read($0, of: OffloadFields.readPriorities) },
+        OffloadFields.readPriority: try priority.map { try OffloadFields.jsonName(ofReadPriority: $0) },
       ]
       for (setting, text) in [("Bucket", bucket), ("Region", bucketRegion), ("ServiceEndpoint", endpoint)] {
         texts[kind?.keys(setting).first ?? "managedLedgerOffload\(setting)"] = text
