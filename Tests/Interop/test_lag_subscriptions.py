@@ -11,6 +11,7 @@ import requests
 
 from meridian import Mesh, eventually
 from processes import run
+from sites import Sites
 from verification import verify
 
 
@@ -107,3 +108,33 @@ def test_the_age_of_a_backlog_needs_no_quota_and_a_cursor_is_reset_to_a_timestam
     assert reset("1h") == 2
     region.admin("PUT", f"{path}/unload")
     eventually(lambda: 1 <= age() <= time.time() - start)
+
+
+def test_a_broker_can_disable_replicated_subscriptions(tmp_path):
+    topic, path = "persistent://acme/orders/t", "persistent/acme/orders/t"
+    reason = "enableReplicatedSubscriptions is false in eu"
+
+    def subscriptions(site):
+        return site.admin("GET", f"{path}/stats")["subscriptions"]
+
+    def plan(target):
+        return sites.run("failover", "plan", "acme/orders", "--to", target, code=None)
+
+    sites = Sites(tmp_path)
+    us, eu = sites.all
+    eu.settings["enableReplicatedSubscriptions"] = "false"
+    with sites:
+        sites.run("replication", "enable", "acme/orders", "--regions", "us,eu", "--subscriptions")
+        for site in sites.all:
+            site.admin("PUT", f"{path}/subscription/in-{site.name}?replicated=true")
+        assert not subscriptions(eu)["in-eu"]["isReplicated"]
+        eventually(lambda: reason in sites.run("lag", "--subs", code=None), within=60)
+        assert [list(subscriptions(site)) for site in sites.all] == [["in-us"], ["in-eu"]]
+        eventually(lambda: f"in-us on {topic} ({reason}" in plan("eu"))
+        assert f"in-eu on {topic} ({reason})" in plan("us")
+        eu.admin("POST", f"{path}/subscription/in-eu/replicatedSubscriptionStatus", True, ok=(412,))
+
+        eu.stop()
+        eu.settings["enableReplicatedSubscriptions"] = "true"
+        eu.start()
+        eventually(lambda: all(sorted(subscriptions(site)) == ["in-eu", "in-us"] for site in (eu, us)), within=60)

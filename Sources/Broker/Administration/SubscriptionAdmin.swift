@@ -135,7 +135,13 @@ public final class SubscriptionAdmin: Sendable {
       throw BrokerError(.notAllowed, "Subscriptions of non-persistent topics cannot be replicated")
     }
     if try await peers.passOn(.setReplicated(name: subscription, isOn: isOn), for: name) { return }
-    try await topics.existingTopic(name).setReplicated(isOn, subscription: subscription)
+    let topic: Topic = try await topics.existingTopic(name)
+    guard !isOn || topic.configuration.enableReplicatedSubscriptions else {
+      throw BrokerError(
+        .preconditionFailed,
+        "Cannot replicate subscription \(subscription): this broker runs with enableReplicatedSubscriptions=false")
+    }
+    try await topic.setReplicated(isOn, subscription: subscription)
   }
 
   /// Makes the first message stored at or after a time the next one for the subscription.

@@ -1,7 +1,8 @@
 extension KeyClassification {
   /// Ignored keys that can request behavior which Meridian lacks. Such a value is accepted with a warning.
-  static let warned: [KeyPromise] = [featureWarnings, regionWarnings, topicWarnings, storageWarnings, securityWarnings]
-    .flatMap { $0 }
+  static let warned: [KeyPromise] = [
+    featureWarnings, pluginWarnings, regionWarnings, topicWarnings, storageWarnings, securityWarnings,
+  ].flatMap { $0 }
 
   /// Settings that earlier releases ignored. An invalid value causes only a warning, so that existing files still start.
   static let formerlyIgnored: Set<String> = [
@@ -9,6 +10,7 @@ extension KeyClassification {
     "subscriptionKeySharedEnable", "exposingBrokerEntryMetadataToClientEnabled",
     "createTopicToRemoteClusterForReplication", "functionWorkerWebServiceURL", "functionWorkerWebServiceURLTLS",
     "enableBrokerSideSubscriptionPatternEvaluation", "subscriptionPatternMaxLength",
+    "compactionServiceFactoryClassName", "enableReplicatedSubscriptions",
   ]
 
   private static let featureWarnings: [KeyPromise] = [
@@ -60,6 +62,45 @@ extension KeyClassification {
     KeyPromise(
       "splitTopicAndPartitionLabelInPrometheus", only: .no,
       "metrics have no partition label; the topic label includes the partition"),
+    KeyPromise(
+      "healthCheckMetricsUpdateTimeInSeconds", only: .zero,
+      "/metrics has no pulsar_health series; probe /admin/v2/brokers/health instead"),
+    KeyPromise("exposePublisherStats", only: .yes, "producers cannot be left out of the statistics"),
+    KeyPromise(
+      "aggregatePublisherStatsByProducerName", only: .no,
+      "this key does not change how the statistics of a partitioned topic list its producers"),
+    KeyPromise("failureDomainsEnabled", only: .no, "bundles are assigned regardless of failure domains"),
+  ]
+
+  /// Pulsar's own classes request nothing that Meridian lacks. Any other class has behavior of its own.
+  private static let pluginWarnings: [KeyPromise] = [
+    KeyPromise(
+      "brokerEntryMetadataInterceptors",
+      only: .javaClass(["AppendBrokerTimestampMetadataInterceptor", "AppendIndexMetadataInterceptor"]),
+      "Java plugins are not loaded; each entry always has a broker timestamp and an index"),
+    KeyPromise(
+      "schemaRegistryCompatibilityCheckers",
+      only: .javaClass([
+        "JsonSchemaCompatibilityCheck", "AvroSchemaCompatibilityCheck", "ProtobufSchemaCompatibilityCheck",
+        "ProtobufNativeSchemaCompatibilityCheck",
+      ]), "Java plugins are not loaded; schemas get only the built-in compatibility checks"),
+    KeyPromise(
+      "schemaRegistryStorageClassName", only: .javaClass(["BookkeeperSchemaStorageFactory"]),
+      "Java plugins are not loaded; schemas are stored in the metadata store"),
+    KeyPromise(
+      "topicPoliciesServiceClassName", only: .javaClass(["SystemTopicBasedTopicPoliciesService"]),
+      "Java plugins are not loaded; topic policies are stored in the metadata store"),
+    KeyPromise(
+      "managedLedgerStorageClassName", only: .javaClass(["ManagedLedgerClientFactory"]),
+      "Java plugins are not loaded; messages are stored on the region's bookies"),
+    KeyPromise(
+      "dispatchRateLimiterFactoryClassName",
+      only: .javaClass(["DispatchRateLimiterFactoryAsyncTokenBucket", "DispatchRateLimiterFactoryClassic"]),
+      "Java plugins are not loaded; dispatch rates use the built-in limiter"),
+    KeyPromise(
+      "reppDnsResolverClass",
+      only: .javaClass(["ZkBookieRackAffinityMapping", "BookieRackAffinityMapping", "ScriptBasedMapping"]),
+      "Java plugins are not loaded; set networkLocation on each bookie to define its rack"),
   ]
 
   private static let regionWarnings: [KeyPromise] = [
@@ -71,9 +112,8 @@ extension KeyClassification {
       "bookkeeperMetadataServiceUri", only: .empty,
       "brokers find their bookies in the metadata store of the region (metadataStoreUrl)"),
     KeyPromise(
-      "enableReplicatedSubscriptions", only: .yes,
-      "replicated subscriptions cannot be disabled for a whole broker; turn them on or off per subscription or "
-        + "namespace"),
+      "replicatedSubscriptionsSnapshotFrequencyMillis", only: .words(["1000"]),
+      "snapshots are used only with Apache Pulsar clusters, and are taken once per second"),
     KeyPromise(
       "replicatorPrefix", only: .words(["pulsar.repl"]),
       "replicators are always named with the prefix pulsar.repl, and Pulsar clusters in the mesh must use it too"),
@@ -90,6 +130,10 @@ extension KeyClassification {
       "brokerDeduplicationProducerInactivityTimeoutMinutes", only: .words(["360"]),
       "the time for which a producer's sequence ID is kept is not configurable; "
         + "brokerDeduplicationMaxNumberOfProducers limits the number of producers"),
+    KeyPromise(
+      "subscriptionExpiryCheckIntervalInMinutes", only: .positive,
+      "this key does not disable subscription expiry; set subscriptionExpirationTimeMinutes and the namespace "
+        + "policies to 0"),
     KeyPromise(
       "additionalSystemCursorNames", only: .empty,
       "these subscriptions are not exempt from message TTL and subscription expiry"),
@@ -122,12 +166,18 @@ extension KeyClassification {
 
   private static let storageWarnings: [KeyPromise] = [
     KeyPromise(
-      "autoSkipNonRecoverableData", "managedLedgerForceRecovery", only: .no,
+      "autoSkipNonRecoverableData", "managedLedgerForceRecovery", "schemaLedgerForceRecovery", only: .no,
       "unreadable ledgers are never skipped automatically"),
     KeyPromise(
       "strictBookieAffinityEnabled", only: .no,
       "a namespace without a bookie affinity group may use the bookies of any group; set "
         + "bookkeeperClientIsolationGroups to restrict it"),
+    KeyPromise(
+      "bookkeeperClientMinAvailableBookiesInIsolationGroups", only: .zero,
+      "this key does not change when the secondary isolation groups are used"),
+    KeyPromise(
+      "managedLedgerMaxBatchDeletedIndexToPersist", only: .words(["10000"]),
+      "the number of partly acknowledged batches that a subscription saves is not configurable"),
     KeyPromise(
       "managedLedgerMaxEnsembleSize", "managedLedgerMaxWriteQuorum", "managedLedgerMaxAckQuorum", only: .words(["5"]),
       "persistence policies are not checked against this maximum"),

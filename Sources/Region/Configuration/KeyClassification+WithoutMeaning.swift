@@ -4,7 +4,6 @@ extension KeyClassification {
     (
       "Meridian has a single load balancing strategy with its own settings; see docs/concepts/brokers.md.",
       """
-      failureDomainsEnabled
       resourceUsageTransportPublishIntervalInSecs enableNamespaceIsolationUpdateOnTime
       loadBalancerPlacementStrategy lowerBoundarySheddingEnabled
       loadBalancerLoadPlacementStrategy loadBalancerReportUpdateThresholdPercentage
@@ -93,7 +92,7 @@ extension KeyClassification {
       metadataStoreBatchingEnabled metadataStoreBatchingMaxDelayMillis metadataStoreBatchingMaxOperations
       metadataStoreBatchingMaxSizeKb metadataStoreConfigPath topicNameCacheMaxCapacity
       maxSecondsToClearTopicNameCache systemTopicSchemaCompatibilityStrategy
-      managedLedgerMaxUnackedRangesToPersistInMetadataStore schemaLedgerForceRecovery
+      managedLedgerMaxUnackedRangesToPersistInMetadataStore
       managedLedgerMetadataOperationsTimeoutSeconds managedLedgerInfoCompressionType
       managedLedgerInfoCompressionThresholdInBytes managedCursorInfoCompressionType
       managedCursorInfoCompressionThresholdInBytes topicPoliciesCacheInitTimeoutSeconds metadataStoreSerDesThreads
@@ -186,8 +185,8 @@ extension KeyClassification {
       metricsBufferResponse
       exposeManagedLedgerMetricsInPrometheus jvmGCMetricsLoggerClassName
       exposePreciseBacklogInPrometheus metricsServletTimeoutMs exposeSubscriptionBacklogSizeInPrometheus
-      exposePublisherStats statsUpdateFrequencyInSecs
-      statsUpdateInitialDelayInSecs healthCheckMetricsUpdateTimeInSeconds aggregatePublisherStatsByProducerName
+      statsUpdateFrequencyInSecs
+      statsUpdateInitialDelayInSecs
       enableStatistics statsProviderClass sanityCheckMetricsEnabled enableTaskExecutionStats
       prometheusStatsLatencyRolloverSeconds exposeDefaultJVMMetrics codahaleStatsPrefix
       codahaleStatsOutputFrequencySeconds codahaleStatsGraphiteEndpoint codahaleStatsCSVEndpoint
@@ -197,12 +196,10 @@ extension KeyClassification {
     (
       "Java plugins are not supported.",
       """
-      dispatchRateLimiterFactoryClassName dispatcherEntryFilterRescheduledMessageDelay
+      dispatcherEntryFilterRescheduledMessageDelay
       entryFiltersDirectory allowOverrideEntryFilters brokerInterceptorsDirectory protocolHandlerDirectory
       useSeparateThreadPoolForProtocolHandlers topicsPatternRegexImplementation
-      topicPoliciesServiceClassName brokerEntryMetadataInterceptors managedLedgerStorageClassName
-      schemaRegistryStorageClassName schemaRegistryCompatibilityCheckers
-      additionalServletDirectory disableBrokerInterceptors reppDnsResolverClass httpServerClass
+      additionalServletDirectory disableBrokerInterceptors httpServerClass
       ignoreExtraServerComponentsStartupFailures
       """
     ),
@@ -270,7 +267,6 @@ extension KeyClassification {
     (
       "Subscription snapshots are used only with Apache Pulsar peers, and their timing and number are fixed.",
       """
-      replicatedSubscriptionsSnapshotFrequencyMillis
       replicatedSubscriptionsSnapshotTimeoutSeconds replicatedSubscriptionsSnapshotMaxCachedPerSubscription
       """
     ),
@@ -286,7 +282,7 @@ extension KeyClassification {
       "This dispatch setting has no equivalent in Meridian.",
       """
       acknowledgmentAtBatchIndexLevelEnabled subscriptionBacklogScanMaxTimeMs
-      subscriptionBacklogScanMaxEntries subscriptionExpiryCheckIntervalInMinutes
+      subscriptionBacklogScanMaxEntries
       subscriptionKeySharedUseClassicPersistentImplementation subscriptionSharedUseClassicPersistentImplementation
       keySharedUnblockingIntervalMs maxUnackedMessagesPerSubscriptionOnBrokerBlocked
       unblockStuckSubscriptionEnabled
@@ -313,9 +309,8 @@ extension KeyClassification {
       bookkeeperClientQuarantineRatio bookkeeperClientGetBookieInfoIntervalSeconds
       bookkeeperClientGetBookieInfoRetryIntervalSeconds bookkeeperExplicitLacIntervalInMills
       managedLedgerCursorPositionFlushSeconds
-      managedLedgerCursorResetLedgerCloseTimestampMaxClockSkewMillis managedLedgerMaxBatchDeletedIndexToPersist
+      managedLedgerCursorResetLedgerCloseTimestampMaxClockSkewMillis
       persistentUnackedRangesWithMultipleEntriesEnabled
-      bookkeeperClientMinAvailableBookiesInIsolationGroups
       """
     ),
   ]

@@ -5,12 +5,12 @@ import Inputs
 struct KeyPromise: Sendable {
   /// Which values ask for nothing.
   enum Harmless: Sendable {
-    case no, yes, zero
+    case no, yes, zero, positive
     /// Nothing at all.
     case empty
     /// One of these, or parts of them.
     case words([String])
-    /// One of these classes, in any package.
+    /// One or more of these classes, in any package.
     case javaClass([String])
   }
 
@@ -31,6 +31,7 @@ struct KeyPromise: Sendable {
     case .no: "false"
     case .yes: "true"
     case .zero: "0"
+    case .positive: "a number above 0"
     case .empty: "an empty value"
     case .words(let words), .javaClass(let words): words.joined(separator: " or ")
     }
@@ -43,8 +44,10 @@ struct KeyPromise: Sendable {
     case .no: isHarmless = try !BooleanText.read(text)
     case .yes: isHarmless = try BooleanText.read(text)
     case .zero: isHarmless = Double(text).map { $0 <= 0 } ?? false
+    case .positive: isHarmless = Double(text).map { $0 > 0 } ?? false
     case .empty: isHarmless = false
-    case .javaClass(let names): isHarmless = names.contains { ".\(text)".hasSuffix(".\($0)") }
+    case .javaClass(let names):
+      isHarmless = ListText.read(text).allSatisfy { item in names.contains { ".\(item)".hasSuffix(".\($0)") } }
     case .words(let words): isHarmless = words.contains { $0.lowercased() == text.lowercased() }
     }
     guard isHarmless else { throw InputError(reason, write: form) }

@@ -98,11 +98,22 @@ extension StandaloneConfiguration {
     Setting(
       "compactionServiceFactoryClassName",
       "With org.apache.pulsar.compaction.EventTimeCompactionServiceFactory, compaction keeps each key's message with the "
-        + "highest event time. With any other value, it keeps the latest one.",
+        + "highest event time. Otherwise it keeps the latest one; a class that is not Pulsar's causes a warning.",
       show: {
         "org.apache.pulsar.compaction.\($0.broker.compaction.order == .log ? "Pulsar" : "EventTime")CompactionServiceFactory"
       },
-      read: { $0.broker.compaction.order = $1.hasSuffix("EventTimeCompactionServiceFactory") ? .eventTime : .log }),
+      read: { configuration, text in
+        let usesEventTime: Bool = text.hasSuffix("EventTimeCompactionServiceFactory")
+        guard usesEventTime || ".\(text)".hasSuffix(".PulsarCompactionServiceFactory") else {
+          throw InputError(
+            "Java plugins are not loaded, so compaction keeps the latest message of each key",
+            write: "PulsarCompactionServiceFactory or EventTimeCompactionServiceFactory")
+        }
+        configuration.broker.compaction.order = usesEventTime ? .eventTime : .log
+      }),
+    .flag(
+      "enableReplicatedSubscriptions", \.broker.enableReplicatedSubscriptions,
+      "Allow replicated subscriptions; if false, the broker neither sends nor applies their acknowledgements."),
     .duration(
       "topicCompactionTombstoneRetentionSeconds", \.broker.compaction.tombstoneRetention, .seconds(1), 0,
       "Minimum time, in seconds, for which the compacted view of a replicated topic, or one ordered by event time, "

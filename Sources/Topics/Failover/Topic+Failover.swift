@@ -73,9 +73,11 @@ extension Topic {
     facts.keys = .init(compaction: log.cursors[CompactionCursor.name]?.properties, trimmedThrough: log.trimmedThrough)
     let copies = facts.isReplicated ? subscriptionSync.copies(in: target) : []
     facts.subscriptions = subscriptions.durable.sorted { $0.name < $1.name }.map { subscription in
-      FailoverFacts.Subscription(
-        name: subscription.name, isReplicated: subscription.isReplicated,
-        copy: copies.first { $0.subscription.utf8.elementsEqual(subscription.name.utf8) })
+      var copy: SubscriptionCopyStats? = copies.first { $0.subscription.utf8.elementsEqual(subscription.name.utf8) }
+      if let reason: String = subscriptionSync.disabledReason {
+        copy = SubscriptionCopyStats(subscription: subscription.name, region: target, problem: reason)
+      }
+      return FailoverFacts.Subscription(name: subscription.name, isReplicated: subscription.isReplicated, copy: copy)
     }
     facts.readers = subscriptions.count - facts.subscriptions.count
     return facts

@@ -78,6 +78,8 @@ public struct BrokerConfiguration: Sendable {
   package var maxConsumerMetadataSize: Int = 0
   /// Whether Key_Shared subscriptions are allowed, whatever the policies say.
   package var subscriptionKeySharedEnable: Bool = true
+  /// Whether subscriptions can be replicated, whatever their flags and the policies say.
+  package var enableReplicatedSubscriptions: Bool = true
   /// Bundles of a new namespace whose creator specifies no number.
   package var defaultNumberOfNamespaceBundles: Int = PolicyStore.defaultNumberOfNamespaceBundles
   /// Topic list watchers on one connection, 0 for no limit.

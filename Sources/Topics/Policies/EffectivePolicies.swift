@@ -69,6 +69,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var deletesCaughtUp = false
   /// Minutes without consumers after which a subscription is deleted; 0 for never.
   public var subscriptionExpirationMinutes = 0
+  /// The broker's `enableReplicatedSubscriptions`.
+  let allowsReplicatedSubscriptions: Bool
 
   /// What holds for a topic of `namespace` with the topic's own policies, in the region of `configuration`.
   public init(
@@ -81,6 +83,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     self.limits = limits
     offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))
     replicationWeight = applied.replicationWeight
+    allowsReplicatedSubscriptions = configuration.enableReplicatedSubscriptions
     compactionThreshold = applied.compactionThreshold
     replicationQuorum = namespace.replicationQuorum
     isDeduplicationEnabled = applied.deduplicationEnabled

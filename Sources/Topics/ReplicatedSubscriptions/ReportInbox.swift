@@ -52,6 +52,7 @@ final class ReportInbox: @unchecked Sendable {
   private static func apply(
     _ progress: SubscriptionReport.Progress, to name: String, from region: String, in topic: Topic
   ) async throws -> SubscriptionReply {
+    if let reason: String = topic.subscriptionSync.disabledReason { return .refused(reason) }
     let (host, here) = (topic.subscriptionSync.requireHost(), topic.localCluster)
     if let deletion = host.tombstones[name], progress.generation.isDeleted(by: deletion) {
       return .refused("the subscription was deleted in \(here)")

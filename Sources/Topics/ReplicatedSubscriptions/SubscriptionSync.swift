@@ -52,13 +52,20 @@ struct SubscriptionSync: Sendable {
 
   // MARK: Turning it on and off
 
+  /// Why this broker replicates no subscription; nil if it does. Their flags stay stored.
+  var disabledReason: String? {
+    topic.sharedPolicies.value.allowsReplicatedSubscriptions
+      ? nil : "enableReplicatedSubscriptions is false in \(topic.localCluster)"
+  }
+
   /// Applies the policies and the subscription's own flag.
   func apply(to subscription: Subscription) {
     guard subscription.isDurable else { return }
     let (regions, isDefault) = (
       topic.sharedPolicies.value.plan.remoteClusters, topic.sharedPolicies.value.applied.replicateSubscriptions
     )
-    subscription.isReplicated = subscription.isFlaggedReplicated || isDefault && !subscription.isReplicationTurnedOff
+    let isRequested: Bool = subscription.isFlaggedReplicated || isDefault && !subscription.isReplicationTurnedOff
+    subscription.isReplicated = isRequested && disabledReason == nil
     if subscription.isReplicated && !regions.isEmpty || subscription.cursor.replication != nil {
       requireHost().track(subscription)
     }
@@ -69,7 +76,7 @@ struct SubscriptionSync: Sendable {
 
   /// What the cursor of a subscription that starts in this region is created with.
   func initialReplication(of name: String, isFlagged: Bool) -> CursorReplication? {
-    guard isFlagged || topic.sharedPolicies.value.applied.replicateSubscriptions,
+    guard isFlagged || topic.sharedPolicies.value.applied.replicateSubscriptions, disabledReason == nil,
       !topic.sharedPolicies.value.plan.remoteClusters.isEmpty
     else { return nil }
     let deletion = requireHost().tombstones[name]
@@ -264,7 +271,8 @@ struct SubscriptionSync: Sendable {
   }
 
   func receiveMarker(_ send: PublishRun.Send, of run: PublishRun, from producer: TopicProducer) {
-    guard case .pulsarReplicator(let cluster, _) = producer.kind, markerCarrier(cluster) != nil else { return }
+    guard case .pulsarReplicator(let cluster, _) = producer.kind, markerCarrier(cluster) != nil, disabledReason == nil
+    else { return }
     markerExchange().receive(send, of: run, from: producer, cluster: cluster, topic)
   }
 

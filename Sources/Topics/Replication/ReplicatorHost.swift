@@ -174,7 +174,8 @@ final class ReplicatorHost: @unchecked Sendable {
   /// invalidates their marks.
   func clearSettledMarks(of topic: Topic) async throws {
     let cleared: [TopicCursor] = await topic.perform { topic in
-      guard Self.hasReplicatedCursors(topic) else { return [] }
+      // A mark from before replication was disabled would be valid again once it is enabled.
+      guard Self.hasReplicatedCursors(topic) || !topic.policies.allowsReplicatedSubscriptions else { return [] }
       let marked: [TopicCursor] = topic.sharedPolicies.value.plan.remoteClusters.sorted()
         .compactMap { topic.log.cursors[Topic.replicatorCursorName($0)] }
         .filter { $0.properties[.settled] != nil }

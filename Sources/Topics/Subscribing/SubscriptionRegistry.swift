@@ -228,7 +228,8 @@ package struct SubscriptionRegistry: Sendable {
     let subscription = Subscription(
       topic: topic.name, name: name, log: topic.log, cursor: cursor,
       configuration: limits(), properties: SubscriptionProperties.decode(cursor.attachment ?? []),
-      isReplicated: cursor.properties[.replicated] == 1, wallClockMs: { WallClock.nowMs() })
+      isReplicated: cursor.properties[.replicated] == 1 && topic.policies.allowsReplicatedSubscriptions,
+      wallClockMs: { WallClock.nowMs() })
     self[name] = subscription
     if topic.lifecycle.isTerminated { subscription.topicTerminated() }
   }

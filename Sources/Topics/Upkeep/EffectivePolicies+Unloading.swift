@@ -14,6 +14,11 @@ extension EffectivePolicies {
 
   /// Whether the subscription with these cursor properties is replicated.
   func replicates(_ properties: [String: Int64]) -> Bool {
+    allowsReplicatedSubscriptions && requestsReplication(properties)
+  }
+
+  /// Whether its own flag or the namespace policy asks for replication, even if the broker does not allow it.
+  func requestsReplication(_ properties: [String: Int64]) -> Bool {
     properties[.replicated] == 1
       || applied.replicateSubscriptions && properties[.replicationOff] == nil
   }

@@ -260,7 +260,9 @@ package struct TopicMaintenance: Sendable {
     let limitMs = Int64(topic.policies.subscriptionExpirationMinutes) * 60_000
     guard limitMs > 0 else { return [] }
     var expired: [Subscription] = []
-    for subscription in topic.subscriptions.durable where !subscription.isReplicated && !subscription.isClosed {
+    for subscription in topic.subscriptions.durable where !subscription.isClosed {
+      // Other regions may count on this copy, even while this broker does not replicate it.
+      guard !topic.policies.requestsReplication(subscription.cursor.properties) else { continue }
       let since = subscription.cursor.properties[.idleSinceMs]
       if !subscription.consumers.isEmpty {
         subscription.noteUse()

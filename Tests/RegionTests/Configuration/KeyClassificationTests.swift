@@ -52,6 +52,22 @@ import Testing
       configuration.fileWarnings == ["defaultNumberOfNamespaceBundles is ignored: `0` is outside the range 1 to 65536"])
   }
 
+  @Test(arguments: [
+    ("compactionServiceFactoryClassName", "a.PulsarCompactionServiceFactory", "com.acme.OwnCompactionServiceFactory"),
+    ("compactionServiceFactoryClassName", "a.EventTimeCompactionServiceFactory", "a.EventTimeCompactionService"),
+    (
+      "brokerEntryMetadataInterceptors",
+      "a.AppendIndexMetadataInterceptor, a.AppendBrokerTimestampMetadataInterceptor",
+      "com.acme.Own,a.AppendIndexMetadataInterceptor"
+    ),
+    ("subscriptionExpiryCheckIntervalInMinutes", "1", "0"), ("failureDomainsEnabled", "false", "true"),
+    ("enableReplicatedSubscriptions", "false", "maybe"),
+  ])
+  func onlyAValueThatIsNotHonoredCausesAWarning(key: String, honored: String, ignored: String) throws {
+    #expect(try region([key: honored]).fileWarnings == [])
+    #expect(try region([key: ignored]).fileWarnings.map { $0.hasPrefix("\(key) is ignored: ") } == [true])
+  }
+
   @Test func noRoleHasTwoSettingsOfOneName() {
     let region = (StandaloneConfiguration.settings + StandaloneConfiguration.bookieSettings).map(\.name)
     let bookie = BookieProcessConfiguration.settings.map(\.name)
