@@ -28,6 +28,31 @@ import Testing
     }
   }
 
+  @Test(arguments: leaks) func removesASecretFromFilesAndLabels(leak: String) {
+    let lines = Redactor().redact(lines: Array("PRIVATE KEY-----\n\(leak)\n".utf8))
+    #expect(!String(decoding: lines, as: UTF8.self).contains("HUSH"))
+    var metrics = MetricsRedactor(Redactor())
+    let series = metrics.redact(Array("m{a=\(leak.debugDescription)} 1\n".utf8))
+    #expect(!String(decoding: series, as: UTF8.self).contains("HUSH"))
+  }
+
+  @Test(arguments: ["PRIVATE KEY-----", "-----BEGIN PRIVATE KEY-----", "token=", "token=\"", "secret:\\"])
+  func aNameHidesNoOtherRecord(name: String) {
+    let other = "m{subscription=\"other\"} 2\n"
+    let series = "m{subscription=\(name.debugDescription),topic=\"t\"} 1\n"
+    var metrics = MetricsRedactor(Redactor())
+    let text = String(decoding: metrics.redact(Array((series + other + series).utf8)), as: UTF8.self)
+    #expect(text.contains("\",topic=\"t\"} 1\n" + other) && text.hasSuffix("\",topic=\"t\"} 1\n"))
+    let table = Redactor().redact(lines: Array("a \(name)\nb 2 OK\nc \(name)\n".utf8))
+    #expect(String(decoding: table, as: UTF8.self).contains("\nb 2 OK\nc "))
+  }
+
+  @Test func unprintableCharactersInLabelsAreEscaped() {
+    var metrics = MetricsRedactor(Redactor())
+    let text = metrics.redact(Array("# TYPE m gauge\nm{a=\"\u{1B}[2J\u{9B}é\\\"\"} 1\n".utf8))
+    #expect(String(decoding: text, as: UTF8.self) == "# TYPE m gauge\n" + #"m{a="\\u{1B}[2J\\u{9B}é\""} 1"# + "\n")
+  }
+
   @Test func keepsWhatIsNotSecret() throws {
     let text = #"invalid token: expired; m{topic="persistent://a/b/c@d?e",url="http://h:1/"} 1 metadata:a,b"#
     #expect(Redactor().redact(text) == text)

@@ -6,6 +6,8 @@ struct BundleItem: Sendable {
   enum Content: Sendable {
     case json(JSONValue)
     case text([UInt8])
+    /// In the text format of Prometheus.
+    case metrics([UInt8])
 
     init(encoding value: some Encodable) throws { self = .json(try JSONValue(parsing: JSON.encode(value))) }
 

@@ -71,7 +71,10 @@ package struct DebugBundle: Sendable {
       case .json(let value)?:
         let text: String = String(decoding: try JSON.encode(redactor.redact(value), isIndented: true), as: UTF8.self)
         try archive.add(Array((text.printableJSON + "\n").utf8), at: item.path)
-      case .text(let text)?: try archive.add(redactor.redact(text), at: item.path)
+      case .text(let text)?: try archive.add(redactor.redact(lines: text), at: item.path)
+      case .metrics(let text)?:
+        var metrics: MetricsRedactor = MetricsRedactor(redactor)
+        try archive.add(metrics.redact(text), at: item.path)
       case nil: break
       }
     }

@@ -44,10 +44,13 @@ struct Redactor: Sendable {
     }
   }
 
-  func redact(_ text: String) -> String { String(decoding: redact(Array(text.utf8)), as: UTF8.self) }
+  func redact(_ text: String) -> String { String(decoding: redact(Array(text.utf8), hasRecords: false), as: UTF8.self) }
 
-  func redact(_ text: [UInt8]) -> [UInt8] {
-    let scanner: SecretScanner = SecretScanner(text: text)
+  /// Redacts a text file. Only a private key can continue on the next line.
+  func redact(lines: [UInt8]) -> [UInt8] { redact(lines, hasRecords: true) }
+
+  private func redact(_ text: [UInt8], hasRecords: Bool) -> [UInt8] {
+    let scanner: SecretScanner = SecretScanner(text: text, hasRecords: hasRecords)
     let secrets: [Range<Int>] = scanner.secrets + known.flatMap(scanner.occurrences(ofSecret:))
     var result: [UInt8] = []
     var end: Int = 0

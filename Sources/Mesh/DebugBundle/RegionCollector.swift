@@ -107,7 +107,7 @@ struct RegionCollector: Sendable {
       if response.header("X-Meridian-Omitted-Topics") != nil { omissions.append("topics are summed by namespace") }
       if excerpt.omittedLines > 0 { omissions.append("\(excerpt.omittedLines) lines were omitted") }
       return BundleItem(
-        path, .text(excerpt.text), omission: omissions.isEmpty ? nil : omissions.joined(separator: "; "))
+        path, .metrics(excerpt.text), omission: omissions.isEmpty ? nil : omissions.joined(separator: "; "))
     } catch {
       return BundleItem(path, error: error)
     }

@@ -6,7 +6,11 @@ struct SecretScanner {
     "password", "Password", "passwd", "secret", "Secret", "SecretKey", "token", "Token", "AccountKey", "privateKey",
   ]
 
+  private static let keyMark: String = "PRIVATE KEY-----"
+
   let text: [UInt8]
+  /// Whether each line is a record of its own. Users' names can look like the start of a secret, and must not hide other records.
+  var hasRecords: Bool = false
 
   var secrets: [Range<Int>] { Array([inURLs, inAddresses, tokens, inlineData, privateKeys, assignments].joined()) }
 
@@ -54,11 +58,29 @@ struct SecretScanner {
   }
 
   private var privateKeys: [Range<Int>] {
-    let marks: [Range<Int>] = find("PRIVATE KEY-----")
-    return stride(from: 0, to: marks.count, by: 2).map { index in
-      let start: Int = marks[index].upperBound
-      return index + 1 < marks.count ? start..<marks[index + 1].upperBound : quoted(from: start)
+    // Marks are not paired, because a name can contain one. What follows an end mark is not secret.
+    find(Self.keyMark).filter { !isEndMark($0) }.map { mark in
+      var end: Int = quoted(from: mark.upperBound).upperBound
+      while hasRecords, byte(end) == UInt8(ascii: "\n") {
+        let line: Range<Int> = run(from: end + 1) { $0 != UInt8(ascii: "\n") }
+        guard Self.isKeyLine(text[line]) else { break }
+        end = line.upperBound
+      }
+      return mark.upperBound..<(text[mark.upperBound..<end].firstRange(of: Array("-----END ".utf8))?.lowerBound ?? end)
     }
+  }
+
+  private func isEndMark(_ mark: Range<Int>) -> Bool {
+    // The words between the dashes, such as `END ENCRYPTED `.
+    let words: [UInt8] = text[..<mark.lowerBound].suffix(32).reversed().prefix { $0 != UInt8(ascii: "-") }.reversed()
+    return words.starts(with: "END ".utf8)
+  }
+
+  /// Base64, or a header of an encrypted key.
+  private static func isKeyLine(_ line: ArraySlice<UInt8>) -> Bool {
+    let content: ArraySlice<UInt8> = line.drop { $0 <= 0x20 }
+    return content.starts(with: "Proc-Type:".utf8) || content.starts(with: "DEK-Info:".utf8)
+      || content.allSatisfy { $0.isWordByte || "+/=\r".utf8.contains($0) }
   }
 
   /// `password=x`, `token:x` and `"client_secret": "x"`, but not prose such as `invalid token: expired`.
@@ -79,7 +101,9 @@ struct SecretScanner {
 
   private func quoted(from start: Int) -> Range<Int> {
     var end: Int = start
-    while end < text.count, text[end] != UInt8(ascii: "\"") { end += text[end] == UInt8(ascii: "\\") ? 2 : 1 }
+    while end < text.count, text[end] != UInt8(ascii: "\""), !hasRecords || text[end] != UInt8(ascii: "\n") {
+      end += text[end] == UInt8(ascii: "\\") && byte(end + 1) != UInt8(ascii: "\n") ? 2 : 1
+    }
     return start..<min(end, text.count)
   }
 
