@@ -91,3 +91,13 @@ def test_the_log_escapes_names(tmp_path):
     finally:
         region.stop()
     assert ESCAPED in checked((tmp_path / "log").read_bytes().decode())
+
+
+@pytest.mark.parametrize("name", ["a\x9bb", "a\x85", "\u0301a", " a\u202e "], ids=ascii)
+def test_the_cli_reaches_every_topic_that_the_api_creates(admin, region, name):  # noqa: F811
+    topic = f"persistent://public/default/{name}"
+    region.admin("PUT", f"persistent/public/default/{urllib.parse.quote(name)}")
+    checked(admin("topics", "stats", topic))
+    assert topic in region.admin("GET", "persistent/public/default")
+    checked(admin("topics", "delete", topic))
+    assert topic not in region.admin("GET", "persistent/public/default")

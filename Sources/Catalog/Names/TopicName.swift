@@ -34,6 +34,8 @@ public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible
   /// persistent. Throws ``BrokerError`` (`invalidTopicName`) that says what is wrong with it.
   public init(_ text: String) throws(BrokerError) {
     var domain = TopicDomain.persistent
+    // Split by bytes: a combining mark would form one `Character` with the slash before it.
+    let slash: UInt8 = UInt8(ascii: "/")
     var rest = Substring(text)
     if let scheme = text.firstRange(ofScheme: "://") {
       let name = String(text[..<scheme.lowerBound])
@@ -43,22 +45,24 @@ public struct TopicName: Hashable, Sendable, Comparable, CustomStringConvertible
       }
       domain = parsed
       rest = text[scheme.upperBound...]
-      guard rest.split(separator: "/", omittingEmptySubsequences: false).count >= 3 else {
+      guard rest.utf8.count(where: { $0 == slash }) >= 2 else {
         throw .invalidTopicName("invalid topic name '\(text)': expected \(name)://tenant/namespace/topic")
       }
     }
-    let parts = rest.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
+    let parts: [String] = rest.utf8.split(separator: slash, maxSplits: 2, omittingEmptySubsequences: false).map {
+      String(decoding: $0, as: UTF8.self)
+    }
     switch parts.count {
     case 1:
-      try self.init(domain: domain, namespace: .publicDefault, localName: String(parts[0]))
+      try self.init(domain: domain, namespace: .publicDefault, localName: parts[0])
     case 3:
       let namespace: NamespaceName
       do {
-        namespace = try NamespaceName(tenant: String(parts[0]), localName: String(parts[1]))
+        namespace = try NamespaceName(tenant: parts[0], localName: parts[1])
       } catch {
         throw .invalidTopicName("invalid topic name '\(text)': \(error.message)")
       }
-      try self.init(domain: domain, namespace: namespace, localName: String(parts[2]))
+      try self.init(domain: domain, namespace: namespace, localName: parts[2])
     default:
       throw .invalidTopicName("invalid topic name '\(text)': expected topic or tenant/namespace/topic")
     }

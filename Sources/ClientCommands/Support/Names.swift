@@ -44,7 +44,9 @@ struct TopicArgument: InputArgument {
       domain = typed
       rest = argument[colon...].dropFirst(3)
     }
-    let parts = rest.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
+    // Split by bytes: a combining mark would form one `Character` with the slash before it.
+    let parts: [String] = rest.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
     guard parts.count == 3 || parts.count == 1 && domain == nil, parts.allSatisfy({ !$0.isEmpty }) else {
       throw InputError("invalid topic name \(argument.shown)", write: Self.forms)
     }
@@ -67,9 +69,10 @@ struct TopicArgument: InputArgument {
 }
 
 extension String {
-  /// Refuses a name with a line end from a file, which nobody would see in a message.
+  /// Refuses a name with a line end from a file, which nobody would see in a message. Brokers accept the control
+  /// characters outside ASCII, so topics with those must stay reachable.
   fileprivate func checkVisible(_ what: String, write forms: String) throws(InputError) {
-    guard !hasControlCharacters else {
+    guard !utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
       throw InputError("invalid \(what) name \(shown): it contains control characters", write: forms)
     }
   }

@@ -6,7 +6,7 @@ import Testing
   @Test(arguments: [
     ("a", "persistent://public/default/a"), ("t/n/a", "persistent://t/n/a"),
     ("non-persistent://t/n/a", "non-persistent://t/n/a"), ("persistent://t/n/a/b", "persistent://t/n/a/b"),
-    ("persistent://t/n/ä b", "persistent://t/n/ä b"),
+    ("persistent://t/n/ä b", "persistent://t/n/ä b"), ("persistent://t/n/\u{301}a", "persistent://t/n/\u{301}a"),
   ])
   func fullAndShortNames(text: String, full: String) throws {
     #expect(try TopicName(text).description == full)
