@@ -302,3 +302,14 @@ def test_grouped_acknowledgements_of_the_view_are_replicated(mesh, orders):
         for message in [consumer.receive(20_000) for _ in range(3)]:
             consumer.acknowledge(message)
         eventually(lambda: backlog() == 0, what="eu delivers none of the older values")
+
+
+def test_latest_inclusive_is_the_newest_surviving_message(region, client, topic):
+    def latest(inclusive):
+        return read(client, topic, start=pulsar.MessageId.latest, start_message_id_inclusive=inclusive)
+
+    publish(client, topic, [("a", "1"), ("b", "1"), ("c", "1"), ("c", "")])
+    compact(region.admin, topic)
+    assert (latest(True), latest(False)) == ([("b", "1")], [])
+    trim(region.admin, topic)
+    assert (latest(True), latest(False)) == ([("b", "1")], [])

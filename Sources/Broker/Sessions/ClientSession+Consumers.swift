@@ -291,7 +291,9 @@ extension ClientSession {
       let markDelete = try await topic.onLoop { topic in
         topic.subscriptions[name].map { isCompacted ? $0.compactedMarkDelete : $0.markDelete }
       }
-      return (last, markDelete)
+      // Clients that start at "latest, inclusive" read the last message only if the mark-delete position is not after it.
+      // Compaction may have removed the entries in between.
+      return (last, last.entryID >= 0 ? markDelete.map { min($0, last.position) } : markDelete)
     } then: { session, result in
       switch result {
       case .success((var last, let markDelete)):
