@@ -30,7 +30,10 @@ extension Replicator: MarkerCarrier {
     } else if let open, open.mode == .watermark, !open.connection.linkCapabilities.supports(.streamBarrier) {
       obstacle = "snapshots need every region, and \(link.remote) runs an older release"
     }
-    return MarkerPeer(isPulsar: isToPulsar, stream: open?.epoch, stored: storedThrough, obstacle: obstacle)
+    let release: PulsarRelease? = open.flatMap { PulsarRelease(serverVersion: $0.connection.server.serverVersion) }
+    return MarkerPeer(
+      isPulsar: isToPulsar, stream: open?.epoch, stored: storedThrough, obstacle: obstacle,
+      createsCopiesAtEnd: release?.createsCopiesAtEnd == true)
   }
 
   var unsentEntries: [ClosedRange<Position>] {

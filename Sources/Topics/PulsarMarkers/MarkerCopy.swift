@@ -27,6 +27,10 @@ struct MarkerCopy: Sendable {
   private var isInFlight: Bool = false
   private var highestSent: Position = .earliest
   private var confirmed: Position?
+  /// The snapshots that have ended since the cluster stored the first update; nil before that.
+  private var snapshotsSinceCreation: Int?
+  /// A copy that was created at the end of the cluster's log starts at or before this position; nil while that is unknown.
+  private var latestStart: Position?
 
   init(_ sample: Sample) {
     (inherited, markDelete) = (sample.markDelete, sample.markDelete)
@@ -66,8 +70,19 @@ struct MarkerCopy: Sendable {
   /// The cluster has stored the update in flight.
   mutating func updateStored() {
     isInFlight = false
+    snapshotsSinceCreation = snapshotsSinceCreation ?? 0
     if let sent { confirm(through: sent.covered) }
   }
+
+  /// The first snapshot may have been requested before the update that created the copy. The second one was not.
+  mutating func snapshotEnded(head: Position) {
+    guard latestStart == nil, let count = snapshotsSinceCreation else { return }
+    snapshotsSinceCreation = count + 1
+    if count > 0 { latestStart = head }
+  }
+
+  /// Whether a copy that was created at the end may start after entries that are unacknowledged here.
+  func mayStartInBacklog(head: Position) -> Bool { markDelete < latestStart ?? head }
 
   mutating func confirm(through position: Position) {
     confirmed = max(confirmed ?? position, position)

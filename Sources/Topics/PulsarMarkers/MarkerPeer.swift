@@ -11,9 +11,14 @@ package struct MarkerPeer: Hashable, Sendable {
   var stored: Position
   /// Why the region cannot take part in a snapshot.
   var obstacle: String?
+  /// See ``PulsarRelease/createsCopiesAtEnd``. It is known only while a stream is open.
+  var createsCopiesAtEnd: Bool
 
-  package init(isPulsar: Bool, stream: UInt64?, stored: Position, obstacle: String? = nil) {
+  package init(
+    isPulsar: Bool, stream: UInt64?, stored: Position, obstacle: String? = nil, createsCopiesAtEnd: Bool = false
+  ) {
     (self.isPulsar, self.stream, self.stored, self.obstacle) = (isPulsar, stream, stored, obstacle)
+    self.createsCopiesAtEnd = createsCopiesAtEnd
   }
 
   var isReady: Bool { stream != nil && obstacle == nil }

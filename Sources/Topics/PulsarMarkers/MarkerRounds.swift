@@ -19,6 +19,7 @@ struct MarkerRounds: Sendable {
     var answers: MarkerAnswers = MarkerAnswers()
     var snapshots: MarkerSnapshots = MarkerSnapshots()
     var copies: NameMap<MarkerCopy> = [:]
+    var createsCopiesAtEnd: Bool = false
   }
 
   private struct Round: Sendable {
@@ -48,6 +49,8 @@ struct MarkerRounds: Sendable {
   private var timeouts: Int = 0
   private var failure: String?
   private var lastTick: NIODeadline
+  /// Where the log ended at the last tick, when the subscriptions were sampled.
+  private var lastHead: Position = .earliest
 
   /// - Parameter idPrefix: differs from that of every earlier load of the topic.
   init(idPrefix: String, now: NIODeadline) {
@@ -59,6 +62,7 @@ struct MarkerRounds: Sendable {
     for region in Set(peers.keys).union(new.keys) {
       let (old, peer) = (peers[region], new[region])
       clusters[region] = peer?.isPulsar == true ? clusters[region] ?? Cluster() : nil
+      if let peer, peer.stream != nil { clusters[region]?.createsCopiesAtEnd = peer.createsCopiesAtEnd }
       if old?.stream != peer?.stream, let cluster = clusters[region] {
         // The cluster may have been rebuilt, and then its old positions refer to other messages.
         clusters[region]?.snapshots = MarkerSnapshots()
@@ -91,7 +95,7 @@ struct MarkerRounds: Sendable {
       }
       clusters[region]?.copies = copies
     }
-    lastTick = now
+    (lastTick, lastHead) = (now, head)
     // The timeout doubles, because a response may be queued after a long backlog.
     if let round, now - round.startedAt >= .seconds(Self.firstTimeoutSeconds << min(timeouts, 6)) {
       failure = "no response to a snapshot request from \(round.unanswered.sorted().joined(separator: ", "))"
@@ -127,6 +131,8 @@ struct MarkerRounds: Sendable {
     covered = third.isEmpty ? current.covered : lastStart
     for (region, end) in current.ends {
       clusters[region]?.snapshots.add(MarkerSnapshots.Snapshot(remote: end, local: head, covered: covered))
+      guard let cluster = clusters[region] else { continue }
+      for name in cluster.copies.keys { clusters[region]?.copies[name]?.snapshotEnded(head: head) }
     }
     (round, lastStart, timeouts, failure) = (nil, current.covered, 0, nil)
     return updates()
@@ -156,13 +162,19 @@ struct MarkerRounds: Sendable {
   /// Nil unless the region is a Pulsar cluster and the subscription was sampled.
   func copy(of name: String, in region: String, lastAcknowledgedMs: Int64, now: NIODeadline) -> SubscriptionCopyStats? {
     let problem = peers.values.compactMap(\.obstacle).min() ?? failure
-    return clusters[region]?.copies[name].map { copy in
-      let age = copy.staleness(lastAcknowledgedMs: lastAcknowledgedMs, sampledAt: lastTick, now: now)
-      return SubscriptionCopyStats(
-        subscription: name, region: region,
-        staleSeconds: age.map { Double($0.nanoseconds) / 1e9 }, wouldSkip: copy.isAhead,
-        problem: copy.isAhead ? "the subscription was moved back here: reset its cursor in \(region) too" : problem)
+    guard let cluster = clusters[region], let copy = cluster.copies[name] else { return nil }
+    var skip: String?
+    if copy.isAhead {
+      skip = "the subscription was moved back here: reset its cursor in \(region) too"
+    } else if cluster.createsCopiesAtEnd, copy.mayStartInBacklog(head: lastHead) {
+      skip =
+        "\(region) may have created its copy after messages that are still unacknowledged here; "
+        + "Pulsar does so before 2.10.5, 2.11.2 and 3.0.2"
     }
+    let age = copy.staleness(lastAcknowledgedMs: lastAcknowledgedMs, sampledAt: lastTick, now: now)
+    return SubscriptionCopyStats(
+      subscription: name, region: region, staleSeconds: age.map { Double($0.nanoseconds) / 1e9 },
+      wouldSkip: skip != nil, problem: skip ?? problem)
   }
 
   private mutating func makeID() -> String {

@@ -77,6 +77,30 @@ private func at(_ entry: Int64) -> Position { entry < 0 ? .earliest : Position(l
     #expect(Rig("p").first == [update(-1)])
   }
 
+  @Test(arguments: [
+    ("", true), ("2.9.5", true), ("2.10.4.3", true), ("2.10.5", false), ("2.11.1", true), ("2.11.2", false),
+    ("3.0.1", true), ("3.0.2-SNAPSHOT", false), ("3.1.0", false), ("4.0.8", false),
+  ])
+  func olderReleasesCreateCopiesAtTheEnd(version: String, expected: Bool) {
+    #expect(PulsarRelease(serverVersion: "Pulsar Server" + version)?.createsCopiesAtEnd == expected)
+  }
+
+  @Test func aCopyThatMayStartAtTheEndWouldSkipUntilItsBacklogIsAcknowledged() {
+    let rig = Rig("p").withSnapshot()
+    #expect(rig.copy?.wouldSkip == false)
+    rig.peers["p"]!.createsCopiesAtEnd = true
+    rig.consume(8)
+    #expect(rig.copy?.wouldSkip == true)
+    (rig.head, rig.peers["p"]!.stored) = (12, at(12))
+    rig.tick()
+    rig.respond(2, 60)
+    rig.head = 20
+    rig.consume(11)
+    #expect(rig.copy?.wouldSkip == true)
+    rig.consume(12)
+    #expect(rig.copy?.wouldSkip == false)
+  }
+
   @Test func markersDoNotOvertakeEntries() {
     let rig = Rig("p")
     rig.head = 12
