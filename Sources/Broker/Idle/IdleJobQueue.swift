@@ -11,6 +11,8 @@ struct IdleJobQueue: Sendable {
   private var passes: [Pass] = []
   private var turn: Int = 0
 
+  var isEmpty: Bool { passes.isEmpty }
+
   /// Begins a pass over the due shards of each namespace that has none in progress.
   mutating func add(_ due: [(namespace: NamespaceName, shard: UInt8)]) {
     var shards: [NamespaceName: ArraySlice<UInt8>] = [:]
@@ -21,10 +23,17 @@ struct IdleJobQueue: Sendable {
     }
   }
 
+  /// - Parameter admits: a namespace that it refuses misses its turn.
   /// - Parameter take: returns the due topics of a shard.
-  mutating func next(take: (NamespaceName, UInt8) -> [TopicName]) -> TopicName? {
-    while !passes.isEmpty {
+  mutating func next(admits: (NamespaceName) -> Bool, take: (NamespaceName, UInt8) -> [TopicName]) -> TopicName? {
+    var refused: Int = 0
+    while refused < passes.count {
       if turn >= passes.count { turn = 0 }
+      guard admits(passes[turn].namespace) else {
+        (turn, refused) = (turn + 1, refused + 1)
+        continue
+      }
+      refused = 0
       if let topic = passes[turn].topics.popFirst() {
         turn += 1
         return topic

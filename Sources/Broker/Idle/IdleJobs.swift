@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import Ownership
 import Telemetry
 import Topics
 
@@ -31,25 +32,31 @@ final class IdleJobs: Sendable {
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await self.indexer.keepListing() }
       tasks.addTask { await self.unloader.keepUnloading() }
-      tasks.addTask { await self.keepDoing(.examine, width: 32) { await self.indexer.examine($0) } }
-      tasks.addTask { await self.keepDoing(.replicate, width: 128) { await self.loadForReplication($0) } }
-      tasks.addTask { await self.keepDoing(.visit, width: 16) { await self.visit($0, including: []) } }
+      tasks.addTask { await self.keepDoing(.examine, width: 32, ceiling: 128) { await self.indexer.examine($0) } }
+      tasks.addTask { await self.keepDoing(.replicate, width: 128, ceiling: 128) { await self.loadForReplication($0) } }
+      tasks.addTask { await self.keepDoing(.visit, width: 16, ceiling: 64) { await self.visit($0, including: []) } }
       tasks.addTask {
-        await self.keepDoing(.offload, width: 4) { await self.visit($0, including: [.offload, .compaction]) }
+        await self.keepDoing(.offload, width: 4, ceiling: 128) {
+          await self.visit($0, including: [.offload, .compaction])
+        }
       }
-      tasks.addTask { await self.keepDoing(.compact, width: 2) { await self.visit($0, including: [.compaction]) } }
+      tasks.addTask {
+        await self.keepDoing(.compact, width: 2, ceiling: 64) { await self.visit($0, including: [.compaction]) }
+      }
     }
   }
 
-  private func keepDoing(_ job: IdleProfile.Job, width: Int, _ body: @escaping @Sendable (TopicName) async -> Void)
-    async
-  {
+  private func keepDoing(
+    _ job: IdleProfile.Job, width: Int, ceiling: Int, _ body: @escaping @Sendable (TopicName) async -> Void
+  ) async {
+    let slots: NIOLockedValueBox<IdleJobSlots> = NIOLockedValueBox(IdleJobSlots(width: width, ceiling: ceiling))
+    let ends: ChangeSignal = ChangeSignal(on: context.group.next())
     await withTaskGroup(of: Void.self) { tasks in
       var started: Int = 0
       while !Task.isCancelled {
         let seen: Int = idleTopics.changes.count
         var (queue, refreshAt, down): (IdleJobQueue, NIODeadline, Set<String>) = (IdleJobQueue(), .now(), [])
-        while true {
+        while !Task.isCancelled {
           let nowMs: Int64 = WallClock.nowMs()
           if .now() >= refreshAt {
             let due: [(namespace: NamespaceName, shard: UInt8)] = idleTopics.dueShards(job, nowMs: nowMs)
@@ -59,17 +66,33 @@ final class IdleJobs: Sendable {
           }
           // A topic that can send nothing would stay loaded until a link returns.
           let postponed: Set<String> = unloader.isAboveTopicLimit ? down : []
-          let next: TopicName? = queue.next {
-            idleTopics.takeDue(job, in: $0, shard: $1, nowMs: nowMs, retryMs: nowMs + Self.retryMs, down: postponed)
+          let ended: Int = ends.count
+          var next: TopicName?
+          if slots.withLockedValue({ $0.hasRoom(now: .now()) }) {
+            next = queue.next(
+              admits: { namespace in slots.withLockedValue { $0.admits(namespace) } },
+              take: {
+                idleTopics.takeDue(job, in: $0, shard: $1, nowMs: nowMs, retryMs: nowMs + Self.retryMs, down: postponed)
+              })
           }
-          guard let name = next else { break }
+          guard let name = next else {
+            if queue.isEmpty { break }
+            await ends.wait(since: ended, until: refreshAt)
+            continue
+          }
           if !postponed.isEmpty, idleTopics[name]?.profile.replicatesOnly(to: postponed) == true { continue }
-          if started >= width { await tasks.next() }
+          // Collects a task that has ended: fewer than `ceiling` are running.
+          if started >= ceiling { await tasks.next() }
           // Other loads slow down but never stop, because the loaded topics may be waiting for another link.
           if job != .examine, unloader.isAboveTopicLimit { await pauseUnlessCancelled(for: .milliseconds(5)) }
           guard !Task.isCancelled else { return }
           started += 1
-          tasks.addTask { if self.claim(name, for: job) { await body(name) } }
+          let ticket: Int = slots.withLockedValue { $0.begin(in: name.namespace, now: .now()) }
+          tasks.addTask {
+            if self.claim(name, for: job) { await body(name) }
+            slots.withLockedValue { $0.end(ticket) }
+            ends.signal()
+          }
         }
         await pauseUnlessCancelled(for: .milliseconds(20))
         await idleTopics.changes.wait(since: seen, until: .now() + .seconds(1))

@@ -11,19 +11,18 @@ final class PassRunner: @unchecked Sendable {
   private static let stepEntries: Int = 10_000
   private static let stepBytes: Int = 2 << 20
 
-  private let log: TopicLog
+  private let turn: PassTurn
   private let base: ViewScanner
   private let checkpointBytes: Int64
   private var pass: CompactionPass
   private var output: SegmentBuilder
 
-  init(_ run: CompactionState.Run, of log: TopicLog, _ configuration: CompactionConfiguration, hasSeveralOrigins: Bool)
-  {
-    self.log = log
-    base = ViewScanner(run.base, in: log.sideLedgers)
+  init(_ run: CompactionState.Run, turn: PassTurn, _ configuration: CompactionConfiguration, hasSeveralOrigins: Bool) {
+    self.turn = turn
+    base = ViewScanner(run.base, in: turn.log.sideLedgers)
     checkpointBytes = configuration.checkpointBytes
     pass = CompactionPass(run, configuration, hasSeveralOrigins: hasSeveralOrigins)
-    output = SegmentBuilder(after: run.draft?.view.segments ?? [], in: log.sideLedgers)
+    output = SegmentBuilder(after: run.draft?.view.segments ?? [], in: turn.log.sideLedgers)
   }
 
   /// The last checkpoint is the finished pass.
@@ -71,17 +70,14 @@ final class PassRunner: @unchecked Sendable {
   /// The next entries of the base view or of the log; nil at the end of the pass.
   private func read(from next: inout Position) async throws -> LogEntries? {
     try Task.checkCancellation()
+    try turn.requireFairShare()
     var entries: LogEntries = []
     if next <= base.view.horizon {
       entries = try await base.read(from: next, maxEntries: Self.stepEntries, maxBytes: Self.stepBytes)
     }
     let from: Position = max(next, base.view.horizon.successor)
     if entries.isEmpty, from <= pass.end {
-      entries = try await withCheckedThrowingContinuation { continuation in
-        log.read(from: from, maxEntries: Self.stepEntries, maxBytes: Self.stepBytes) {
-          continuation.resume(with: $0.mapError { $0 as any Error })
-        }
-      }
+      entries = try await turn.read(from: from, maxEntries: Self.stepEntries, maxBytes: Self.stepBytes)
     }
     guard let last: LogEntry = entries.last else { return nil }
     next = last.position.successor

@@ -29,7 +29,7 @@ package final class TopicCompaction: @unchecked Sendable {
   private weak var host: (any CompactionHost)?
   private let configuration: CompactionConfiguration
   /// Limits how many topics of a broker are compacted at once, and with that the memory of their key tables.
-  private let slots: ConcurrencyLimit
+  private let slots: FairLimit
   private var state: CompactionState = CompactionState()
   private var task: Task<Void, Never>?
   /// Whether an operator asked for the current run.
@@ -39,7 +39,7 @@ package final class TopicCompaction: @unchecked Sendable {
   private var failure: String?
 
   package init(
-    log: TopicLog, configuration: CompactionConfiguration, slots: ConcurrencyLimit, host: (any CompactionHost)? = nil
+    log: TopicLog, configuration: CompactionConfiguration, slots: FairLimit, host: (any CompactionHost)? = nil
   ) {
     self.host = host
     self.log = log
@@ -151,9 +151,10 @@ package final class TopicCompaction: @unchecked Sendable {
       do {
         try await openCursor()
         if state.run == nil, threshold > 0, cursor?.backlogSize ?? 0 > threshold { try await begin() }
+        var patience: TimeAmount = PassTurn.initialPatience
         repeat {
           try await releaseUnusedLedgers()
-          try await runPass()
+          patience = try await runPass(patience: patience)
         } while isUnfinished
         failure = nil
       } catch {
@@ -204,18 +205,29 @@ package final class TopicCompaction: @unchecked Sendable {
     return !isNeeded && host.areRegionsConnected
   }
 
-  private func runPass() async throws {
-    guard state.run != nil else { return }
-    try await slots.withSlot { try await compact() }
+  /// Returns the patience for the next pass.
+  private func runPass(patience: TimeAmount) async throws -> TimeAmount {
+    guard state.run != nil else { return patience }
+    do {
+      try await slots.withSlot(for: SlotOwner(path: log.name)) { slot in
+        try await compact(PassTurn(log: log, slot: slot, patience: patience))
+      }
+    } catch let interruption as PassTurn.Yield {
+      guard let read: Task<LogEntries, any Error> = interruption.stalledRead else { return patience }
+      // If the read fails, so does the run. A store that is only slow gets more time, so that the run can finish.
+      _ = try await read.value
+      return min(patience + patience, .seconds(600))
+    }
+    return patience
   }
 
-  private func compact() async throws {
+  private func compact(_ turn: PassTurn) async throws {
     try Task.checkCancellation()
     guard let run: CompactionState.Run = state.run else { return }
     guard run.base.horizon < run.target else {
       return try await advance(to: .init(view: run.base, rewrittenThrough: run.base.horizon), removedMessages: 0)
     }
-    try await PassRunner(run, of: log, configuration, hasSeveralOrigins: host?.hasSeveralOrigins == true)
+    try await PassRunner(run, turn: turn, configuration, hasSeveralOrigins: host?.hasSeveralOrigins == true)
       .run(checkpoint: advance)
   }
 

@@ -9,7 +9,7 @@ final class TopicServices: Sendable {
   let configuration: LiveConfiguration
   let metadata: any MetadataStore
   let schemas: SchemaRegistry
-  let compactionSlots: ConcurrencyLimit
+  let compactionSlots: FairLimit
   let deletions: GlobalDeletionStore
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
 
@@ -17,7 +17,7 @@ final class TopicServices: Sendable {
     self.configuration = LiveConfiguration(configuration)
     self.metadata = metadata
     self.schemas = schemas
-    compactionSlots = ConcurrencyLimit(configuration.compaction.maxConcurrentRuns)
+    compactionSlots = FairLimit(FairSlots.Limits(total: configuration.compaction.maxConcurrentRuns))
     deletions = GlobalDeletionStore(metadata: metadata, logger: logger)
   }
 

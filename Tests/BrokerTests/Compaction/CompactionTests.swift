@@ -38,7 +38,7 @@ import Testing
     try await harness.on {
       var configuration = CompactionConfiguration()
       (configuration.maxKeysPerPass, configuration.checkpointBytes) = (maxKeys, 1)
-      return TopicCompaction(log: harness.log, configuration: configuration, slots: ConcurrencyLimit(1))
+      return TopicCompaction(log: harness.log, configuration: configuration, slots: FairLimit(.init(total: 1)))
     }
   }
 
@@ -221,7 +221,7 @@ import Testing
         cache: EntryCacheBudget(limit: 0), on: harness.loop, logger: harness.log.logger)
       let second = try await harness.on {
         let second = TopicCompaction(
-          log: log, configuration: CompactionConfiguration(), slots: ConcurrencyLimit(1))
+          log: log, configuration: CompactionConfiguration(), slots: FairLimit(.init(total: 1)))
         second.check(threshold: 0)
         return second
       }

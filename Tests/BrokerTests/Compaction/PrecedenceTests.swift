@@ -25,7 +25,8 @@ import Testing
       compaction = try await harness.on {
         var configuration = CompactionConfiguration()
         (configuration.order, configuration.maxKeysPerPass, configuration.tombstoneRetention) = (order, maxKeys, .zero)
-        return TopicCompaction(log: harness.log, configuration: configuration, slots: ConcurrencyLimit(1), host: self)
+        return TopicCompaction(
+          log: harness.log, configuration: configuration, slots: FairLimit(.init(total: 1)), host: self)
       }
     }
 
