@@ -44,8 +44,15 @@ final class BlockCache: Sendable {
     var lastUse: Int = 0
     var flights: [Key: (flight: Flight, position: Int)] = [:]
     var bytes: Int = 0
-    /// Read-ahead that is in flight, or cached and not yet read.
+    /// Read-ahead that is cached and not yet read.
     var aheadBytes: Int = 0
+    /// Read-ahead that is in flight, by store.
+    var requestedBytes: [String: Int] = [:]
+
+    mutating func request(_ bytes: Int, from store: String) {
+      let sum: Int = requestedBytes[store, default: 0] + bytes
+      requestedBytes[store] = sum == 0 ? nil : sum
+    }
 
     /// Makes an item the most recently used one.
     mutating func keep(_ item: Item, at key: Key, ahead: Int) {
@@ -82,7 +89,7 @@ final class BlockCache: Sendable {
     let found: Found = state.withLockedValue { state in
       if let item = Self.use(key, in: &state) { return .item(item) }
       if let shared = state.flights[key] { return .flight(shared.flight, position: shared.position) }
-      return .flight(start([(key, 0)], in: &state, on: group, fetch: fetch), position: 0)
+      return .flight(start([(key, 0)], from: "", in: &state, on: group, fetch: fetch), position: 0)
     }
     meanwhile()
     switch found {
@@ -95,17 +102,20 @@ final class BlockCache: Sendable {
   }
 
   /// Fetches the first run of absent items in one request. Read-ahead uses at most half of the cache, so that many readers
-  /// do not evict each other's blocks before they are read.
+  /// do not evict each other's blocks before they are read. Requests to other stores do not count, because they may hang.
   /// - Returns: false if there is no capacity for the run.
-  func readAhead(_ wanted: [(key: Key, cost: Int)], on group: any EventLoopGroup, fetch: @escaping Fetch) -> Bool {
+  func readAhead(
+    _ wanted: [(key: Key, cost: Int)], from store: String, on group: any EventLoopGroup, fetch: @escaping Fetch
+  ) -> Bool {
     state.withLockedValue { state in
       func isAbsent(_ key: Key) -> Bool { state.residents[key] == nil && state.flights[key] == nil }
       let run: [(key: Key, cost: Int)] = Array(wanted.drop { !isAbsent($0.key) }.prefix { isAbsent($0.key) })
       guard !run.isEmpty else { return true }
       let cost: Int = run.reduce(0) { $0 + $1.cost }
-      guard state.aheadBytes + cost <= limit / 2 else { return false }
-      state.aheadBytes += cost
-      _ = start(run, in: &state, on: group, fetch: fetch)
+      let requested: Int = state.requestedBytes[store] ?? 0
+      guard state.aheadBytes + requested + cost <= limit / 2 else { return false }
+      state.request(cost, from: store)
+      _ = start(run, from: store, in: &state, on: group, fetch: fetch)
       return true
     }
   }
@@ -117,14 +127,16 @@ final class BlockCache: Sendable {
     return resident.item
   }
 
-  /// - Parameter run: the keys, each with what it added to `aheadBytes`.
+  /// - Parameter run: the keys, each with what it added to `requestedBytes`.
   private func start(
-    _ run: [(key: Key, cost: Int)], in state: inout State, on group: any EventLoopGroup, fetch: @escaping Fetch
+    _ run: [(key: Key, cost: Int)], from store: String, in state: inout State, on group: any EventLoopGroup,
+    fetch: @escaping Fetch
   ) -> Flight {
     let flight: Flight = Task(on: group.next()) {
       let results: [Result<Item, any Error>]
       do { results = try await fetch(run.map(\.key)) } catch { results = run.map { _ in .failure(error) } }
       self.state.withLockedValue { state in
+        for wanted in run { state.request(-wanted.cost, from: store) }
         for (wanted, result) in zip(run, results) { self.land(result, at: wanted.key, ahead: wanted.cost, in: &state) }
       }
       return results
@@ -135,7 +147,7 @@ final class BlockCache: Sendable {
 
   private func land(_ result: Result<Item, any Error>, at key: Key, ahead: Int, in state: inout State) {
     state.flights[key] = nil
-    guard case .success(let item) = result, item.cost <= limit else { return state.aheadBytes -= ahead }
+    guard case .success(let item) = result, item.cost <= limit else { return }
     while state.bytes + item.cost > limit, let oldest = state.uses.popFirst() {
       guard let evicted = state.residents[oldest.key], evicted.lastUse == oldest.number else { continue }
       state.residents[oldest.key] = nil
@@ -144,5 +156,6 @@ final class BlockCache: Sendable {
     }
     state.keep(item, at: key, ahead: ahead)
     state.bytes += item.cost
+    state.aheadBytes += ahead
   }
 }

@@ -9,12 +9,12 @@ struct CachedReader: Sendable {
 
   let object: LedgerObject
   let engine: OffloadEngine
-  let gate: ConcurrencyLimit
+  let owner: SlotOwner
 
   /// Returns entries of one block. A read of a single entry, as in a seek, causes no read-ahead.
   func read(from first: Int64, maxEntries: Int, maxBytes: Int) async throws -> LedgerEntries {
     let cached: BlockCache.Item = try await engine.cache.item(key(nil), on: engine.group) { _ in
-      [.success(.index(try await gate.withSlot { try await object.readIndex() }))]
+      [.success(.index(try await engine.reads.withSlot(for: owner) { try await object.readIndex() }))]
     }
     guard case .index(let index) = cached, let number = index.block(containing: first) else { throw noEntry(first) }
     let fetch: BlockCache.Fetch = { try await self.fetch($0, in: index) }
@@ -48,7 +48,7 @@ struct CachedReader: Sendable {
     {
       let end: Int = min(index.blocks.count, (start / Self.blocksPerRequest + 1) * Self.blocksPerRequest)
       let wanted: [(key: BlockCache.Key, cost: Int)] = (start..<end).map { (key($0), index.blocks[$0].cost) }
-      guard engine.cache.readAhead(wanted, on: engine.group, fetch: fetch) else { return }
+      guard engine.cache.readAhead(wanted, from: owner.store, on: engine.group, fetch: fetch) else { return }
       start = end
     }
   }
@@ -58,7 +58,19 @@ struct CachedReader: Sendable {
     BlockCache.Item, any Error
   >] {
     let blocks: ArraySlice<Block> = index.blocks[(keys.first?.block ?? 0)...].prefix(keys.count)
-    let contents: [ByteBuffer] = try await gate.withSlot { try await object.read(blocks) }
+    var bytes: Int = 0
+    for block in blocks {
+      // The entries before a block's last one have less than 1 MiB.
+      guard block.bytes.count - (2 << 20) <= engine.configuration.largestEntryBytes else {
+        throw object.error(
+          FormatError(
+            .invalid, "it has a block of \(block.bytes.count) bytes, which is more than maxMessageSize allows"))
+      }
+      bytes += block.bytes.count
+    }
+    let contents: [ByteBuffer] = try await engine.reads.withSlot(for: owner, cost: max(1, bytes >> 20)) {
+      try await object.read(blocks)
+    }
     return zip(blocks, contents).map { block, content in
       // A slice would keep the whole response in memory for as long as one of its blocks is cached.
       var own: ByteBuffer = ByteBuffer(capacity: content.readableBytes)

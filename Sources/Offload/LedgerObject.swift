@@ -45,12 +45,22 @@ struct LedgerObject: Sendable {
   }
 
   func unfinishedUploads() async throws -> [MultipartUpload] {
-    var uploads: [MultipartUpload] = []
+    try await Self.unfinishedUploads(of: key, in: store).map(\.upload)
+  }
+
+  /// Only a crash or a former owner leaves an upload, so a key has few.
+  static func unfinishedUploads(of key: String, in store: any ObjectStore) async throws -> [UnfinishedUpload] {
+    var uploads: [UnfinishedUpload] = []
+    var budget: ListingBudget = ListingBudget(idlePages: 100)
     var next: String?
     repeat {
       let page: ObjectPage<UnfinishedUpload> = try await store.listUploads(prefix: key, page: next)
-      uploads += page.items.map(\.upload).filter { $0.key == key }
+      uploads += page.items.filter { $0.upload.key == key }
+      guard uploads.count <= 1000 else {
+        throw ObjectStoreError(.invalid, "\(store.name) lists more than 1000 unfinished uploads of \(key)")
+      }
       next = page.next
+      if next != nil { try budget.spend(lastKey: nil, in: store.name) }
     } while next != nil
     return uploads
   }

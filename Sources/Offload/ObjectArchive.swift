@@ -9,14 +9,13 @@ package struct ObjectArchive: LedgerArchive {
   package let store: String
   let objects: any ObjectStore
   let engine: OffloadEngine
-  let gates: OffloadEngine.Gates
 
   package func upload(
     _ ledger: ArchivedLedger, from source: @escaping @Sendable (Int64) async throws -> LedgerEntries
   ) async throws {
     let upload: LedgerUpload = LedgerUpload(object: object(of: ledger), engine: engine, source: source)
     let task: Task<Void, any Error> = Task(on: engine.group.next()) {
-      try await gates.uploads.withSlot { try await upload.run() }
+      try await engine.uploads.withSlot(for: owner(of: ledger)) { try await upload.run() }
     }
     try await withTaskCancellationHandler {
       try await task.value
@@ -28,15 +27,24 @@ package struct ObjectArchive: LedgerArchive {
   package func read(_ ledger: ArchivedLedger, from first: Int64, maxEntries: Int, maxBytes: Int) async throws
     -> LedgerEntries
   {
-    try await CachedReader(object: object(of: ledger), engine: engine, gate: gates.reads)
+    try await CachedReader(object: object(of: ledger), engine: engine, owner: owner(of: ledger))
       .read(from: first, maxEntries: maxEntries, maxBytes: maxBytes)
   }
 
   package func delete(_ ledger: ArchivedLedger) async throws {
     let object: LedgerObject = object(of: ledger)
-    // Uploads go first, so that none can complete after the object is deleted.
-    for upload in try await object.unfinishedUploads() { try await objects.abort(upload) }
-    try await objects.delete(object.key)
+    try await engine.requests.withSlot(for: owner(of: ledger)) { () async throws -> Void in
+      // Uploads go first, so that none can complete after the object is deleted.
+      for upload in try await object.unfinishedUploads() { try await objects.abort(upload) }
+      try await objects.delete(object.key)
+    }
+  }
+
+  /// Like ``checkAccess(within:)``, in the share of a namespace, all of whose topics may ask at once.
+  package func checkAccess(for namespace: String) async throws {
+    try await withTimeout(.seconds(5), on: engine.group.next()) { () async throws -> Void in
+      try await engine.requests.withSlot(for: SlotOwner(path: namespace, store: store)) { try await checkAccess() }
+    }
   }
 
   /// Throws unless the store accepts the credentials for a listing in time.
@@ -48,12 +56,15 @@ package struct ObjectArchive: LedgerArchive {
 
   /// Deletes this region's objects and unfinished uploads that their topics' records show to be obsolete. It lists all of
   /// the region's objects, so one broker calls it, and rarely.
-  package func sweep(metadata: any MetadataStore) async throws -> SweepReport {
+  /// - Parameter intervalMs: the time between sweeps.
+  package func sweep(metadata: any MetadataStore, intervalMs: Int64 = 6 * 3_600_000) async throws -> SweepReport {
     var sweep: OrphanSweep = OrphanSweep(
       objects: objects, keys: engine.keys, metadata: metadata,
-      olderThanMs: WallClock.nowMs() - engine.configuration.sweepGraceMs)
+      olderThanMs: WallClock.nowMs() - engine.configuration.sweepGraceMs, intervalMs: intervalMs)
     return try await sweep.run()
   }
+
+  private func owner(of ledger: ArchivedLedger) -> SlotOwner { SlotOwner(path: ledger.topic, store: store) }
 
   private func object(of ledger: ArchivedLedger) -> LedgerObject {
     LedgerObject(ledger: ledger, key: engine.keys.key(of: ledger), store: objects)

@@ -1,4 +1,3 @@
-import Bytes
 import EventLoops
 import ObjectStore
 
@@ -16,6 +15,8 @@ package final class OffloadEngine: Sendable {
     package var concurrentUploads: Int = 2
     /// Range reads in flight to one store.
     package var concurrentReads: Int = 16
+    /// A block that could only hold a larger entry is not read, because a store can describe blocks of any size.
+    package var largestEntryBytes: Int = 32 << 20
     /// The sweep leaves younger objects and uploads alone.
     package var sweepGraceMs: Int64 = 24 * 3_600_000
     /// Owners of a ledger must agree on it to resume each other's uploads, so it is not a setting.
@@ -24,18 +25,17 @@ package final class OffloadEngine: Sendable {
     package init() {}
   }
 
-  /// Each store has its own, so that a slow store does not delay the others.
-  struct Gates: Sendable {
-    let uploads: ConcurrencyLimit
-    let reads: ConcurrencyLimit
-  }
-
   let configuration: Configuration
   let keys: ObjectKeys
   let group: any EventLoopGroup
   let cache: BlockCache
   let throttle: SharedPacer
-  private let gates: NIOLockedValueBox<[Name: Gates]> = NIOLockedValueBox([:])
+  /// The gates bound the memory of all stores together. A namespace or tenant whose stores hang can fill only its share.
+  let uploads: StoreGate
+  /// A read costs its size in MiB.
+  let reads: StoreGate
+  /// For deletions and checks of credentials.
+  let requests: StoreGate = StoreGate(FairSlots.Limits(total: 64, tenant: 16, namespace: 8, store: 8))
 
   /// - Parameter incarnation: the region's. It separates the objects of regions that share a store.
   /// - Parameter group: runs uploads and range reads. A loop that serves no topic keeps their work away from producers.
@@ -45,6 +45,11 @@ package final class OffloadEngine: Sendable {
     keys = ObjectKeys(incarnation: incarnation)
     cache = BlockCache(limit: configuration.cacheBytes)
     throttle = SharedPacer(bytesPerSecond: configuration.uploadBytesPerSecond ?? 0)
+    let ledgers: Int = configuration.concurrentUploads
+    uploads = StoreGate(
+      FairSlots.Limits(total: 16 * ledgers, tenant: 4 * ledgers, namespace: 2 * ledgers, store: ledgers))
+    let ranges: Int = configuration.concurrentReads
+    reads = StoreGate(FairSlots.Limits(total: 32 * ranges, tenant: 8 * ranges, namespace: 4 * ranges, store: ranges))
   }
 
   /// The memory that the read cache uses.
@@ -53,15 +58,6 @@ package final class OffloadEngine: Sendable {
   /// Returns the archive in an object store. This is cheap and sends no request.
   /// - Parameter store: the text that topic records save to find the store again.
   package func archive(in objects: any ObjectStore, store: String) -> ObjectArchive {
-    let shared: Gates = gates.withLockedValue { gates in
-      let found: Gates =
-        gates[Name(store)]
-        ?? Gates(
-          uploads: ConcurrencyLimit(configuration.concurrentUploads),
-          reads: ConcurrencyLimit(configuration.concurrentReads))
-      gates[Name(store)] = found
-      return found
-    }
-    return ObjectArchive(store: store, objects: objects, engine: self, gates: shared)
+    ObjectArchive(store: store, objects: objects, engine: self)
   }
 }

@@ -18,33 +18,58 @@ package struct SweepReport: Hashable, Sendable {
 /// One pass over a region's objects and unfinished uploads. It deletes only on the evidence of a topic's record: after a
 /// loss of metadata, an unreferenced object may be the only copy of its messages.
 struct OrphanSweep {
+  /// A versioned bucket returns empty pages where it has only delete markers.
+  private static let idlePages: Int = 10_000
+
   private let objects: any ObjectStore
   private let keys: ObjectKeys
   private let metadata: any MetadataStore
   private let olderThanMs: Int64
+  /// An object that has been old enough for less than this is new to this sweep or the one before.
+  private let recentMs: Int64
   private var report: SweepReport = SweepReport()
   /// A listing has a topic's keys next to each other.
   private var latest: (topic: Name, copies: OffloadedCopies?)?
 
-  init(objects: any ObjectStore, keys: ObjectKeys, metadata: any MetadataStore, olderThanMs: Int64) {
+  init(objects: any ObjectStore, keys: ObjectKeys, metadata: any MetadataStore, olderThanMs: Int64, intervalMs: Int64) {
     (self.objects, self.keys, self.metadata, self.olderThanMs) = (objects, keys, metadata, olderThanMs)
+    recentMs = max(60_000, 2 * intervalMs)
   }
 
   mutating func run() async throws -> SweepReport {
     var next: String?
+    var listsUploads: Bool = false
+    var budget: ListingBudget = ListingBudget(idlePages: Self.idlePages)
     repeat {
       let page: ObjectPage<UnfinishedUpload> = try await objects.listUploads(prefix: keys.prefix, page: next)
       latest = nil
+      if !page.items.isEmpty { listsUploads = true }
       for item in page.items where item.startedMs < olderThanMs { try await sweep(item) }
       next = page.next
+      if next != nil { try budget.spend(lastKey: page.items.last?.upload.key, in: objects.name) }
     } while next != nil
+    budget = ListingBudget(idlePages: Self.idlePages)
     repeat {
       let page: ObjectPage<StoredObject> = try await objects.list(prefix: keys.prefix, page: next)
       latest = nil
-      for item in page.items where item.modifiedMs < olderThanMs { try await sweep(item) }
+      for item in page.items where item.modifiedMs < olderThanMs {
+        if !listsUploads { try await sweepUploads(of: item) }
+        try await sweep(item)
+      }
       next = page.next
+      if next != nil { try budget.spend(lastKey: page.items.last?.key, in: objects.name) }
     } while next != nil
     return report
+  }
+
+  /// MinIO lists unfinished uploads only for an exact key. That costs a request, so it is asked only about an object that
+  /// is about to be deleted, or is recent: a former owner begins its upload at about the same time as the new one.
+  private mutating func sweepUploads(of item: StoredObject) async throws {
+    let found: OffloadedCopies.State? = try await state(of: item.key, writtenMs: item.modifiedMs)
+    let isRecent: Bool = item.modifiedMs >= olderThanMs - recentMs
+    guard found == .obsolete || (found == .verified && isRecent) else { return }
+    let uploads: [UnfinishedUpload] = try await LedgerObject.unfinishedUploads(of: item.key, in: objects)
+    for upload in uploads where upload.startedMs < olderThanMs { try await sweep(upload) }
   }
 
   private mutating func sweep(_ item: UnfinishedUpload) async throws {

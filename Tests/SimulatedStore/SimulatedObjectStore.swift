@@ -21,6 +21,10 @@ package struct SimulatedObjectStore: ObjectStore {
   package var partLimits: PartLimits = PartLimits(minimumSize: 100, maximumSize: 1000, maximumCount: 10_000)
   /// Runs before and after each request takes effect. It can wait or throw. Copies of the store share their contents.
   package var hook: @Sendable (Request, _ isDone: Bool) async throws -> Void = { _, _ in }
+  /// Every page of a listing announces another one.
+  package var hasEndlessListings: Bool = false
+  /// As in MinIO, unfinished uploads are listed only for an exact key.
+  package var listsUploadsOfExactKey: Bool = false
   package let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
   package init(name: String = "sim://bucket") { self.name = name }
@@ -72,6 +76,7 @@ package struct SimulatedObjectStore: ObjectStore {
   }
 
   private func page<Item>(_ items: [Item], after token: String?, by key: (Item) -> String) -> ObjectPage<Item> {
+    if hasEndlessListings { return ObjectPage(items: [], next: "more") }
     let rest: [Item] = items.filter { key($0) > token ?? "" }.sorted { key($0) < key($1) }
     return ObjectPage(items: Array(rest.prefix(2)), next: rest.count > 2 ? key(rest[1]) : nil)
   }
@@ -145,9 +150,10 @@ package struct SimulatedObjectStore: ObjectStore {
 
   package func listUploads(prefix: String, page token: String?) async throws -> ObjectPage<UnfinishedUpload> {
     try await serve(.listUploads) { state in
-      let items: [UnfinishedUpload] = state.uploads.filter { $0.key.key.hasPrefix(prefix) }.map {
+      var items: [UnfinishedUpload] = state.uploads.filter { $0.key.key.hasPrefix(prefix) }.map {
         UnfinishedUpload(upload: $0.key, startedMs: $0.value.startedMs)
       }
+      if listsUploadsOfExactKey { items.removeAll { $0.upload.key != prefix } }
       return page(items, after: token) { "\($0.upload.key) \($0.upload.id)" }
     }
   }

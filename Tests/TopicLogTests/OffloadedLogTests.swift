@@ -146,6 +146,28 @@ struct OffloadedLogTests {
     #expect(Set(site.objects) == Set(needed + others) && site.unfinished == 3)
   }
 
+  @Test("sweeps the uploads of a store that lists them only for an exact key")
+  func sweepByKey() async throws {
+    try await offloaded().close()
+    var store: SimulatedObjectStore = site.stores[0]
+    store.listsUploadsOfExactKey = true
+    let superseded: String = "meridian/1/\(OffloadSite.topic)/1-5.ledger"
+    for key in [site.objects[0], superseded] { _ = try await store.beginUpload(key) }
+    try await store.put(superseded, ByteBuffer(string: "x"))
+    try await pause(for: .hours(25))
+    let archive: ObjectArchive = OffloadEngine(incarnation: 1, on: testLoops).archive(in: store, store: "sim://a")
+    let report: SweepReport = try await archive.sweep(metadata: site.metadata)
+    #expect(report.abortedUploads == 2 && site.unfinished == 0)
+  }
+
+  @Test("ends the sweep of an endless listing with an error")
+  func endlessSweep() async throws {
+    var store: SimulatedObjectStore = site.stores[0]
+    store.hasEndlessListings = true
+    let archive: ObjectArchive = OffloadEngine(incarnation: 1, on: testLoops).archive(in: store, store: "sim://a")
+    await #expect(throws: ObjectStoreError.self) { try await archive.sweep(metadata: site.metadata) }
+  }
+
   enum Loss: CaseIterable { case missing, damaged, restored, recreated }
 
   @Test("sweeps nothing after a loss of metadata", arguments: Loss.allCases)

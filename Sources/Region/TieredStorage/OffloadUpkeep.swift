@@ -9,6 +9,7 @@ import TopicLog
 import Topics
 
 /// The periodic work on tiered storage. Every broker reports ineffective policies; only the leader deletes.
+/// Its rounds read only metadata, and leave all requests to stores to ``StoreJobs``.
 struct OffloadUpkeep: Sendable {
   let storage: TieredStorage
   let broker: Broker
@@ -25,16 +26,27 @@ struct OffloadUpkeep: Sendable {
         await pauseUnlessCancelled(for: interval)
       }
     }
+    let deletions: StoreJobs = StoreJobs(timeLimit: .minutes(10), on: group)
+    let checks: StoreJobs = StoreJobs(timeLimit: .minutes(1), on: group)
+    let sweeps: StoreJobs = StoreJobs(timeLimit: .hours(1), on: group)
     let tasks: [Task<Void, Never>] = [
       reports,
-      asLeader("delete offloaded ledgers", first: interval, every: interval, on: group) { try await collect() },
-      asLeader("check offload credentials", first: interval, every: interval, on: group) { try await rememberKeys() },
+      asLeader("delete offloaded ledgers", first: interval, every: interval, on: group) {
+        try await forgetDeletedNamespaces(cancelling: sweeps)
+        try await collect(in: deletions)
+      },
+      asLeader("check offload credentials", first: interval, every: interval, on: group) {
+        try await rememberKeys(in: checks)
+      },
       // A broker that restarts often must sweep too.
       asLeader("sweep tiered storage", first: min(sweepInterval, .seconds(600)), every: sweepInterval, on: group) {
-        try await sweep()
+        try await sweep(in: sweeps)
       },
     ]
-    parts.add("tiered storage maintenance") { for task in tasks { task.cancel() } }
+    parts.add("tiered storage maintenance") {
+      for task in tasks { task.cancel() }
+      for jobs in [deletions, checks, sweeps] { jobs.stop() }
+    }
   }
 
   private func asLeader(
@@ -67,7 +79,7 @@ struct OffloadUpkeep: Sendable {
 
   /// Replaces remembered keys that no policy has any more. The admin API does so at once, but not for a policy that
   /// inherits its key, comes from another region, or was set while the store was unavailable.
-  private func rememberKeys() async throws {
+  private func rememberKeys(in jobs: StoreJobs) async throws {
     var targets: [String: Set<OffloadPolicy.Target>] = [:]
     for (_, namespace, policy) in broker.policies.requestedOffloadPolicies(broker: storage.defaults) {
       // An incomplete policy is reported elsewhere.
@@ -78,23 +90,45 @@ struct OffloadUpkeep: Sendable {
     for record in try await storage.registry.all() {
       let current: Set<OffloadPolicy.Target> = targets["\(record.namespace) \(record.place)"] ?? []
       guard !current.contains(where: { $0.key == record.key }) else { continue }
-      for target in current {
-        await logger.attempt("verify the new offload credentials of \(record.namespace)") {
-          try await storage.rememberKey(of: target, in: NamespaceName(record.namespace))
-        }
-      }
+      guard !current.isEmpty else { continue }
+      let owner: SlotOwner = SlotOwner(path: record.namespace, store: record.place)
+      jobs.start(
+        for: owner,
+        work: {
+          for target in current {
+            await logger.attempt("verify the new offload credentials of \(record.namespace)") {
+              try await storage.rememberKey(of: target, in: NamespaceName(record.namespace))
+            }
+          }
+        },
+        onFailure: { warn("failed to verify new offload credentials", owner, $0) })
     }
   }
 
-  /// Forgets the places of deleted namespaces, with their credentials, once nothing is left to delete there. Then it
-  /// retries the deletion of released copies.
-  private func collect() async throws {
+  /// Forgets the places of deleted namespaces, with their credentials, once nothing is left to delete there.
+  private func forgetDeletedNamespaces(cancelling sweeps: StoreJobs) async throws {
     let garbage: OffloadGarbage = OffloadGarbage(metadata: metadata, archives: storage)
-    for record in try await storage.registry.all() where try await isDeleted(record.namespace) {
+    let records: [OffloadPlaceRegistry.Record] = try await storage.registry.all()
+    sweeps.keep(stores: Set(records.map(\.place)))
+    for record in records where try await isDeleted(record.namespace) {
       if try await garbage.hasCopies(ofLogsStartingWith: "\(record.namespace)/") { continue }
       if try await isDeleted(record.namespace) { try await storage.registry.remove(record) }
     }
-    try await garbage.collect()
+  }
+
+  /// Retries the deletion of released copies.
+  private func collect(in jobs: StoreJobs) async throws {
+    let garbage: OffloadGarbage = OffloadGarbage(metadata: metadata, archives: storage)
+    for batch in try await garbage.dueBatches() {
+      jobs.start(
+        for: batch.owner, work: { try await garbage.collect(batch) },
+        onFailure: { warn("failed to delete offloaded ledgers", batch.owner, $0) })
+    }
+  }
+
+  private func warn(_ message: String, _ owner: SlotOwner, _ error: any Error) {
+    logger.warning(
+      message, metadata: ["namespace": "\(owner.namespace)", "store": "\(owner.store)", "error": "\(error)"])
   }
 
   private func isDeleted(_ namespace: String) async throws -> Bool {
@@ -103,27 +137,46 @@ struct OffloadUpkeep: Sendable {
     return try await broker.policies.read(.namespace(name), NamespacePolicies.self) == nil
   }
 
-  /// Sweeps each place once, with the first credentials that work.
-  private func sweep() async throws {
-    var swept: Set<String> = []
-    for record in try await storage.registry.all() where !swept.contains(record.place) {
+  private func sweep(in jobs: StoreJobs) async throws {
+    let all: [OffloadPlaceRegistry.Record] = try await storage.registry.all()
+    let places: [String: [OffloadPlaceRegistry.Record]] = Dictionary(grouping: all, by: \.place)
+    for (place, records) in places {
+      let users: [SlotOwner] = records.map { SlotOwner(path: $0.namespace, store: place) }
+      guard let first: SlotOwner = users.first else { continue }
+      // A place that several tenants use must not wait for the share of one of them.
+      let isShared: Bool = users.contains { $0.tenant != first.tenant }
+      jobs.start(
+        for: isShared ? SlotOwner(path: "", store: place) : first, work: { try await sweep(place, with: records) },
+        onFailure: { sweepFailed(place, $0) })
+    }
+  }
+
+  /// Sweeps a place with the first credentials that work.
+  private func sweep(_ place: String, with records: [OffloadPlaceRegistry.Record]) async throws {
+    var tried: Set<OffloadPolicy.Key?> = []
+    for record in records where tried.insert(record.key).inserted {
       do {
-        let report: SweepReport = try await storage.archive(record).sweep(metadata: metadata)
-        swept.insert(record.place)
+        let report: SweepReport = try await storage.archive(record)
+          .sweep(metadata: metadata, intervalMs: sweepInterval.milliseconds)
         storage.counts.withLockedValue { $0.orphans += report.deletedObjects + report.abortedUploads }
-        guard report != SweepReport() else { continue }
+        guard report != SweepReport() else { return }
         logger.notice(
           "swept tiered storage",
           metadata: [
-            "store": "\(record.place)", "deletedObjects": "\(report.deletedObjects)",
+            "store": "\(place)", "deletedObjects": "\(report.deletedObjects)",
             "abortedUploads": "\(report.abortedUploads)", "keptUnreferenced": "\(report.unexplained)",
             "examples": "\(report.unexplainedKeys)",
           ])
+        return
       } catch {
-        guard !Task.isCancelled else { return }
-        storage.counts.withLockedValue { $0.failures["sweep", default: 0] += 1 }
-        logger.warning("failed to sweep tiered storage", metadata: ["store": "\(record.place)", "error": "\(error)"])
+        try Task.checkCancellation()
+        sweepFailed(place, error)
       }
     }
+  }
+
+  private func sweepFailed(_ place: String, _ error: any Error) {
+    storage.counts.withLockedValue { $0.failures["sweep", default: 0] += 1 }
+    logger.warning("failed to sweep tiered storage", metadata: ["store": "\(place)", "error": "\(error)"])
   }
 }

@@ -12,7 +12,6 @@ struct StoreProbe: Sendable {
 
   /// For all stores together. It is below the time that `meridian doctor` waits.
   private static let timeLimit: TimeAmount = .seconds(3)
-  private static let storesAtOnce: Int = 32
 
   let storage: TieredStorage
   let policies: PolicyStore
@@ -20,6 +19,7 @@ struct StoreProbe: Sendable {
   func run() async throws -> [ObjectStoreCheck] {
     var ineffective: [String: ObjectStoreCheck] = [:]
     var stores: [Access: ObjectStoreCheck] = [:]
+    var owners: [Access: SlotOwner] = [:]
     var configured: Set<[String]> = []
     let requested = policies.requestedOffloadPolicies(broker: storage.defaults).sorted { $0.owner > $1.owner }
     for (owner, namespace, policy) in requested {
@@ -29,26 +29,41 @@ struct StoreProbe: Sendable {
         continue
       }
       let target: OffloadPolicy.Target = try policy.target()
+      let access: Access = Access(place: target.place, key: target.key)
+      // A store that several tenants use must not wait for the share of one of them.
+      let isShared: Bool = owners[access].map { $0.tenant != namespace.tenant } ?? false
+      owners[access] = SlotOwner(path: isShared ? "" : "\(namespace)")
       configured.insert(["\(namespace)", target.place.identifier])
-      stores[Access(place: target.place, key: target.key)] = ObjectStoreCheck(
-        store: "\(target.place)", usedBy: owner, isConfigured: true)
+      stores[access] = ObjectStoreCheck(store: "\(target.place)", usedBy: owner, isConfigured: true)
     }
     for record in try await storage.registry.all() where !configured.contains([record.namespace, record.place]) {
       let access: Access = Access(place: try OffloadPlace(identifier: record.place), key: record.key)
       guard stores[access] == nil else { continue }
+      owners[access] = SlotOwner(path: record.namespace)
       stores[access] = ObjectStoreCheck(store: "\(access.place)", usedBy: record.namespace, isConfigured: false)
     }
     let deadline: NIODeadline = .now() + Self.timeLimit
+    // Otherwise the stores of one tenant could use up the time of all others.
+    let slots: FairLimit = FairLimit(FairSlots.Limits(total: 64, tenant: 16, namespace: 4))
+    let users: [Access: SlotOwner] = owners
     let tested: [ObjectStoreCheck] = await stores.sorted { $0.key.place.identifier < $1.key.place.identifier }
-      .concurrentMap(atOnce: Self.storesAtOnce) { access, untested in
+      .concurrentMap { access, untested in
         var check: ObjectStoreCheck = untested
         do {
-          try await storage.archive(at: access.place, key: access.key).checkAccess(within: deadline - .now())
+          try await slots.withSlot(for: users[access] ?? SlotOwner(path: "")) { _ in
+            try await test(access, until: deadline)
+          }
         } catch {
           check.problem = "\(error)"
         }
         return check
       }
     return tested + ineffective.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  private func test(_ access: Access, until deadline: NIODeadline) async throws {
+    let rest: TimeAmount = deadline - .now()
+    guard rest > .zero else { throw RegionError("it was not checked, because other stores did not respond in time") }
+    try await storage.archive(at: access.place, key: access.key).checkAccess(within: rest)
   }
 }

@@ -4,11 +4,18 @@ import MetadataStore
 /// The copies in tiered storage that no topic needs any more. Each has a key in the metadata store until it is deleted, so
 /// a topic can be trimmed or deleted while the store is unavailable.
 package struct OffloadGarbage: Sendable {
+  /// The due copies of one namespace in one store.
+  package struct Batch: Sendable {
+    package let owner: SlotOwner
+    fileprivate var keys: [String]
+  }
+
   private static let prefix: String = "/offload-garbage/"
   /// Followed by the time at which the deletion is due.
   private static let repeatPrefix: String = prefix + "at-"
   static let repeatAfterMs: Int64 = 15 * 60_000
-  /// For each namespace and store in one collection. Revoked credentials would otherwise cost a request for every copy.
+  private static let batchSize: Int = 2000
+  /// For each batch. Revoked credentials would otherwise cost a request for every copy.
   private static let maximumRefusals: Int = 100
   private let metadata: any MetadataStore
   private let archives: (any LedgerArchives)?
@@ -56,28 +63,40 @@ package struct OffloadGarbage: Sendable {
     return false
   }
 
-  /// Tries to delete every copy, and throws the first failure. An unavailable store is not asked again in the same call.
-  package func collect() async throws {
-    var firstFailure: (any Error)?
-    var unavailable: Set<String> = []
-    var refusals: [[Substring]: Int] = [:]
-    var page: [String] = []
+  /// Sends no request to any store. Copies that do not fit their batch are left for a later call.
+  package func dueBatches() async throws -> [Batch] {
+    var batches: [Batch] = []
+    var places: [SlotOwner: Int] = [:]
+    var page: [MetadataRecord] = []
     repeat {
-      page = try await metadata.keys(prefix: Self.prefix, after: page.last, limit: 1000)
-      for key in page where isDue(key) {
-        guard let stored = try await metadata.get(key) else { continue }
+      page = try await metadata.list(prefix: Self.prefix, after: page.last?.key, limit: 1000)
+      for stored in page where isDue(stored.key) {
         let copy: ArchivedLedger = try ArchivedLedgerRecord(serializedBytes: stored.value).ledger
-        let scope: [Substring] = [copy.store[...]] + copy.topic.split(separator: "/").prefix(2)
-        guard !unavailable.contains(copy.store), refusals[scope, default: 0] < Self.maximumRefusals else { continue }
-        do {
-          try await delete(copy, at: key)
-        } catch {
-          firstFailure = firstFailure ?? error
-          refusals[scope, default: 0] += 1
-          if (error as? any ArchiveFailure)?.isOutage == true { unavailable.insert(copy.store) }
+        let owner: SlotOwner = SlotOwner(path: copy.topic, store: copy.store)
+        if let place: Int = places[owner] {
+          if batches[place].keys.count < Self.batchSize { batches[place].keys.append(stored.key) }
+        } else {
+          places[owner] = batches.count
+          batches.append(Batch(owner: owner, keys: [stored.key]))
         }
       }
     } while !page.isEmpty
-    if let firstFailure { throw firstFailure }
+    return batches
+  }
+
+  /// Tries to delete every copy until the store proves unavailable, and throws the first failure.
+  package func collect(_ batch: Batch) async throws {
+    var failures: [any Error] = []
+    for key in batch.keys where failures.count < Self.maximumRefusals {
+      try Task.checkCancellation()
+      guard let stored = try await metadata.get(key) else { continue }
+      do {
+        try await delete(try ArchivedLedgerRecord(serializedBytes: stored.value).ledger, at: key)
+      } catch {
+        failures.append(error)
+        if (error as? any ArchiveFailure)?.isOutage == true { break }
+      }
+    }
+    if let first: any Error = failures.first { throw first }
   }
 }

@@ -135,6 +135,10 @@ final class OffloadingBroker: Sendable {
   }
 }
 
+extension OffloadGarbage {
+  func collect() async throws { for batch in try await dueBatches() { try await collect(batch) } }
+}
+
 extension OffloadingBroker: LedgerArchives {
   func destination(of topic: String) async throws -> any LedgerArchive { archive(destination) }
   func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive {
