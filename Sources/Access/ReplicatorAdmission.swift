@@ -33,6 +33,9 @@ package struct ReplicatorAdmission: Sendable {
   /// Whether it is a Meridian region, and has proven that.
   package var isRegion: Bool { declared.map { refusal(ofRegion: $0.region) == nil } ?? false }
 
+  /// Whether the connection has proven to be this region or Pulsar cluster.
+  package func proves(_ region: String) -> Bool { refusal(ofRegion: region) == nil }
+
   /// The region at the other end of a link. Throws unless the connection has proven to be that region.
   package func provenRegion() throws(BrokerError) -> ProtoMeridianPeer {
     guard let declared else {

@@ -158,6 +158,46 @@ def test_only_the_peer_announces_its_cas(sites, tmp_path):
     assert trusted(us, "eu") == before
 
 
+def audited(site, **fields):
+    lines = (site.directory / "audit").read_text().split("\n")[:-1]
+    return [line for line in map(json.loads, lines) if fields.items() <= line.items()]
+
+
+def test_a_peer_cannot_choose_where_messages_are_offloaded(sites, tmp_path):
+    us, eu, topic = sites.us, sites.eu, "persistent/acme/orders/global"
+    policy = {"managedLedgerOffloadDriver": "filesystem", "fileSystemURI": f"file://{tmp_path}"}
+    answer = eu.call("POST", f"{topic}/offloadPolicies?isGlobal=true", policy)
+    assert answer.status_code == 204
+    eu.admin("POST", f"{topic}/maxConsumers?isGlobal=true", 5)
+    eventually(lambda: us.admin("GET", f"{topic}/maxConsumers?isGlobal=true") == 5)
+    assert us.call("GET", f"{topic}/offloadPolicies?isGlobal=true").status_code == 204
+    assert "this region only" in answer.headers["Warning"]
+    what = "set global maxConsumerPerTopic of persistent://acme/orders/global"
+    eventually(lambda: audited(us, peer="eu", what=what, outcome="allowed"))
+
+    us.admin("POST", f"{topic}/maxConsumers?isGlobal=true", 6)
+    eventually(lambda: eu.admin("GET", f"{topic}/maxConsumers?isGlobal=true") == 6)
+    assert eu.call("GET", f"{topic}/offloadPolicies?isGlobal=true").status_code == 200
+    eu.admin("DELETE", f"{topic}/offloadPolicies?isGlobal=true")
+
+
+def test_produce_is_not_enough_to_send_policy_events(sites):
+    us, events = sites.us, "persistent://acme/orders/__change_events"
+    us.admin("POST", "namespaces/acme/orders/permissions/writer", ["produce"])
+    with contextlib.closing(us.client("writer")) as client:
+        client.create_producer("persistent://acme/orders/plain", producer_name="pulsar.repl.unknown-->us")
+        with pytest.raises(pulsar.AuthorizationError):
+            client.create_producer(events, producer_name="pulsar.repl.unknown-->us")
+        with pytest.raises(pulsar.NotAllowedError):
+            client.create_producer(events)
+    with contextlib.closing(us.client("boss")) as client:
+        client.create_producer(events, producer_name="pulsar.repl.unknown-->us")
+    answer = us.call("POST", "/topics/persistent/acme/orders/__change_events", {"messages": [{"payload": "x"}]})
+    assert "reserved" in answer.json()["reason"]
+    assert events not in us.admin("GET", "persistent/acme/orders?includeSystemTopic=true")
+    us.admin("DELETE", "namespaces/acme/orders/permissions/writer")
+
+
 def test_a_namespace_that_is_shared_later_needs_no_grant(sites):
     for site in (sites.eu, sites.us):
         site.admin("PUT", "namespaces/acme/later", {"replication_clusters": ["us", "eu"]})

@@ -33,6 +33,7 @@ struct ProduceRoutes {
   private func produce(_ request: AdminRequest, partition: Int?) async throws -> AdminResponse {
     guard let broker = services.sources.member else { throw AdminFailure(503, "This process has no broker") }
     let topic: TopicName = try request.topic(domain)
+    if let refusal = topic.publishRefusal { throw refusal }
     let body: ProduceBody = try request.json(ProduceBody.self, "messages")
     let schema: SchemaDefinition =
       if let version = body.schemaVersion, version != -1 {

@@ -31,7 +31,13 @@ struct TopicWarnings: Sendable {
     if topic.partition != nil {
       warnings.append("A partition has no policies of its own: this is the policy of \(topic.partitionedTopic)")
     }
-    if AdminRequest.Target(request.target)?.components.last(where: { !$0.isEmpty }) == "maxMessageSize",
+    let path: String? = AdminRequest.Target(request.target)?.components.last(where: { !$0.isEmpty })
+    if let path, (try? request.flag("isGlobal")) == true,
+      PolicyTable.all.contains(where: { $0.facts.topic?.path == path && $0.facts.arrival == .never })
+    {
+      warnings.append("\(path) applies in this region only, even with isGlobal: set it in each region")
+    }
+    if path == "maxMessageSize",
       let limit = services.sources.member?.configuration.maxMessageSize,
       let size = services.policies.cachedTopicPolicyRecord(for: topic)?.effective.maxMessageSize, size > limit
     {

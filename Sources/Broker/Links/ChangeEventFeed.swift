@@ -18,6 +18,8 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
 
   let cluster: String
   let topic: TopicName
+  /// What the connection needs for as long as it sends events.
+  let permission: Permission
   var namespace: NamespaceName { topic.namespace }
   private let principal: Principal
   private let broker: Broker
@@ -25,18 +27,20 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
   /// Includes the entries that are being applied.
   private var pendingBytes: Int = 0
 
-  init(from cluster: String, topic: TopicName, principal: Principal, broker: Broker) {
+  init(from cluster: String, topic: TopicName, needing permission: Permission, principal: Principal, broker: Broker) {
+    self.permission = permission
     (self.cluster, self.topic, self.principal, self.broker) = (cluster, topic, principal, broker)
   }
 
   func apply(_ event: PulsarPolicyEvent) async throws {
     let present: TopicPolicyRecord = try await broker.policies.topicPolicies(for: event.topic)
     let policies: TopicPolicies = try event.policies(replacing: present.global, from: cluster)
+    let dropped: [String] = event.fields.refusedKeys
     // Pulsar sends a tombstone when it deletes a topic. These must not accumulate as records.
-    guard !policies.isEmpty || present.stamp(in: cluster) != nil else { return }
+    guard !policies.isEmpty || !dropped.isEmpty || present.stamp(in: cluster) != nil else { return }
     try await broker.globalPolicies.take(
-      [GlobalTopicPolicies(topic: event.topic.description, policies: policies, stamp: event.stamp)], from: cluster,
-      broughtBy: principal)
+      [GlobalTopicPolicies(topic: event.topic.description, policies: policies, stamp: event.stamp)], dropped: dropped,
+      from: cluster, broughtBy: principal)
   }
 
   func receive(_ run: PublishRun, on session: ClientSession) {
@@ -57,7 +61,7 @@ final class ChangeEventFeed: PulsarPolicyFeed, @unchecked Sendable {
   private func drain(_ id: UInt64, on session: ClientSession) {
     let batch: [(EntryHeader, SendReceiptCommand)] = exchange(&pending, with: [])
     guard !batch.isEmpty else { return broker.replication.reconcilePolicies(with: self) }
-    session.run(needing: Permission(.replicate, topic)) { [self] in
+    session.run(needing: permission) { [self] in
       for (entry, _) in batch { try await process(entry) }
     } then: { [self] session, result in
       guard session.policyFeeds[id] === self else { return }

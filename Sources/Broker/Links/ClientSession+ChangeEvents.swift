@@ -9,9 +9,12 @@ import Topics
 extension ClientSession {
   func openPolicyFeed(_ command: ProtoCommandProducer, from cluster: String, topic: TopicName) {
     let principal: Principal = identity.principal
-    let feed: ChangeEventFeed = ChangeEventFeed(from: cluster, topic: topic, principal: principal, broker: broker)
+    // Any client can claim a replicator's name. Without proof, it needs what the admin API demands for a policy.
+    let permission: Permission = Permission(replicatorAdmission.proves(cluster) ? .replicate : .administer, topic)
+    let feed: ChangeEventFeed = ChangeEventFeed(
+      from: cluster, topic: topic, needing: permission, principal: principal, broker: broker)
     policyFeeds[command.producerID] = feed
-    run(needing: Permission(.replicate, topic)) { () -> Data in
+    run(needing: permission) { () -> Data in
       try await self.broker.linkAdmission.requireAccepted(cluster, of: topic, broughtBy: principal)
       return command.hasSchema ? try await self.registerEventSchema(command.schema, of: topic) : Data()
     } then: { session, result in
@@ -40,10 +43,8 @@ extension ClientSession {
     switch command.type {
     case .getOrCreateSchema:
       let request: ProtoCommandGetOrCreateSchema = command.getOrCreateSchema
-      guard let topic = policyFeeds.values.first(where: { $0.topic.description == request.topic })?.topic else {
-        return false
-      }
-      answer(request, of: topic)
+      guard let feed = policyFeeds.values.first(where: { $0.topic.description == request.topic }) else { return false }
+      answer(request, for: feed)
       return true
     case .partitionedMetadata:
       // A replicator asks without auto-creation.
@@ -59,9 +60,9 @@ extension ClientSession {
     }
   }
 
-  private func answer(_ request: ProtoCommandGetOrCreateSchema, of topic: TopicName) {
-    run(needing: Permission(.replicate, topic)) {
-      try await self.registerEventSchema(request.schema, of: topic)
+  private func answer(_ request: ProtoCommandGetOrCreateSchema, for feed: ChangeEventFeed) {
+    run(needing: feed.permission) {
+      try await self.registerEventSchema(request.schema, of: feed.topic)
     } then: { session, result in
       var response: ProtoCommandGetOrCreateSchemaResponse = ProtoCommandGetOrCreateSchemaResponse()
       response.requestID = request.requestID

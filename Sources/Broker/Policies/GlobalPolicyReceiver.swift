@@ -1,6 +1,8 @@
 import Access
 import Catalog
+import Inputs
 import LinkWire
+import Telemetry
 import Topics
 
 /// Receives the topic policies that another region has set for all regions. Thread-safe.
@@ -34,24 +36,56 @@ final class GlobalPolicyReceiver: Sendable {
   }
 
   /// A topic that is refused does not keep the others out. Throws the first refusal.
-  func take(_ all: [GlobalTopicPolicies], from region: String, broughtBy principal: Principal) async throws {
+  /// - Parameter dropped: the keys that the sender has set too, and that were refused before `all` was built.
+  func take(
+    _ all: [GlobalTopicPolicies], dropped: [String] = [], from region: String, broughtBy principal: Principal
+  ) async throws {
     var failure: (any Error)?
     for told in all {
       do {
         let topic = try TopicName(told.topic)
         try context.configuration.doorkeeper.require(Permission(.replicate, topic), of: principal, by: context.policies)
         // Sending a topic to a further region gives that region read access.
-        let present = context.policies.cachedPolicies(for: topic.namespace)?.replicationClusters ?? []
+        let stored: [String] = context.policies.cachedTopicPolicyRecord(for: topic)?.global.replicationClusters ?? []
+        let present: [String] =
+          stored + (context.policies.cachedPolicies(for: topic.namespace)?.replicationClusters ?? [])
         if told.policies.replicationClusters?.allSatisfy(present.contains) == false {
           try context.configuration.doorkeeper.require(
             Permission(.administer, topic), of: principal, by: context.policies)
         }
         try await linkAdmission.requireAccepted(region, of: topic, broughtBy: principal)
-        try await context.policies.take(told, on: topic)
+        try await store(told, on: topic, dropped: dropped, from: region, broughtBy: principal)
       } catch {
         failure = failure ?? error
       }
     }
     if let failure { throw failure }
+  }
+
+  /// A policy that may not arrive is no error: the sender would repeat it for ever.
+  private func store(
+    _ told: GlobalTopicPolicies, on topic: TopicName, dropped: [String], from region: String,
+    broughtBy principal: Principal
+  ) async throws {
+    func audit(_ what: String, _ outcome: AuditLog.Outcome, _ result: String) {
+      context.configuration.doorkeeper.audit?.record(
+        principal, "set global \(what) of \(topic)", outcome,
+        "origin \(told.stamp.region.shown), received from \(region): \(result)")
+    }
+    let changes: GlobalPolicyChanges
+    do {
+      changes = try await context.policies.take(told, on: topic, from: region)
+    } catch let refusal as PolicyError where refusal.kind != .internalError {
+      audit("policies", .refused, refusal.reason)
+      throw refusal
+    }
+    guard changes.isNews else { return }
+    for (key, value) in changes.applied { audit(key, .allowed, value.map { "set to \($0)" } ?? "removed") }
+    for key in changes.refused + dropped {
+      audit(key, .refused, "each region sets this policy itself")
+      context.logger.warning(
+        "ignored a global topic policy that each region sets itself",
+        metadata: ["topic": "\(topic)", "policy": "\(key)", "region": "\(region)"])
+    }
   }
 }

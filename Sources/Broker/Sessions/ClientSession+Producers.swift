@@ -52,6 +52,7 @@ extension ClientSession {
     if let cluster = spec.pulsarCluster, topicName.isChangeEvents {
       return openPolicyFeed(command, from: cluster, topic: topicName)
     }
+    if spec.stream == nil, let refusal = topicName.publishRefusal { return send(.error(requestID, refusal)) }
     producers[id] = .opening(life: spec.life, requestID: requestID, isCancelled: false)
     run(needing: permission(toOpen: spec, on: topicName)) {
       [principal = identity.principal, canary = canary(spec, on: topicName)] in

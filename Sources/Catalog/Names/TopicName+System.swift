@@ -14,6 +14,12 @@ extension TopicName {
       && namespace.description == "pulsar/system"
   }
 
+  /// Why a client may not publish here; nil if it may. Its messages would be hidden from lists and from verification.
+  package var publishRefusal: BrokerError? {
+    guard isSystemTopic else { return nil }
+    return BrokerError(.notAllowed, "Cannot publish to \(self): the name is reserved for a system topic of Pulsar")
+  }
+
   /// Whether this is the topic in which Pulsar keeps a namespace's topic policies, or a partition of it.
   package var isChangeEvents: Bool { isPersistent && partitionedTopic.localName == Self.changeEventsName }
 

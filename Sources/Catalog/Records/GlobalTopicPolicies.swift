@@ -13,6 +13,12 @@ public struct PolicyStamp: Codable, Hashable, Comparable, Sendable {
     self.region = region
   }
 
+  /// Whether another region may send it. The limit rises with the clock, so that the stamp after the highest one is soon
+  /// valid too, and no region can end the convergence of a policy. A copy from Pulsar may lie 1 ms before its original.
+  func isValid(nowMs: Int64) -> Bool {
+    (-1...PolicySyncClock.latestMs + max(0, nowMs)).contains(timeMs) && region.utf8.count <= 255
+  }
+
   /// By time; of one moment, by region.
   public static func < (a: PolicyStamp, b: PolicyStamp) -> Bool { (a.timeMs, a.region) < (b.timeMs, b.region) }
 }
@@ -57,7 +63,7 @@ extension TopicPolicyRecord {
   /// Changes what holds in all regions, from `region`.
   mutating func setGlobal(_ policies: TopicPolicies, in region: String) {
     guard policies != global else { return }
-    let timeMs = max(WallClock.nowMs(), (globalStamp?.timeMs ?? 0) + 1)
+    let timeMs = max(WallClock.nowMs(), min(globalStamp?.timeMs ?? 0, .max - 1) + 1)
     global = policies
     globalStamp = PolicyStamp(timeMs: timeMs, region: region)
   }
@@ -75,26 +81,35 @@ extension PolicyStore {
           replicationPlan(in: topic.namespace, topic: $0)?.remoteClusters.contains(region) == true
         })
       else { return nil }
-      return GlobalTopicPolicies(topic: topic.description, policies: record.global, stamp: stamp)
+      return GlobalTopicPolicies(topic: topic.description, policies: record.global(for: region), stamp: stamp)
     }.sorted { $0.topic.utf8.lexicographicallyPrecedes($1.topic.utf8) }
   }
 
-  /// Takes what another region has set, unless something later is known. Throws `notFound` for the namespace, and
-  /// `preconditionFailed` for values that make no sense.
-  package func take(_ told: GlobalTopicPolicies, on topic: TopicName) async throws {
+  /// Takes what another region has set, unless something later is known. Throws `notFound` for the namespace, `badRequest`
+  /// for the stamp, and `preconditionFailed` for values that make no sense.
+  /// - Parameter sender: the region whose link brought them.
+  @discardableResult
+  package func take(_ told: GlobalTopicPolicies, on topic: TopicName, from sender: String? = nil) async throws
+    -> GlobalPolicyChanges
+  {
     let topic = topic.partitionedTopic
     guard cachedPolicies(for: topic.namespace) != nil else { throw Self.missing(topic.namespace) }
-    try told.policies.check()
+    guard told.stamp.isValid(nowMs: WallClock.nowMs()) else {
+      throw PolicyError(.badRequest, "The global policies of \(topic) have an invalid timestamp: \(told.stamp.timeMs)")
+    }
+    try told.policies.splitByArrival.allowed.check()
     func isNews(_ record: TopicPolicyRecord?) -> Bool {
       record?.stamp(in: localCluster).map { $0 < told.stamp } ?? true
     }
-    guard isNews(cachedTopicPolicyRecord(for: topic)) else { return }
+    var changes: GlobalPolicyChanges = GlobalPolicyChanges()
+    guard isNews(cachedTopicPolicyRecord(for: topic)) else { return changes }
     try await update(.topicPolicies(topic), TopicPolicyRecord.self) { present in
+      changes = GlobalPolicyChanges()
       guard isNews(present) else { return present }
       var record = present ?? TopicPolicyRecord()
-      record.global = told.policies
-      record.globalStamp = told.stamp
+      changes = record.take(told, from: sender)
       return record
     }
+    return changes
   }
 }

@@ -67,6 +67,9 @@ public struct TopicPolicyRecord: Codable, Hashable, Sendable {
   @Defaulted public var global = TopicPolicies()
   /// When and where those were set; nil if they never were, or by a version that did not say.
   public var globalStamp: PolicyStamp?
+  /// Set if ``global`` has policies that never cross a link, and they were set here although the stamp is another region's.
+  var keepsOwnGlobal: Bool?
+  var refused: RefusedPolicies?
   /// The stamps and overrides of ``local`` in a synced namespace.
   package var sync: PolicySyncState?
 

@@ -42,6 +42,7 @@ extension PolicyStore {
       guard var record = present else { return nil }
       setLocal(TopicPolicies(), of: &record, in: topic.namespace, PolicyEdit())
       record.setGlobal(TopicPolicies(), in: localCluster)
+      record.refused = nil
       return record.isEmpty ? nil : record
     }
   }

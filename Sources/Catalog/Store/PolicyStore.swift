@@ -125,7 +125,12 @@ public final class PolicyStore: Sendable {
 
   /// What is set on `topic` itself (for a partition: on its partitioned topic), local over global; nil if nothing is.
   public func cachedTopicPolicies(for topic: TopicName) -> TopicPolicies? {
-    cachedTopicPolicyRecord(for: topic)?.effective(in: localCluster)
+    let own: TopicPolicies? = cachedTopicPolicyRecord(for: topic)?.effective(in: localCluster)
+    guard topic.isSystemTopic else { return own }
+    // A Pulsar cluster would act on the messages of such a topic, so it is never replicated.
+    var policies: TopicPolicies = own ?? TopicPolicies()
+    policies.replicationClusters = [localCluster]
+    return policies
   }
 
   /// Both scopes of what is set on `topic` itself; nil if nothing is.
@@ -259,7 +264,7 @@ public final class PolicyStore: Sendable {
     do {
       let record = try await metadata.update(key.path) { present in
         before = present?.version
-        let value = try present.map { try PolicyJSON.decode(Value.self, from: $0.value, what: "record at \($0.key)") }
+        let value = try present.map { try decoded(Value.self, from: $0) }
         result = try transform(value)
         return try result.map { try PolicyJSON.encode($0) }
       }
@@ -278,10 +283,16 @@ public final class PolicyStore: Sendable {
     do {
       guard let record = try await metadata.get(key.path) else { return nil }
       absorb(record)
-      return try PolicyJSON.decode(Value.self, from: record.value, what: "record at \(key.path)")
+      return try decoded(Value.self, from: record)
     } catch let error as MetadataError {
       throw PolicyError(.internalError, error.description)
     }
+  }
+
+  private func decoded<Value: Decodable>(_ type: Value.Type, from record: MetadataRecord) throws -> Value {
+    let value: Value = try PolicyJSON.decode(type, from: record.value, what: "record at \(record.key)")
+    guard let topic = value as? TopicPolicyRecord else { return value }
+    return (topic.vetted(in: localCluster) as? Value) ?? value
   }
 
   // MARK: Following
@@ -372,7 +383,13 @@ public final class PolicyStore: Sendable {
         let value = try decode(NamespacePolicies.self)
         publish(key) { $0.namespaces.apply(name, value, version: record.version) }
       case .topicPolicies(let name):
-        let value = try decode(TopicPolicyRecord.self)
+        let stored: TopicPolicyRecord = try decode(TopicPolicyRecord.self)
+        let value: TopicPolicyRecord = stored.vetted(in: localCluster)
+        if value.global != stored.global {
+          logger.warning(
+            "ignoring a global offload policy that another region may have set; set it again in this region to use it",
+            metadata: ["topic": "\(name)", "region": "\(stored.globalStamp?.region ?? "")"])
+        }
         publish(key) { $0.topicPolicies.apply(name, value, version: record.version) }
       case .partitionedTopic(let name):
         let value = try decode(PartitionedTopicMetadata.self)

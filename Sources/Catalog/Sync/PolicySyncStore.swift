@@ -1,11 +1,12 @@
 import Bytes
 import EventLoops
+import Inputs
 
 /// Reads and changes the policy sync of a region's namespaces. Changes by operators are stamped where they are made, in
 /// ``PolicyStore``; this is everything else.
 package struct PolicySyncStore: Sendable {
   /// What a merge did to one namespace or topic.
-  package typealias Outcome = (applied: [PolicyEntry], rejected: [(key: String, reason: String)])
+  package typealias Outcome = (applied: [PolicyEntry], rejected: [(key: String, reason: String)], skipped: [String])
 
   private let store: PolicyStore
   private var cluster: String { store.localCluster }
@@ -113,10 +114,15 @@ package struct PolicySyncStore: Sendable {
     _ entries: [PolicyEntry], of namespace: NamespaceName, topic: TopicName?, from region: String
   ) async throws -> Outcome {
     try requireEnabled(namespace, with: region)
-    var outcome: Outcome = ([], [])
+    let nowMs: Int64 = WallClock.nowMs()
+    let valid: [PolicyEntry] = entries.filter { $0.stamp.isValid(nowMs: nowMs) }
+    let invalid: [(key: String, reason: String)] = entries.filter { !$0.stamp.isValid(nowMs: nowMs) }.map {
+      (key: $0.key, reason: "Policy sync entry \($0.key.shown) has an invalid timestamp")
+    }
+    var outcome: Outcome = ([], [], [])
     func merge<Policies>(into record: inout SyncedRecord<Policies>) {
-      let merged = record.merge(entries)
-      outcome = (merged.applied, merged.rejected)
+      let merged = record.merge(valid)
+      outcome = (merged.applied, merged.rejected + invalid, merged.skipped)
     }
     // Every broker of every other region sends each change. The cache answers the repeats without a write.
     if let topic {

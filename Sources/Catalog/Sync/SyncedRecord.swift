@@ -10,6 +10,8 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   package struct Outcome: Sendable {
     package var applied: [PolicyEntry] = []
     package var rejected: [(key: String, reason: String)] = []
+    /// The keys that this region does not share. The sender is not told, because it would repeat them for ever.
+    package var skipped: [String] = []
   }
 
   /// The policies that apply in this region, with its overrides.
@@ -85,9 +87,12 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
       }
       news.append((key, new))
     }
+    var outcome = Outcome(skipped: latest.keys.filter { sharedKey($0) == nil }.sorted())
     // Checking a large record for each entry is slow, so that is done only to find the invalid ones.
-    if (try? apply(news)) != nil { return Outcome(applied: news.map(\.entry)) }
-    var outcome = Outcome()
+    if (try? apply(news)) != nil {
+      outcome.applied = news.map(\.entry)
+      return outcome
+    }
     for one in news {
       do {
         try apply([one])

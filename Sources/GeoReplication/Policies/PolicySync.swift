@@ -14,6 +14,14 @@ package final class PolicySync: Sendable {
     package let entry: PolicyEntry
   }
 
+  /// An entry from another region that was not applied here.
+  package struct Refusal: Sendable {
+    /// The namespace or the topic.
+    package let subject: String
+    package let key: String
+    package let reason: String
+  }
+
   /// How soon a new connection, or a retry that is due, is noticed.
   private static let interval = Duration.milliseconds(250)
 
@@ -55,7 +63,7 @@ package final class PolicySync: Sendable {
   ///
   /// - Parameter applied: is told of each change, even if a later one throws.
   package func receive(
-    _ message: LinkPolicySync, from region: String, applied: (Change) -> Void
+    _ message: LinkPolicySync, from region: String, applied: (Change) -> Void, refused: (Refusal) -> Void = { _ in }
   ) async throws -> LinkPolicySyncReply {
     let namespace = try message.hasNamespace ? NamespaceName(message.namespace) : nil
     if let namespace {
@@ -71,7 +79,7 @@ package final class PolicySync: Sendable {
         sender.flush()
       }
       for subject in message.subjects {
-        reply.rejections += try await merge(subject, of: namespace, from: region, applied)
+        reply.rejections += try await merge(subject, of: namespace, from: region, applied, refused)
       }
     }
     reply.clockMs = policies.syncClock.nowMs
@@ -79,7 +87,8 @@ package final class PolicySync: Sendable {
   }
 
   private func merge(
-    _ subject: LinkPolicySubject, of namespace: NamespaceName, from region: String, _ applied: (Change) -> Void
+    _ subject: LinkPolicySubject, of namespace: NamespaceName, from region: String, _ applied: (Change) -> Void,
+    _ refused: (Refusal) -> Void
   ) async throws -> [LinkPolicyRejection] {
     let topic = try subject.hasTopic ? TopicName(subject.topic) : nil
     if let topic, topic.namespace != namespace || topic.partition != nil {
@@ -92,7 +101,10 @@ package final class PolicySync: Sendable {
         stamp: PolicyStamp(timeMs: $0.stamp.timeMs, region: $0.stamp.region))
     }
     let outcome = try await store.merge(entries, of: namespace, topic: topic, from: region)
-    for entry in outcome.applied { applied(Change(subject: topic?.description ?? namespace.description, entry: entry)) }
+    let name: String = topic?.description ?? namespace.description
+    for entry in outcome.applied { applied(Change(subject: name, entry: entry)) }
+    for (key, reason) in outcome.rejected { refused(Refusal(subject: name, key: key, reason: reason)) }
+    for key in outcome.skipped { refused(Refusal(subject: name, key: key, reason: "this key is not synced")) }
     return outcome.rejected.map { key, reason in
       .with {
         ($0.key, $0.reason) = (key, reason)

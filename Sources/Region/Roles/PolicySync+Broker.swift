@@ -7,7 +7,8 @@ import LinkWire
 import Telemetry
 
 extension PolicySync {
-  /// Lets the broker accept synced policies. Each change is logged and audited with the region where it was made.
+  /// Lets the broker accept synced policies. Each change is logged and audited with the region where it was made,
+  /// and each refusal is audited.
   package func receive(at broker: Broker, logger: Logger) {
     let doorkeeper = broker.configuration.doorkeeper
     broker.linkInbox.register(LinkPolicySync.self) { [self] message, sender in
@@ -18,6 +19,10 @@ extension PolicySync {
           "origin \(origin), received from \(sender.region): \(entry.value.map { "set to \($0)" } ?? "removed")")
         logger.info(
           "synced a policy change", metadata: ["of": change.subject.shown, "key": entry.key.shown, "origin": origin])
+      } refused: { refusal in
+        doorkeeper.audit?.record(
+          sender.principal, "sync \(refusal.key) of \(refusal.subject)", .refused,
+          "received from \(sender.region): \(refusal.reason)")
       }
     }
   }

@@ -25,6 +25,12 @@ package struct PulsarPolicyFields: Equatable, Sendable {
 
   package init(_ values: NameMap<JSONValue> = [:]) { self.values = values }
 
+  /// The policies that are set, although ``PolicyTable`` lets no other cluster set them.
+  package var refusedKeys: [String] {
+    PolicyTable.all.map { $0.facts }.filter { $0.arrival == .never }.compactMap { $0.topic?.key }
+      .filter { values[$0]?.unlessEmpty != nil }
+  }
+
   /// `local`, with every shared policy as the Pulsar cluster `cluster` has it.
   package func applied(to local: TopicPolicies, from cluster: String) throws -> TopicPolicies {
     var own: NameMap<JSONValue> = try Self.convert(local)
