@@ -153,8 +153,9 @@ public struct ReplicationGaps: Hashable, Sendable {
   /// What ``write(into:region:)`` wrote.
   public init(properties: [String: Int64], region: String) {
     guard let count = properties[.gapCount, for: region], count > 0 else { return }
-    self.count = count
-    unlistedIntended = properties[.gapsIntended, for: region] ?? 0
+    // Relays send these properties too, and the counts of all topics are added up.
+    self.count = min(count, 1 << 32)
+    unlistedIntended = min(max(0, properties[.gapsIntended, for: region] ?? 0), self.count)
     for index in 0..<Self.maximumRecords {
       var gap = ReplicationGap(
         fromLedgerId: -1, fromEntryId: -1, throughLedgerId: -1, throughEntryId: -1, recordedAtMs: 0)

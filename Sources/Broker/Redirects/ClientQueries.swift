@@ -45,12 +45,20 @@ package final class ClientQueries: Sendable {
     var query: LinkClientQuery = LinkClientQuery()
     (query.question, query.name, query.creates) = (.partitions, topic.description, allowAutoCreation)
     do {
-      return try await ask(query, of: region, in: topic.namespace).map { Int($0.partitions) }
+      return try await ask(query, of: region, in: topic.namespace).map { try Self.partitions(in: $0, from: region) }
     } catch let error as BrokerError where error.kind == .notReady {
       // A topic without partitions never gets any.
       guard topic.isPersistent, try await catalog.exists(topic) else { throw error }
       return 0
     }
+  }
+
+  /// Clients allocate something for each partition, and a partition's name has at most six digits.
+  static func partitions(in reply: LinkClientQueryReply, from region: String) throws -> Int {
+    guard reply.partitions <= 1_000_000 else {
+      throw BrokerError.notReady("The active region \(region) reported an invalid partition count: \(reply.partitions)")
+    }
+    return Int(reply.partitions)
   }
 
   /// - Parameter version: nil for the latest.

@@ -1,0 +1,39 @@
+import Catalog
+import LinkWire
+import TestSupport
+import Testing
+
+@testable import Broker
+@testable import Statistics
+
+/// Numbers that a faulty or compromised region may send.
+@Suite(.oneCore) struct LinkNumberTests {
+  @Test func aFailoverRecordLeavesRoomForTheNextDecision() throws {
+    var (late, revised) = (NamespaceHome(), NamespaceHome())
+    late.epoch = Int(Int32.max) - 1
+    revised.revision = Int(Int32.max)
+    for home in [late, revised] {
+      let message = try LinkHome(home, of: .publicDefault)
+      #expect(throws: PolicyError.self) { _ = try message.decoded() }
+    }
+    let first = try LinkHome(NamespaceHome(), of: .publicDefault).decoded().home
+    #expect(first == NamespaceHome())
+  }
+
+  @Test func aStandbyDoesNotPassOnAnImpossiblePartitionCount() throws {
+    var reply = LinkClientQueryReply()
+    reply.partitions = 12
+    let count = try ClientQueries.partitions(in: reply, from: "us")
+    #expect(count == 12)
+    reply.partitions = .max
+    #expect(throws: BrokerError.self) { _ = try ClientQueries.partitions(in: reply, from: "us") }
+  }
+
+  @Test func gapCountsCanBeAddedUp() {
+    var gaps = ReplicationGaps()
+    gaps.add(ReplicationGap(fromLedgerId: 1, fromEntryId: 1, throughLedgerId: 2, throughEntryId: 2, recordedAtMs: 3))
+    var properties: [String: Int64] = [:]
+    gaps.write(into: &properties, region: "")
+    #expect(ReplicationGaps(properties: properties.mapValues { _ in Int64.max }, region: "").count == 1 << 32)
+  }
+}
