@@ -4,6 +4,9 @@ public enum MetadataKey {
   public static let maximumLength = 4096
   /// Bytes of a value, at most: what etcd takes in one request by default, less room for the key.
   public static let maximumValueLength = (1 << 20) + (256 << 10)
+  /// The further bytes that a record of policies may have, so that a full one can still fail over or be deleted. With them,
+  /// it still fits into etcd's 1.5 MiB.
+  package static let policyReserve: Int = 224 << 10
 
   /// Throws unless `key` begins with `/`, has no empty component, no trailing `/`, no NUL, and is not too long.
   public static func validate(_ key: String) throws(MetadataError) {
@@ -25,8 +28,10 @@ public enum MetadataKey {
 
   /// Throws when `value` is longer than a store must take.
   public static func validate(value: [UInt8], of key: String) throws(MetadataError) {
-    guard value.count <= maximumValueLength else {
-      throw .storage("The value of \(key) is \(value.count) bytes long; at most \(maximumValueLength) are allowed.")
+    guard value.count > maximumValueLength else { return }
+    let limit: Int = maximumValueLength + (key.hasPrefix("/admin/") ? policyReserve : 0)
+    guard value.count <= limit else {
+      throw .storage("The value of \(key) is \(value.count) bytes long; at most \(limit) are allowed.")
     }
   }
 }

@@ -53,6 +53,7 @@ package struct SchemaHistory: Sendable {
       throw BrokerError(.incompatibleSchema, "Schema not found and schema auto updating is disabled.")
     }
     if !source.isReplication, let reason = new.malformation { throw BrokerError(.invalidSchema, reason) }
+    if !source.isReplication { try SchemaLimits.check(properties: schema.properties) }
     for old in strategy.checksEveryVersion ? versions : versions.suffix(1) {
       try require(new, after: old, strategy, source.isReplication ? .lenient : .strict)
     }

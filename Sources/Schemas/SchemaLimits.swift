@@ -1,4 +1,5 @@
 import Bytes
+import Catalog
 import Inputs
 
 /// Why a definition is invalid.
@@ -10,7 +11,6 @@ struct SchemaFault: Error, CustomStringConvertible {
 
 /// Bounds the time, memory and stack that a client's definition can use.
 enum SchemaLimits {
-  /// In Base64, this still fits into one etcd request.
   static let bytes: Int = 1 << 20
   static let depth: Int = 128
   static let nameBytes: Int = 1024
@@ -18,6 +18,12 @@ enum SchemaLimits {
 
   static func check(depth: Int) throws {
     guard depth <= Self.depth else { throw SchemaFault("types are nested more than \(Self.depth) levels deep") }
+  }
+
+  /// Java's Protobuf schema describes each field in a property, which therefore counts as part of the definition.
+  static func check(properties: [String: String]) throws(BrokerError) {
+    let own: [(String, String)] = properties.filter { $0.key != "__PARSING_INFO__" }.map { ($0.key, $0.value) }
+    try TextLimits.check(NameMap<String>(own), "schema properties")
   }
 
   /// The qualified name. It is limited because every type in a namespace stores a copy of the namespace.

@@ -69,9 +69,16 @@ package struct SchemaStore: Sendable {
     let stored: Stored = Stored(
       type: record.schema.type.rawValue, data: Data(record.schema.data), properties: record.schema.properties,
       timestampMs: record.timestampMs, isDeleted: record.isDeleted, author: record.author, aliasOf: record.aliasOf)
+    let bytes: [UInt8] = Array(try JSONEncoder().encode(stored))
+    guard bytes.count <= MetadataKey.maximumValueLength else {
+      throw BrokerError(
+        .invalidSchema,
+        "The schema is too large to store: in Base64 and with its properties it has \(bytes.count) bytes, but at most "
+          + "\(MetadataKey.maximumValueLength) are allowed")
+    }
     if record.aliasOf != nil { try await metadata.put(key(prefix, in: Self.aliasedRoot), []) }
     do {
-      try await metadata.put(key(prefix, record.version), Array(JSONEncoder().encode(stored)), expected: .absent)
+      try await metadata.put(key(prefix, record.version), bytes, expected: .absent)
       return true
     } catch MetadataError.versionMismatch {
       return false

@@ -31,6 +31,31 @@ struct OffloadPolicyTests {
     #expect(try OffloadPlace(identifier: azure.place.identifier) == azure.place)
   }
 
+  @Test("A topic inherits its namespace's key only with the same driver and endpoint")
+  func inheritedKey() throws {
+    let namespace: OffloadFields = Self.fields([OffloadFields.keyID: "id", OffloadFields.keySecret: "secret"])
+    func inherited(_ values: [String: String]) throws -> OffloadPolicy.Target {
+      try OffloadPolicy(topic: Self.fields(values), namespace: namespace, broker: broker).target()
+    }
+    #expect(try inherited(["managedLedgerOffloadServiceEndpoint": "http://127.0.0.1:9000/"]).key?.secret == "secret")
+    let others: [[String: String]] = [
+      ["managedLedgerOffloadServiceEndpoint": "http://127.0.0.1:9001"],
+      [OffloadFields.driver: "azureblob", "managedLedgerOffloadBucket": "c"],
+    ]
+    for values in others {
+      let moved: OffloadPolicy.Target = try inherited(values)
+      #expect(moved.key == nil && moved.needsSuperuser)
+    }
+  }
+
+  @Test("A read priority has Pulsar's name in JSON")
+  func readPriority() throws {
+    #expect(try OffloadFields.jsonName(ofReadPriority: "tiered-storage-first") == "TIERED_STORAGE_FIRST")
+    #expect(
+      try OffloadPolicy(broker: Self.fields([OffloadFields.readPriority: "BOOKKEEPER_FIRST"])).schedule().prefersBookies
+    )
+  }
+
   @Test("A namespace's separate threshold applies below its policy, and the later change wins")
   func thresholds() throws {
     var namespace: NamespacePolicies = NamespacePolicies()

@@ -179,6 +179,7 @@ struct AdminResponder: Sendable {
     case is CancellationError:
       return .failure(503, "The server is shutting down; try again")
     default:
+      if let code = AdminErrorCode(mistake: error) { return .failure(code: code, "\(error)") }
       log(error, what)
       return .failure(500, "\(error)")
     }

@@ -12,6 +12,15 @@ extension AdminServices {
     }
   }
 
+  /// A revocation. A superuser's fits even if tenant admins have filled the namespace's record.
+  func revocation(_ request: AdminRequest, of key: PolicySyncKey? = nil) throws -> PolicyEdit {
+    var edit: PolicyEdit = try key.map { try request.edit(of: $0) } ?? PolicyEdit()
+    if configuration.doorkeeper.allows(Permission(.operate), of: request.principal, by: policies) {
+      edit.room = .superuser
+    }
+    return edit
+  }
+
   func authorizeCreation(with body: NamespacePolicies, _ request: AdminRequest) throws {
     let names: [String] = body.superuserPolicies(in: localCluster)
     guard !names.isEmpty else { return }

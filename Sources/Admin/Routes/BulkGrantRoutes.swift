@@ -38,19 +38,20 @@ struct BulkGrantRoutes {
 
   private func revoke(_ request: AdminRequest) async throws -> AdminResponse {
     let (namespace, grants): (NamespaceName, [Grant]) = try authorized(request)
-    let stored: NamespacePolicies = try await services.policies.updateNamespace(namespace) { present in
-      guard var auth: AuthPolicies = present.authPolicies else { return }
-      for (topic, role, _) in grants {
-        // An inherited grant must not keep the others from being revoked. It is reported below.
-        _ = try? auth.revoke(role, on: topic)
-      }
-      present.authPolicies = auth
+    let edit: PolicyEdit = try services.revocation(request)
+    var refusals: [String] = []
+    let stored: NamespacePolicies = try await services.policies.updateNamespace(namespace, edit) { present in
+      refusals = present.authPolicies?.revokeEach(grants.map { (role: $0.role, topic: $0.topic) }) ?? []
     }
     let kept: Grant? = grants.first { stored.authPolicies?.grants(on: $0.topic)[$0.role]?.isEmpty == false }
     var answer: AdminResponse = .noContent(
       warning: kept.map {
         "Role \($0.role) keeps access to \($0.topic) by a grant on the namespace or partitioned topic"
       })
+    if let first = refusals.first {
+      answer = .failure(
+        code: .preconditionFailed, "\(first). Inherited grants that remain: \(refusals.count); all others were revoked")
+    }
     answer.audited = grants.map { "\($0.role) on \($0.topic)" }.joined(separator: ",")
     return answer
   }

@@ -153,7 +153,7 @@ struct NamespaceRoutes {
     routes.delete("\(one)/permissions/:subscription/:role", needs: .administer) { request in
       let (name, role) = (try request.parameter("subscription"), Name(try request.parameter("role")))
       let revoked = PolicySyncKey.subscriptionGrant(subscription: name, role: role.text)
-      try await policies.updateNamespace(try request.namespace, request.edit(of: revoked)) { present in
+      try await policies.updateNamespace(try request.namespace, services.revocation(request, of: revoked)) { present in
         let rest = present.authPolicies?.subscriptionAuthRoles[name]?.filter { Name($0) != role } ?? []
         present.authPolicies?.subscriptionAuthRoles[name] = rest.isEmpty ? nil : rest
       }
@@ -172,7 +172,8 @@ struct NamespaceRoutes {
     routes.delete("\(one)/permissions/:role", needs: .administer) { request in
       let role = try request.parameter("role")
       // The grant may still be on its way here from another region.
-      try await policies.updateNamespace(try request.namespace, request.edit(of: .grant(role: role))) { present in
+      let edit: PolicyEdit = try services.revocation(request, of: .grant(role: role))
+      try await policies.updateNamespace(try request.namespace, edit) { present in
         present.authPolicies?.namespaceAuth[role] = nil
       }
       return .noContent

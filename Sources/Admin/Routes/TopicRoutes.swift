@@ -198,12 +198,11 @@ struct TopicRoutes {
       let topic = try request.topic(domain)
       let role = try request.parameter("role")
       var wasGranted: Bool = false
-      try await policies.updateNamespace(topic.namespace) { present in
+      try await policies.updateNamespace(topic.namespace, services.revocation(request)) { present in
         wasGranted = try present.authPolicies?.revoke(role, on: topic) ?? false
       }
       return .noContent(
-        warning: wasGranted
-          ? nil : "Nothing was revoked: \(role) has no grant on \(topic) itself. Namespace grants still apply")
+        warning: wasGranted ? nil : "Nothing was revoked: \(role) has no grant on \(topic)")
     }
   }
 

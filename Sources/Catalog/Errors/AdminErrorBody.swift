@@ -1,4 +1,6 @@
 import AdminAPI
+import Inputs
+import MetadataStore
 
 /// The body of an admin API error: Pulsar's `reason`, and a code.
 package struct AdminErrorBody: Codable, Sendable {
@@ -12,6 +14,22 @@ package struct AdminErrorBody: Codable, Sendable {
     assert(code == nil || code?.status == status, "the table of error codes has another status for this code")
     let body = AdminErrorBody(code: (code ?? AdminErrorCode(status: status)).rawValue, reason: reason)
     return (try? PolicyJSON.encode(body)) ?? Array("{}".utf8)
+  }
+}
+
+extension AdminErrorCode {
+  /// The code of an error that the caller's input has caused; nil for any other error.
+  package init?(mistake error: any Error) {
+    if let refusal = error as? PolicyError, refusal.status < 500 {
+      self = refusal.code
+    } else if error is InputError {
+      self = .badRequest
+    } else if let failure = error as? MetadataError, case .invalidKey = failure {
+      // Names that are each valid can be too long together.
+      self = .invalidName
+    } else {
+      return nil
+    }
   }
 }
 

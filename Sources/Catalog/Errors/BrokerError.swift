@@ -89,6 +89,17 @@ extension BrokerError {
 
   /// The same error if it is one, else one of kind `internalError` that carries its description.
   package static func wrap(_ error: any Error) -> BrokerError {
-    (error as? BrokerError) ?? BrokerError(.internalError, "\(error)")
+    if let known = error as? BrokerError { return known }
+    var wrapped: BrokerError = BrokerError(.internalError, "\(error)")
+    // The admin API must not report the caller's mistake as a failure of the broker.
+    wrapped.specificCode = AdminErrorCode(mistake: error)?.rawValue
+    return wrapped
+  }
+
+  /// Pulsar's clients expect a metadata error here, although the mistake is the producer's.
+  package static func encryptionRequired(_ topic: TopicName) -> BrokerError {
+    var error: BrokerError = BrokerError(.metadata, "Encryption is required in \(topic)")
+    error.specificCode = AdminErrorCode.preconditionFailed.rawValue
+    return error
   }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import JSONCoding
 
 /// Which values make sense. Others are refused when they are set, with a sentence that says what is possible, so that code which
 /// uses a value need not expect the absurd.
@@ -47,6 +48,14 @@ enum PolicyCheck {
     guard size > TextLimits.properties else { return }
     throw PolicyError(
       .preconditionFailed, "Properties must total at most \(TextLimits.properties) bytes (got \(size))")
+  }
+
+  static func offloadPolicy(_ policy: JSONValue) throws(PolicyError) {
+    // A value that cannot be encoded is refused when it is stored.
+    let size: Int = (try? PolicyJSON.encode(policy))?.count ?? 0
+    guard size > TextLimits.properties else { return }
+    throw PolicyError(
+      .preconditionFailed, "An offload policy must have at most \(TextLimits.properties) bytes (got \(size))")
   }
 
   static func roles(_ policies: AuthPolicies) throws(PolicyError) {

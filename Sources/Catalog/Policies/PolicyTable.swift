@@ -440,6 +440,7 @@ public final class PolicyTable: Sendable {
 
   package let offloadPolicies = Policy<JSONValue>("where ledgers are offloaded to")
     .namespace("offload_policies", path: "offloadPolicies").topic("offloadPolicies")
+    .checked(PolicyCheck.offloadPolicy)
     .verb("offload-policies", .offloadPolicies, example: "--driver aws-s3 --bucket history -oat 10G")
 
   package let entryFilters = Policy<EntryFilters>("the entry filters that the broker runs")

@@ -20,13 +20,13 @@ extension PolicyStore {
         return metadata
       }
     case .namespace(let namespace):
-      try await update(.namespace(namespace), NamespacePolicies.self) { present in
+      try await update(.namespace(namespace), NamespacePolicies.self, room: .reserve) { present in
         guard var policies = present else { throw Self.missing(namespace) }
         policies.isBeingDeleted = true
         return policies
       }
     case .tenant(let tenant):
-      try await update(.tenant(tenant), TenantInfo.self) { present in
+      try await update(.tenant(tenant), TenantInfo.self, room: .reserve) { present in
         guard var info = present else { throw PolicyError(code: .tenantNotFound, "Tenant does not exist: \(tenant)") }
         info.isBeingDeleted = true
         return info

@@ -64,7 +64,12 @@ extension PolicyStore {
   package func updateNamespace(
     _ namespace: NamespaceName, _ edit: PolicyEdit, _ change: (inout NamespacePolicies) throws -> Void
   ) async throws -> NamespacePolicies {
-    let changed = try await update(.namespace(namespace), NamespacePolicies.self) { present in
+    var old: NamespacePolicies = NamespacePolicies()
+    var new: NamespacePolicies = NamespacePolicies()
+    let changed: NamespacePolicies? = try await update(
+      .namespace(namespace), NamespacePolicies.self,
+      room: edit.room ?? RecordRoom.forChange(from: old, to: new, in: localCluster)
+    ) { present in
       guard let present, present.isBeingDeleted != true else { throw Self.missing(namespace) }
       var policies = present
       try change(&policies)
@@ -75,6 +80,8 @@ extension PolicyStore {
       }
       try policies.check(insteadOf: present)
       try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)
+      old = present
+      new = policies
       return policies.stamped(after: present, edit, in: localCluster, nowMs: syncClock.nowMs)
     }
     return changed ?? NamespacePolicies()

@@ -38,7 +38,7 @@ extension PolicyStore {
 
   /// Takes back everything set on a topic itself, for all regions too; no error if nothing is.
   public func clearTopicPolicies(_ topic: TopicName) async throws {
-    try await update(.topicPolicies(topic.partitionedTopic), TopicPolicyRecord.self) { present in
+    try await update(.topicPolicies(topic.partitionedTopic), TopicPolicyRecord.self, room: .reserve) { present in
       guard var record = present else { return nil }
       setLocal(TopicPolicies(), of: &record, in: topic.namespace, PolicyEdit())
       record.setGlobal(TopicPolicies(), in: localCluster)

@@ -255,9 +255,11 @@ public final class PolicyStore: Sendable {
   // MARK: Changes
 
   /// Lets `transform` decide over the record at `key` (nil: absent; returning nil removes it) until nobody else was faster.
+  /// - Parameter room: how far the record may grow. It is evaluated after `transform`, and only for a large record.
   @discardableResult
   package func update<Value: Codable & Sendable>(
-    _ key: PolicyKey, _ type: Value.Type, _ transform: (Value?) throws -> Value?
+    _ key: PolicyKey, _ type: Value.Type, room: @autoclosure () -> RecordRoom = RecordRoom.ordinary,
+    _ transform: (Value?) throws -> Value?
   ) async throws -> Value? {
     var result: Value?
     var before: MetadataVersion?
@@ -266,7 +268,10 @@ public final class PolicyStore: Sendable {
         before = present?.version
         let value = try present.map { try decoded(Value.self, from: $0) }
         result = try transform(value)
-        return try result.map { try PolicyJSON.encode($0) }
+        guard let changed = result else { return nil }
+        let bytes: [UInt8] = try PolicyJSON.encode(changed)
+        try RecordRoom.check(bytes, insteadOf: present?.value.count ?? 0, at: key, room: { room() })
+        return bytes
       }
       if let record {
         absorb(record)

@@ -70,11 +70,11 @@ package struct PolicySyncStore: Sendable {
     for topic in partitionedTopics(in: namespace) { try await store.moveProperties(of: topic) }
     if let topics {
       for topic in Set(self.topics(in: namespace) + topics.keys).sorted() {
-        try await update(topic) { try $0.adopt(topics[topic] ?? [:], nowMs: store.syncClock.nowMs) }
+        try await update(topic, room: .superuser) { try $0.adopt(topics[topic] ?? [:], nowMs: store.syncClock.nowMs) }
       }
     }
     let epoch = Int64(Chance.number(in: UInt64(1)...(1 << 52)))
-    try await store.update(.namespace(namespace), NamespacePolicies.self) { present in
+    try await store.update(.namespace(namespace), NamespacePolicies.self, room: .superuser) { present in
       guard var policies = present, policies.isBeingDeleted != true else { throw PolicyStore.missing(namespace) }
       var state = policies.policySync ?? PolicySyncState()
       if state.regions != regions { (state.regions, state.epoch) = (regions, epoch) }
@@ -109,9 +109,26 @@ package struct PolicySyncStore: Sendable {
     guard peers(of: namespace).contains(region) else { throw notEnabled(namespace, region) }
   }
 
-  /// Takes the entries of another region that are newer than this region's.
+  /// Takes the entries of another region that are newer than this region's. A full record takes only removals, so that a
+  /// revocation does not wait for room.
   package func merge(
     _ entries: [PolicyEntry], of namespace: NamespaceName, topic: TopicName?, from region: String
+  ) async throws -> Outcome {
+    do {
+      return try await take(entries, of: namespace, topic: topic, from: region, room: .synced)
+    } catch let error as PolicyError where error.kind == .preconditionFailed {
+      let known: [PolicyEntry] = self.entries(of: namespace, topic: topic)
+      let present: Set<Name> = Set(known.filter { $0.value != nil }.map { Name($0.key) })
+      func isRemoval(_ entry: PolicyEntry) -> Bool { entry.value == nil && present.contains(Name(entry.key)) }
+      var outcome: Outcome = try await take(
+        entries.filter(isRemoval), of: namespace, topic: topic, from: region, room: .removal)
+      for entry in entries where !isRemoval(entry) { outcome.rejected.append((key: entry.key, reason: error.reason)) }
+      return outcome
+    }
+  }
+
+  private func take(
+    _ entries: [PolicyEntry], of namespace: NamespaceName, topic: TopicName?, from region: String, room: RecordRoom
   ) async throws -> Outcome {
     try requireEnabled(namespace, with: region)
     let nowMs: Int64 = WallClock.nowMs()
@@ -128,11 +145,11 @@ package struct PolicySyncStore: Sendable {
     if let topic {
       var cached = (store.cachedTopicPolicyRecord(for: topic) ?? TopicPolicyRecord()).synced(in: cluster)
       merge(into: &cached)
-      if !outcome.applied.isEmpty { try await update(topic) { merge(into: &$0) } }
+      if !outcome.applied.isEmpty { try await update(topic, room: room) { merge(into: &$0) } }
     } else if var cached = store.cachedPolicies(for: namespace)?.synced(in: cluster) {
       merge(into: &cached)
       guard !outcome.applied.isEmpty else { return outcome }
-      try await update(namespace) { record in
+      try await update(namespace, room: room) { record in
         guard peers(of: namespace, record.policies).contains(region) else { throw notEnabled(namespace, region) }
         merge(into: &record)
       }
@@ -162,9 +179,10 @@ package struct PolicySyncStore: Sendable {
   }
 
   private func update(
-    _ namespace: NamespaceName, _ change: (inout SyncedRecord<NamespacePolicies>) throws -> Void
+    _ namespace: NamespaceName, room: RecordRoom = .ordinary,
+    _ change: (inout SyncedRecord<NamespacePolicies>) throws -> Void
   ) async throws {
-    try await store.update(.namespace(namespace), NamespacePolicies.self) { present in
+    try await store.update(.namespace(namespace), NamespacePolicies.self, room: room) { present in
       guard let present, present.isBeingDeleted != true else { throw PolicyStore.missing(namespace) }
       var synced = present.synced(in: cluster)
       try change(&synced)
@@ -172,8 +190,10 @@ package struct PolicySyncStore: Sendable {
     }
   }
 
-  private func update(_ topic: TopicName, _ change: (inout SyncedRecord<TopicPolicies>) throws -> Void) async throws {
-    try await store.update(.topicPolicies(topic), TopicPolicyRecord.self) { present in
+  private func update(
+    _ topic: TopicName, room: RecordRoom = .ordinary, _ change: (inout SyncedRecord<TopicPolicies>) throws -> Void
+  ) async throws {
+    try await store.update(.topicPolicies(topic), TopicPolicyRecord.self, room: room) { present in
       var record = present ?? TopicPolicyRecord()
       var synced = record.synced(in: cluster)
       try change(&synced)

@@ -107,6 +107,11 @@ package struct SyncedRecord<Policies: SharedPolicies>: Sendable, Equatable {
   /// From now on the key's value in this region is independent of the other regions.
   package mutating func override(_ name: String) throws(PolicyError) {
     guard let key = sharedKey(name) else { throw Self.unknown(name) }
+    // The longest key of a grant has an escaped topic name and a role. A property that exists can have a longer one.
+    let limit: Int = 8 * TextLimits.name
+    guard name.utf8.count <= limit || sharedValues[name] != nil else {
+      throw PolicyError(.badRequest, "A key must be at most \(limit) bytes long, but is \(name.utf8.count) bytes")
+    }
     beginOverride(for: PolicyEdit(key, isLocal: true))
   }
 

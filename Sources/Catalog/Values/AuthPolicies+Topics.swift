@@ -10,7 +10,7 @@ extension AuthPolicies {
   }
 
   /// Revokes the grants of `role` on a topic and on its partitions, or on one partition.
-  /// Returns false if there are none. Throws `preconditionFailed` for a partition whose only grant is on the whole topic.
+  /// Returns false if there are none. Throws `preconditionFailed` if the role's only grant is an inherited one.
   @discardableResult
   package mutating func revoke(_ role: String, on topic: TopicName) throws(PolicyError) -> Bool {
     let names = grantedNames(within: topic).filter { topicAuth[$0]?[role] != nil }
@@ -20,8 +20,31 @@ extension AuthPolicies {
         "Permissions are not set at the topic level for \(role) on \(topic)"
           + ": the grant is on all of \(topic.partitionedTopic), so revoke it there")
     }
+    if names.isEmpty, namespaceAuth[role]?.isEmpty == false {
+      throw PolicyError(
+        .preconditionFailed,
+        "Permissions are not set at the topic level for \(role) on \(topic)"
+          + ": the grant is on namespace \(topic.namespace), so revoke it there")
+    }
     for name in names { topicAuth[name]?[role] = nil }
     return !names.isEmpty
+  }
+
+  /// Revokes every grant that can be revoked. Returns a reason for each role that has only an inherited grant, and keeps it.
+  package mutating func revokeEach(_ items: [(role: String, topic: TopicName)]) -> [String] {
+    var revoked: Set<Name> = []
+    var refused: [(role: String, topic: TopicName, reason: String)] = []
+    for (role, topic) in items {
+      let item: Name = Name(PolicySyncKey.topicGrant(topic: topic.description, role: role).description)
+      guard revoked.insert(item).inserted else { continue }
+      do throws(PolicyError) {
+        try revoke(role, on: topic)
+      } catch {
+        refused.append((role: role, topic: topic, reason: error.reason))
+      }
+    }
+    // A later item may have revoked the grant on the whole partitioned topic.
+    return refused.filter { grants(on: $0.topic)[$0.role]?.isEmpty == false }.map { $0.reason }
   }
 
   /// The keys of `topicAuth` that are `topic` or one of its partitions.

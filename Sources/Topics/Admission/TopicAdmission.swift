@@ -53,7 +53,7 @@ struct TopicAdmission {
       try policies.plan.requireAccepted(region, topic)
     } else {
       if policies.isEncryptionRequired, !spec.isEncrypted {
-        throw BrokerError(.metadata, "Encryption is required in \(topic)")
+        throw BrokerError.encryptionRequired(topic)
       }
       if let regions = spec.metadata[ProducerProperty.regions] {
         try policies.plan.requireRegions(ListText.read(regions), topic)

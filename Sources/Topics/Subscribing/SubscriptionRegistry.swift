@@ -203,6 +203,8 @@ package struct SubscriptionRegistry: Sendable {
         topic: topic.name, name: name, log: topic.log, initial: initial, configuration: limits, properties: properties,
         isReplicated: isReplicated, replication: replication, wallClockMs: { WallClock.nowMs() })
       result = .success(subscription)
+    } catch  where !topic.log.canStoreCursor(named: name) {
+      result = .failure(BrokerError.badRequest("The names of the subscription and its topic are too long together"))
     } catch {
       result = .failure(BrokerError(.persistence, "Subscription \(name) could not be opened: \(error)"))
     }
