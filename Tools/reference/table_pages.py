@@ -34,8 +34,9 @@ A topic's policy overrides its namespace's policy, which overrides the broker's 
   `meridian namespaces set-retention`. If it is empty, the policy has either commands of its own or only REST routes.
 - **default** is the built-in value, in the JSON form that the REST API uses. For rates, TTLs and `max_` limits,
   0 means unlimited. A retention of 0 keeps no acknowledged messages.
-- **sync** is *synced* if [policy sync](../concepts/policies.md#policy-sync) copies the policy to the namespace's other regions, and
-  *regional* if each region always keeps its own value.
+- **sync** is *synced* if [policy sync](../concepts/policies.md#policy-sync) copies the policy to the namespace's other regions,
+  *global only* if it reaches them only as a [global topic policy](../concepts/policies.md#global-topic-policies), and *regional* if no other
+  region can set it.
 """
 
 ERRORS = """
@@ -70,7 +71,7 @@ def policy_cells(policy: Record) -> list[str]:
     description = sentence(policy["summary"])
     if policy["isForSuperusers"]:
         description += " Only a superuser can set it on a namespace."
-    sync = "regional" if policy["isRegional"] else "synced"
+    sync = "synced" if not policy["isRegional"] else "global only" if policy["canArrive"] else "regional"
     return [code(policy[levels[0]]["key"]), description, ", ".join(levels), sync]
 
 

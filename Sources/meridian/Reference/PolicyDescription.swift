@@ -24,6 +24,8 @@ struct PolicyDescription: Encodable {
   var topic: Level?
   var defaultValue: Value?
   var isRegional: Bool
+  /// Whether another region may set it among a topic's global policies.
+  var canArrive: Bool
   var isForSuperusers: Bool
   /// Why the policy is ignored; nil if it takes effect.
   var missing: String?
@@ -35,6 +37,7 @@ struct PolicyDescription: Encodable {
     topic = facts.topic.map { Level(key: $0.key, path: $0.path, command: facts.verb?.topicName) }
     defaultValue = policy.standard.map { Value(value: $0) }
     isRegional = facts.isRegional
+    canArrive = facts.arrival != .never
     isForSuperusers = facts.isForSuperusers
     missing = facts.missing?.rawValue
   }
