@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import Catalog
 import Failover
@@ -159,6 +160,12 @@ package struct RegionFailover: FailoverSite {
     broker.context.logger.info(
       "failover state changed",
       metadata: ["namespace": "\(namespace)", "state": home.summary, "source": peer ?? "admin API"])
+    if let peer {
+      var link: Principal = Principal()
+      link.peerRegion = peer
+      broker.configuration.doorkeeper.audit?.record(
+        link, "change the failover state of \(namespace)", .allowed, home.summary)
+    }
     return home
   }
 
