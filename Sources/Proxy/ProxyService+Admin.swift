@@ -4,16 +4,29 @@ import Bytes
 import Catalog
 import EventLoops
 import HTTP
+import Ownership
 import Transport
 
 /// The proxy's HTTP port: its own health and metrics, the console, and the admin API of the region with redirects followed.
 extension ProxyService {
+  /// A connection to a broker.
+  private struct Opened<Client> {
+    let client: Client
+    let session: BrokerSession.ID
+  }
+
+  private static let notRepeated: HTTPError = HTTPError(
+    502, "The broker's session ended before it responded. The request may have taken effect, so it was not repeated.")
   private static let largestRequest = 16 << 20
   private static let mostLargeCalls = 32
   private static let largestAnswer = 256 << 20
   private static let connectTime: TimeAmount = .seconds(2)
   /// Longer than a broker waits for a bundle that moves.
   private static let answerTime = TimeAmount.seconds(120)
+  /// Brokers that one request may visit, by redirects and after a broker is lost.
+  private static let mostVisits: Int = 8
+  /// Methods that change nothing, so that another broker may get the request after one that did not respond.
+  private static let safeMethods: [String] = ["GET", "HEAD", "OPTIONS"]
   /// Packages of functions and connectors can be very large. No broker redirects these calls, so they need not be buffered.
   private static let streamedPaths: [String] = ["/admin/v3/functions", "/admin/v3/source", "/admin/v3/sink"]
   private static let hopFields = [
@@ -38,7 +51,7 @@ extension ProxyService {
       let isStreamed: Bool = Self.streamedPaths.contains { request.head.target.hasPrefix($0) }
       let response: HTTPResponse =
         try await isStreamed ? stream(request, on: loop) : forward(request, on: loop)
-      if !["GET", "HEAD", "OPTIONS"].contains(request.head.method), response.status < 300 {
+      if !Self.safeMethods.contains(request.head.method), response.status < 300 {
         let what: String = "\(request.head.method) \(request.head.target.prefix { $0 != "?" })"
         logger.info(
           "forwarded admin request", metadata: ["request": what, "client": request.remoteAddress?.ipAddress ?? ""])
@@ -64,13 +77,31 @@ extension ProxyService {
   }
 
   private func stream(_ request: HTTPRequest, on loop: any EventLoop) async throws -> HTTPResponse {
-    let relay: HTTPRelay = try await connect(to: nil) { broker, tls in
-      try await HTTPRelay(
-        host: broker.host, port: broker.port, tls: tls, on: loop, connectTimeout: Self.connectTime,
-        idleTimeout: Self.answerTime)
+    let head: HTTPRequestHead = Self.forwarded(request.head, for: request.peer, at: request.remoteAddress?.ipAddress)
+    let body: HTTPRequestBody? = request.body.declaredLength == 0 ? nil : request.body
+    for _ in 0..<Self.mostVisits {
+      let opened: Opened<HTTPRelay> = try await connect(to: nil) { broker, tls in
+        try await HTTPRelay(
+          host: broker.host, port: broker.port, tls: tls, on: loop, connectTimeout: Self.connectTime,
+          idleTimeout: Self.answerTime)
+      }
+      let relay: HTTPRelay = opened.client
+      let session: BrokerSession.ID = opened.session
+      do {
+        var response: HTTPResponse = try await watch.during(session, on: loop) {
+          try await relay.forward(head, body: body)
+        }
+        if case .stream(let length, let write) = response.body {
+          response.body = .stream(length: length) { [watch] writer in
+            try await watch.during(session, on: loop) { try await write(writer) }
+          }
+        }
+        return response
+      } catch is SessionEnded {
+        guard body == nil, Self.safeMethods.contains(head.method) else { throw Self.notRepeated }
+      }
     }
-    return try await relay.forward(
-      Self.forwarded(request.head, for: request.peer, at: request.remoteAddress?.ipAddress), body: request.body)
+    throw HTTPError(503, "No broker is available for this request")
   }
 
   /// A body is held here before any broker has said who may send it.
@@ -104,20 +135,15 @@ extension ProxyService {
     async throws -> HTTPResponse
   {
     var wanted: String?
-    for _ in 0..<5 {
-      let connection: HTTPClientConnection = try await connect(to: wanted) { broker, tls in
-        try await .connect(
-          host: broker.host, port: broker.port, tls: tls, on: loop, timeout: Self.connectTime,
-          maximumAnswer: Self.largestAnswer)
+    var sent: HTTPRequestHead = Self.forwarded(head, for: peer, at: client)
+    sent.headers.append("Content-Length", "\(body.readableBytes)")
+    for _ in 0..<Self.mostVisits {
+      guard let answer: HTTPAnswer = try await send(sent, body, to: wanted, on: loop) else {
+        // The other brokers learn of the loss at about the same time as the proxy.
+        try await pause(for: TimeAmount.milliseconds(200))
+        wanted = nil
+        continue
       }
-      let alarm = loop.scheduleTask(in: Self.answerTime) { connection.close() }
-      defer {
-        alarm.cancel()
-        connection.close()
-      }
-      var sent: HTTPRequestHead = Self.forwarded(head, for: peer, at: client)
-      sent.headers.append("Content-Length", "\(body.readableBytes)")
-      let answer = try await connection.send(sent, body: body)
       let leavesRegion = answer.head.headers["X-Meridian-Active-Region"] != nil
       guard answer.head.status == 307, !leavesRegion, let next = answer.head.headers["Location"] else {
         // A response to HEAD has the length of the body that GET would return.
@@ -131,15 +157,56 @@ extension ProxyService {
     throw HTTPError(503, "The topic is moving between brokers: try again")
   }
 
+  /// Returns nil if the broker has left the region, and another one may get the request.
+  private func send(_ head: HTTPRequestHead, _ body: ByteBuffer, to wanted: String?, on loop: any EventLoop)
+    async throws -> HTTPAnswer?
+  {
+    let opened: Opened<HTTPClientConnection>
+    do {
+      opened = try await connect(to: wanted) { broker, tls in
+        try await HTTPClientConnection.connect(
+          host: broker.host, port: broker.port, tls: tls, on: loop, timeout: Self.connectTime,
+          maximumAnswer: Self.largestAnswer)
+      }
+    } catch {
+      // Nothing was sent.
+      guard wanted != nil, endpoints(for: wanted).brokers.isEmpty else { throw error }
+      return nil
+    }
+    let connection: HTTPClientConnection = opened.client
+    let alarm = loop.scheduleTask(in: Self.answerTime) { connection.close() }
+    defer {
+      alarm.cancel()
+      connection.close()
+    }
+    do {
+      let answer: HTTPAnswer = try await watch.during(opened.session, on: loop) {
+        try await connection.send(head, body: body)
+      }
+      return answer
+    } catch is SessionEnded {
+      connection.abort()
+      guard Self.safeMethods.contains(head.method) else { throw Self.notRepeated }
+      return nil
+    }
+  }
+
+  private func endpoints(for wanted: String?) -> (brokers: [BrokerEndpoint], tls: TLSContext?) {
+    let brokers: [BrokerSession] = watch.map.brokers
+    let secure: [BrokerEndpoint] = brokerTLS == nil ? [] : BrokerEndpoint.find(wanted, \.webServiceURLTLS, in: brokers)
+    guard secure.isEmpty else { return (secure, brokerTLS) }
+    return (BrokerEndpoint.find(wanted, \.webServiceURL, in: brokers), nil)
+  }
+
   private func connect<Client>(
     to wanted: String?, with open: (BrokerEndpoint, TLSContext?) async throws -> Client
-  ) async throws -> Client {
+  ) async throws -> Opened<Client> {
     var failure: any Error = HTTPError(503, "No broker is available for this request")
-    let brokers = watch.map.brokers
-    let secure = brokerTLS == nil ? [] : BrokerEndpoint.find(wanted, \.webServiceURLTLS, in: brokers)
-    for broker in secure.isEmpty ? BrokerEndpoint.find(wanted, \.webServiceURL, in: brokers) : secure {
+    let (brokers, tls) = endpoints(for: wanted)
+    for broker in brokers {
       do {
-        return try await open(broker, secure.isEmpty ? nil : brokerTLS)
+        let client: Client = try await open(broker, tls)
+        return Opened(client: client, session: broker.session)
       } catch {
         failure = error
       }

@@ -19,8 +19,18 @@ package final class PeerClient: Sendable {
   }
 
   package func ask<Value: Codable>(_ broker: BrokerSession, _ request: BrokerRequest) async throws -> Value {
-    let reply = try await PolicyJSON.decode(
-      Reply<Value>.self, from: transport?.send(request, to: broker) ?? [], what: "response from \(broker.broker)")
+    let response: [UInt8] = try await send(request, to: broker)
+    return try Self.value(in: response, from: broker)
+  }
+
+  /// Throws if there is no response, which leaves open whether the request was carried out.
+  private func send(_ request: BrokerRequest, to broker: BrokerSession) async throws -> [UInt8] {
+    guard let transport, let ownership = context.ownership else { return [] }
+    return try await ownership.call(broker) { try await transport.send(request, to: broker) }
+  }
+
+  private static func value<Value: Codable>(in response: [UInt8], from broker: BrokerSession) throws -> Value {
+    let reply = try PolicyJSON.decode(Reply<Value>.self, from: response, what: "response from \(broker.broker)")
     guard let value = reply.value else {
       throw reply.error ?? BrokerError(.internalError, "Broker \(broker.broker) returned an empty response")
     }
@@ -33,15 +43,21 @@ package final class PeerClient: Sendable {
     if !context.policies.isBeingDeleted(name) { _ = try await resolver.namespacePolicies(name.namespace) }
     if name.partition == nil, try await resolver.partitionedMetadata(of: name) != nil { return nil }
     while let owner = try await ownership.remoteOwner(of: name) {
+      var isAnswered: Bool = false
       do {
-        return try await ask(owner, .topic(name: name, order: order)) as Value
+        let response: [UInt8] = try await send(.topic(name: name, order: order), to: owner)
+        isAnswered = true
+        let value: Value = try Self.value(in: response, from: owner)
+        return value
       } catch let error as BrokerError where error.kind == .notReady && !error.isUnknownOrder {
+        guard isAnswered || order.isSafeToRepeat else {
+          throw BrokerError.notReady("\(error.message) The request may have taken effect, so it was not repeated.")
+        }
         switch order {
         // A new partition must get its subscriptions, and nobody would ask again.
         case .open, .subscribe, .inherit: guard await ownership.outlasts(owner, of: name) else { throw error }
         default: guard ownership.successor(of: name)?.id != owner.id else { throw error }
         }
-
       }
     }
     try await ownership.acquire(name)
@@ -57,7 +73,12 @@ package final class PeerClient: Sendable {
   func loadedElsewhere(in namespace: NamespaceName) async throws -> [TopicName] {
     var names: [TopicName] = []
     for other in context.ownership?.others ?? [] {
-      names += try await ask(other, .names(namespace: namespace)) as [TopicName]
+      do {
+        names += try await ask(other, .names(namespace: namespace)) as [TopicName]
+      } catch {
+        // A broker without a session serves no topics.
+        guard context.ownership?.watch.map.has(other.id) == false else { throw error }
+      }
     }
     return names
   }
@@ -69,6 +90,22 @@ package final class PeerClient: Sendable {
         group.addTask { try? await self.ask(other, .replicationBacklogs) as BacklogLimitEnforcer.Shares }
       }
       return await group.reduce(into: []) { $0.append($1) }
+    }
+  }
+}
+
+extension BrokerRequest.Order {
+  /// Whether a topic's next owner may get the order although the previous one may have carried it out. A second publish
+  /// would store duplicates, and a second skip, reset or deletion would also hit what has arrived since the first.
+  var isSafeToRepeat: Bool {
+    switch self {
+    case .exists, .stats, .internalStats, .subscriptions, .subscriptionSettings, .compactionStatus, .sendingRegions,
+      .owedEntries, .divergentEntries, .readPosition, .verifiedCopy, .digests:
+      return true
+    case .open, .unload, .terminate, .trim, .compact, .reserve, .reserveIgnoringReplication, .release, .remove, .use,
+      .relayedReports, .subscribe, .inherit, .setReplicated, .setProperties:
+      return true
+    default: return false
     }
   }
 }

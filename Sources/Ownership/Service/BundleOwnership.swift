@@ -78,6 +78,17 @@ package final class BundleOwnership: Sendable {
         ?? "Broker \(name) has no session with the metadata store; it resumes serving when the store is reachable")
   }
 
+  /// Runs a call to another broker, which fails with `notReady` when that broker's session ends.
+  package func call<Value: Sendable>(
+    _ other: BrokerSession, _ work: @escaping @Sendable () async throws -> Value
+  ) async throws -> Value {
+    do {
+      return try await watch.during(other.id, work)
+    } catch let error as SessionEnded {
+      throw BrokerError.notReady("Request to broker \(other.broker) failed. \(error).")
+    }
+  }
+
   // MARK: Life
 
   /// Joins the region. If an earlier process of this name has died, that takes the rest of its session.

@@ -35,6 +35,41 @@ package final class RegionWatch: Sendable {
 
   package func stop() { follower.withLockedValue { $0.take() }?.cancel() }
 
+  /// Runs `work`, which waits for a broker. Throws ``SessionEnded`` as soon as that broker's session is over, because a
+  /// frozen process or a machine without power closes no connection.
+  ///
+  /// It then cancels `work` and does not wait for it, as `withTimeout` does.
+  package func during<Value: Sendable>(
+    _ session: BrokerSession.ID, on workLoop: (any EventLoop)? = nil,
+    _ work: @escaping @Sendable () async throws -> Value
+  ) async throws -> Value {
+    try Task.checkCancellation()
+    guard map.has(session) else { throw SessionEnded() }
+    let (results, sink) = AsyncThrowingStream<Value, any Error>.makeStream()
+    let worker: Task<Void, Never> = Task(on: workLoop ?? loop) {
+      do { sink.yield(try await work()) } catch { sink.finish(throwing: error) }
+    }
+    let watcher: Task<Void, Never> = Task(on: loop) {
+      if await self.awaitEnd(of: session) { sink.finish(throwing: SessionEnded()) }
+    }
+    defer {
+      worker.cancel()
+      watcher.cancel()
+    }
+    for try await value in results { return value }
+    throw CancellationError()
+  }
+
+  /// Returns false if the task is cancelled first.
+  private func awaitEnd(of session: BrokerSession.ID) async -> Bool {
+    while !Task.isCancelled {
+      let seen: Int = changes.count
+      guard map.has(session) else { return true }
+      await changes.wait(since: seen, until: .now() + .seconds(60))
+    }
+    return false
+  }
+
   /// Asks the store itself.
   @discardableResult
   func read(_ key: String) async throws -> MetadataRecord? {

@@ -52,10 +52,15 @@ package struct AdminPeers: BrokerPeers {
     try await call(broker, .seconds(2)) { try await $0.get(PeerPaths.lag) }
   }
 
-  func forward(to broker: BrokerSession, method: String, path: String, query: [String: String], timeout: Duration)
-    async throws -> [UInt8]
-  {
-    try await call(broker, timeout) { try await $0.send(method, path, query: query).body }
+  /// Each call ends at its timeout, or with the session of the broker that it waits for.
+  func forwarding(within ownership: BundleOwnership?) -> LinkSources.Forward {
+    return { broker, method, path, query, timeout in
+      let send: @Sendable () async throws -> [UInt8] = {
+        try await self.call(broker, timeout) { try await $0.send(method, path, query: query).body }
+      }
+      guard let ownership else { return try await send() }
+      return try await ownership.call(broker, send)
+    }
   }
 
   /// Tests a broker at the addresses that the region's own processes use.

@@ -145,7 +145,7 @@ struct BrokerRole: Sendable {
     sources.metrics.append { CertificateMetrics.samples(certificates(), role: "broker") }
     sources.links = { await lag.report().links }
     sources.brokerLinks = { await lag.ownLinks() }
-    sources.linkInspection = LinkSources(replication, forward: peers.forward)
+    sources.linkInspection = LinkSources(replication, forward: peers.forwarding(within: broker.ownership))
     sources.metrics.append { TrafficMetrics.samples(replication.traffic, cluster: replication.region) }
     sources.storageCheck = { try await broker.checkStorage() }
     sources.bookieCount = { try await ledgers.knownBookies().count }
