@@ -1,9 +1,12 @@
 """Regions that were started separately and are joined by one command."""
 
+import json
 import subprocess
 
 import pytest
+from load import connect
 from meridian import BINARY, Region
+from processes import Cluster
 
 
 def run(*arguments, code=0):
@@ -47,3 +50,29 @@ def test_two_regions_are_joined_by_one_command(regions):
 
     assert run(*join).splitlines() == ["us and eu were already joined: acme/orders"]
     assert run(*join, "--dry-run").splitlines() == ["There is nothing to change."]
+
+
+def test_a_region_whose_brokers_each_generated_a_ca_is_joined(tmp_path):
+    eu = Region(tmp_path / "eu", "eu").start()
+    try:
+        with Cluster(tmp_path) as us:
+            run("join", f"us=http://{us.names[0]}", f"eu={eu.admin_url}", "--namespace", "acme/orders")
+            announced = [us.admin("GET", "/meridian/v1/trust", at=at) for at in (0, 1)]
+            assert len(announced[0]["inUse"]) == 2 and announced[0]["inUse"] == announced[1]["inUse"]
+            clients = [connect(us.url), eu.client()]
+            topic = "persistent://acme/orders/created"
+            consumers = [client.subscribe(topic, "s") for client in clients]
+            producers = [client.create_producer(topic) for client in clients]
+            # Each broker sends and receives with its own certificate.
+            for broker in us.names:
+                for bundle in json.loads(us.cli("bundles", "list", "acme/orders", "--json")):
+                    us.cli("bundles", "transfer", "acme/orders", bundle, "--to", broker)
+                for side, producer in enumerate(producers):
+                    text = f"{side} {broker}".encode()
+                    producer.send(text)
+                    while consumers[1 - side].receive(60_000).data() != text:
+                        pass
+            for client in clients:
+                client.close()
+    finally:
+        eu.stop()

@@ -68,7 +68,7 @@ package struct RegionAuthority: Codable, Hashable, Sendable {
 package struct RegionTrust: Codable, Hashable, Sendable {
   /// The CAs that peers should trust for this region.
   package var authorities: [RegionAuthority]
-  /// Fingerprints of the CAs that the broker's current certificates chain to.
+  /// Fingerprints of the CAs that the brokers' current certificates chain to.
   package var inUse: [String]
   /// Fingerprints of the CAs that the broker trusts for clients.
   package var trusted: [String]
@@ -77,6 +77,15 @@ package struct RegionTrust: Codable, Hashable, Sendable {
 
   package init(authorities: [RegionAuthority], inUse: [String], trusted: [String], linkNames: [String]) {
     (self.authorities, self.inUse, self.trusted, self.linkNames) = (authorities, inUse, trusted, linkNames)
+  }
+
+  /// Adds the CAs that the region's other brokers use.
+  package mutating func add(usedByOtherBrokers others: [RegionAuthority]) {
+    for other in others {
+      if !authorities.contains(where: { $0.fingerprint == other.fingerprint }) { authorities.append(other) }
+      if !inUse.contains(other.fingerprint) { inUse.append(other.fingerprint) }
+    }
+    inUse.sort()
   }
 }
 

@@ -15,6 +15,8 @@ package enum RegionKeys {
   package static let loads = "/region/load/"
   /// Each running broker's values of the settings that must be the same on all of them.
   package static let settings: String = "/region/settings/"
+  /// The CAs that each running broker's certificates chain to.
+  package static let authorities: String = "/region/authorities/"
 
   /// By broker. A record that cannot be read is left out.
   package static func publishedSettings(in store: any MetadataStore) async throws -> [String: [String: String]] {

@@ -28,7 +28,7 @@ package struct MetadataDump: Sendable {
   private static let transient =
     presences + [
       RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health", "/ledgers/underreplicated/locks/",
-      "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys,
+      "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys, RegionKeys.authorities,
     ]
   /// How far a restored counter jumps: the region has gone on counting since the dump.
   private static let leap: Int64 = 1 << 20

@@ -14,6 +14,8 @@ package struct PeerTrust: Sendable {
   private let authorities = PeerAuthorities()
   private let store: PeerStore
   private let own: OwnAuthorities
+  /// Nil in a region of one process.
+  private let brokers: BrokerAuthorities?
   private let server: TLSConfiguration
   private let doorkeeper: Doorkeeper
   private let overlap: Duration
@@ -27,6 +29,10 @@ package struct PeerTrust: Sendable {
     let links = configuration.replication
     store = try await PeerStore(metadata: metadata, localCluster: configuration.clusterName, logger: logger)
     own = OwnAuthorities(server: server, links: links.tls, announcedFile: links.announcedAuthoritiesFile)
+    brokers = configuration.metadataStoreUrl.map { _ in
+      BrokerAuthorities(
+        broker: configuration.brokerName, timeToLive: configuration.metadataStoreSessionTimeout, metadata: metadata)
+    }
     (self.server, self.doorkeeper, overlap, self.logger) = (server, doorkeeper, links.authorityOverlap, logger)
     store.observe { [authorities] peers in
       doorkeeper.use(peers: peers)
@@ -34,6 +40,8 @@ package struct PeerTrust: Sendable {
         logger.error("ignoring a peer region's unreadable CA certificates", metadata: ["peer": region])
       }
     }
+    // Before the broker serves, so that a `join` finds the CA of every broker that it finds.
+    await publishOwn()
   }
 
   /// The settings of the broker's TLS port. The admin port and bookies must never get the peers' CAs.
@@ -66,7 +74,11 @@ package struct PeerTrust: Sendable {
       },
     ]
     parts.add("the peer regions") { for task in tasks { task.cancel() } }
-    return PeerSources(store: store, trust: { try await readOwn() }) {
+    if brokers != nil {
+      let publisher: Task<Void, Never> = Task(on: group.next()) { await keepPublishing() }
+      parts.add("the published CAs") { publisher.cancel() }
+    }
+    return PeerSources(store: store, trust: { try await readRegion() }) {
       await LinkProbe(to: $0, from: replication).check($1)
     }
   }
@@ -79,6 +91,14 @@ package struct PeerTrust: Sendable {
 
   private func readOwn() async throws -> RegionTrust {
     try await NIOThreadPool.singleton.runIfActive { try own.read(excluding: store.all) }
+  }
+
+  private func readRegion() async throws -> RegionTrust {
+    var trust: RegionTrust = try await readOwn()
+    guard let brokers else { return trust }
+    let others: [RegionAuthority] = try await brokers.others()
+    trust.add(usedByOtherBrokers: others)
+    return trust
   }
 
   // MARK: The peers' CAs
@@ -135,6 +155,22 @@ package struct PeerTrust: Sendable {
 
   // MARK: This region's CAs
 
+  private func publishOwn() async {
+    guard let brokers else { return }
+    await logger.attempt("publish this broker's CA certificates", level: .debug) {
+      let trust: RegionTrust = try await readOwn()
+      try await brokers.publish(trust)
+    }
+  }
+
+  /// Certificate files change while the broker runs, and a lease can expire.
+  private func keepPublishing() async {
+    while !Task.isCancelled {
+      await publishOwn()
+      await pauseUnlessCancelled(for: .seconds(5))
+    }
+  }
+
   /// Announces after each change, and repeats it several times per overlap period: a broker that does not have a new CA in
   /// its files yet retires it at the peer.
   private func keepAnnouncing(over replication: ReplicationService) async {
@@ -145,7 +181,7 @@ package struct PeerTrust: Sendable {
       let peers = store.all
       sent = sent.filter { peers[$0.key] != nil }
       // The certificate watch reports unreadable files.
-      guard !peers.isEmpty, let pems = try? await readOwn().authorities.map(\.pem) else { continue }
+      guard !peers.isEmpty, let pems = try? await readRegion().authorities.map(\.pem) else { continue }
       let due = peers.keys.filter { region in sent[region].map { $0.pems != pems || $0.next <= .now() } ?? true }
       let next: [NIODeadline] = await due.concurrentMap { region in
         let isDone: Bool = await announce(pems, to: region, over: replication)
