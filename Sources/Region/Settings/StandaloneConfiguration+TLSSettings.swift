@@ -47,7 +47,8 @@ extension StandaloneConfiguration {
       "How long a joined region's CA remains trusted, in seconds, after that region has replaced or withdrawn it."),
     .flag(
       "brokerClientTlsEnabled", \.replication.isEncrypted,
-      "Use TLS for every link to another region; if false, each region's cluster record decides."),
+      "Use TLS for every link to another region, and for authenticated calls between this region's brokers, which then "
+        + "need webServicePortTls; if false, each region's cluster record decides for its link."),
     linkFile(
       "brokerClientTrustCertsFilePath", \.trustRootsFile,
       "CA certificates (PEM) used to verify other regions whose cluster record does not specify CA certificates."),
