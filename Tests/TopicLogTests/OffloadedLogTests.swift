@@ -154,8 +154,11 @@ struct OffloadedLogTests {
     let superseded: String = "meridian/1/\(OffloadSite.topic)/1-5.ledger"
     for key in [site.objects[0], superseded] { _ = try await store.beginUpload(key) }
     try await store.put(superseded, ByteBuffer(string: "x"))
-    try await pause(for: .hours(25))
-    let archive: ObjectArchive = OffloadEngine(incarnation: 1, on: testLoops).archive(in: store, store: "sim://a")
+    try await pause(for: .seconds(20))
+    var configuration: OffloadEngine.Configuration = .init()
+    configuration.sweepGraceMs = 10_000
+    let engine: OffloadEngine = OffloadEngine(incarnation: 1, configuration: configuration, on: testLoops)
+    let archive: ObjectArchive = engine.archive(in: store, store: "sim://a")
     let report: SweepReport = try await archive.sweep(metadata: site.metadata)
     #expect(report.abortedUploads == 2 && site.unfinished == 0)
   }
