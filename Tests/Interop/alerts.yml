@@ -248,6 +248,24 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="FailoverEpochsLow", cluster="eu"}', value: 1 }] }
+  # One failed read causes no alert. One failed sweep does.
+  - interval: 1m
+    input_series:
+      - { series: 'meridian_offload_errors_total{cluster="eu", operation="upload"}', values: "0+0x10 1+1x30" }
+      - { series: 'meridian_offload_errors_total{cluster="us", operation="read"}', values: "0+0x10 1+0x30" }
+      - { series: 'meridian_offload_errors_total{cluster="ap", operation="sweep"}', values: "0+0x10 1+0x30" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 27m
+        exp_samples:
+          - { labels: '{alertname="OffloadFails", cluster="ap"}', value: 1 }
+          - { labels: '{alertname="OffloadFails", cluster="eu"}', value: 1 }
+  - interval: 1m
+    input_series: [{ series: 'meridian_offload_ineffective_policies{cluster="eu"}', values: "0+0x10 1+0x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 27m, exp_samples: [{ labels: '{alertname="OffloadPolicyIneffective", cluster="eu"}', value: 1 }] }
   # A gap that exists at the first scrape fires. It does not fire again when its topic moves to another broker.
   - interval: 1m
     input_series:

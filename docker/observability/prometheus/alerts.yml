@@ -218,6 +218,23 @@ groups:
         annotations:
           action: "Without epochs, the namespace cannot fail over. Stop its consumers, and run `meridian failover reset-epochs`."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#failoverepochslow'
+      # Other operations are retried within minutes, but a sweep only after hours.
+      - alert: OffloadFails
+        expr: >-
+          sum by (cluster, operation) (increase(meridian_offload_errors_total{operation!="sweep"}[10m])) > 0
+          or sum by (cluster, operation) (increase(meridian_offload_errors_total{operation="sweep"}[1h])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          action: "Requests to an object store fail. Run `meridian doctor`, and search the brokers' logs for the store."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#offloadfails'
+      - alert: OffloadPolicyIneffective
+        expr: max by (cluster) (meridian_offload_ineffective_policies) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          action: "An offload policy has no effect, so its data stays on the bookies. Run `meridian doctor` for the reason."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#offloadpolicyineffective'
       - alert: EtcdNearQuota
         expr: >-
           (max by (cluster) (etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0))
