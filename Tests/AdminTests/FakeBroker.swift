@@ -138,6 +138,7 @@ final class FakeBroker: BrokerAdministration, TopicCreating, TopicListing, Topic
   func compactionStatus(of name: TopicName) async throws -> CompactionStatus { CompactionStatus(.notRun) }
 
   func trimTopic(_ name: TopicName) async throws { try require(name) }
+  func truncateTopic(_ name: TopicName) async throws { try require(name) }
 
   func topicStats(_ name: TopicName, _ options: StatsOptions) async throws -> TopicStats {
     try require(name)

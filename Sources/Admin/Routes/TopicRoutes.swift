@@ -75,7 +75,7 @@ struct TopicRoutes {
             try await services.broker.subscriptions.skipAll(of: name, on: part)
           }
         }
-        try await services.broker.operations.trimTopic(part)
+        try await services.broker.operations.truncateTopic(part)
       }
       return .noContent
     }

@@ -87,6 +87,8 @@ public protocol TopicOperating: Sendable {
   func terminateTopic(_ name: TopicName) async throws -> Position
   /// Removes what all subscriptions have passed, at once.
   func trimTopic(_ name: TopicName) async throws
+  /// Like ``trimTopic(_:)``, and removes what retention would keep too.
+  func truncateTopic(_ name: TopicName) async throws
   /// Starts compacting a topic; `conflict` while an earlier request is in progress.
   func compactTopic(_ name: TopicName) async throws
   /// The state of a topic's last compaction.

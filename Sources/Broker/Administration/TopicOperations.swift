@@ -57,6 +57,12 @@ public final class TopicOperations: Sendable {
     try await topics.existingTopic(name).log.trim()
   }
 
+  /// Deletes the closed ledgers that hold only acknowledged data, whatever the retention is.
+  public func truncateTopic(_ name: TopicName) async throws {
+    if try await peers.passOn(.truncate, for: name) { return }
+    try await topics.existingTopic(name).maintenance.truncate()
+  }
+
   /// Has the backlogs of all loaded topics compared with their quotas now, not when it would be their turn.
   public func checkBacklogQuotas() {
     for case .persistent(let topic) in directory.all {

@@ -12,7 +12,7 @@ import Topics
 package enum BrokerRequest: Codable, Sendable {
   /// What only a topic's owner can do.
   package enum Order: Codable, Sendable {
-    case exists, open, unload, terminate, trim, internalStats, reserve, release, remove
+    case exists, open, unload, terminate, trim, truncate, internalStats, reserve, release, remove
     case reserveIgnoringReplication, removeCopy, sendingRegions
     case relayedReports(region: String, reports: RelayedReports)
     case owedEntries(destination: OwedEntries.Origin)

@@ -55,6 +55,7 @@ package struct PeerResponder: Sendable {
     case .open: try await broker.topics.open(name)
     case .unload: try await broker.operations.unloadTopic(name)
     case .trim: try await broker.operations.trimTopic(name)
+    case .truncate: try await broker.operations.truncateTopic(name)
     case .publish(let batch): return try await broker.publisher.publish(batch, to: name)
     case .verifiedCopy: return try await broker.verification.copy(of: name)
     case .digests(let request): return try await broker.verification.digests(of: name, request)

@@ -171,7 +171,7 @@ struct TopicsCommand: AsyncParsableCommand {
 
   struct Truncate: AdminChange {
     static let configuration = CommandConfiguration.verb(
-      "truncate", "Clear the backlog of every subscription and delete the topic's unneeded ledgers.",
+      "truncate", "Clear the backlog of every subscription and delete closed ledgers, ignoring retention.",
       example: "topics truncate demo/orders/created")
     @OptionGroup var target: TopicTarget
 

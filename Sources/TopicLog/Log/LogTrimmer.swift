@@ -6,6 +6,8 @@ final class LogTrimmer: @unchecked Sendable {
   private unowned let log: TopicLog
   /// While positive, the log is not trimmed.
   private var trimHolds: Int = 0
+  /// Retention does not keep the ledgers up to this one.
+  private var truncatedLedger: Int64 = -1
   private lazy var trimRounds: SerialRounds = SerialRounds(on: log.eventLoop) { [weak log] in
     try await log?.trimmer.trimNow()
   }
@@ -17,6 +19,11 @@ final class LogTrimmer: @unchecked Sendable {
 
   /// Returns after a round of trimming that began after this call.
   func trim() async throws { try await trimRounds.request() }
+
+  /// Exempts from retention the closed ledgers that every durable cursor has passed by now.
+  func truncate() {
+    if let last: Int64 = passedLedgers(floor: nil).last { truncatedLedger = max(truncatedLedger, last) }
+  }
 
   /// Finishes the deletions that a former owner began.
   func collectGarbage() async {
@@ -45,11 +52,18 @@ final class LogTrimmer: @unchecked Sendable {
 
   private func trimmable() -> [Int64] {
     guard trimHolds == 0 else { return [] }
+    let due: [Int64] = passedLedgers(floor: log.trimFloor, retention: log.configuration.retention)
+    guard truncatedLedger >= 0 else { return due }
+    let truncated: [Int64] = passedLedgers(floor: log.trimFloor).filter { $0 <= truncatedLedger }
+    return truncated.count > due.count ? truncated : due
+  }
+
+  private func passedLedgers(floor: Position?, retention: RetentionRules = RetentionRules(timeMs: 0, size: 0))
+    -> [Int64]
+  {
     var acknowledged = Position.latest
     for cursor in log.cursors.values where cursor.isDurable { acknowledged = min(acknowledged, cursor.safeMarkDelete) }
-    return log.chain.trimmable(
-      acknowledged: acknowledged, floor: log.trimFloor, retention: log.configuration.retention, nowMs: WallClock.nowMs()
-    )
+    return log.chain.trimmable(acknowledged: acknowledged, floor: floor, retention: retention, nowMs: WallClock.nowMs())
   }
 
   /// Checks, independently of ``trimmable()``, that no durable cursor would need an entry up to `last` after a crash.

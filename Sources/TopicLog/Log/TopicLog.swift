@@ -112,6 +112,17 @@ public final class TopicLog: @unchecked Sendable {
     }
   }
 
+  /// Like ``trim()``, whatever the retention is. It saves the cursors first, so that their latest positions count.
+  package func truncate() async throws {
+    try await eventLoop.run { () async throws -> Void in
+      try requireOpen()
+      let durable: [TopicCursor] = cursors.values.filter { $0.isDurable }
+      for cursor in durable { try await cursor.flush() }
+      trimmer.truncate()
+      try await trimmer.trim()
+    }
+  }
+
   /// From the first ledger on there may be something to roll over or to trim.
   func startMaintenance() {
     guard maintenance == nil, endReason == nil, !isClosing else { return }

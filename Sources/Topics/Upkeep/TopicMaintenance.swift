@@ -61,6 +61,8 @@ package struct TopicMaintenance: Sendable {
     ran(.expiry, atMs: nowMs)
     ran(.backlogAge, atMs: nowMs)
     topic.writer.startSnapshotInterval(nowMs: nowMs)
+    // Loading closes the last ledger, and an earlier owner may have left an upload.
+    topic.log.offloadSoon()
     // Spread over the second: a broker has thousands of topics.
     look(inMs: Chance.number(in: 0...MaintenanceSchedule.tickMs - 1))
   }
@@ -168,6 +170,13 @@ package struct TopicMaintenance: Sendable {
         topic.logger.warning("failed to trim the topic's old ledgers", metadata: ["reason": "\(error)"])
       }
     }
+  }
+
+  /// Deletes the closed ledgers that no subscription, replicator or compaction needs, whatever the retention is.
+  package func truncate() async throws {
+    // The log is kept from the last snapshot on.
+    try await topic.writer.saveSnapshot()
+    try await topic.log.truncate()
   }
 
   private func expire(nowMs: Int64) {
