@@ -3,14 +3,14 @@ import Inputs
 import JSONCoding
 import PulsarWire
 
-/// A definition and its meaning. It may be invalid, because earlier releases stored such definitions.
+/// A definition and its meaning. It may be invalid, because some clients work with such definitions.
 struct ParsedSchema: Sendable {
   indirect enum Content: Sendable {
     /// A type without a definition that the broker interprets.
     case plain
     case avro(AvroSchema)
     /// JSON Schema draft 3, which old Java clients send.
-    case jsonSchema(id: JSONValue?)
+    case jsonSchema
     case protobuf(rootMessage: Name)
     case keyValue(ParsedSchema, ParsedSchema)
     case invalid(reason: String)
@@ -38,6 +38,28 @@ struct ParsedSchema: Sendable {
     return "Invalid schema definition data for \(typeName) schema: \(reason)"
   }
 
+  /// Whether clients can encode messages even if the broker cannot interpret the definition.
+  var needsNoInterpretation: Bool {
+    guard definition.data.count <= SchemaLimits.bytes else { return false }
+    switch definition.type {
+    case .json, .protobuf, .protobufNative: return (try? Self.json(JSONText.withoutComments(definition.data))) != nil
+    case .keyValue: return KeyValueDefinition(binary: definition.data) != nil
+    default: return false
+    }
+  }
+
+  /// Parsed again on demand, because only a change of the root message needs its fields.
+  var protobufRoot: ProtobufDescriptors.Root? { try? ProtobufDescriptors.root(of: Self.json(definition.data)) }
+
+  /// Whether the definition restricts the versions that follow it.
+  var isComparable: Bool {
+    switch content {
+    case .avro: definition.type != .protobuf
+    case .protobuf, .keyValue: true
+    case .plain, .jsonSchema, .invalid: false
+    }
+  }
+
   /// Whether the two differ at most in spelling.
   func isEquivalent(to other: ParsedSchema) -> Bool {
     guard definition.type == other.definition.type else { return false }
@@ -61,7 +83,7 @@ struct ParsedSchema: Sendable {
     case .none, .external: return .plain
     case .autoConsume: throw SchemaFault("AUTO_CONSUME is a client-side schema type")
     case .avro, .json, .protobuf: return try structure(json(JSONText.withoutComments(schema.data)), of: schema.type)
-    case .protobufNative: return .protobuf(rootMessage: try ProtobufDescriptors.rootMessage(of: json(schema.data)))
+    case .protobufNative: return .protobuf(rootMessage: try ProtobufDescriptors.root(of: json(schema.data)).name)
     case .keyValue:
       guard let parts = KeyValueDefinition(binary: schema.data) else {
         throw SchemaFault(#"expected the definitions of a key and a value; in REST, {"key": ..., "value": ...}"#)
@@ -82,15 +104,16 @@ struct ParsedSchema: Sendable {
   }
 
   private static func structure(_ json: JSONValue, of type: ProtoSchema.TypeEnum) throws -> Content {
-    if type == .avro, case .array = json { throw SchemaFault("the top-level type must not be a union") }
     do {
-      return .avro(try AvroParser.parse(json))
+      var schema: AvroSchema = try AvroParser.parse(json, allowsAnyName: type != .avro)
+      if type == .avro, case .array = json { schema.exceedsEarlierParser = true }
+      return .avro(schema)
     } catch  where type == .json {
-      if json == .null { return .jsonSchema(id: nil) }
+      if json == .null { return .jsonSchema }
       guard case .object(let object) = json, case .string(let kind)? = object["type"],
         ["object", "array", "integer", "number", "any"].contains(kind)
       else { throw error }
-      return .jsonSchema(id: object["id"])
+      return .jsonSchema
     }
   }
 

@@ -6,14 +6,35 @@ import Protobuf
 
 /// Validates a PROTOBUF_NATIVE definition, which contains a `FileDescriptorSet` of Google's descriptor.proto.
 struct ProtobufDescriptors {
-  /// The file that defines each message.
-  private var messages: [Name: Name] = [:]
+  /// The message type that the topic carries.
+  struct Root: Sendable {
+    fileprivate struct Field: Equatable, Sendable {
+      var name: Name
+      var kind: UInt64?
+      var typeName: Name
+    }
+
+    let name: Name
+    fileprivate let fields: [UInt64: Field]
+
+    /// A message may be renamed or moved to another package. Its fields show whether it is still the same message.
+    func objection(after old: Root) -> String? {
+      let changed: [UInt64] = fields.keys.filter { old.fields[$0] != nil && old.fields[$0] != fields[$0] }
+      guard let number = changed.min() else { return nil }
+      return "the root message may not change from \(old.name.text.shown) to \(name.text.shown), "
+        + "whose field \(number) has another name or type"
+    }
+  }
+
+  /// The file that defines each message, and its fields.
+  private var messages: [Name: (file: Name, fields: [Descriptor])] = [:]
   private var enums: Set<Name> = []
   /// The types of all fields, as written.
   private var references: [String] = []
 
-  /// The full name of the message type that the topic carries.
-  static func rootMessage(of json: JSONValue) throws -> Name {
+  private init() {}
+
+  static func root(of json: JSONValue) throws -> Root {
     guard case .object(let object) = json, case .string(let encoded)? = object["fileDescriptorSet"],
       case .string(let root)? = object["rootMessageTypeName"],
       case .string(let rootFile)? = object["rootFileDescriptorName"], let set = Data(base64Encoded: encoded)
@@ -32,10 +53,16 @@ struct ProtobufDescriptors {
     }
     try descriptors.checkReferences()
     let spellings: [Name] = [Name(root), try SchemaLimits.name(root, in: files[rootFile]?.packageName ?? "")]
-    guard let name = spellings.first(where: { descriptors.messages[$0] == Name(rootFile) }) else {
+    guard let name = spellings.first(where: { descriptors.messages[$0]?.file == Name(rootFile) }) else {
       throw SchemaFault("the file \(rootFile.shown) does not define the root message \(root.shown)")
     }
-    return name
+    var fields: [UInt64: Root.Field] = [:]
+    for field in descriptors.messages[name]?.fields ?? [] {
+      fields[field.number(.fieldNumber) ?? 0] = Root.Field(
+        name: Name(field.name), kind: field.number(.fieldKind),
+        typeName: Name(field.texts(.fieldType).last ?? "").unqualified)
+    }
+    return Root(name: name, fields: fields)
   }
 
   private mutating func add(
@@ -49,7 +76,7 @@ struct ProtobufDescriptors {
       guard Set(fields.map { Name($0.name) }).count == fields.count,
         Set(fields.compactMap { $0.number(.fieldNumber) }).count == fields.count
       else { throw SchemaFault("each field of message \(name.text.shown) needs its own name and number") }
-      if messages[name] == nil { messages[name] = file }
+      if messages[name] == nil { messages[name] = (file, fields) }
       references += fields.compactMap { $0.texts(.fieldType).last }
       try add(
         message.children(.nestedMessages), message.children(.nestedEnums), in: name.text, of: file, depth: depth + 1)
@@ -72,7 +99,8 @@ struct ProtobufDescriptors {
 /// One message of descriptor.proto, whose nested messages are decoded on demand.
 private struct Descriptor {
   enum Member {
-    case files, name, packageName, imports, messages, enums, fields, nestedMessages, nestedEnums, fieldNumber, fieldType
+    case files, name, packageName, imports, messages, enums, fields, nestedMessages, nestedEnums
+    case fieldNumber, fieldKind, fieldType
 
     var number: UInt32 {
       switch self {
@@ -80,7 +108,7 @@ private struct Descriptor {
       case .packageName, .fields: 2
       case .imports, .nestedMessages, .fieldNumber: 3
       case .messages, .nestedEnums: 4
-      case .enums: 5
+      case .enums, .fieldKind: 5
       case .fieldType: 6
       }
     }

@@ -5,7 +5,7 @@ import PulsarWire
 
 /// How closely two schemas are compared.
 enum SchemaRules: Sendable {
-  /// Pulsar's rules, for schemas that are new.
+  /// For schemas that are new.
   case strict
   /// For schemas that stored messages already use. Accepts whatever this or any earlier release accepts.
   case lenient
@@ -26,12 +26,11 @@ struct SchemaCompatibility {
     switch (new.content, old.content) {
     // Protobuf matches fields by number, so Avro's rules do not apply to it.
     case (.avro(let newer), .avro(let older)) where new.definition.type != .protobuf:
-      return objection(to: newer, after: older)
+      return objection(to: newer, after: older, isJSON: new.definition.type == .json)
     case _ where rules == .lenient: return nil
-    case (.jsonSchema(let newer), .jsonSchema(let older)):
-      return newer == older ? nil : "the 'id' of a JSON Schema may not change"
     case (.protobuf(let newer), .protobuf(let older)):
-      return newer == older ? nil : "the root message may not change from \(older.text.shown) to \(newer.text.shown)"
+      guard newer != older, let root = new.protobufRoot, let oldRoot = old.protobufRoot else { return nil }
+      return root.objection(after: oldRoot)
     case (.keyValue(let key, let value), .keyValue(let oldKey, let oldValue)):
       return objection(to: key, after: oldKey).map { "in the key, \($0)" }
         ?? objection(to: value, after: oldValue).map { "in the value, \($0)" }
@@ -40,12 +39,14 @@ struct SchemaCompatibility {
     }
   }
 
-  private func objection(to new: AvroSchema, after old: AvroSchema) -> String? {
+  private func objection(to new: AvroSchema, after old: AvroSchema, isJSON: Bool) -> String? {
     if rules == .lenient, new.exceedsEarlierParser || old.exceedsEarlierParser { return nil }
-    if strategy.newReadsOld, let reason = AvroResolution.objection(reader: new, writer: old, rules: rules) {
+    // Avro's library does not decode JSON messages, so its limits on defaults and unions do not matter for them.
+    let applied: SchemaRules = isJSON ? .lenient : rules
+    if strategy.newReadsOld, let reason = AvroResolution.objection(reader: new, writer: old, rules: applied) {
       return "the new schema cannot read data written with the previous schema: \(reason)"
     }
-    if strategy.oldReadsNew, let reason = AvroResolution.objection(reader: old, writer: new, rules: rules) {
+    if strategy.oldReadsNew, let reason = AvroResolution.objection(reader: old, writer: new, rules: applied) {
       return "the previous schema cannot read data written with the new schema: \(reason)"
     }
     return nil

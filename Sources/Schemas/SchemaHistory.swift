@@ -52,9 +52,15 @@ package struct SchemaHistory: Sendable {
     guard mayAdd else {
       throw BrokerError(.incompatibleSchema, "Schema not found and schema auto updating is disabled.")
     }
-    if !source.isReplication, let reason = new.malformation { throw BrokerError(.invalidSchema, reason) }
+    let compared: [SchemaRecord] = strategy.checksEveryVersion ? versions : Array(versions.suffix(1))
+    if !source.isReplication, let reason = new.malformation {
+      // A definition that cannot be compared must not pass for compatible.
+      guard new.needsNoInterpretation,
+        strategy == .alwaysCompatible || !compared.contains(where: { ParsedSchema($0.schema).isComparable })
+      else { throw BrokerError(.invalidSchema, reason) }
+    }
     if !source.isReplication { try SchemaLimits.check(properties: schema.properties) }
-    for old in strategy.checksEveryVersion ? versions : versions.suffix(1) {
+    for old in compared {
       try require(new, after: old, strategy, source.isReplication ? .lenient : .strict)
     }
     return nil
@@ -62,17 +68,13 @@ package struct SchemaHistory: Sendable {
 
   /// Throws unless a consumer with this schema may read the topic.
   package func admitConsumer(_ schema: SchemaDefinition, strategy: SchemaCompatibilityStrategy) throws(BrokerError) {
-    guard strategy != .alwaysCompatible else { return }
-    guard let latest = versions.last else {
-      throw BrokerError(
-        .incompatibleSchema,
-        "Failed to add schema to an active topic with empty(BYTES) schema: new schema type "
-          + "\(SchemaTypeNames.name(of: schema.type)). Upload the schema first, or subscribe without one")
-    }
+    guard strategy != .alwaysCompatible, let latest = versions.last else { return }
     if latest.schema.isIdentical(to: schema) { return }
     let new: ParsedSchema = ParsedSchema(schema)
     let own: SchemaRecord? = identical(to: schema)
-    if own == nil, let reason = new.malformation, ParsedSchema(latest.schema).malformation == nil {
+    if own == nil, let reason = new.malformation, !new.needsNoInterpretation,
+      ParsedSchema(latest.schema).malformation == nil
+    {
       throw BrokerError(.invalidSchema, reason)
     }
     let readsAll: Bool = strategy == .backwardTransitive || strategy == .fullTransitive

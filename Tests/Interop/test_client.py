@@ -6,7 +6,7 @@ import uuid
 
 import pulsar
 import pytest
-from pulsar.schema import AvroSchema, Integer, JsonSchema, Record, String
+from pulsar.schema import AvroSchema, Boolean, Integer, JsonSchema, Record, String
 
 from meridian import eventually
 
@@ -293,6 +293,16 @@ def test_record_schemas_are_kept_and_checked(region, client, topic, kind):
     assert stored["version"] == 0
     with pytest.raises(pulsar.IncompatibleSchema):
         client.create_producer(topic, schema=kind(OrderWithAnotherType))
+
+
+@pytest.mark.parametrize("kind", [JsonSchema, AvroSchema])
+def test_a_record_can_gain_a_flag_with_a_default(client, topic, kind):
+    before = type("Item", (Record,), {"count": Integer()})
+    after = type("Item", (Record,), {"count": Integer(), "gift": Boolean(required_default=True)})
+    client.create_producer(topic, schema=kind(before))
+    consumer = client.subscribe(topic, "s", schema=kind(after))
+    client.create_producer(topic, schema=kind(after)).send(after(count=1, gift=True))
+    assert consumer.receive(30_000).value().gift is True
 
 
 def test_chunked_message(client, topic):

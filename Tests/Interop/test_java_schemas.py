@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-# The results of the same program against Apache Pulsar 4.0.8.
+# The results of the same program against Apache Pulsar 4.0.8, except that it refuses the consumers of the last two cases.
 EXPECTED = {
     **{f"{way}-{reader}": "m" for way in ["nack", "later"] for reader in ["bytes", "auto-bytes"]},
     **{f"{way}-{reader}": "7" for way in ["nack", "later"] for reader in ["avro", "auto-avro"]},
@@ -20,8 +20,8 @@ EXPECTED = {
     "native": "accepted refused",
     "large-native": "accepted",
     "uploaded-key-value": "true 0 1",
-    "active": "refused",
-    "no-auto-update": "refused refused accepted 1",
+    "active": "accepted",
+    "no-auto-update": "refused accepted accepted 1",
 }
 
 

@@ -140,7 +140,9 @@ def test_a_call_about_a_partition_does_not_act_on_the_topic(sites):
     us.admin("DELETE", f"{part}/permissions/head", ok=(412,))
     us.admin("POST", f"{part}/maxProducers", 1, ok=(412,))
     us.admin("PUT", f"{part}/properties", {"a": "b"}, ok=(412,))
+    us.admin("POST", "schemas/public/default/p-partition-0/schema", {"type": "STRING", "schema": ""})
     us.admin("DELETE", "schemas/public/default/p-partition-0/schema", ok=(412,))
+    assert us.admin("GET", "schemas/public/default/p/schema")["type"] == "STRING"
     us.admin("DELETE", f"{whole}/partitions?force=true")
     assert us.admin("GET", f"{part}/permissions") == {}
 

@@ -64,7 +64,8 @@ struct SchemaRoutes {
       return try .json(Answers(getSchemaResponses: try records.map { try Self.answer($0, topic) }))
     }
     routes.post("\(one)/schema", needs: .produce) { request in
-      let topic = try request.wholeTopic(.persistent)
+      // A producer on one partition can register a version for all partitions too.
+      let topic = try request.topic(.persistent).partitionedTopic
       let record = try await services.broker.schemas.postSchema(
         Self.definition(request, of: topic, services), to: topic)
       return try .json(NestedVersion(version: Version(version: record.version)))

@@ -102,6 +102,8 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandGetSchema) {
     let requestID = command.requestID
+    // Go labels plain bytes with the empty version that its producer was given, and its consumers look that up.
+    let hasEmptyVersion: Bool = command.hasSchemaVersion && command.schemaVersion.isEmpty
     run(needing: Permission(.lookUp, try TopicName(command.topic))) { [queries] () -> (TopicName, SchemaRecord) in
       let topic = try TopicName(command.topic)
       var version: Int64?
@@ -122,6 +124,9 @@ extension ClientSession {
       case .success((let topic, let record)):
         response.schema = record.schema.proto(named: topic.partitionedTopic.localName)
         response.schemaVersion = Data(record.versionBytes)
+      case .failure(let error) where hasEmptyVersion && BrokerError.wrap(error).kind == .schemaNotFound:
+        response.schema = SchemaDefinition(type: .none, data: []).proto(named: "Bytes")
+        response.schemaVersion = Data()
       case .failure(let error):
         let error = BrokerError.wrap(error)
         response.errorCode = error.serverError
@@ -149,12 +154,6 @@ extension ClientSession {
     run(needing: Permission(isClient ? .produce : .replicate, try TopicName(command.topic))) { () -> [UInt8]? in
       let topic: TopicName = try TopicName(command.topic)
       let admission: SchemaAdmission = try await self.broker.schemas.schemaAdmission(of: topic)
-      if source == nil, try await !self.broker.catalog.exists(topic),
-        try await self.broker.resolver.partitionedMetadata(of: topic.partitionedTopic)?.partitions ?? 0 <= topic
-          .partition ?? 0
-      {
-        throw BrokerError.topicNotFound(topic)
-      }
       return try await admission.version(of: SchemaDefinition(command.schema), from: source ?? .client)
     } then: { session, result in
       var response = ProtoCommandGetOrCreateSchemaResponse()

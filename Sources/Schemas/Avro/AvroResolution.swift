@@ -5,7 +5,7 @@ import JSONCoding
 /// Decides whether data of one Avro schema can be read with another.
 ///
 /// The verdicts are those of Avro's Java library, which Pulsar uses. Unlike the specification, it ignores the names of
-/// records and the symbols of enums.
+/// records and the symbols of enums. Unlike that library, it accepts a default for any branch of a union.
 struct AvroResolution {
   private typealias Node = AvroSchema.Node
   private typealias Field = AvroSchema.Field
@@ -146,7 +146,7 @@ struct AvroResolution {
     }
   }
 
-  /// Whether a Java reader can fill a field with this default.
+  /// Whether a reader can fill a field with this default.
   private mutating func isUsable(_ value: JSONValue, as type: Node, _ depth: Int) throws -> Bool {
     try spend(at: depth)
     switch (type, value) {
@@ -155,7 +155,8 @@ struct AvroResolution {
     case (.primitive(let kind, _), .string): return kind == .string || kind == .bytes
     case (.primitive(.null, _), .null), (.primitive(.boolean, _), .bool): return true
     case (.primitive, _): return false
-    case (.union(let branches, _), _): return try branches.first.map { try isUsable(value, as: $0, depth + 1) } ?? false
+    // Python puts `null` first, whatever the default is.
+    case (.union(let branches, _), _): return try branches.contains { try isUsable(value, as: $0, depth + 1) }
     case (.array(let item, _), .array(let items)):
       return try items.allSatisfy { try isUsable($0, as: item, depth + 1) }
     case (.array(let item, _), .object(let members)), (.map(let item, _), .object(let members)):

@@ -51,7 +51,7 @@ struct AvroSchema: Sendable {
   var typeAliases: [Name: Name] = [:]
   /// The aliases of each field of each record.
   var fieldAliases: [Name: [Name: [Name]]] = [:]
-  /// Whether releases without strict validation failed to parse it, and so never compared it as a JSON schema.
+  /// Whether some release failed to parse it, and so stored it without a comparison.
   var exceedsEarlierParser: Bool = false
 
   /// As in Avro's Java library, documentation and aliases make no difference.

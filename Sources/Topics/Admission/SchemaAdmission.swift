@@ -16,6 +16,8 @@ package struct SchemaAdmission: Sendable {
     topic.isSystemTopic ? .alwaysCompatible : policies.schemaCompatibility
   }
 
+  private var allowsAutoUpdate: Bool { topic.isSystemTopic || policies.applied.isAllowAutoUpdateSchema }
+
   /// Registers the producer's schema and returns its version; nil if it has none.
   func admit(_ spec: ProducerSpec) async throws -> [UInt8]? {
     try await version(of: spec.schema, from: spec.schemaSource)
@@ -31,27 +33,26 @@ package struct SchemaAdmission: Sendable {
     return nil
   }
 
-  /// Throws unless the consumer can read the topic. On an unused topic, its schema becomes the first version.
+  /// Throws unless the consumer can read the topic. On an unused topic, its schema becomes the first version. On a topic
+  /// in use it does not, because that could lock out the producers.
   ///
   /// - Parameter isInUse: whether the topic has messages, or clients that rely on its schema.
   func admit(_ spec: SubscribeSpec, isInUse: () async throws -> Bool) async throws {
     guard let schema = spec.schema, schema.type != .autoConsume, schema.type != .none else { return }
+    // Applications rely on non-persistent topics admitting every consumer.
+    guard topic.isPersistent || policies.isSchemaCompatibilityChosen else { return }
     // In this order: a client that attaches concurrently registers its schema before it counts as a user.
     let isInUse: Bool = try await isInUse()
     let history: SchemaHistory = SchemaHistory(try await schemas.allVersions(topic))
-    if history.versions.isEmpty, !isInUse {
+    if history.versions.isEmpty, !isInUse, allowsAutoUpdate {
       _ = try await register(schema, from: .client)
     } else {
-      // A consumer that registered its schema in a lost region, or in Apache Pulsar, must still be able to fail over.
-      if history.versions.isEmpty, !policies.plan.remoteClusters.isEmpty { return }
       try history.admitConsumer(schema, strategy: strategy)
     }
   }
 
   package func register(_ schema: SchemaDefinition, from source: SchemaSource) async throws -> SchemaRecord {
-    try await schemas.register(
-      topic, schema, from: source, strategy: strategy,
-      allowsAutoUpdate: topic.isSystemTopic || policies.applied.isAllowAutoUpdateSchema)
+    try await schemas.register(topic, schema, from: source, strategy: strategy, allowsAutoUpdate: allowsAutoUpdate)
   }
 }
 

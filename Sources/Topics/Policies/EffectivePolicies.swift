@@ -45,6 +45,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var allowsAutoSubscriptionCreation = true
   /// How a new schema must relate to earlier ones.
   public var schemaCompatibility: SchemaCompatibilityStrategy = .full
+  /// Whether a policy or setting asks for that strategy.
+  let isSchemaCompatibilityChosen: Bool
   /// Whether producers without a schema are refused on topics that have one.
   public var isSchemaValidationEnforced = false
   /// Subscription types allowed; empty for all.
@@ -102,6 +104,10 @@ public struct EffectivePolicies: Hashable, Sendable {
     isEncryptionRequired = applied.encryptionRequired
     allowsAutoSubscriptionCreation = applied.autoSubscriptionCreationOverride.allowAutoSubscriptionCreation
     schemaCompatibility = applied.schemaCompatibilityStrategy
+    let chosen: [SchemaCompatibilityStrategy?] = [
+      topic.schemaCompatibilityStrategy, namespace.schemaCompatibilityStrategy,
+    ]
+    isSchemaCompatibilityChosen = applied.schemaCompatibilityStrategy != .full || chosen.contains(.full)
     isSchemaValidationEnforced = applied.schemaValidationEnforced
     subscriptionTypes = Set(applied.subscriptionTypesEnabled)
     backlogQuotas = applied.backlogQuotaMap

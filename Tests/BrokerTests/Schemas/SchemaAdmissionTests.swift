@@ -23,12 +23,30 @@ import Topics
     try await TestRegion.with { region in
       try await region.policies.updateNamespace(.publicDefault) { $0.schemaValidationEnforced = true }
       let client = try await region.connect()
-      #expect(try await register(.init(.none), client).errorCode == .topicNotFound)
-      try await client.producer(topic)
       let answer = try await register(.init(.none), client)
       #expect(!answer.hasErrorCode && answer.hasSchemaVersion && answer.schemaVersion.isEmpty)
       #expect(try await register(.init(.string), client).schemaVersion.count == 8)
       #expect(try await register(.init(.none), client).errorCode == .incompatibleSchema)
+      try await client.close()
+    }
+  }
+
+  @Test func theEmptyVersionOfATopicWithoutASchemaIsPlainBytes() async throws {
+    try await TestRegion.with { region in
+      let client = try await region.connect()
+      func lookUp(hasVersion: Bool) async throws -> ProtoCommandGetSchemaResponse {
+        var request = ProtoCommandGetSchema()
+        (request.requestID, request.topic) = (4, topic)
+        if hasVersion { request.schemaVersion = .init() }
+        try await client.send(ProtoBaseCommand(request))
+        return try await client.receive(.getSchemaResponse).getSchemaResponse
+      }
+      let bytes = try await lookUp(hasVersion: true)
+      #expect(!bytes.hasErrorCode && bytes.hasSchema && bytes.schema.type == ProtoSchema.TypeEnum.none)
+      #expect(try await lookUp(hasVersion: false).errorCode == .topicNotFound)
+      // The topic need not exist yet.
+      #expect(try await register(.init(.string), client).schemaVersion.count == 8)
+      #expect(try await lookUp(hasVersion: true).schema.type == .string)
       try await client.close()
     }
   }
@@ -62,6 +80,7 @@ import Topics
   @Test(arguments: ["persistent", "non-persistent"])
   func aConsumerAddsASchemaOnlyToAnUnusedTopic(domain: String) async throws {
     try await TestRegion.with { region in
+      try await region.policies.updateNamespace(.publicDefault) { $0.schemaCompatibilityStrategy = .full }
       let client = try await region.connect()
       let prefix = "\(domain)://public/default/"
       try await client.producer(prefix + "producer")
@@ -73,10 +92,35 @@ import Topics
         try await client.sendSubscribe(prefix + name, "s", id: UInt64(id)) {
           $0.schema = SchemaDefinition(.string).proto(named: "t")
         }
-        let answer = try await client.receive(id < 2 ? .success : .error)
-        #expect(id < 2 || answer.error.error == .incompatibleSchema)
+        _ = try await client.receive(.success)
         #expect(try await region.broker.schemas.schemaVersions(of: TopicName(prefix + name)).count == (id < 2 ? 1 : 0))
       }
+      try await client.close()
+    }
+  }
+
+  @Test func withoutAutoUpdateAConsumerAddsNoSchema() async throws {
+    try await TestRegion.with { region in
+      try await region.policies.updateNamespace(.publicDefault) { $0.isAllowAutoUpdateSchema = false }
+      let client = try await region.connect()
+      try await client.subscribe(topic, "s") { $0.schema = SchemaDefinition(.string).proto(named: "t") }
+      #expect(try await region.broker.schemas.schemaVersions(of: TopicName(topic)).isEmpty)
+      try await client.close()
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func aNonPersistentTopicChecksConsumersOnlyUnderAChosenStrategy(isChosen: Bool) async throws {
+    try await TestRegion.with { region in
+      if isChosen {
+        try await region.policies.updateNamespace(.publicDefault) { $0.schemaCompatibilityStrategy = .full }
+      }
+      let name = "non-persistent://public/default/t"
+      try await region.broker.schemas.postSchema(.record("int"), to: TopicName(name))
+      let client = try await region.connect()
+      try await client.sendSubscribe(name, "s") { $0.schema = SchemaDefinition(.string).proto(named: "t") }
+      let answer = try await client.receive(isChosen ? .error : .success)
+      #expect(!isChosen || answer.error.error == .incompatibleSchema)
       try await client.close()
     }
   }

@@ -64,6 +64,40 @@ import Testing
     }
   }
 
+  @Test func aDefaultMayFitAnyBranchOfAUnion() {
+    let flag = #"{"name":"b","type":["null","boolean"],"default":false}"#
+    #expect(allows(record("\(a),\(flag)"), after: [record(a)], .full))
+    #expect(allows(record(a), after: [record("\(a),\(flag)")], .full))
+    #expect(!allows(record(#"\#(a),{"name":"b","type":["null","int"],"default":"x"}"#), after: [record(a)], .full))
+  }
+
+  @Test func namesMayContainADollarSign() {
+    #expect(allows(.record("int", name: "Outer$Inner"), after: [], .full))
+    #expect(!allows(.record("string", name: "Outer$Inner"), after: [.record("int", name: "Outer$Inner")], .full))
+  }
+
+  @Test func aTypeMayBeDefinedTwiceInTheSameWay() {
+    func twice(_ first: Int, _ second: Int) -> SchemaDefinition {
+      let fields = [("x", first), ("y", second)].map {
+        #"{"name":"\#($0.0)","type":{"type":"fixed","name":"F","size":\#($0.1)}}"#
+      }
+      return record(fields.joined(separator: ","))
+    }
+    #expect(allows(twice(1, 1), after: [], .full) && !allows(twice(1, 2), after: [], .full))
+    #expect(!allows(twice(2, 2), after: [twice(1, 1)], .full))
+  }
+
+  @Test func avrosLimitsDoNotApplyToJSON() {
+    func json(_ fields: String) -> SchemaDefinition { SchemaDefinition(type: .json, data: record(fields).data) }
+    let irregular = #"{"name":"content-type","type":"string","default":null}"#
+    #expect(allows(json("\(a),\(irregular)"), after: [json(a)], .full))
+    #expect(!allows(json("\(a),\(required)"), after: [json(a)], .full))
+    let unknown = json(#"{"name":"a","type":"integer"}"#)
+    #expect(allows(unknown, after: [], .full) && allows(unknown, after: [SchemaDefinition(.json, "{}")], .full))
+    #expect(!allows(unknown, after: [json(a)], .full) && allows(unknown, after: [json(a)], .alwaysCompatible))
+    #expect(SchemaHistory(of: [json(a)]).acceptsConsumer(unknown))
+  }
+
   @Test func aNewFieldWithoutADefaultFitsOnlyForward() {
     #expect(!allows(record("\(a),\(required)"), after: [record(a)], .backward))
     #expect(allows(record("\(a),\(required)"), after: [record(a)], .forward))
