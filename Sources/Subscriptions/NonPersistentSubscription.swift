@@ -149,17 +149,19 @@ package final class NonPersistentSubscription: SubscriptionHost, @unchecked Send
     for consumer in leaving { consumer.sink.close(reason) }
   }
 
-  /// Ends the subscription at the request of a consumer, whose session answers it.
+  /// Ends the subscription at the request of a consumer, whose session answers it. Without `force`, other consumers keep
+  /// it: it stores nothing that the leaving one could want deleted.
   package func unsubscribe(_ consumer: SubscriptionConsumer, force: Bool) throws(SubscriptionError) {
-    if !force || roster[consumer.key] !== consumer { try checkUnsubscribe(consumer) }
+    try checkUnsubscribe(consumer)
+    guard force || consumers.count == 1 else { return remove(consumer) }
     _ = detach(consumer)
     close(.subscriptionDeleted)
   }
 
-  /// Whether `consumer` may delete the subscription: it is its only one.
+  /// Throws unless `consumer` is attached.
   func checkUnsubscribe(_ consumer: SubscriptionConsumer) throws(SubscriptionError) {
-    guard roster[consumer.key] === consumer, consumers.count == 1 else {
-      throw .notAllowed("Subscription \(name) has \(consumers.count) consumers: close the other consumers first.")
+    guard roster[consumer.key] === consumer else {
+      throw .notAllowed("The consumer is not connected to subscription \(name).")
     }
   }
 

@@ -28,6 +28,11 @@ import Testing
   ])
   func rates(text: String, bytes: Int64) throws {
     #expect(try RateText.read(text) == bytes)
+    #expect(try RateText.readForEmulation(text) == bytes)
+  }
+
+  @Test(arguments: ["100mb", "100 mb/s", "100000kb"]) func anEmulatedLinkReadsSmallLettersAsBytes(text: String) throws {
+    #expect(try RateText.readForEmulation(text) == 100_000_000)
   }
 
   @Test(arguments: [

@@ -1,4 +1,5 @@
 import Catalog
+import EventLoops
 import MetadataStore
 import PulsarWire
 import Topics
@@ -12,7 +13,11 @@ public enum TopicListMode: Sendable {
 public final class TopicCatalog: Sendable {
   /// etcd's cost for a page grows with the number of keys after it, so pages are large.
   private static let topicPageSize: Int = 10_000
+  /// For clients that read frames of any size. The limits bound the memory that such lists take.
+  private static let longListBytes: Int = 64 << 20
+  private static let maxLongLists: Int = 2
 
+  private let longLists: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
   private let context: BrokerContext
   private let directory: TopicDirectory
   private let resolver: PolicyResolver
@@ -170,24 +175,36 @@ public final class TopicCatalog: Sendable {
 
   /// A namespace's topics, without system topics. A namespace that does not exist has none.
   ///
-  /// Clients close a connection on which a frame exceeds `maxMessageSize` by more than the frame overhead. This throws as soon
-  /// as the names no longer fit, without reading the rest.
-  func topicList(of namespace: NamespaceName, mode: TopicListMode, matching pattern: TopicPattern?) async throws
-    -> TopicList
-  {
+  /// Most clients close a connection on which a frame exceeds `maxMessageSize` by more than the frame overhead. This throws as
+  /// soon as the names no longer fit, without reading the rest.
+  func topicList(
+    of namespace: NamespaceName, mode: TopicListMode, matching pattern: TopicPattern?, mayExceedFrame: Bool = false
+  ) async throws -> TopicList {
     do {
       _ = try await resolver.namespacePolicies(namespace)
     } catch let error as BrokerError where error.kind == .namespaceNotFound {
       return TopicList([])
     }
     var (names, bytes): ([String], Int) = ([], 0)
+    var isLong: Bool = false
+    defer { if isLong { longLists.withLockedValue { $0 -= 1 } } }
     func add(_ page: [TopicName]) throws {
       for topic in page where pattern?.matches(topic) ?? !topic.isSystemTopic {
         let name: String = topic.description
         names.append(name)
         bytes += name.utf8.count + TopicList.nameOverhead
       }
-      if bytes > topicListLimit { throw topicListTooLong(in: namespace) }
+      guard bytes > topicListLimit else { return }
+      guard mayExceedFrame, bytes <= Self.longListBytes else { throw topicListTooLong(in: namespace) }
+      if isLong { return }
+      isLong = true
+      let building: Int = longLists.withLockedValue { (count: inout Int) -> Int in
+        count += 1
+        return count
+      }
+      guard building <= Self.maxLongLists else {
+        throw BrokerError(.notReady, "The broker is building other long topic lists: try again")
+      }
     }
     if mode != .persistent { try add(await listTopics(in: namespace, mode: .nonPersistent)) }
     var after: TopicName?

@@ -35,6 +35,7 @@ final class TopicListRequests {
       case .nonPersistent: .nonPersistent
       case .all: .all
       }
+    let readsAnyFrame: Bool = session.client?.isCPlusPlus == true
     session.runLookup(needing: Permission(.lookUp, try NamespaceName(command.namespace))) {
       [session, queries = session.queries] in
       let pattern: TopicPattern? = await session.eventLoop.perform {
@@ -46,7 +47,8 @@ final class TopicListRequests {
       if let remote = try await queries?.topics(of: namespace, mode: mode, matching: pattern) {
         list = remote
       } else {
-        list = try await session.broker.catalog.topicList(of: namespace, mode: mode, matching: pattern)
+        list = try await session.broker.catalog.topicList(
+          of: namespace, mode: mode, matching: pattern, mayExceedFrame: readsAnyFrame)
       }
       var response: ProtoCommandGetTopicsOfNamespaceResponse = ProtoCommandGetTopicsOfNamespaceResponse()
       (response.requestID, response.filtered, response.topicsHash) = (command.requestID, pattern != nil, list.hash)

@@ -43,7 +43,7 @@ struct MeshWANCommand: AsyncParsableCommand {
     change.roundTripNanoseconds = try rtt.map { try duration($0, "--rtt") }
     change.jitterNanoseconds = try jitter.map { try duration($0, "--jitter") }
     if let bandwidth {
-      let rate = try bandwidth.trimmed == "0" ? 0 : Arguments.read("--bandwidth", bandwidth, RateText.read)
+      let rate = try bandwidth.trimmed == "0" ? 0 : Arguments.read("--bandwidth", bandwidth, RateText.readForEmulation)
       guard rate == 0 || (125...125_000_000_000).contains(rate) else {
         throw ValidationError("--bandwidth must be a rate from 1kbit to 1000gbit, such as 100mbit or 40MB, or 0")
       }

@@ -34,6 +34,14 @@ public enum RateText {
     return bytes
   }
 
+  /// As ``read(_:)``, but `100mb` is megabytes, as existing topology files and WAN scripts expect.
+  public static func readForEmulation(_ text: String) throws(InputError) -> Int64 {
+    guard let rate = Quantity(text) else { return try read(text) }
+    let (unit, isPerSecond) = withoutSecond(rate.unit)
+    let isAmbiguous: Bool = !isPerSecond && ["b", "kb", "mb", "gb"].contains(String(unit))
+    return try read(isAmbiguous ? text.uppercased() : text)
+  }
+
   private static let prefixes: [Character: UInt64] = [
     "k": 1000, "m": 1_000_000, "g": 1_000_000_000, "t": 1_000_000_000_000,
   ]

@@ -106,7 +106,7 @@ public struct TopologyFile {
       link.roundTrip = try duration(values["rtt"], "rtt")
       link.jitter = try duration(values["jitter"], "jitter")
       if let node = values["bandwidth"] {
-        link.bandwidth = try value(node, "bandwidth", RateText.read)
+        link.bandwidth = try value(node, "bandwidth", RateText.readForEmulation)
       }
       links.append(link)
     }

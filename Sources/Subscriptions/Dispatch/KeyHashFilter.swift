@@ -3,17 +3,20 @@ package struct KeyHashFilter: Sendable {
   /// In order, without overlaps.
   private let ranges: [KeyHashRange]
 
-  /// - Throws: `consumerAssign` if a range is out of bounds or overlaps another.
+  /// - Throws: `consumerAssign` if a range contains no hash, which would silently hide messages.
   package init(_ ranges: [KeyHashRange]) throws(SubscriptionError) {
-    self.ranges = ranges.sorted { $0.start < $1.start }
-    var previous: KeyHashRange?
-    for range in self.ranges {
-      guard range.start >= 0, range.end <= Int(UInt16.max), range.start <= range.end else {
-        throw .consumerAssign("The key hash range [\(range.start), \(range.end)] is not within [0, 65535].")
+    var merged: [KeyHashRange] = []
+    for range in ranges.sorted(by: { $0.start < $1.start }) {
+      guard max(range.start, 0) <= min(range.end, Int(UInt16.max)) else {
+        throw .consumerAssign("The key hash range [\(range.start), \(range.end)] contains no hash from 0 to 65535.")
       }
-      if let previous { try range.requireNoOverlap(with: previous) }
-      previous = range
+      if let last = merged.last, last.overlaps(range) {
+        merged[merged.count - 1].end = max(last.end, range.end)
+      } else {
+        merged.append(range)
+      }
     }
+    self.ranges = merged
   }
 
   func contains(_ hash: UInt16) -> Bool {
@@ -23,12 +26,5 @@ package struct KeyHashFilter: Sendable {
       if ranges[middle].end < Int(hash) { low = middle + 1 } else { high = middle }
     }
     return low < ranges.count && ranges[low].contains(hash)
-  }
-}
-
-extension KeyHashRange {
-  fileprivate func requireNoOverlap(with other: KeyHashRange) throws(SubscriptionError) {
-    guard overlaps(other) else { return }
-    throw .consumerAssign("The key hash range [\(start), \(end)] overlaps [\(other.start), \(other.end)].")
   }
 }

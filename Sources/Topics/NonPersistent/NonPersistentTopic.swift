@@ -304,7 +304,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
       do throws(SubscriptionError) { try existing.unsubscribe(consumer, force: force) } catch {
         throw BrokerError(error)
       }
-      self.subscriptions[subscription] = nil
+      if existing.isClosed { self.subscriptions[subscription] = nil }
     }.get()
   }
 

@@ -91,7 +91,7 @@ public struct BrokerConfiguration: Sendable {
   /// The bytes of the longest pattern that the broker evaluates.
   public var subscriptionPatternMaxLength: Int = 256
   /// Whether consumers can get the index and the broker timestamp of each entry.
-  public var exposingBrokerEntryMetadataToClientEnabled: Bool = false
+  public var exposingBrokerEntryMetadataToClientEnabled: Bool = true
   /// Limits before CONNECT.
   public var arrivals = ArrivalLimits()
   /// What an application's entry may ask of its consumers.

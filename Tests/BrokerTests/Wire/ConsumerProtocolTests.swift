@@ -62,7 +62,7 @@ import Topics
   }
 
   @Test func thereIsNoEpochWhereItWouldStrandMessages() async throws {
-    try await TestRegion.with { region in
+    try await TestRegion.with(links: false, { $0.exposingBrokerEntryMetadataToClientEnabled = false }) { region in
       try await region.broker.creator.createPartitionedTopic(TopicName("p"), partitions: 1)
       try await region.broker.creator.updatePartitions(TopicName("p"), to: 2)
       try await region.broker.creator.createTopic(TopicName("pattern"))
@@ -75,7 +75,7 @@ import Topics
         try await publish(1, to: topic, in: region)
         let (command, entry) = try await client.message()
         #expect(command.consumerEpoch == (topic == "p-partition-0" ? 0 : nil), "\(topic)")
-        #expect(try EntryHeader.producerBytesOffset(in: entry) == 0, "broker entry metadata is off by default")
+        #expect(try EntryHeader.producerBytesOffset(in: entry) == 0, "broker entry metadata is turned off")
       }
     }
   }
@@ -104,11 +104,11 @@ import Topics
           $0.keySharedMeta.hashRanges = ranges.map { range in .with { ($0.start, $0.end) = range } }
         }
       }
-      for invalid: [(Int32, Int32)] in [[(0, 65536)], [(5, 4)], [(5, 9), (0, 5)]] {
+      for invalid: [(Int32, Int32)] in [[(65536, 65537)], [(5, 4)]] {
         try await read(invalid)
         #expect(try await client.receive(.error).error.error == .consumerAssignError)
       }
-      try await read([(65000, 65535), (0, 999)])
+      try await read([(65000, 65536), (0, 600), (10, 20), (500, 999)])
       _ = try await client.receive(.success)
       let wanted = (0..<500).map(String.init).filter { !(1000..<65000).contains(Murmur3.keyHash($0)) }
       try await client.flow(1, UInt32(wanted.count))
@@ -126,7 +126,12 @@ import Topics
       for force in [false, true] {
         try await clients[0].send(
           .init(ProtoCommandUnsubscribe.with { ($0.consumerID, $0.requestID, $0.force) = (1, 1, force) }))
-        _ = try await clients[0].receive(force ? .success : .error)
+        _ = try await clients[0].receive(force || topic != "t" ? .success : .error)
+        guard !force, topic != "t" else { continue }
+        // The consumer of a non-persistent topic has left, and the other one gets its share.
+        try await publish(2, to: topic, in: region)
+        for key in ["0", "1"] { #expect(try await clients[1].text() == key) }
+        try await clients[0].subscribe(topic, "s") { $0.subType = .shared }
       }
       _ = try await clients[1].receive(.closeConsumer)
       #expect(try await region.broker.subscriptions.subscriptions(of: TopicName(topic), onlyDurable: false).isEmpty)

@@ -83,7 +83,7 @@ import Testing
   }
 
   @Test func brokerMetadataGoesToThoseWhoAskForIt() async throws {
-    try await TestRegion.with(links: false, { $0.exposingBrokerEntryMetadataToClientEnabled = true }) { region in
+    try await TestRegion.with { region in
       let client = try await region.connect { $0.supportsBrokerEntryMetadata = true }
       try await client.producer(topic)
       for sequence in UInt64(0)..<3 {

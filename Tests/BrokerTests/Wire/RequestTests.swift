@@ -62,6 +62,12 @@ import Testing
       try await client.send(ProtoBaseCommand(list))
       let error = try await client.receive(.error).error
       #expect(error.error == .notAllowedError && error.message.contains("maxMessageSize"))
+      let python = try await WireClient.connect(port: region.broker.ports.pulsarPort ?? 0, version: "Pulsar-CPP-v3.7.0")
+      for _ in 0..<3 {
+        try await python.send(ProtoBaseCommand(list))
+        #expect(try await python.receive(.getTopicsOfNamespaceResponse).getTopicsOfNamespaceResponse.topics.count == 49)
+      }
+      try await python.close()
       list.mode = .nonPersistent
       try await client.send(ProtoBaseCommand(list))
       #expect(try await client.receive(.getTopicsOfNamespaceResponse).getTopicsOfNamespaceResponse.topics.isEmpty)

@@ -122,8 +122,8 @@ import Testing
       "mesh.yaml, line 4: namespace `demo/x` belongs to tenant `demo`, which `tenants` does not declare"
     ),
     (
-      "regions:\n  us:\n  eu:\nlinks:\n  - { between: [us, eu], bandwidth: 40mb }",
-      "mesh.yaml, line 5: bandwidth: `40mb` is ambiguous: it could mean bits or bytes; use 40mbit or 40MB"
+      "regions:\n  us:\n  eu:\nlinks:\n  - { between: [us, eu], bandwidth: 40m }",
+      "mesh.yaml, line 5: bandwidth: `40m` is ambiguous: it could mean bits or bytes; use 40mbit or 40MB"
     ),
     (
       "regions:\n  us:\ntenants:\n  demo:\nnamespaces:\n  demo/x: { regions: [] }",
