@@ -28,7 +28,10 @@ package struct OriginHolding: Codable, Sendable, Equatable {
     }
 
     /// `tenant/namespace` of `persistent://tenant/namespace/topic`.
-    var namespace: String { topic.split(separator: "/").dropFirst().prefix(2).joined(separator: "/") }
+    var namespace: String {
+      topic.utf8.split(separator: UInt8(ascii: "/")).dropFirst().prefix(2).map { String(decoding: $0, as: UTF8.self) }
+        .joined(separator: "/")
+    }
 
     /// Whether it is certain that `region` lacks none of the messages that are still stored here.
     func isSettled(for region: String) -> Bool { missing?[region] == 0 && isPartial != true }
