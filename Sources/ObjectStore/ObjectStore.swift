@@ -75,6 +75,9 @@ package struct UnfinishedUpload: Hashable, Sendable {
 }
 
 package struct UploadedPart: Hashable, Sendable {
+  /// An upload keeps the tags of all its parts in memory.
+  static let longestTag: Int = 256
+
   package var number: Int
   package var size: Int64
   /// What the store identifies the part by, such as an ETag. It is not necessarily a checksum.

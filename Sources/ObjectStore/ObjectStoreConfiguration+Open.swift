@@ -2,8 +2,25 @@ import EventLoops
 import Inputs
 
 extension ObjectStoreConfiguration {
+  private static let googleURL: String = "https://storage.googleapis.com"
+
+  /// Throws if the names and URLs of a bucket or container can never be used.
+  package func checkAddresses() throws(ObjectStoreError) {
+    if case .instance(let url) = credentials { _ = try Endpoint(url) }
+    switch location {
+    case .directory: break
+    case .s3(let bucket, let region, let url):
+      _ = try S3Bucket(bucket, region: region, endpoint: url, addressing: addressing)
+    case .googleCloudStorage(let bucket, let region, let url):
+      _ = try S3Bucket(bucket, region: region, endpoint: url ?? Self.googleURL, addressing: addressing)
+    case .azure(let container, let url):
+      try Endpoint.checkName(container, of: "container")
+      if let url { _ = try Endpoint(url) }
+    }
+  }
+
   /// Checks the configuration and returns its driver. It sends no request and reads no file.
-  /// - Parameter environment: the process's environment variables, for credentials.
+  /// - Parameter environment: the process's environment variables, for credentials and proxies.
   package func open(on group: any EventLoopGroup, environment: [String: String]) throws(ObjectStoreError)
     -> any ObjectStore
   {
@@ -11,10 +28,12 @@ extension ObjectStoreConfiguration {
       _ name: String, signer: any RequestSigner, region: String?,
       locate: @escaping @Sendable (AccessKey) throws -> Endpoint
     ) throws(ObjectStoreError) -> SignedClient {
-      let loader: CredentialLoader = try CredentialLoader(self, region: region, environment: environment, group: group)
+      let proxies: ProxyVariables = try ProxyVariables(environment, isEnabled: usesProxyVariables)
+      let loader: CredentialLoader = try CredentialLoader(
+        self, region: region, environment: environment, proxies: proxies, group: group)
       return SignedClient(
         name: name, signer: signer, credentials: CredentialCache(group: group) { try await loader.load() },
-        configuration: self, group: group, locate: locate)
+        configuration: self, proxies: proxies, group: group, locate: locate)
     }
 
     func s3(_ scheme: String, _ name: String, region: String?, endpoint: String?) throws(ObjectStoreError) -> S3Store {
@@ -28,7 +47,7 @@ extension ObjectStoreConfiguration {
     case .directory(let path): return try DirectoryStore(path: path)
     case .s3(let bucket, let region, let endpoint): return try s3("s3", bucket, region: region, endpoint: endpoint)
     case .googleCloudStorage(let bucket, let region, let endpoint):
-      return try s3("gs", bucket, region: region ?? "auto", endpoint: endpoint ?? "https://storage.googleapis.com")
+      return try s3("gs", bucket, region: region ?? "auto", endpoint: endpoint ?? Self.googleURL)
     case .azure(let container, let url):
       try Endpoint.checkName(container, of: "container")
       var configured: Endpoint?

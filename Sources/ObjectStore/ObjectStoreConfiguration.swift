@@ -23,6 +23,13 @@ package struct ObjectStoreConfiguration: Hashable, Sendable {
 
   package var location: Location
   package var credentials: ObjectStoreCredentials
+  /// The ARN of a role that is assumed with `credentials`.
+  package var role: String?
+  package var roleSessionName: String?
+  /// The AWS region in the broker's own settings. Its Security Token Service is preferred.
+  package var brokerRegion: String?
+  /// Whether `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` apply.
+  package var usesProxyVariables: Bool = false
   package var addressing: Addressing = .automatic
   /// A PEM file of certificate authorities. Nil uses the system's.
   package var trustedCertificatesPath: String?

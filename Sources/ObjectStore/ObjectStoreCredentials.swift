@@ -6,8 +6,8 @@ package enum ObjectStoreCredentials: Hashable, Sendable, CustomStringConvertible
   /// contains `AZURE_STORAGE_ACCOUNT=` and `AZURE_STORAGE_ACCESS_KEY=` lines.
   case file(path: String, profile: String?)
   /// The first of these that is set: `AWS_ACCESS_KEY_ID` with `AWS_SECRET_ACCESS_KEY`, `AWS_WEB_IDENTITY_TOKEN_FILE` with
-  /// `AWS_ROLE_ARN`, `AWS_SHARED_CREDENTIALS_FILE`. For Azure, `AZURE_STORAGE_ACCOUNT` with `AZURE_STORAGE_ACCESS_KEY`.
-  /// It never falls back to the instance metadata service.
+  /// `AWS_ROLE_ARN`, `AWS_SHARED_CREDENTIALS_FILE`, `~/.aws/credentials`, the variables of a container's role. For Azure,
+  /// `AZURE_STORAGE_ACCOUNT` with `AZURE_STORAGE_ACCESS_KEY`. It never falls back to the instance metadata service.
   case environment
   /// Exchanges the token in a file for temporary credentials. Without an endpoint, `AWS_ENDPOINT_URL_STS` or Amazon's
   /// regional Security Token Service is used.

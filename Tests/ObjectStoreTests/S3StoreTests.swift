@@ -42,6 +42,36 @@ import Transport
     #expect(throws: ObjectStoreError.self) { try url("b", "http://user:password@store") }
   }
 
+  @Test(arguments: [
+    ("eusc-de-east-1", "amazonaws.eu"), ("cn-north-1", "amazonaws.com.cn"), ("us-gov-west-1", "amazonaws.com"),
+    ("us-iso-east-1", "c2s.ic.gov"), ("us-isob-east-1", "sc2s.sgov.gov"), ("eu-isoe-west-1", "cloud.adc-e.uk"),
+    ("us-isof-south-1", "csp.hci.ic.gov"), ("ap-southeast-7", "amazonaws.com"),
+  ])
+  func addressesEachPartition(region: String, domain: String) throws {
+    let bucket = try S3Bucket("b", region: region, endpoint: nil, addressing: .automatic)
+    #expect(bucket.endpoint.host == "b.s3.\(region).\(domain)")
+    #expect(try S3Bucket("b", region: nil, endpoint: "s3.\(region).\(domain)", addressing: .automatic) == bucket)
+    #expect(throws: ObjectStoreError.self) {
+      try S3Bucket("b", region: "s3-\(region)", endpoint: nil, addressing: .path)
+    }
+  }
+
+  @Test func uploadsHaveTheChecksumThatObjectLockRequires() async throws {
+    try await MockService.with([reply(200), reply(200, "", ("ETag", "t"))]) { mock in
+      try await mock.s3().put("k", data)
+      _ = try await mock.s3().uploadPart(1, of: upload, data)
+      #expect(mock.requests.allSatisfy { $0.head.headers["Content-MD5"] == "jXd/OF09/siBXSD3SWAm3A==" })
+    }
+  }
+
+  @Test(arguments: [(403, "InvalidObjectState"), (409, "BlobArchived")])
+  func anArchivedObjectIsNotATemporaryFailure(status: Int, code: String) async throws {
+    try await MockService.with([failure(status, code)]) { mock in
+      let error = await storeError { try await mock.s3().read("k", range: 0..<1) }
+      #expect(error?.kind == .invalid && error?.message.contains("restore it") == true)
+    }
+  }
+
   @Test func retriesOnOneConnection() async throws {
     let partial: HTTPResponse = reply(206, "23", ("Content-Range", "bytes 2-3/4"))
     let misplaced: HTTPResponse = reply(206, "01", ("Content-Range", "bytes 0-1/4"))

@@ -10,6 +10,10 @@ public struct HTTPAnswer: Sendable {
   public var body: ByteBuffer
   /// Whether the connection takes another request.
   public var isReusable: Bool
+  /// The bytes that arrived outside an ``HTTPBodyWindow``, and are not in `body`.
+  package var droppedBytes: Int = 0
+  /// Whether the body exceeded the limit of its window, so that its end was not read.
+  package var isCut: Bool = false
 }
 
 /// One connection to a server: one request at a time. Thread-safe.
@@ -24,6 +28,9 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
   private var current: EventLoopPromise<HTTPAnswer>?
   private var head: HTTPResponseHead?
   private var body = ByteBuffer()
+  private var chooseWindow: (@Sendable (HTTPResponseHead) -> HTTPBodyWindow)?
+  private var window: HTTPBodyWindow?
+  private var handshake: EventLoopPromise<Void>?
 
   private init(_ connection: Connection, maximumAnswer: Int) {
     self.connection = connection
@@ -55,8 +62,28 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
   /// - Throws: `ConnectionError.closed` if nothing was sent, else `HTTPError` or what the connection failed with.
   public func send(_ head: HTTPRequestHead, body: ByteBuffer? = nil) async throws -> HTTPAnswer {
     let promise = eventLoop.makePromise(of: HTTPAnswer.self)
-    eventLoop.execute { self.begin(head, body, promise) }
+    eventLoop.execute { self.begin(head, body, promise, nil) }
     return try await promise.futureResult.get()
+  }
+
+  /// Sends a request, and keeps only a part of the response's body. The window replaces `maximumAnswer`.
+  package func send(
+    _ head: HTTPRequestHead, body: ByteBuffer?, window: @escaping @Sendable (HTTPResponseHead) -> HTTPBodyWindow
+  ) async throws -> HTTPAnswer {
+    let promise: EventLoopPromise<HTTPAnswer> = eventLoop.makePromise(of: HTTPAnswer.self)
+    eventLoop.execute { self.begin(head, body, promise, window) }
+    return try await promise.futureResult.get()
+  }
+
+  /// Starts TLS with the server behind a proxy that has accepted `CONNECT`, and waits for the handshake.
+  package func startTLS(_ context: TLSContext, serverHostname: String) async throws {
+    let promise: EventLoopPromise<Void> = eventLoop.makePromise(of: Void.self)
+    eventLoop.execute {
+      guard self.connection.isActive else { return promise.fail(ConnectionError.closed) }
+      self.handshake = promise
+      self.connection.startTLS(context, serverHostname: serverHostname)
+    }
+    try await promise.futureResult.get()
   }
 
   /// Closes the connection; a request under way fails.
@@ -69,12 +96,17 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
     connection.reset()
   }
 
-  private func begin(_ head: HTTPRequestHead, _ body: ByteBuffer?, _ promise: EventLoopPromise<HTTPAnswer>) {
+  private func begin(
+    _ head: HTTPRequestHead, _ body: ByteBuffer?, _ promise: EventLoopPromise<HTTPAnswer>,
+    _ chooseWindow: (@Sendable (HTTPResponseHead) -> HTTPBodyWindow)?
+  ) {
     guard current == nil, connection.isActive else { return promise.fail(ConnectionError.closed) }
     current = promise
     self.head = nil
     self.body = ByteBuffer()
-    parser.expectAnswer(to: head.method)
+    self.chooseWindow = chooseWindow
+    // What follows the head of a response to CONNECT belongs to the tunnel.
+    parser.expectAnswer(to: head.method == "CONNECT" ? "HEAD" : head.method)
     var bytes = ByteBuffer()
     HTTPWriter.write(head, into: &bytes)
     connection.write(bytes)
@@ -94,6 +126,9 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
   public func opened(_ connection: Connection) {}
 
   /// For the connection.
+  public func secured(_ connection: Connection) { handshake.take()?.succeed(()) }
+
+  /// For the connection.
   public func received(_ bytes: ByteBuffer, on connection: Connection) {
     parser.receive(bytes)
     do {
@@ -108,28 +143,45 @@ public final class HTTPClientConnection: ConnectionOwner, @unchecked Sendable {
 
   private func receive(_ part: HTTPResponseParser.Part) throws {
     switch part {
-    case .head(let head): self.head = head
+    case .head(let head):
+      self.head = head
+      window = chooseWindow?(head)
     case .data(let data):
-      guard data.readableBytes <= maximumAnswer - body.readableBytes else {
-        throw HTTPError(502, "the response is larger than \(maximumAnswer) bytes")
-      }
-      let isFirst: Bool = body.readableBytes == 0
-      body.append(data)
-      // Without this, a large body is copied each time its buffer grows.
-      if isFirst, let length = head?.headers["Content-Length"].flatMap({ Int($0) }), length > body.readableBytes {
-        body.discardReadBytes()
-        body.reserveCapacity(min(length, maximumAnswer, 64 << 20))
-      }
-    case .end:
-      guard let head else { return }
-      let isReusable = head.isKeepAlive && connection.isActive && !parser.hasUnexpectedBytes
-      finish(.success(HTTPAnswer(head: head, body: body, isReusable: isReusable)))
-      body = ByteBuffer()
+      try append(window?.select(data) ?? data)
+      guard window?.isExceeded == true else { return }
+      connection.reset()
+      deliver()
+    case .end: deliver()
     }
+  }
+
+  private func append(_ data: ByteBuffer) throws {
+    guard data.readableBytes > 0 else { return }
+    let maximum: Int = window?.capacity ?? maximumAnswer
+    guard data.readableBytes <= maximum - body.readableBytes else {
+      throw HTTPError(502, "the response is larger than \(maximum) bytes")
+    }
+    let isFirst: Bool = body.readableBytes == 0
+    body.append(data)
+    // Without this, a large body is copied each time its buffer grows.
+    if isFirst, let length = head?.headers["Content-Length"].flatMap({ Int($0) }), length > body.readableBytes {
+      body.discardReadBytes()
+      body.reserveCapacity(min(length, maximum, 64 << 20))
+    }
+  }
+
+  private func deliver() {
+    guard let head else { return }
+    let isReusable: Bool = head.isKeepAlive && connection.isActive && !parser.hasUnexpectedBytes
+    var answer: HTTPAnswer = HTTPAnswer(head: head, body: body, isReusable: isReusable)
+    if let window { (answer.droppedBytes, answer.isCut) = (window.length - body.readableBytes, window.isExceeded) }
+    finish(.success(answer))
+    body = ByteBuffer()
   }
 
   /// For the connection.
   public func closed(_ connection: Connection, reason: (any Error)?) {
+    handshake.take()?.fail(reason ?? ConnectionError.closed)
     guard current != nil else { return }
     do {
       if let reason { throw reason }

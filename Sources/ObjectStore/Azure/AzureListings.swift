@@ -33,7 +33,10 @@ enum AzureListings {
         key: blob.require("Name"), size: properties.requireCount("Content-Length"),
         modifiedMs: includesUncommitted ? 0 : properties.require("Last-Modified", WireTime.read))
     }
-    guard let next = root["NextMarker"], !next.isEmpty else { return ObjectPage(items: items, next: nil) }
+    // This is Azure's own limit. Each blob can cause another request.
+    guard items.count <= 5000 else { throw ObjectStoreError.malformed("at most 5000 blobs in a page") }
+    guard root["NextMarker"]?.isEmpty == false else { return ObjectPage(items: items, next: nil) }
+    let next: String = try root.require("NextMarker")
     guard next != page else { throw ObjectStoreError.malformed("a listing that advances") }
     return ObjectPage(items: items, next: next)
   }
@@ -41,7 +44,7 @@ enum AzureListings {
   static func uncommittedBlocks(_ body: ByteBuffer) throws -> [AzureBlock] {
     let root: XMLElement = try .document("BlockList", in: body)
     return try (root.child("UncommittedBlocks")?.all("Block") ?? []).map {
-      try AzureBlock(id: $0.require("Name"), size: $0.requireCount("Size"))
+      try AzureBlock(id: $0.require("Name", upTo: UploadedPart.longestTag), size: $0.requireCount("Size"))
     }
   }
 }

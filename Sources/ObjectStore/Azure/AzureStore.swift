@@ -4,6 +4,9 @@ import Bytes
 ///
 /// Azure discards all uncommitted blocks of a blob when the blob is committed, and a week after the last one arrived.
 struct AzureStore: ObjectStore {
+  /// Only owners that overlap start several uploads of a blob.
+  private static let maximumUploadsPerBlob: Int = 16
+
   let partLimits: PartLimits = PartLimits(minimumSize: 1, maximumSize: PartLimits.largestTransfer, maximumCount: 50_000)
   private let client: SignedClient
 
@@ -85,7 +88,8 @@ struct AzureStore: ObjectStore {
     let listed: ObjectPage<StoredObject> = try await blobs(prefix: prefix, page: page, includesUncommitted: true)
     var uploads: [UnfinishedUpload] = []
     for blob in listed.items where blob.size == 0 && (try? ObjectKey.check(blob.key)) != nil {
-      for id in Set(try await blocks(of: blob.key).compactMap(\.upload)).sorted(by: { $0.text < $1.text }) {
+      let ids: Set<UploadID> = Set(try await blocks(of: blob.key).compactMap(\.upload))
+      for id in ids.sorted(by: { $0.text < $1.text }).suffix(Self.maximumUploadsPerBlob) {
         uploads.append(UnfinishedUpload(upload: MultipartUpload(key: blob.key, id: id.text), startedMs: id.startedMs))
       }
     }
@@ -98,7 +102,7 @@ struct AzureStore: ObjectStore {
   {
     try ObjectKey.check(prefix: prefix)
     var request: StoreRequest = StoreRequest(
-      method: "GET", query: ["restype": "container", "comp": "list", "maxresults": "1000"])
+      method: "GET", query: ["restype": "container", "comp": "list", "maxresults": "1000"], expected: .listing)
     request.query["prefix"] = prefix.isEmpty ? nil : prefix
     request.query["marker"] = page
     request.query["include"] = includesUncommitted ? "uncommittedblobs" : nil
@@ -109,7 +113,7 @@ struct AzureStore: ObjectStore {
 
   private func blocks(of key: String) async throws -> [AzureBlock] {
     let request: StoreRequest = StoreRequest(
-      method: "GET", key: key, query: ["comp": "blocklist", "blocklisttype": "uncommitted"])
+      method: "GET", key: key, query: ["comp": "blocklist", "blocklisttype": "uncommitted"], expected: .listing)
     return try await ObjectStoreError.unlessNotFound {
       try await client.send(request, to: "list the parts of") { try AzureListings.uncommittedBlocks($0.body) }
     } ?? []

@@ -1,5 +1,6 @@
 import Bytes
 import Credentials
+import EventLoops
 import HTTP
 import Inputs
 import JSONCoding
@@ -13,17 +14,28 @@ struct TemporaryCredentials: Sendable {
   func assume(role: String, tokenFile: String, sessionName: String) async throws -> AccessKey {
     defer { service.closeIdle() }
     let token: String = String(try await CredentialsFile.read(tokenFile).trimmed)
-    var request: StoreRequest = StoreRequest(
-      method: "POST",
-      query: [
-        "Action": "AssumeRoleWithWebIdentity", "Version": "2011-06-15", "RoleArn": role, "RoleSessionName": sessionName,
-        "WebIdentityToken": token,
-      ], headers: ["content-type": "application/x-www-form-urlencoded"])
-    // The token is sent in the body, because servers log URLs.
-    (request.body, request.query) = (ByteBuffer(string: request.encodedQuery), [:])
-    let root: XMLElement = try .document("AssumeRoleWithWebIdentityResponse", in: await send(request, secret: token))
-    let fields: XMLElement? = root.child("AssumeRoleWithWebIdentityResult")?.child("Credentials")
-    return try Self.key(tokenField: "SessionToken") { fields?[$0] }
+    let action: String = "AssumeRoleWithWebIdentity"
+    let request: StoreRequest = Self.form(
+      action, ["RoleArn": role, "RoleSessionName": sessionName, "WebIdentityToken": token])
+    return try Self.key(from: action, in: await send(request, secret: token))
+  }
+
+  /// Calls `AssumeRole`, signed with a key that may assume the role.
+  func assume(role: String, with key: AccessKey, region: String, sessionName: String) async throws -> AccessKey {
+    defer { service.closeIdle() }
+    var request: StoreRequest = Self.form("AssumeRole", ["RoleArn": role, "RoleSessionName": sessionName])
+    let signer: SignatureV4 = SignatureV4(region: region, service: "sts")
+    try await signer.addDigest(to: &request)
+    signer.sign(&request, for: service.endpoint, with: key, nowMs: WallClock.nowMs())
+    return try Self.key(from: "AssumeRole", in: await send(request, secret: key.sessionToken ?? ""))
+  }
+
+  func containerRole(from container: ContainerService) async throws -> AccessKey {
+    defer { service.closeIdle() }
+    let token: String? = try await container.authorization()
+    var request: StoreRequest = StoreRequest(method: "GET", target: container.target)
+    request.headers["authorization"] = token
+    return try Self.key(inJSON: await send(request, secret: token ?? ""))
   }
 
   /// Uses version 2 of the instance metadata service, which requires a session token.
@@ -39,9 +51,7 @@ struct TemporaryCredentials: Sendable {
       throw ObjectStoreError(.denied, "the instance has no role")
     }
     request.key = roles + role
-    let json: [UInt8] = [UInt8](buffer: try await send(request, secret: token))
-    let fields: JSONFields? = JSONFields(json: json)
-    return try Self.key(tokenField: "Token") { fields?.text($0) }
+    return try Self.key(inJSON: await send(request, secret: token))
   }
 
   private func send(_ request: StoreRequest, secret: String) async throws -> ByteBuffer {
@@ -50,6 +60,26 @@ struct TemporaryCredentials: Sendable {
       guard let error = ServiceFailure(answer)?.error(hiding: [secret]) else { return answer.body }
       throw ObjectStoreError(error.kind == .unavailable ? .unavailable : .denied, error.message)
     }
+  }
+
+  /// The parameters are sent in the body, because servers log URLs.
+  private static func form(_ action: String, _ parameters: [String: String]) -> StoreRequest {
+    var request: StoreRequest = StoreRequest(
+      method: "POST", query: parameters, headers: ["content-type": "application/x-www-form-urlencoded"])
+    (request.query["Action"], request.query["Version"]) = (action, "2011-06-15")
+    (request.body, request.query) = (ByteBuffer(string: request.encodedQuery), [:])
+    return request
+  }
+
+  private static func key(from action: String, in body: ByteBuffer) throws(ObjectStoreError) -> AccessKey {
+    let root: XMLElement = try .document("\(action)Response", in: body)
+    let fields: XMLElement? = root.child("\(action)Result")?.child("Credentials")
+    return try key(tokenField: "SessionToken") { fields?[$0] }
+  }
+
+  private static func key(inJSON body: ByteBuffer) throws(ObjectStoreError) -> AccessKey {
+    let fields: JSONFields? = JSONFields(json: [UInt8](buffer: body))
+    return try key(tokenField: "Token") { fields?.text($0) }
   }
 
   private static func key(tokenField: String, _ field: (String) -> String?) throws(ObjectStoreError) -> AccessKey {

@@ -22,22 +22,26 @@ struct ContentRange: Hashable {
   }
 
   /// Checks that a response contains the requested range, and returns it with the object's size.
+  /// - Parameter answer: with the body that ``ExpectedResponse`` keeps.
   /// - Returns: no size if the range starts at or after the end of the object.
   static func extract(_ wanted: Range<Int64>, from answer: HTTPAnswer) throws(ObjectStoreError) -> (
     bytes: ByteBuffer, total: Int64?
   ) {
     if answer.head.status == 416 { return (ByteBuffer(), nil) }
-    let length: Int64 = Int64(answer.body.readableBytes)
-    // With status 200, the server has ignored the range and sent the whole object.
-    var (sent, total): (Range<Int64>, Int64) = (0..<length, length)
-    if answer.head.status != 200 {
-      guard let header = answer.head.headers["Content-Range"].flatMap(ContentRange.init), header.range.count == length,
-        header.range.lowerBound == wanted.lowerBound, header.range.upperBound >= min(wanted.upperBound, header.total)
-      else { throw .malformed("the range \(Self.header(for: wanted))") }
-      (sent, total) = (header.range, header.total)
+    let length: Int64 = Int64(answer.body.readableBytes + answer.droppedBytes)
+    let problem: ObjectStoreError = .malformed("the range \(Self.header(for: wanted))")
+    guard answer.head.status != 200 else {
+      // The server has ignored the range and sent the whole object.
+      let total: Int64? = answer.isCut ? answer.head.headers["Content-Length"].flatMap({ Int64($0) }) : length
+      guard let total, wanted.lowerBound <= PartLimits.largestTransfer,
+        wanted.clamped(to: 0..<total).count == answer.body.readableBytes
+      else { throw problem }
+      return (answer.body, total)
     }
-    let part: Range<Int64> = wanted.clamped(to: sent)
-    let start: Int = answer.body.readerIndex + Int(part.lowerBound - sent.lowerBound)
-    return (answer.body.getSlice(at: start, length: part.count) ?? ByteBuffer(), total)
+    guard let header = answer.head.headers["Content-Range"].flatMap(ContentRange.init),
+      answer.isCut ? header.range.count >= length : header.range.count == length,
+      header.range.lowerBound == wanted.lowerBound, header.range.upperBound >= min(wanted.upperBound, header.total)
+    else { throw problem }
+    return (answer.body, header.total)
   }
 }

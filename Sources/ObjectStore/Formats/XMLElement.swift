@@ -23,7 +23,10 @@ struct XMLElement: Hashable, Sendable {
     return value
   }
 
-  func require(_ name: String) throws(ObjectStoreError) -> String { try require(name) { $0.isEmpty ? nil : $0 } }
+  /// Returns a key, an ID or a marker. Callers keep these across pages, so their length is limited.
+  func require(_ name: String, upTo bytes: Int = 8 << 10) throws(ObjectStoreError) -> String {
+    try require(name) { $0.isEmpty || $0.utf8.count > bytes ? nil : $0 }
+  }
 
   func requireCount(_ name: String) throws(ObjectStoreError) -> Int64 {
     try require(name) { Int64($0).flatMap { $0 >= 0 ? $0 : nil } }

@@ -2,7 +2,7 @@ import Bytes
 
 /// Reads the subset of XML that object stores send. It rejects document types, so no entity is ever expanded.
 struct XMLReader {
-  private static let maximumSize: Int = 16 << 20
+  static let maximumSize: Int = 16 << 20
   private static let maximumDepth: Int = 16
   private static let maximumElements: Int = 200_000
 

@@ -16,13 +16,17 @@ final class ConnectionPool: Sendable {
   private static let slowestRate: Int = 256 << 10
 
   let endpoint: Endpoint
+  private let route: ProxyVariables.Route
   private let group: any EventLoopGroup
   private let timeout: TimeAmount
   private let trustedCertificatesPath: String?
   private let idle: NIOLockedValueBox<[Idle]> = NIOLockedValueBox([])
   private let tls: NIOLockedValueBox<TLSContext?> = NIOLockedValueBox(nil)
 
-  init(_ endpoint: Endpoint, configuration: ObjectStoreConfiguration, group: any EventLoopGroup) {
+  init(
+    _ endpoint: Endpoint, configuration: ObjectStoreConfiguration, proxies: ProxyVariables, group: any EventLoopGroup
+  ) {
+    route = proxies.route(to: endpoint)
     (self.endpoint, self.group) = (endpoint, group)
     (timeout, trustedCertificatesPath) = (configuration.requestTimeout, configuration.trustedCertificatesPath)
   }
@@ -41,8 +45,7 @@ final class ConnectionPool: Sendable {
       return try await exchange(request, on: connect())
     } catch {
       try Task.checkCancellation()
-      throw error as? ObjectStoreError
-        ?? ObjectStoreError(.unavailable, "\(endpoint.authority): \(ErrorText.describe(error))")
+      throw error as? ObjectStoreError ?? ObjectStoreError(.unavailable, "\(peer): \(ErrorText.describe(error))")
     }
   }
 
@@ -50,34 +53,72 @@ final class ConnectionPool: Sendable {
     while let connection = takeIdle() { connection.close() }
   }
 
+  /// The other end, for errors.
+  private var peer: String {
+    switch route {
+    case .direct: endpoint.authority
+    case .ignoring(let variable):
+      "\(endpoint.authority) (\(variable) applies only with managedLedgerOffloadUseProxyVariables=true)"
+    case .through(let proxy): "\(endpoint.authority) (through the proxy \(proxy))"
+    }
+  }
+
   private func exchange(_ request: StoreRequest, on connection: HTTPClientConnection) async throws -> HTTPAnswer {
     let bytes: Int = request.workSize + (request.body?.readableBytes ?? 0)
-    let limit: TimeAmount = timeout + .seconds(Int64(bytes / Self.slowestRate))
+    var head: HTTPRequestHead = request.head(for: endpoint)
+    if case .through(let proxy) = route, !endpoint.isTLS { head = proxy.forwarding(head, to: endpoint) }
+    let expected: ExpectedResponse = request.expected
+    let answer: HTTPAnswer = try await using(connection, for: timeout + .seconds(Int64(bytes / Self.slowestRate))) {
+      try await connection.send(head, body: request.body, window: { expected.window(for: $0) })
+    }
+    // A server can reject a request before it has read the body, which then still occupies the connection.
+    let isDrained: Bool = request.body == nil || answer.head.status < 300
+    if answer.isReusable, isDrained { keep(connection) } else { connection.abort() }
+    try expected.check(answer)
+    return answer
+  }
+
+  /// Aborts the connection if `work` fails, is cancelled or exceeds the time limit.
+  private func using<Value>(_ connection: HTTPClientConnection, for limit: TimeAmount, _ work: () async throws -> Value)
+    async throws -> Value
+  {
     let deadline: NIODeadline = .now() + limit
     let alarm: Scheduled<Void> = connection.eventLoop.scheduleTask(in: limit) { connection.abort() }
     defer { alarm.cancel() }
     do {
-      let answer: HTTPAnswer = try await withTaskCancellationHandler {
-        try await connection.send(request.head(for: endpoint), body: request.body)
+      return try await withTaskCancellationHandler {
+        try await work()
       } onCancel: {
         connection.abort()
       }
-      // A server can reject a request before it has read the body, which then still occupies the connection.
-      let isDrained: Bool = request.body == nil || answer.head.status < 300
-      if answer.isReusable, isDrained { keep(connection) } else { connection.abort() }
-      return answer
     } catch {
       connection.abort()
       guard NIODeadline.now() >= deadline else { throw error }
-      throw ObjectStoreError(
-        .unavailable, "\(endpoint.authority) did not respond within \(limit.nanoseconds / 1_000_000) ms")
+      throw ObjectStoreError(.unavailable, "\(peer) did not respond within \(limit.nanoseconds / 1_000_000) ms")
     }
   }
 
   private func connect() async throws -> HTTPClientConnection {
+    let security: TLSContext? = endpoint.isTLS ? try await context() : nil
+    guard case .through(let proxy) = route else {
+      return try await connect(host: endpoint.host, port: endpoint.port, tls: security)
+    }
+    let connection: HTTPClientConnection = try await connect(host: proxy.host, port: proxy.port, tls: nil)
+    guard let security else { return connection }
+    try await using(connection, for: timeout) {
+      let status: Int = try await connection.send(proxy.tunnelRequest(to: endpoint)).head.status
+      guard (200..<300).contains(status) else {
+        throw ObjectStoreError(.unavailable, "\(peer): the proxy refused the tunnel with status \(status)")
+      }
+      try await connection.startTLS(security, serverHostname: endpoint.host)
+    }
+    return connection
+  }
+
+  private func connect(host: String, port: Int, tls: TLSContext?) async throws -> HTTPClientConnection {
     try await HTTPClientConnection.connect(
-      host: endpoint.host, port: endpoint.port, tls: endpoint.isTLS ? context() : nil, on: group.next(),
-      timeout: min(timeout, .seconds(10)), maximumAnswer: PartLimits.largestTransfer)
+      host: host, port: port, tls: tls, on: group.next(), timeout: min(timeout, .seconds(10)),
+      maximumAnswer: ExpectedResponse.documentBytes)
   }
 
   private func context() async throws -> TLSContext {

@@ -30,6 +30,11 @@ struct Endpoint: Hashable, Sendable, CustomStringConvertible {
   /// The value of the `Host` header.
   var authority: String { HostText(host: host, port: port == (isTLS ? 443 : 80) ? nil : port).description }
 
+  var isLoopback: Bool {
+    guard let address = IPAddressText.canonical(host) else { return host.lowercased() == "localhost" }
+    return address == "::1" || address.hasPrefix("127.")
+  }
+
   var description: String { "\(isTLS ? "https" : "http")://\(authority)\(path)" }
 
   /// The percent-encoded path of an object, or of the endpoint itself.

@@ -3,18 +3,21 @@ import HTTP
 
 /// An error response of S3, Azure or the Security Token Service.
 struct ServiceFailure: Hashable {
+  /// Neither another attempt nor other credentials make such an object readable.
+  private static let archivedCodes: [String] = ["InvalidObjectState", "BlobArchived", "BlobBeingRehydrated"]
   private static let kinds: [String: ObjectStoreError.Kind] = {
     let codes: [ObjectStoreError.Kind: [String]] = [
       .notFound: ["NoSuchKey", "NoSuchUpload", "BlobNotFound", "InvalidBlockList"],
       .unavailable: [
         "InternalError", "SlowDown", "ServiceUnavailable", "RequestTimeout", "OperationAborted", "Throttling",
         "IDPCommunicationError", "IncompleteBody", "BadDigest", "XAmzContentSHA256Mismatch", "Md5Mismatch",
+        "ThrottlingException", "KMS.ThrottlingException",
       ],
       .denied: [
         "AccessDenied", "ExpiredToken", "InvalidToken", "TokenRefreshRequired", "ExpiredTokenException",
         "InvalidIdentityToken",
       ],
-      .invalid: ["InvalidPart", "InvalidPartOrder", "EntityTooSmall", "NoSuchBucket"],
+      .invalid: ["InvalidPart", "InvalidPartOrder", "EntityTooSmall", "NoSuchBucket"] + archivedCodes,
     ]
     return Dictionary(uniqueKeysWithValues: codes.flatMap { kind, codes in codes.map { ($0, kind) } })
   }()
@@ -32,7 +35,8 @@ struct ServiceFailure: Hashable {
     let isSuccess: Bool = (200..<300).contains(status)
     if isObjectData, isSuccess || status == 416 { return nil }
     // Error documents are small, so a large listing is parsed only once.
-    let root: XMLElement? = answer.body.readableBytes <= 64 << 10 ? XMLReader.read(answer.body) : nil
+    let root: XMLElement? =
+      answer.body.readableBytes <= ExpectedResponse.documentBytes ? XMLReader.read(answer.body) : nil
     let error: XMLElement? = root?.name == "Error" ? root : isSuccess ? nil : root?.child("Error")
     if isSuccess, error == nil { return nil }
     code = error?["Code"] ?? answer.head.headers["x-ms-error-code"]
@@ -56,6 +60,9 @@ struct ServiceFailure: Hashable {
     var text: String = ["status \(status)", code, message].compactMap { $0 }.joined(separator: ": ")
     if let bucketRegion { text += " (the bucket is in the region \(bucketRegion))" }
     for secret in secrets where secret.utf8.count >= 8 { text = text.replacing(secret, with: "***") }
-    return ObjectStoreError(kind, String(text.prefix(400)).printable)
+    let isArchived: Bool = code.map(Self.archivedCodes.contains) ?? false
+    let advice: String = isArchived ? " (the object is in an archive storage class; restore it to read it)" : ""
+    // One character can have any number of combining marks.
+    return ObjectStoreError(kind, String(String.UnicodeScalarView(text.unicodeScalars.prefix(400))).printable + advice)
   }
 }

@@ -6,7 +6,8 @@ extension SignedClient {
   func read(_ key: String, range: Range<Int64>) async throws -> (bytes: ByteBuffer, total: Int64?) {
     try PartLimits.check(read: range)
     let request: StoreRequest = StoreRequest(
-      method: "GET", key: key, headers: ["range": ContentRange.header(for: range)], workSize: range.count)
+      method: "GET", key: key, headers: ["range": ContentRange.header(for: range)], workSize: range.count,
+      expected: .data(range))
     return try await send(request, to: "read") { try ContentRange.extract(range, from: $0) }
   }
 

@@ -22,11 +22,11 @@ struct SignedClient: Sendable {
   /// - Parameter locate: returns the URL of the bucket or container. Azure's depends on the account of the key.
   init(
     name: String, signer: any RequestSigner, credentials: CredentialCache, configuration: ObjectStoreConfiguration,
-    group: any EventLoopGroup, locate: @escaping @Sendable (AccessKey) throws -> Endpoint
+    proxies: ProxyVariables, group: any EventLoopGroup, locate: @escaping @Sendable (AccessKey) throws -> Endpoint
   ) {
     (self.name, self.signer, self.credentials, self.locate) = (name, signer, credentials, locate)
     retries = RetryPolicy(configuration)
-    makePool = { ConnectionPool($0, configuration: configuration, group: group) }
+    makePool = { ConnectionPool($0, configuration: configuration, proxies: proxies, group: group) }
   }
 
   /// - Parameters:
@@ -68,7 +68,7 @@ struct SignedClient: Sendable {
     // For a conditional request, a condition that does not hold is a result.
     let isConditional: Bool = request.headers["if-match"] != nil || request.headers["if-none-match"] != nil
     if isConditional, answer.head.status == 409 || answer.head.status == 412 { return answer }
-    if let failure = ServiceFailure(answer, isObjectData: request.headers["range"] != nil) {
+    if let failure = ServiceFailure(answer, isObjectData: request.expected.isData) {
       throw failure.error(hiding: [key.secret, key.sessionToken ?? ""])
     }
     return answer

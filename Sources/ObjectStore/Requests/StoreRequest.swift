@@ -13,6 +13,9 @@ struct StoreRequest: Sendable {
   var body: ByteBuffer?
   /// The bytes that the store sends or processes in response. They extend the timeout.
   var workSize: Int = 0
+  var expected: ExpectedResponse = .confirmation
+  /// An encoded path and query that replace `key` and `query`, for a request that is not signed.
+  var target: String?
 
   /// In the order and encoding that SigV4 signs.
   var encodedQuery: String {
@@ -24,7 +27,7 @@ struct StoreRequest: Sendable {
     var fields: HTTPHeaders = HTTPHeaders(headers.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
     fields["Host"] = endpoint.authority
     if body != nil || method == "PUT" || method == "POST" { fields["Content-Length"] = "\(body?.readableBytes ?? 0)" }
-    let target: String = endpoint.path(of: key) + (query.isEmpty ? "" : "?" + encodedQuery)
-    return HTTPRequestHead(method: method, target: target, headers: fields)
+    let path: String = target ?? endpoint.path(of: key) + (query.isEmpty ? "" : "?" + encodedQuery)
+    return HTTPRequestHead(method: method, target: path, headers: fields)
   }
 }

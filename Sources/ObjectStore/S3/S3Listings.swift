@@ -16,7 +16,8 @@ enum S3Listings {
     let root: XMLElement = try .document("ListPartsResult", in: body)
     let items: [UploadedPart] = try root.all("Part").map {
       try UploadedPart(
-        number: Int($0.requireCount("PartNumber")), size: $0.requireCount("Size"), tag: $0.require("ETag"))
+        number: Int($0.requireCount("PartNumber")), size: $0.requireCount("Size"),
+        tag: $0.require("ETag", upTo: UploadedPart.longestTag))
     }
     return try ObjectPage(items: items, next: next(in: root, after: page) { try root.require("NextPartNumberMarker") })
   }
@@ -47,6 +48,7 @@ enum S3Listings {
   private static func next(in root: XMLElement, after page: String?, token: () throws -> String) throws -> String? {
     guard root["IsTruncated"] == "true" else { return nil }
     let next: String = try token()
+    guard next.utf8.count <= 16 << 10 else { throw ObjectStoreError.malformed("a marker of at most 16 KiB") }
     guard next != page else { throw ObjectStoreError.malformed("a listing that advances") }
     return next
   }

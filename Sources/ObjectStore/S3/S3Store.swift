@@ -2,6 +2,9 @@ import Bytes
 
 /// The driver for Amazon S3, Google Cloud Storage and compatible stores.
 struct S3Store: ObjectStore {
+  /// Amazon lists 1,000 parts per page.
+  private static let maximumPartPages: Int = 100
+
   let partLimits: PartLimits = PartLimits(
     minimumSize: 5 << 20, maximumSize: PartLimits.largestTransfer, maximumCount: 10_000)
   private let client: SignedClient
@@ -25,7 +28,8 @@ struct S3Store: ObjectStore {
 
   func list(prefix: String, page: String?) async throws -> ObjectPage<StoredObject> {
     try ObjectKey.check(prefix: prefix)
-    var request: StoreRequest = StoreRequest(method: "GET", query: ["list-type": "2", "prefix": prefix])
+    var request: StoreRequest = StoreRequest(
+      method: "GET", query: ["list-type": "2", "prefix": prefix], expected: .listing)
     request.query["continuation-token"] = page
     return try await client.send(request, to: "list") { try S3Listings.objects($0.body, after: page) }
   }
@@ -42,26 +46,28 @@ struct S3Store: ObjectStore {
     let request: StoreRequest = StoreRequest(
       method: "PUT", key: upload.key, query: ["partNumber": "\(number)", "uploadId": upload.id], body: bytes)
     return try await client.send(request, to: "upload part \(number) of") {
-      guard let tag = $0.head.headers["ETag"] else { throw ObjectStoreError.malformed("an ETag header") }
+      guard let tag = $0.head.headers["ETag"], tag.utf8.count <= UploadedPart.longestTag else {
+        throw ObjectStoreError.malformed("an ETag header of at most \(UploadedPart.longestTag) bytes")
+      }
       return UploadedPart(number: number, size: Int64(bytes.readableBytes), tag: tag)
     }
   }
 
   func listParts(of upload: MultipartUpload) async throws -> [UploadedPart] {
-    var request: StoreRequest = StoreRequest(method: "GET", key: upload.key, query: ["uploadId": upload.id])
+    var request: StoreRequest = StoreRequest(
+      method: "GET", key: upload.key, query: ["uploadId": upload.id], expected: .listing)
     var parts: [Int: UploadedPart] = [:]
-    while true {
+    for _ in 0..<Self.maximumPartPages {
       let page: ObjectPage<UploadedPart> = try await client.send(request, to: "list the parts of") {
         try S3Listings.parts($0.body, after: request.query["part-number-marker"])
       }
       let known: Int = parts.count
-      for part in page.items { parts[part.number] = part }
+      for part in page.items where (1...partLimits.maximumCount).contains(part.number) { parts[part.number] = part }
       // A part that is not listed is uploaded again, so it is safe to stop at a page that adds nothing.
-      guard let next = page.next, parts.count > known, parts.count < partLimits.maximumCount else {
-        return parts.values.sorted { $0.number < $1.number }
-      }
+      guard let next = page.next, parts.count > known, parts.count < partLimits.maximumCount else { break }
       request.query["part-number-marker"] = next
     }
+    return parts.values.sorted { $0.number < $1.number }
   }
 
   func complete(_ upload: MultipartUpload, parts: [UploadedPart]) async throws {
@@ -92,7 +98,8 @@ struct S3Store: ObjectStore {
 
   func listUploads(prefix: String, page: String?) async throws -> ObjectPage<UnfinishedUpload> {
     try ObjectKey.check(prefix: prefix)
-    var request: StoreRequest = StoreRequest(method: "GET", query: page.map(S3Listings.uploadMarkers) ?? [:])
+    var request: StoreRequest = StoreRequest(
+      method: "GET", query: page.map(S3Listings.uploadMarkers) ?? [:], expected: .listing)
     (request.query["uploads"], request.query["prefix"]) = ("", prefix)
     return try await client.send(request, to: "list the uploads in") { try S3Listings.uploads($0.body, after: page) }
   }

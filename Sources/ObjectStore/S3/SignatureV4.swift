@@ -1,14 +1,19 @@
 import Bytes
+import Credentials
 
-/// Signs S3 requests with AWS Signature Version 4, including their bodies.
+/// Signs requests with AWS Signature Version 4, including their bodies.
 struct SignatureV4: RequestSigner {
   private static let payloadHeader: String = "x-amz-content-sha256"
 
   let region: String
+  var service: String = "s3"
 
   func addDigest(to request: inout StoreRequest) async throws {
     let digest: [UInt8]? = try await Hashing.digest(ofBody: request.body ?? ByteBuffer(), "SHA256")
     request.headers[Self.payloadHeader] = digest.map(Hashing.hex)
+    // A bucket with Object Lock rejects uploads without this header.
+    guard request.method == "PUT", let body = request.body else { return }
+    request.headers["content-md5"] = try await Hashing.digest(ofBody: body, "MD5").map { Base64.encode($0) }
   }
 
   func sign(_ request: inout StoreRequest, for endpoint: Endpoint, with key: AccessKey, nowMs: Int64) {
@@ -22,7 +27,7 @@ struct SignatureV4: RequestSigner {
       request.method, endpoint.path(of: request.key), request.encodedQuery,
       headers.map { "\($0.key):\($0.value)\n" }.joined(), names, request.headers[Self.payloadHeader] ?? "",
     ]
-    let scope: [String] = [String(time.prefix(8)), region, "s3", "aws4_request"]
+    let scope: [String] = [String(time.prefix(8)), region, service, "aws4_request"]
     let scopeText: String = scope.joined(separator: "/")
     let hash: String = Hashing.hex(Hashing.sha256(canonical.joined(separator: "\n")))
     let signingKey: [UInt8] = scope.reduce(Array("AWS4\(key.secret)".utf8)) { Hashing.hmac($1, key: $0) }

@@ -37,7 +37,7 @@ public indirect enum TopicLogError: Error, Equatable, Sendable, CustomStringConv
       "topic log \(topic) closed with writes that may or may not have been stored; reopen it: \(reason)"
     case .invariantViolated(let topic, let reason):
       "topic log \(topic) was fenced after an internal error; look the topic up again: \(reason)"
-    case .readFailed(let topic, let reason): "failed to read topic log \(topic); try again: \(reason)"
+    case .readFailed(let topic, let reason): "failed to read topic log \(topic): \(reason)"
     case .metadata(let topic, let reason): "failed to read or write the metadata of topic log \(topic): \(reason)"
     case .cursor(let topic, let cursor, let reason):
       "failed to read or save cursor \(cursor) of topic log \(topic): \(reason)"
