@@ -282,7 +282,7 @@ let targets: [Target] = [
       "GeoReplication", "JSONCoding", "MeshHealth", "PulsarWire",
       "Schemas", "Statistics", "TopicLog", "Transport",
     ] + ground),
-  tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "Transport"] + ground),
+  tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "LinkWire", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",

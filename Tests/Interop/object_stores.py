@@ -14,7 +14,8 @@ from meridian import Region, eventually, free_ports
 
 def environment_without_credentials():
     """Keeps the developer's own cloud credentials away from the processes under test."""
-    return {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "AZURE_"))}
+    variables = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "AZURE_"))}
+    return variables | {"AWS_SHARED_CREDENTIALS_FILE": os.devnull}
 
 
 class S3Server:

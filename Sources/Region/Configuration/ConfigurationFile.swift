@@ -50,6 +50,10 @@ struct ConfigurationFile {
         others.append(key)
       }
     }
+    for key in KeyClassification.overridingNames {
+      guard let name = KeyClassification.otherNames[key], values[name] != nil else { continue }
+      if let text = texts[key]?.trimmed, !text.isEmpty { values[name] = String(text) }
+    }
     self.path = path
     self.values = values
     self.emptyPorts = emptyPorts

@@ -196,6 +196,9 @@ extension KeyClassification {
       "gcsManagedLedgerOffloadServiceAccountKeyFile", only: .empty,
       "service account keys are not supported; put an HMAC key for Google Cloud Storage in "
         + "managedLedgerOffloadCredentialsFile"),
+    KeyPromise(
+      offloaderPrefix, "managedLedgerExtraConfigurations", only: .empty,
+      "the built-in drivers read no key that starts with \(offloaderPrefix); objects are always stored below meridian/"),
   ]
 
   private static let securityWarnings: [KeyPromise] = [

@@ -71,6 +71,7 @@ extension KeyClassification {
       managedLedgerOffloadPrefetchRounds managedLedgerInactiveOffloadedLedgerEvictionTimeSeconds
       s3ManagedLedgerOffloadMaxBlockSizeInBytes s3ManagedLedgerOffloadReadBufferSizeInBytes
       gcsManagedLedgerOffloadMaxBlockSizeInBytes gcsManagedLedgerOffloadReadBufferSizeInBytes fileSystemProfilePath
+      managedLedgerOffloadMaxBlockSizeInBytes managedLedgerOffloadReadBufferSizeInBytes
       """
     ),
     (

@@ -33,7 +33,19 @@ public enum KeyClassification {
     "enforceMinNumRacksPerWriteQuorum": "bookkeeperClientEnforceMinNumRacksPerWriteQuorum",
     "diskWeightBasedPlacementEnabled": "bookkeeperDiskWeightBasedPlacementEnabled",
     "bookkeeperClientHealthCheckQuarantineTimeInSeconds": "bookkeeperClientQuarantineTimeInSeconds",
+    "managedLedgerOffloadThresholdInBytes": "managedLedgerOffloadAutoTriggerSizeThresholdBytes",
+    "managedLedgerOffloadDeletionLagInMillis": "managedLedgerOffloadDeletionLagMs",
+    "managedLedgerOffloadedReadPriority": "managedLedgerDataReadPriority",
   ]
+
+  /// Aliases that override the setting's own name, as in Pulsar. People append them to a stock file, which has both.
+  static let overridingNames: [String] = [
+    "managedLedgerOffloadThresholdInBytes", "managedLedgerOffloadDeletionLagInMillis",
+    "managedLedgerOffloadedReadPriority",
+  ]
+
+  /// Pulsar passes every key that starts with this to its offloader.
+  static let offloaderPrefix: String = "managedLedgerOffloadExtraConfig"
 
   /// The names of each role's settings.
   private static let settings: [ProcessRole: Set<String>] = [
@@ -69,7 +81,7 @@ public enum KeyClassification {
     let name = otherNames[key] ?? key
     if settings[role]?.contains(name) == true { return .setting(name) }
     if let promise = promisesByKey[key] { return .promise(promise) }
-    if let promise = warnedByKey[key] { return .warned(promise) }
+    if let promise = warnedByKey[key.hasPrefix(offloaderPrefix) ? offloaderPrefix : key] { return .warned(promise) }
     if let reason = reasons[key] { return .nothing(reason) }
     if let user = ProcessRole.allCases.first(where: { settings[$0]?.contains(name) == true }) {
       return .nothing("This setting applies only to `meridian \(user == .bookie ? "bookie run" : user.rawValue)`.")
@@ -83,7 +95,10 @@ public enum KeyClassification {
 
   /// The error for a key that nobody knows, with the one that may have been meant.
   static func unknown(_ key: String) -> InputError {
-    let nearest = Spelling.word(like: key, in: all.sorted())
+    // Renaming a key keeps its number, so a size must not lead to a time, or a time to a size.
+    let quantity: KeyQuantity? = KeyQuantity(of: key)
+    let candidates: [String] = all.filter { quantity == nil || (KeyQuantity(of: $0) ?? quantity) == quantity }.sorted()
+    let nearest = Spelling.word(like: key, in: candidates)
     return InputError(
       "unknown key \(key.shown) in the configuration; "
         + (nearest.map { "did you mean \($0.shown)? " } ?? "") + "`meridian config show` lists the supported keys")

@@ -10,7 +10,7 @@ extension StandaloneConfiguration {
   init(_ file: ConfigurationFile, _ role: ProcessRole) throws {
     self.init()
     let tolerated: [String] = try file.apply(Self.settings, to: &self)
-    fileWarnings = file.warnings + tolerated
+    fileWarnings = file.warnings + tolerated + tieredStorage.warnings(broker.offload)
     if role == .standalone { try file.apply(Self.bookieSettings, to: &self) }
     keysWithoutMeaning = file.keysWithoutMeaning
     isFileEmpty = file.isEmpty

@@ -68,13 +68,20 @@ extension StandaloneConfiguration {
     .file(
       "managedLedgerOffloadCredentialsFile", \.tieredStorage.credentialsFile,
       "File with the broker's credentials for the object store; if empty, they come from the environment."),
+    .text(
+      OffloadFields.keyID, \.tieredStorage.keyID, "ID of the broker's access key, in place of a credentials file."),
+    RegionSetting(
+      OffloadFields.keySecret, "Secret of the access key in s3ManagedLedgerOffloadCredentialId.",
+      show: { $0.tieredStorage.keySecret.isEmpty ? "" : "***" }, read: { $0.tieredStorage.keySecret = $1 }),
     .file(
       "s3ManagedLedgerOffloadWebIdentityTokenFile", \.tieredStorage.webIdentityTokenFile,
       "File with a web identity token, which is exchanged for credentials of s3ManagedLedgerOffloadRole."),
-    field(OffloadFields.role, "ARN of the role that is assumed with the web identity token."),
+    field(
+      OffloadFields.role,
+      "ARN of the role that the broker assumes, with its web identity token or its other credentials."),
     .text(
       "s3ManagedLedgerOffloadRoleSessionName", \.tieredStorage.roleSessionName,
-      "Session name for the role that is assumed with the web identity token."),
+      "Session name for s3ManagedLedgerOffloadRole."),
     RegionSetting(
       "s3ManagedLedgerOffloadInstanceMetadataUrl",
       "URL of the EC2 instance metadata service. Instance credentials are used only if this is set.",
@@ -90,6 +97,9 @@ extension StandaloneConfiguration {
     .file(
       "managedLedgerOffloadTlsTrustCertsFilePath", \.tieredStorage.trustedCertificatesPath,
       "CA certificates (PEM) used to verify object stores; if empty, the system's are used."),
+    .flag(
+      "managedLedgerOffloadUseProxyVariables", \.tieredStorage.usesProxyVariables,
+      "Reach object stores through the proxies in HTTPS_PROXY and HTTP_PROXY, except for the hosts in NO_PROXY."),
   ]
 
   private static let engineSettings: [RegionSetting] = [

@@ -42,7 +42,7 @@ final class TieredStorage: Sendable {
 
   func archive(at place: OffloadPlace, key: OffloadPolicy.Key?) throws -> ObjectArchive {
     try stores.archive(
-      in: configuration.store(at: place, key: key, role: defaults[OffloadFields.role]), identifier: place.identifier)
+      in: configuration.store(at: place, key: key, broker: defaults), identifier: place.identifier)
   }
 
   private func policy(of topic: TopicName) -> OffloadPolicy {
