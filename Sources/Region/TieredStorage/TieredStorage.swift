@@ -26,7 +26,9 @@ final class TieredStorage: Sendable {
     (self.configuration, self.policies) = (configuration, policies)
     (defaults, doorkeeper) = (broker.offload, broker.doorkeeper)
     registry = OffloadPlaceRegistry(metadata: metadata)
-    stores = OpenStores(incarnation: broker.incarnation, configuration: configuration.engine)
+    var engine: OffloadEngine.Configuration = configuration.engine
+    engine.largestEntryBytes = max(engine.largestEntryBytes, broker.maxMessageSize)
+    stores = OpenStores(incarnation: broker.incarnation, configuration: engine)
   }
 
   func close() async throws { try await stores.close() }
@@ -105,7 +107,7 @@ extension TieredStorage: OffloadAuthority {
     guard let record = try await registry.record(of: target.place, in: namespace), record.key != target.key,
       try await allows(target, in: namespace)
     else { return }
-    try await archive(at: target.place, key: target.key).checkAccess()
+    try await archive(at: target.place, key: target.key).checkAccess(for: "\(namespace)")
     try await registry.add(target, in: namespace, isAccepted: true)
   }
 
