@@ -6,9 +6,10 @@ import socket
 import socketserver
 import threading
 
+import requests
 from meridian import eventually
 from object_stores import EAGER, OffloadingRegion, s3_server
-from test_offload import AT_ONCE, cli, directory_policy, ledgers, metric, publish, read, wait_until_only_offloaded
+from test_offload import AT_ONCE, cli, directory_policy, ledgers, publish, read, wait_until_only_offloaded
 
 
 class Forwarder(socketserver.BaseRequestHandler):
@@ -77,7 +78,10 @@ def test_a_topic_is_offloaded_when_it_is_loaded(tmp_path):
         region.admin("POST", "namespaces/public/default/offloadPolicies", policy)
         # After this failure, the unloaded topic is not due again for an hour.
         eventually(lambda: "failed to offload" in (tmp_path / "log").read_text(), what="the first attempt fails")
-        eventually(lambda: metric(region, "pulsar_broker_topics_count") == 0, what="the topic is closed again")
+        eventually(
+            lambda: "pulsar_in_bytes_total{" not in requests.get(f"{region.admin_url}/metrics", timeout=30).text,
+            what="the topic is closed again",
+        )
         (archive / "meridian").unlink()
         eventually(lambda: ledgers(region, topic)[0]["offloaded"], within=20, what="the loaded topic is offloaded")
 

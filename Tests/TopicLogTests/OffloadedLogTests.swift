@@ -1,4 +1,5 @@
 import Bytes
+import Compaction
 import EventLoops
 import MetadataStore
 import ObjectStore
@@ -75,6 +76,31 @@ struct OffloadedLogTests {
     #expect(.now() - start < .seconds(1) && site.objects.count == 2)
     try await OffloadingBroker(site).cleanUp()
     #expect(site.objects.isEmpty && site.garbage.isEmpty)
+  }
+
+  @Test("gives up its compaction slot while the store hangs, and reports the failure")
+  func compactionDuringOutage() async throws {
+    try await offloaded().close()
+    let log: TopicLog = try await open(
+      archives { _, _ in
+        try await pause(for: .minutes(2))
+        throw ObjectStoreError(.unavailable, "injected")
+      })
+    let slots: FairLimit = FairLimit(FairSlots.Limits(total: 1))
+    let compaction: TopicCompaction = try await log.on {
+      TopicCompaction(log: log, configuration: CompactionConfiguration(), slots: slots)
+    }
+    try await compaction.request()
+    try await pause(for: .seconds(1))
+    let start: NIODeadline = .now()
+    let waited: TimeAmount = try await slots.withSlot(for: SlotOwner(path: "other/ns")) { _ in
+      NIODeadline.now() - start
+    }
+    #expect(waited > .seconds(1) && waited < .seconds(6))
+    await compaction.finish()
+    let status: String = try await log.on { "\(compaction.status)" }
+    #expect(status.contains("injected"))
+    try await log.close()
   }
 
   @Test("finds expired ledgers and trims while the store hangs")
