@@ -254,7 +254,8 @@ let targets: [Target] = [
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
   tests("Bookie", ["BookieWire", "Checksums", "MetadataStore", "Transport"] + ground),
   tests("Ledgers", ["BookieWire", "Bookie", "MetadataStore", "Transport"] + ground),
-  tests("TopicLog", ["Ledgers", "Bookie", "Compaction", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
+  tests(
+    "TopicLog", ["Ledgers", "Bookie", "Compaction", "MetadataStore", "Protobuf", "ObjectStore", "Offload"] + ground),
   tests("ObjectStore", ["HTTP", "Transport"] + ground),
   tests("Offload", ["Checksums", "Ledgers", "ObjectStore", "TopicLog"] + ground),
   tests(
