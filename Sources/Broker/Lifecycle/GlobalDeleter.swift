@@ -146,6 +146,11 @@ package final class GlobalDeleter: Sendable {
       context.configuration.doorkeeper.audit?.record(sender.principal, "delete \(name)", outcome, detail)
     }
     if try await context.loader.deletions.refresh(name)?[id] == nil {
+      let denied: Set<String> = context.policies.replicationPlan(of: name)?.residencyDenied ?? []
+      if denied.contains(sender.region) || denied.contains(id.origin) {
+        audit(.refused, "a residency rule denies that region")
+        return .notReplicated
+      }
       var targets = targets(of: name)
       let relay: RelayTopology? = context.policies.replicationPlan(of: name)?.relay.flatMap {
         $0.contains(sender.region) ? $0 : nil

@@ -81,6 +81,12 @@ final class GlobalPolicyReceiver: Sendable {
     }
     guard changes.isNews else { return }
     for (key, value) in changes.applied { audit(key, .allowed, value.map { "set to \($0)" } ?? "removed") }
+    for key in changes.protected {
+      audit(key, .refused, "a region that a residency rule denies cannot change a policy that can lose messages")
+      context.logger.warning(
+        "ignored a global topic policy that can lose messages, because a residency rule denies its region",
+        metadata: ["topic": "\(topic)", "policy": "\(key)", "region": "\(region)"])
+    }
     for key in changes.refused + dropped {
       audit(key, .refused, "each region sets this policy itself")
       context.logger.warning(

@@ -24,6 +24,8 @@ public struct ReplicationPlan: Hashable, Sendable {
   package private(set) var forwardableClusters: Set<String> = []
   /// The regions that a residency rule denies, and those of ``withheld``.
   package private(set) var deniedClusters: Set<String> = []
+  /// The regions that a residency rule denies. They may send messages, but must not destroy those that they may not read.
+  package let residencyDenied: Set<String>
   /// Whether the topic has its own replication clusters, and they leave out the target of the namespace's refill.
   package private(set) var excludesRefillTarget: Bool = false
   /// Whether one of the ``remoteClusters`` lies behind regions that are not among them.
@@ -42,6 +44,7 @@ public struct ReplicationPlan: Hashable, Sendable {
   public init(namespace: NamespacePolicies, topic: TopicPolicies? = nil, limits: RegionLimits, local: String) {
     self.local = local
     let denied = limits.denied.union(namespace.residencyDeny)
+    residencyDenied = denied
     let named = Set(topic?.replicationClusters ?? namespace.replicationClusters).subtracting([local])
     for region in named {
       if denied.contains(region) {

@@ -53,6 +53,8 @@ public struct PolicyFacts: Sendable {
   /// Whether a tenant's admin may not set it on a namespace.
   public var isForSuperusers = false
   package var arrival: Arrival = .never
+  /// Whether setting or removing it can lose messages. A region that a residency rule denies cannot change it.
+  package var canLoseData: Bool = false
   /// Whether it is a map of which each element is synced by itself.
   public var isSyncedByElement = false
   package var answer: Answer = .plain

@@ -73,6 +73,7 @@ public struct PolicyField<Value: PolicyValue, Stored: PolicyValue>: PolicyDeclar
   func checked(_ check: @escaping Check) -> Self { changed { $0.check = check } }
   func checkedByRoute(_ check: @escaping Check) -> Self { changed { $0.routeCheck = check } }
   func arrives(_ arrival: PolicyFacts.Arrival) -> Self { changed { $0.facts.arrival = arrival } }
+  func canLoseData() -> Self { changed { $0.facts.canLoseData = true } }
   func syncedByElement() -> Self { changed { $0.facts.isSyncedByElement = true } }
   func forSuperusers() -> Self { changed { $0.facts.isForSuperusers = true } }
 

@@ -21,7 +21,7 @@ public final class PolicyTable: Sendable {
     "the regions that messages are replicated to", .startingAs([])
   )
   .namespace("replication_clusters", path: nil).topic("replicationClusters", path: "replication")
-  .arrives(.asGlobal)
+  .arrives(.asGlobal).canLoseData()
 
   package let allowedClusters = StandingPolicy<[String]>(
     "the regions that topics may be replicated to", .startingAs([])
@@ -170,7 +170,7 @@ public final class PolicyTable: Sendable {
   .byDefault(PersistencePolicies(ensemble: 3, writeQuorum: 2, ackQuorum: 2, maxMarkDeleteRate: 1))
   .checked(PolicyCheck.itself)
   .verb("persistence", .persistence, example: "-e 3 -w 3 -a 2")
-  .arrives(.asGlobal)
+  .arrives(.asGlobal).canLoseData()
 
   package let bookieAffinityGroup = Policy<BookieAffinityGroup>("the bookie groups that store new ledgers")
     .namespace("bookieAffinityGroup", path: "persistence/bookieAffinity").forSuperusers()
@@ -180,21 +180,21 @@ public final class PolicyTable: Sendable {
     .namespace("retention_policies", path: "retention").topic("retentionPolicies", path: "retention")
     .byDefault(RetentionPolicies()).checked(PolicyCheck.itself)
     .verb("retention", .retention, example: "--time 3h --size 10G")
-    .arrives(.synced)
+    .arrives(.synced).canLoseData()
 
   package let messageTTLInSeconds = Policy<Int>("the time to live of unacknowledged messages")
     .namespace("message_ttl_in_seconds", path: "messageTTL").topic("messageTTLInSeconds", path: "messageTTL")
     .byDefault(0).checked(PolicyCheck.timeToLive)
     .verb("message-ttl", .timeToLive, example: "--ttl 1h")
     .nullBody(.setsZero, forTopics: .removes)
-    .arrives(.synced)
+    .arrives(.synced).canLoseData()
 
   package let backlogQuotaMap = StandingPolicy<[String: BacklogQuota]>(
     "the backlog quotas by size and by age", .startingAs([:])
   )
   .namespace("backlog_quota_map", path: nil).topic("backlogQuotaMap")
   .byDefault([:]).merged { $0.completed }.checked(PolicyCheck.quotas)
-  .arrives(.synced).syncedByElement()
+  .arrives(.synced).canLoseData().syncedByElement()
   .answered(.neverAbsent)
 
   package let inactiveTopicPolicies = Policy<InactiveTopicPolicies>("when inactive topics are deleted")
@@ -203,7 +203,7 @@ public final class PolicyTable: Sendable {
     .checked(PolicyCheck.itself)
     .verb("inactive-topic-policies", .inactiveTopics, example: "-e -t 1h -m delete_when_no_subscriptions")
     .nullBody(.removes)
-    .arrives(.synced)
+    .arrives(.synced).canLoseData()
 
   package let subscriptionExpirationTimeMinutes = Policy<Int>(
     "how long a subscription without consumers is kept"
@@ -213,7 +213,7 @@ public final class PolicyTable: Sendable {
   .byDefault(0).checked(PolicyCheck.count("subscription expiration time in minutes"))
   .verb("subscription-expiration-time", .minutes, example: "--time 7d")
   .nullBody(.setsZero)
-  .arrives(.synced)
+  .arrives(.synced).canLoseData()
 
   // MARK: What clients may bring and ask for
 
@@ -222,7 +222,7 @@ public final class PolicyTable: Sendable {
     .byDefault(false)
     .verb("deduplication", .toggle(), example: "--enable")
     .nullBody(.setsZero, forTopics: .removes)
-    .arrives(.synced)
+    .arrives(.synced).canLoseData()
 
   package let deduplicationSnapshotIntervalSeconds = Policy<Int>("the interval between deduplication snapshots")
     .namespace("deduplicationSnapshotIntervalSeconds", path: "deduplicationSnapshotInterval").topic(
@@ -424,7 +424,7 @@ public final class PolicyTable: Sendable {
     .byDefault(0).checkedByRoute(PolicyCheck.notNegative("compactionThreshold"))
     .verb("compaction-threshold", .compactionThreshold, example: "--threshold 100M")
     .nullBody(.setsZero)
-    .arrives(.synced)
+    .arrives(.synced).canLoseData()
 
   package let offloadThreshold = Policy<Int64>("the size at which ledgers are offloaded")
     .namespace("offload_threshold", path: "offloadThreshold")

@@ -6,6 +6,8 @@ package struct GlobalPolicyChanges: Sendable {
   package var applied: [(key: String, value: String?)] = []
   /// The keys that no other region may set. Their values can contain secrets.
   package var refused: [String] = []
+  /// The keys that kept their values, because they can lose messages that the other region may not read.
+  package var protected: [String] = []
 }
 
 /// Global policies that another region has set, but that ``PolicyTable`` does not let arrive. They never apply.
@@ -39,14 +41,19 @@ extension TopicPolicyRecord {
   }
 
   /// Replaces the global policies that another region may set, and keeps the others.
-  mutating func take(_ told: GlobalTopicPolicies, from sender: String?) -> GlobalPolicyChanges {
+  /// - Parameter isDenied: whether they come from a region that a residency rule denies.
+  mutating func take(_ told: GlobalTopicPolicies, from sender: String?, isDenied: Bool) -> GlobalPolicyChanges {
     let (before, own): (TopicPolicies, TopicPolicies) = global.splitByArrival
-    let allowed: TopicPolicies = told.policies.splitByArrival.allowed
+    var allowed: TopicPolicies = told.policies.splitByArrival.allowed
     var foreign: TopicPolicies = told.policies.splitByArrival.refused
     var changes: GlobalPolicyChanges = GlobalPolicyChanges()
     changes.isNews = true
     func note(_ field: some PolicyDeclaration) {
       guard let key = field.facts.topic?.key else { return }
+      if isDenied, field.facts.canLoseData, allowed[field] != before[field] {
+        allowed[field] = before[field]
+        changes.protected.append(key)
+      }
       if allowed[field] != before[field] {
         // The value was just decoded from JSON.
         let json: [UInt8]? = allowed[field].flatMap { try? PolicyJSON.encode($0) }

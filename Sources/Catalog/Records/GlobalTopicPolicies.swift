@@ -103,11 +103,14 @@ extension PolicyStore {
     }
     var changes: GlobalPolicyChanges = GlobalPolicyChanges()
     guard isNews(cachedTopicPolicyRecord(for: topic)) else { return changes }
+    let denied: Set<String> = replicationPlan(in: topic.namespace)?.residencyDenied ?? []
+    // A third region passes on what it has received.
+    let isDenied: Bool = denied.contains(sender ?? told.stamp.region) || denied.contains(told.stamp.region)
     try await update(.topicPolicies(topic), TopicPolicyRecord.self) { present in
       changes = GlobalPolicyChanges()
       guard isNews(present) else { return present }
       var record = present ?? TopicPolicyRecord()
-      changes = record.take(told, from: sender)
+      changes = record.take(told, from: sender, isDenied: isDenied)
       return record
     }
     return changes

@@ -1,3 +1,4 @@
+import Access
 import Bytes
 import Catalog
 import Protobuf
@@ -45,6 +46,14 @@ package struct SubscriptionReport: Hashable, Sendable {
 
   package init(_ subscription: String, _ content: Content) {
     (self.subscription, self.content) = (subscription, content)
+  }
+
+  /// Whether it can acknowledge or skip only messages that were published in `region`.
+  package func isLimited(toMessagesOf region: String) -> Bool {
+    guard case .progress(let progress) = content else { return false }
+    func isOwn(_ origin: OriginKey) -> Bool { origin.region == region }
+    return progress.start.keys.allSatisfy(isOwn) && progress.acknowledged.entries.keys.allSatisfy(isOwn)
+      && progress.acknowledged.batches.keys.allSatisfy(isOwn)
   }
 
   package init(decoding bytes: some Collection<UInt8>) throws {

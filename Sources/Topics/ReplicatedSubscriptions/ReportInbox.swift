@@ -36,6 +36,11 @@ final class ReportInbox: @unchecked Sendable {
   {
     do {
       try topic.requireOpen()
+      if topic.policies.plan.residencyDenied.contains(region), !report.isLimited(toMessagesOf: region) {
+        return .refused(
+          "a residency rule of \(topic.localCluster) denies \(region), which can therefore acknowledge only its own "
+            + "messages there, and cannot delete subscriptions")
+      }
       switch report.content {
       case .progress(let progress): return try await apply(progress, to: report.subscription, from: region, in: topic)
       case .deleted(let epoch):

@@ -82,6 +82,33 @@ struct PolicyArrivalTests {
     }
   }
 
+  @Test(arguments: ["eu", "ap"]) func aDeniedRegionCannotChangeWhatLosesMessages(sender: String) async throws {
+    let guarded = PolicyTable.all.filter { $0.facts.canLoseData }.compactMap { $0.facts.topic?.key }
+    #expect(guarded.count == 9)
+    try await withTopic { store, topic in
+      let retention = RetentionPolicies(retentionTimeInMinutes: -1, retentionSizeInMB: -1)
+      try await store.updateTopicPolicies(topic, isGlobal: true) { $0.retentionPolicies = retention }
+      try await store.updateNamespace(topic.namespace) { $0.residencyDeny = ["eu"] }
+      var policies = TopicPolicies()
+      policies.messageTTLInSeconds = 1
+      policies.maxConsumersPerTopic = 2
+      func sent(inHours hours: Int64) -> GlobalTopicPolicies {
+        let stamp = PolicyStamp(timeMs: WallClock.nowMs() + hours * 3_600_000, region: "eu")
+        return GlobalTopicPolicies(topic: "\(topic)", policies: policies, stamp: stamp)
+      }
+      let changes = try await store.take(sent(inHours: 1), on: topic, from: sender)
+      #expect(changes.protected.sorted() == ["messageTTLInSeconds", "retentionPolicies"])
+      let kept = try await store.topicPolicies(for: topic).effective
+      #expect(kept.retentionPolicies == retention && kept.messageTTLInSeconds == nil && kept.maxConsumersPerTopic == 2)
+
+      // One-way replication without a residency rule.
+      try await store.updateNamespace(topic.namespace) { ($0.residencyDeny, $0.replicationClusters) = ([], ["us"]) }
+      try await store.take(sent(inHours: 2), on: topic, from: sender)
+      let taken = try await store.topicPolicies(for: topic).effective
+      #expect(taken.retentionPolicies == nil && taken.messageTTLInSeconds == 1)
+    }
+  }
+
   @Test func whatAnEarlierReleaseTookFromALinkNoLongerApplies() async throws {
     try await withTopic { store, topic in
       try await write(told(topic, ttl: 5, offload: foreign, at: 1), on: topic, in: store)

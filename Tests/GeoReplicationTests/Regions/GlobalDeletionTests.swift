@@ -102,6 +102,18 @@ import Testing
     }
   }
 
+  @Test func aRegionThatAResidencyRuleDeniesMayNotDeleteATopic() async throws {
+    try await GeoPair.with { pair in
+      let topic = try GeoPair.topic("denied")
+      try await pair.eu.policies.updateNamespace(topic.namespace) { $0.residencyDeny = ["us"] }
+      try await TestProducer("local", to: topic, in: pair.eu).send(1)
+      try await TestProducer("app", to: topic, in: pair.us).send(1)
+      await eventually { try await pair.eu.stored(topic).count == 2 }
+      await eventually { try await delete(topic, in: pair.us) == [.deleted, .notReplicated] }
+      #expect(try await pair.eu.stored(topic).count == 2)
+    }
+  }
+
   @Test(arguments: [false, true])
   func onlyARegionThatFeedsATopicMayDeleteIt(isFed: Bool) async throws {
     try await GeoPair.with { pair in

@@ -128,6 +128,37 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
     }
   }
 
+  @Test(.virtualTime) func aDeniedRegionAcknowledgesOnlyItsOwnMessages() async throws {
+    try await withCopies { us, eu in
+      try await eu.region.policies.updateNamespace(eu.name.namespace) { $0.residencyDeny = ["us"] }
+      try await us.subscribe()
+      try await us.producer.send(2)
+      await eventually { try await eu.backlog() == ["us-0", "us-1"] }
+      try await eu.producer.send(1)
+      try await us.acknowledge(["us-0"])
+      await eventually { try await eu.backlog() == ["eu-0", "us-1"] }
+      let (own, subscription) = (try await eu.position("eu-0"), try await eu.subscription)
+      let reports: [SubscriptionReport] = try await eu.topic.onLoop { _ in
+        let replica = try #require(subscription.replica)
+        var acknowledging = SubscriptionReport.Progress(generation: replica.generation, start: [:])
+        acknowledging.acknowledged.insert(replica.index.local, after: .earliest, through: own)
+        let skipping = SubscriptionReport.Progress(generation: replica.generation, start: [replica.index.local: own])
+        return [
+          SubscriptionReport("s", .progress(acknowledging)), SubscriptionReport("s", .progress(skipping)),
+          SubscriptionReport("s", .deleted(epoch: WallClock.nowMs() + 60_000)),
+        ]
+      }
+      for report in reports {
+        await eventually {
+          let replies = try await eu.topic.receive([report], from: "us")
+          guard case .refused(let reason)? = replies.first else { return false }
+          return reason.contains("a residency rule of eu denies us")
+        }
+      }
+      #expect(try await eu.backlog() == ["eu-0", "us-1"])
+    }
+  }
+
   @Test(.virtualTime) func anAcknowledgementThatOvertakesItsMessageIsKept() async throws {
     try await withCopies { us, eu in
       try await us.subscribe()
