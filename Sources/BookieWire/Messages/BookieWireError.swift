@@ -18,6 +18,8 @@ public enum BookieWireError: Error, Equatable, Sendable, CustomStringConvertible
   case entryMismatch(expectedLedger: Int64, expectedEntry: Int64?, ledgerID: Int64, entryID: Int64)
   /// An entry's digest does not fit its bytes.
   case digestMismatch(ledgerID: Int64, entryID: Int64)
+  /// An entry's header has a number that no ledger reaches.
+  case impossibleHeader(ledgerID: Int64, entryID: Int64)
 
   /// One sentence for logs.
   public var description: String {
@@ -33,6 +35,7 @@ public enum BookieWireError: Error, Equatable, Sendable, CustomStringConvertible
     case .entryMismatch(let ledger, let entry, let gotLedger, let gotEntry):
       "Requested entry \(entry.map { "\($0)" } ?? "last") of ledger \(ledger) but received \(gotLedger):\(gotEntry)."
     case .digestMismatch(let ledger, let entry): "Digest mismatch in entry \(ledger):\(entry)."
+    case .impossibleHeader(let ledger, let entry): "Entry \(ledger):\(entry) has a number out of range in its header."
     }
   }
 }

@@ -73,7 +73,7 @@ enum LedgerMetadataCodec {
       throw unreadable(id, "no segment starts at entry 0")
     }
     var metadata = LedgerMetadata(
-      options: options, ensemble: [], createdMs: proto.creationTime, creatorToken: proto.creatorToken)
+      options: options, ensemble: [], createdMs: max(0, proto.creationTime), creatorToken: proto.creatorToken)
     metadata.segments = proto.segments.map {
       LedgerMetadata.Segment(firstEntry: $0.firstEntryID, ensemble: $0.ensembleMembers)
     }
@@ -85,12 +85,18 @@ enum LedgerMetadataCodec {
         throw unreadable(id, "the segments are out of order")
       }
     }
+    guard LedgerBounds.sizes.contains(metadata.lastSegment.firstEntry) else {
+      throw unreadable(id, "a segment starts at the impossible entry \(metadata.lastSegment.firstEntry)")
+    }
     switch proto.state {
     case .open: metadata.state = .open
     case .inRecovery: metadata.state = .inRecovery
     case .closed:
       guard proto.hasLastEntryID, proto.lastEntryID >= -1, proto.length >= 0 else {
         throw unreadable(id, "the ledger is closed but has no last entry id or length")
+      }
+      guard LedgerBounds.lastEntries.contains(proto.lastEntryID), LedgerBounds.sizes.contains(proto.length) else {
+        throw unreadable(id, "the last entry id \(proto.lastEntryID) or the length \(proto.length) is impossible")
       }
       metadata.state = .closed
       metadata.lastEntry = proto.lastEntryID

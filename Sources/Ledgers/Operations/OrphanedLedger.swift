@@ -43,7 +43,9 @@ extension LedgerOperator {
     let store = client.marks.store
     var found: [LedgerID: [OrphanedLedger]] = [:]
     for (bookie, ledgers) in try await OrphanedLedgers.all(in: store).sorted(by: { $0.key < $1.key }) {
-      for ledger in ledgers {
+      for var ledger in ledgers {
+        // A bookie stores entries under any ID.
+        ledger.lastEntry = max(-1, min(ledger.lastEntry, LedgerBounds.lastEntries.upperBound - 1))
         var known = found[ledger.ledgerID] ?? []
         if let index = known.firstIndex(where: { $0.key == ledger.key }) {
           known[index].bookies.append(bookie)
@@ -112,8 +114,8 @@ extension LedgerOperator {
         ) { code, bytes in
           switch ReadMeaning(code) {
           case .found:
-            let decoded = bytes.flatMap { try? codec.decode($0, ledgerID: orphan.ledgerID, entryID: nil) }
-            promise.succeed(decoded.map { [$0.header.entryID, $0.header.lastAddConfirmed] })
+            let header: LedgerEntryHeader? = codec.checkedHeader(of: bytes, ledgerID: orphan.ledgerID, entryID: nil)
+            promise.succeed(header.map { [$0.entryID, $0.lastAddConfirmed] })
           case .absent: promise.succeed([-1, -1])
           case .doubtful, .noAnswer: promise.succeed(nil)
           }

@@ -115,6 +115,7 @@ final class LedgerReadOperation: @unchecked Sendable {
         let header = try raw.withBytes(at: index) { bytes throws(BookieWireError) in
           try codec.verifiedHeader(of: bytes, ledgerID: ledgerID, entryID: from + EntryID(index * stride))
         }
+        guard header.isWithinBounds else { throw .impossibleHeader(ledgerID: ledgerID, entryID: header.entryID) }
         entries.append((ledgerID, header.entryID, header.length), bytesAt: index, of: raw, skipping: overhead)
       } catch .entryMismatch where index == 1 && stride > 1 {
         // The bookie knows no strides.

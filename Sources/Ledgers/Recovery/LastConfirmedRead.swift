@@ -40,7 +40,7 @@ final class LastConfirmedRead: @unchecked Sendable {
     outstanding -= 1
     switch ReadMeaning(code) {
     case .found:
-      if let bytes, let (header, _) = try? codec.decode(bytes, ledgerID: id, entryID: nil) {
+      if let header = codec.checkedHeader(of: bytes, ledgerID: id, entryID: nil) {
         best = max(best, header.lastAddConfirmed)
         valid.insert(slot)
       }

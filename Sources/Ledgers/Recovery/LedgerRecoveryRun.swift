@@ -123,7 +123,7 @@ final class LedgerRecoveryRun: @unchecked Sendable {
       switch ReadMeaning(code) {
       case .found:
         // A damaged answer proves nothing.
-        if let bytes, let (header, _) = try? self.codec.decode(bytes, ledgerID: self.id, entryID: nil) {
+        if let header = self.codec.checkedHeader(of: bytes, ledgerID: self.id, entryID: nil) {
           answer = .lastConfirmed(header.lastAddConfirmed, last: header.entryID)
         }
       case .absent: answer = .nothing
@@ -140,7 +140,7 @@ final class LedgerRecoveryRun: @unchecked Sendable {
       var answer = LedgerRecovery.ReadAnswer.unknown
       switch ReadMeaning(code) {
       case .found:
-        if let bytes, let (header, _) = try? self.codec.decode(bytes, ledgerID: self.id, entryID: entry) {
+        if let header = self.codec.checkedHeader(of: bytes, ledgerID: self.id, entryID: entry) {
           answer = .found(cumulativeLength: header.length)
           if entry > self.releasedThrough, self.found[entry] == nil { self.found[entry] = bytes }
         }

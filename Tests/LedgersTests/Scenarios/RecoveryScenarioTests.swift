@@ -40,13 +40,13 @@ import Testing
 
   private static func add(
     _ client: LedgerClient, _ loop: any EventLoop, _ bookie: String, _ ledger: LedgerID, _ entry: EntryID,
-    _ flags: BookieRequestFlags
+    _ flags: BookieRequestFlags, confirmed: EntryID? = nil, length: Int64 = 1
   ) async throws -> BookieReturnCode? {
     let bookies = try client.bookies(on: loop)
     let key = LedgerMasterKey(password: try await client.ledgerMetadata(ledger).password)
     return try await loop.flatSubmit { () -> EventLoopFuture<BookieReturnCode?> in
       let bytes = LedgerEntryCodec(digest: .crc32c).encode(
-        LedgerEntryHeader(ledgerID: ledger, entryID: entry, lastAddConfirmed: entry - 1, length: 1),
+        LedgerEntryHeader(ledgerID: ledger, entryID: entry, lastAddConfirmed: confirmed ?? entry - 1, length: length),
         ByteBuffer(string: "x"))
       let promise = loop.makePromise(of: BookieReturnCode?.self)
       let receiver = Receiver(promise)
@@ -54,6 +54,39 @@ import Testing
         bytes, ledgerID: ledger, entryID: entry, flags: flags, key: key, receiver: receiver, slot: 0, generation: 0)
       return promise.futureResult
     }.get()
+  }
+
+  @Test(arguments: [(Int64.max, Int64(1)), (9, .max), (9, -1)])
+  func anEntryWithImpossibleNumbersIsDamage(confirmed: Int64, length: Int64) async throws {
+    try await BookieCluster.with(3) { cluster in
+      let writer = await cluster.client(.inProcess)
+      let other = await cluster.client(.inProcess)
+      let loop = cluster.loop
+      let ledger = try await writer.createLedger(Self.three, on: loop)
+      #expect(try await LedgerLoad.run(ledger, count: 10).acknowledged == 10)
+      let bookie = try await writer.ledgerMetadata(ledger.id).lastSegment.ensemble[0]
+      #expect(try await Self.add(writer, loop, bookie, ledger.id, 10, [], confirmed: confirmed, length: length) == .ok)
+      let recovered = try await other.openLedger(ledger.id, on: loop)
+      #expect(recovered.lastEntry == 9)
+      recovered.close()
+    }
+  }
+
+  @Test(arguments: ["attempts", "reports", "sinceMs", "nextAttemptMs"], [Int64.min, .max])
+  func aMarkWithImpossibleNumbersIsUnreadable(field: String, number: Int64) async throws {
+    try await BookieCluster.with(1) { cluster in
+      let marks = UnderReplicationStore(store: cluster.metadata)
+      try await marks.mark(7) { mark in
+        switch field {
+        case "attempts": mark.attempts = Int(number)
+        case "reports": mark.reports = Int(number)
+        case "sinceMs": mark.sinceMs = number
+        default: mark.nextAttemptMs = number
+        }
+      }
+      let read = try await marks.read(7)
+      #expect(read?.ledger.isUnreadable == true)
+    }
   }
 
   @Test func lateAddLandsAfterRecoveryRead() async throws {

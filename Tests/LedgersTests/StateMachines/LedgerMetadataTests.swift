@@ -26,6 +26,18 @@ import Testing
     #expect(try LedgerMetadataCodec.decode(try LedgerMetadataCodec.encode(metadata), of: 1) == metadata)
   }
 
+  @Test func impossibleNumbersAreUnreadable() throws {
+    var closed = Self.sample()
+    (closed.state, closed.lastEntry, closed.length) = (.closed, 40, 1)
+    var (long, large, late) = (closed, closed, Self.sample())
+    (long.lastEntry, large.length) = (.max, .max)
+    late.setEnsemble(["a", "b", "c"], from: .max)
+    for metadata in [long, large, late] {
+      let bytes = try LedgerMetadataCodec.encode(metadata)
+      #expect(throws: LedgerError.self) { try LedgerMetadataCodec.decode(bytes, of: 1) }
+    }
+  }
+
   @Test func isWrittenAsBookKeeperDoes() throws {
     let metadata = LedgerMetadata(
       options: LedgerOptions(ensembleSize: 1, writeQuorumSize: 1, ackQuorumSize: 1), ensemble: ["x"], createdMs: 1,

@@ -57,7 +57,7 @@ struct ReplicaAccess: Sendable {
   ) -> Copy {
     switch ReadMeaning(code) {
     case .found:
-      guard let bytes, (try? codec.decode(bytes, ledgerID: id, entryID: entry)) != nil else { return .damaged }
+      guard let bytes, codec.checkedHeader(of: bytes, ledgerID: id, entryID: entry) != nil else { return .damaged }
       return .good(bytes)
     case .absent: return .absent
     case .doubtful: return .damaged

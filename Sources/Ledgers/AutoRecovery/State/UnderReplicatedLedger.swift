@@ -44,6 +44,14 @@ public struct UnderReplicatedLedger: Codable, Equatable, Sendable {
   /// happened behind it. Nil: 0.
   public var reports: Int?
 
+  /// Whether its counts can be incremented, and its times subtracted from the present.
+  var hasValidNumbers: Bool {
+    var numbers: [Int64] = [sinceMs, nextAttemptMs, unrecoverableEntries, Int64(attempts), Int64(reports ?? 0)]
+    numbers += (lostSinceMs ?? [:]).values
+    if let progress { numbers += [progress.segment, progress.through] }
+    return numbers.allSatisfy { (-1..<(1 << 62)).contains($0) }
+  }
+
   /// In place of a mark that cannot be read.
   init(unreadable ledgerID: LedgerID, sinceMs: Int64) {
     self.init(ledgerID: ledgerID, sinceMs: sinceMs)

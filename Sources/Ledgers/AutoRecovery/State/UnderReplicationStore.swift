@@ -160,7 +160,8 @@ struct UnderReplicationStore: Sendable {
   func auditTimes() async throws(LedgerError) -> AuditTimes {
     try await mapErrors {
       guard let record = try await store.get(Self.audits) else { return AuditTimes() }
-      return (try? JSONDecoder().decode(AuditTimes.self, from: Data(record.value))) ?? AuditTimes()
+      let times: AuditTimes = (try? JSONDecoder().decode(AuditTimes.self, from: Data(record.value))) ?? AuditTimes()
+      return min(times.bookies, times.contents, times.placement) >= 0 ? times : AuditTimes()
     }
   }
 
@@ -193,7 +194,8 @@ struct UnderReplicationStore: Sendable {
 
   /// Nil only if the key is not that of a ledger: what cannot be read is as good as a mark of everything.
   private static func decode(_ record: MetadataRecord) -> UnderReplicatedLedger? {
-    if let mark = try? JSONDecoder().decode(UnderReplicatedLedger.self, from: Data(record.value)) { return mark }
+    let mark: UnderReplicatedLedger? = try? JSONDecoder().decode(UnderReplicatedLedger.self, from: Data(record.value))
+    if let mark, mark.hasValidNumbers { return mark }
     return LedgerID(record.key.dropFirst(ledgers.count)).map {
       UnderReplicatedLedger(unreadable: $0, sinceMs: nowMs())
     }
