@@ -32,6 +32,7 @@ public enum LedgerNumbers {
 
   /// Has all later ledgers of the region get higher numbers than this one, which belongs to one of its topics.
   public static func follow(_ ledger: Int64, in store: any MetadataStore) async throws {
+    guard ledger < end else { throw MetadataError.storage("invalid ledger ID \(ledger): expected less than 2^53.") }
     if try await ledger > highest(in: store) {
       try await store.put(followed, Array("\(ledger | ((1 << bits) - 1))".utf8))
     }

@@ -89,7 +89,8 @@ extension ObjectIndex {
     self.init()
     while bytes.readableBytes > 0 {
       guard let size: UInt32 = bytes.readInteger(), let count: UInt32 = bytes.readInteger(),
-        let checksum: UInt32 = bytes.readInteger(), count > 0, Int(count) * Block.entryHeaderBytes <= Int(size)
+        let checksum: UInt32 = bytes.readInteger(), (1...Block.maximumEntries).contains(Int(count)),
+        Int(count) * Block.entryHeaderBytes <= Int(size)
       else { throw FormatError(.damaged, "block \(blocks.count) is invalid in its index") }
       append(length: Int(size), entries: Int(count), checksum: checksum)
     }

@@ -141,7 +141,8 @@ package struct SchemaStore: Sendable {
   }
 
   private func decode(_ record: MetadataRecord) throws -> SchemaRecord {
-    guard let version = Self.split(record.key)?.version,
+    // The next version must fit, also where regions skip numbers.
+    guard let version = Self.split(record.key)?.version, version < SchemaNumbering.valid.upperBound / 2 * 3,
       let stored = try? JSONDecoder().decode(Stored.self, from: Data(record.value))
     else { throw BrokerError(.metadata, "The schema record \(record.key) is damaged") }
     var decoded: SchemaRecord = SchemaRecord(

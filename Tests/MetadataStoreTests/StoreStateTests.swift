@@ -48,6 +48,12 @@ import Testing
     #expect(try apply(&state, .endLease(5)) == .done)
   }
 
+  @Test func aStoredSequenceDoesNotOverflow() throws {
+    var state = StoreState(revision: 0, firstLease: 1)
+    #expect(try apply(&state, .nextInSequence("s"), limit: .max) == .failed(SequenceNumbers.error("s", at: .max)))
+    #expect(state.takeGroup().mutations.isEmpty)
+  }
+
   @Test func numbersComeInBlocks() throws {
     var state = StoreState(revision: 0, firstLease: 1)
     var numbers: [StoreAnswer] = []

@@ -36,6 +36,17 @@ struct ObjectFormatTests {
     }
   }
 
+  @Test("refuses a block with more entries than a reader may decode at once")
+  func crowdedBlock() {
+    let count: Int = Block.maximumEntries + 1
+    let ledger = ArchivedLedger(topic: "t", ledgerID: 7, entries: Int64(count), size: 0, token: 9, store: "")
+    var index: ObjectIndex = ObjectIndex()
+    index.append(length: count * Block.entryHeaderBytes, entries: count, checksum: 0)
+    let tail: ByteBuffer = index.encoded(for: ledger)
+    let size: Int64 = index.end + Int64(tail.readableBytes)
+    #expect(throws: FormatError.self) { try ObjectIndex(tail: tail, objectSize: size, of: ledger) }
+  }
+
   @Test("version 1 has the documented layout")
   func layout() async throws {
     let ledger: ArchivedLedger = ArchivedLedger(topic: "t", ledgerID: 7, entries: 1, size: 2, token: 9, store: "")

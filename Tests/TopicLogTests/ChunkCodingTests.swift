@@ -64,6 +64,8 @@ struct ChunkCodingTests {
     damaged.chunks = .init(bytes)
     var none = AcknowledgedEntries()
     none.insert(damaged, entries: 10_000)
+    (damaged.firstChunk, damaged.chunks) = (.max, .init([1, 1] as [UInt8]))
+    none.insert(damaged, entries: 10_000)
     #expect(none.isEmpty)
   }
 }

@@ -27,6 +27,22 @@ struct TopicRecordTests {
     LedgerChain(segments: try record(locations).segments(of: name))
   }
 
+  @Test("is damaged if one of its numbers could overflow", arguments: [Int64.min, .max])
+  func impossibleNumbers(number: Int64) async throws {
+    let changes: [(inout TopicRecord) -> Void] = [
+      { $0.epoch = number }, { $0.ledgers[1].ledgerID = number }, { $0.ledgers[0].entries = number },
+      { $0.ledgers[0].size = number }, { $0.ledgers[0].createdAtMs = number }, { $0.ledgers[0].closedAtMs = number },
+      { $0.trimmedThrough.ledgerID = number }, { $0.terminatedAt.entryID = number },
+    ]
+    for change in changes {
+      var changed = record([.bookies, .bookies])
+      change(&changed)
+      try await metadata.put(key, changed.encoded())
+      let stored = try #require(try await metadata.get(key))
+      #expect(throws: TopicLogError.self) { try TopicRecord(stored, of: name) }
+    }
+  }
+
   @Test("keeps every location, and each store once")
   func roundTrip() async throws {
     let other = LedgerLocation.Copy(store: "s3://b", token: 8)

@@ -295,7 +295,7 @@ public final class PolicyStore: Sendable {
   }
 
   private func decoded<Value: Decodable>(_ type: Value.Type, from record: MetadataRecord) throws -> Value {
-    let value: Value = try PolicyJSON.decode(type, from: record.value, what: "record at \(record.key)")
+    let value: Value = try PolicyJSON.decodeStored(type, from: record.value, at: record.key)
     guard let topic = value as? TopicPolicyRecord else { return value }
     return (topic.vetted(in: localCluster) as? Value) ?? value
   }
@@ -369,7 +369,7 @@ public final class PolicyStore: Sendable {
     guard let key = PolicyKey(path: record.key) else { return }
     do {
       func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        try PolicyJSON.decode(type, from: record.value, what: "record at \(record.key)")
+        try PolicyJSON.decodeStored(type, from: record.value, at: record.key)
       }
       switch key {
       case .cluster(let name):

@@ -41,16 +41,17 @@ final class EtcdSequences: Sendable {
     guard answer.count == 2, case .responsePut(let before)? = answer[0].response,
       case .responseRange(let raised)? = answer[1].response
     else { throw Self.unexpected }
-    return before.prevKv.version + 1 + Self.number(raised)
+    return try before.prevKv.version + 1 + Self.number(raised, of: name)
   }
 
   /// Has every later number be above `number`.
   func raise(_ name: String, to number: Int64) async throws {
+    guard number < SequenceNumbers.usable.upperBound else { throw SequenceNumbers.error(name, at: number) }
     while true {
       // Both only grow: read one after the other they are not more than they are together.
       let raised = try await client.call(.range, Self.range(keys.raised(name)))
       let count = try await client.call(.range, Self.range(keys.sequence(name))).kvs.first?.version ?? 0
-      guard count + Self.number(raised) < number else { return }
+      guard try count + Self.number(raised, of: name) < number else { return }
       var put = EtcdPutRequest()
       (put.key, put.value) = (keys.raised(name), Data("\(number - count)".utf8))
       var operation = EtcdRequestOp()
@@ -69,8 +70,10 @@ final class EtcdSequences: Sendable {
     return range
   }
 
-  private static func number(_ raised: EtcdRangeResponse) -> Int64 {
-    raised.kvs.first.flatMap { Int64(String(decoding: $0.value, as: UTF8.self)) } ?? 0
+  private static func number(_ raised: EtcdRangeResponse, of name: String) throws -> Int64 {
+    let number: Int64 = raised.kvs.first.flatMap { Int64(String(decoding: $0.value, as: UTF8.self)) } ?? 0
+    guard SequenceNumbers.usable.contains(number) else { throw SequenceNumbers.error(name, at: number) }
+    return number
   }
 
   private static let unexpected = MetadataError.storage("etcd returned an unexpected response.")

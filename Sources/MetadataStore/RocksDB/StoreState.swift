@@ -94,12 +94,15 @@ struct StoreState {
     case .nextInSequence(let name):
       if let number = group.blocks[name]?.take() ?? block(name) { return .number(number) }
       let last = try group.blocks[name]?.limit ?? limit(name)
+      guard SequenceNumbers.usable.contains(last) else { return .failed(SequenceNumbers.error(name, at: last)) }
       beginBlock(of: name, behind: last)
       _ = group.blocks[name]?.take()
       return .number(last + 1)
     case .raiseSequence(let name, let number):
       if let block = group.blocks[name], block.next > number { return .done }
-      beginBlock(of: name, behind: max(number, try group.blocks[name]?.limit ?? limit(name)))
+      let last: Int64 = max(number, try group.blocks[name]?.limit ?? limit(name))
+      guard SequenceNumbers.usable.contains(last) else { return .failed(SequenceNumbers.error(name, at: last)) }
+      beginBlock(of: name, behind: last)
       return .done
     case .grantLease:
       defer { nextLease += 1 }

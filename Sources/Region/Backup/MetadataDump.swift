@@ -90,7 +90,9 @@ package struct MetadataDump: Sendable {
         "the store already contains other metadata (\(other.key)); restore into an empty store or under a different "
           + "root path")
     }
-    for (name, number) in sequences { try await store.raiseSequence(name, to: number + Self.leap) }
+    for (name, number) in sequences {
+      try await store.raiseSequence(name, to: min(number, .max - Self.leap) + Self.leap)
+    }
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (index, record) in records.enumerated() {
         if index >= 64 { try await group.next() }

@@ -11,6 +11,7 @@ package enum EntryTime {
   /// Milliseconds since 1970; the publish time for an entry on which no broker has put its own.
   package static func storedMs(_ entry: ByteBuffer) -> Int64 {
     let broker = (try? EntryHeader.parse(entry))?.brokerEntryMetadata
-    return broker?.brokerTimestampMs ?? EntryFacts(entry, needsKey: false).publishTimeMs
+    // Callers subtract it from the present.
+    return max(0, broker?.brokerTimestampMs ?? EntryFacts(entry, needsKey: false).publishTimeMs)
   }
 }

@@ -62,6 +62,9 @@ extension SubscriptionGeneration {
   }
 
   init(_ coded: CodedGeneration) throws(InvalidReport) {
+    guard [coded.epoch, coded.startedAtMs].allSatisfy({ (0..<(1 << 62)).contains($0) }) else {
+      throw InvalidReport("an epoch is out of range")
+    }
     isReset = coded.isReset
     (epoch, startedAtMs, region) = (coded.epoch, coded.startedAtMs, try InvalidReport.checked(region: coded.region))
   }

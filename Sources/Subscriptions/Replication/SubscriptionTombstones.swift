@@ -15,7 +15,7 @@ package struct SubscriptionTombstones: Sendable {
 
   package init(decoding bytes: [UInt8]) throws {
     for deletion in try CodedDeletions(serializedBytes: bytes).deletions {
-      tombstones[deletion.subscription] = (deletion.deletedEpoch, [])
+      tombstones[deletion.subscription] = (min(deletion.deletedEpoch, 1 << 61), [])
     }
   }
 

@@ -171,7 +171,7 @@ struct LedgerBits: Sendable {
   /// What ``encode(maxRanges:maxBytes:)`` wrote, of a ledger that holds `entries`.
   init(ledgerID: Int64, firstChunk: Int64, decoding bytes: [UInt8], entries: Int64) {
     self.init(ledgerID: ledgerID)
-    guard firstChunk >= 0, entries > 0 else { return }
+    guard entries > 0, (0...(entries - 1) / Self.chunkBits).contains(firstChunk) else { return }
     base = firstChunk
     var reader = ChunkReader(bytes)
     let end = (entries - 1) / Self.chunkBits

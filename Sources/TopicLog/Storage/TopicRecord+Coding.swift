@@ -1,3 +1,4 @@
+import Ledgers
 import MetadataStore
 
 /// How a topic's record is stored.
@@ -23,6 +24,23 @@ extension TopicRecord {
       throw .metadata(
         topic: name, reason: "the topic requires the feature \(unknown.debugDescription); upgrade this broker")
     }
+    guard hasValidNumbers else {
+      throw .metadata(topic: name, reason: "the record at \(stored.key) is damaged: a number is out of range")
+    }
+  }
+
+  /// Whether the epoch and the IDs can be incremented, and the sizes of all ledgers added up.
+  private var hasValidNumbers: Bool {
+    let usable: Range<Int64> = -1..<(1 << 62)
+    var total: Int64 = 0
+    for ledger in ledgers {
+      guard usable.contains(ledger.ledgerID), usable.contains(ledger.createdAtMs), usable.contains(ledger.closedAtMs),
+        LedgerBounds.sizes.contains(ledger.entries), LedgerBounds.sizes.contains(ledger.size), usable.contains(total)
+      else { return false }
+      total += ledger.entries + ledger.size
+    }
+    let ends: [Position] = [trimmedThrough.position, terminatedAt.position]
+    return usable.contains(epoch) && ends.allSatisfy { usable.contains($0.ledgerID) && usable.contains($0.entryID) }
   }
 
   func encoded() throws -> [UInt8] {

@@ -170,7 +170,7 @@ struct TopicWriter: Sendable {
         messages: pending.messages, bytes: pending.bytes, isLocal: false)
       entries.append(body: run.sends[index].body, checksum: run.sends[index].checksum) {
         template.encode(
-          index: Int64(bitPattern: pending.counters.nextIndex) - 1, entryID: step.position.entryID,
+          index: Int64(bitPattern: pending.counters.nextIndex &- 1), entryID: step.position.entryID,
           previousEntryID: step.previous.entryID, storedAtMs: step.storedAtMs, into: &$0)
       }
       accepted.append(pending)
@@ -211,7 +211,7 @@ struct TopicWriter: Sendable {
     // What this region counts as its own is what its clients published; the bytes are the producer's.
     pending.counters = topic.writerState.progress.push(
       messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
-    header.index = Int64(bitPattern: pending.counters.nextIndex) - 1
+    header.index = Int64(bitPattern: pending.counters.nextIndex &- 1)
     header.localMessages = Int64(bitPattern: pending.counters.localMessages)
     header.localBytes = Int64(bitPattern: pending.counters.localBytes)
   }

@@ -131,7 +131,7 @@ extension EffectivePolicies {
       return false
     }
     guard let since = cursor.properties[.idleSinceMs] else { return true }
-    return nowMs - since >= Int64(subscriptionExpirationMinutes) * 60_000
+    return since <= nowMs - Int64(subscriptionExpirationMinutes) * 60_000
   }
 
   /// Whether no subscription keeps a topic from being deleted for want of use.

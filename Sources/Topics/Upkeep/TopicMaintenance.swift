@@ -276,7 +276,7 @@ package struct TopicMaintenance: Sendable {
       if !subscription.consumers.isEmpty {
         subscription.noteUse()
       } else if let since, since <= nowMs {
-        if nowMs - since >= limitMs { expired.append(subscription) }
+        if since <= nowMs - limitMs { expired.append(subscription) }
       } else {
         subscription.cursor.properties[.idleSinceMs] = nowMs
       }

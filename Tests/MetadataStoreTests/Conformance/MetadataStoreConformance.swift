@@ -257,6 +257,8 @@ struct MetadataStoreConformance {
     try await store.raiseSequence(name, to: 1001)
     #expect(try await store.nextSequence(name) == 1002)
     try await store.raiseSequence(name, to: 5000)
+    await #expect(throws: MetadataError.self) { try await store.raiseSequence(name, to: .max) }
+    await #expect(throws: MetadataError.self) { try await LedgerNumbers.follow(LedgerNumbers.end, in: store) }
     #expect(try await store.nextSequence(name) == 5001)
   }
 
