@@ -25,6 +25,9 @@ package struct SchemaSet: Sendable {
     package init() {}
   }
 
+  /// The most versions and aliases that another region can bring a topic to.
+  static let maximumRecords: Int = 10_000
+
   /// Oldest first, with the marks of deletions.
   package let numbered: [SchemaRecord]
   let aliases: [SchemaRecord]
@@ -87,6 +90,11 @@ package struct SchemaSet: Sendable {
     }
     // An interrupted merge may have stored only the alias.
     merge.additions += (own + new).filter { taken.insert($0.version).inserted }
+    guard merge.additions.isEmpty || taken.count <= Self.maximumRecords else {
+      var refused: Merge = Merge()
+      refused.refusal = "The topic would have \(taken.count) schema versions: the limit is \(Self.maximumRecords)"
+      return refused
+    }
     return merge
   }
 

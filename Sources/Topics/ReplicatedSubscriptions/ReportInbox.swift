@@ -70,6 +70,7 @@ final class ReportInbox: @unchecked Sendable {
     if let existing {
       subscription = existing
     } else {
+      try SubscriptionSync.requireRoomForCopy(among: topic.subscriptions.values.count, in: here)
       let (initial, replication) = try await SubscriptionReplica.initial(for: progress, in: host.index)
       subscription = try await topic.subscriptions.open(
         name, initial: initial, properties: SubscriptionProperties.decode(progress.properties),

@@ -142,6 +142,13 @@ struct SubscriptionSync: Sendable {
     requireHost().streamOpened(to: region)
   }
 
+  /// `maxSubscriptionsPerTopic` is unlimited by default, and another region can change it.
+  static func requireRoomForCopy(among count: Int, in region: String) throws(BrokerError) {
+    guard count >= 10_000 else { return }
+    throw BrokerError(
+      .notAllowed, "the topic has \(count) subscriptions in \(region); other regions cannot add any beyond 10000")
+  }
+
   /// Applies the reports of another region, and returns a reply for each.
   func receive(_ reports: [SubscriptionReport], from region: String) async throws -> [SubscriptionReply] {
     let futures = try await topic.onLoop { topic in
@@ -159,6 +166,10 @@ struct SubscriptionSync: Sendable {
     subscription name: String, through position: Position, reportedBy cluster: String, origins: Set<String>,
     unsent: [ClosedRange<Position>]
   ) async throws {
+    try await topic.onLoop { (topic: Topic) throws -> Void in
+      guard topic.subscriptions[name] == nil else { return }
+      try Self.requireRoomForCopy(among: topic.subscriptions.values.count, in: topic.localCluster)
+    }
     let subscription = try await topic.subscriptions.open(name, initial: .earliest, properties: [:], isReplicated: true)
     try await topic.inTask {
       try await $0.subscriptionSync.replica(of: subscription, flags: true).acknowledge(

@@ -36,6 +36,7 @@ struct InboundStreams: Sendable {
   /// Attaches a stream or a Pulsar replicator, and disconnects those that it replaces.
   func attach(_ grant: inout ProducerGrant) throws {
     let producer: TopicProducer = grant.producer
+    try requireWatermark(for: producer)
     if case .stream(let key, let epoch) = producer.kind {
       if producer.isRelay {
         try attachRelayStream(producer, of: key)
@@ -55,6 +56,22 @@ struct InboundStreams: Sendable {
     }
     connect(producer)
     if let region = producer.spec.relayedOrigin?.region ?? producer.spec.sendingRegion { state.complete[region] = nil }
+  }
+
+  /// Watermarks are kept for as long as the topic, so a sender must not be able to add them without limit.
+  private func requireWatermark(for producer: TopicProducer) throws(BrokerError) {
+    guard let origin = Self.origin(of: producer) else { return }
+    let connected: [OriginKey] = topic.producers.values.compactMap { Self.origin(of: $0) }
+    guard let reason = topic.writer.origins.refusal(of: origin, beside: connected) else { return }
+    throw BrokerError(.notAllowed, "Topic \(topic.name) does not accept messages from \(origin): \(reason)")
+  }
+
+  private static func origin(of producer: TopicProducer) -> OriginKey? {
+    switch producer.kind {
+    case .client: nil
+    case .stream(let origin, _): origin
+    case .pulsarReplicator(let cluster, _): OriginKey(region: cluster, incarnation: 0)
+    }
   }
 
   /// Registers a stream or a Pulsar replicator. A stream replaces the previous one of its origin.

@@ -57,6 +57,11 @@ struct OriginWatermarks: Sendable {
     var storedAtMs: Int64 = 0
   }
 
+  /// Of one region's incarnations, and of all Pulsar clusters together.
+  static let maximumIncarnations: Int = 64
+  /// A relay or a refill source sends in the name of other regions.
+  static let maximumOrigins: Int = 1024
+
   private var marks: [OriginKey: Marks] = [:]
 
   init() {}
@@ -76,6 +81,20 @@ struct OriginWatermarks: Sendable {
     return OriginStamp(
       region: key.region, incarnation: key.incarnation, ledgerID: watermark.ledgerID, entryID: watermark.entryID,
       storedAtMs: marks[key]?.storedAtMs ?? 0)
+  }
+
+  /// Why a new origin gets no watermark; nil if it does, or has one. None is ever evicted, because its entries would be
+  /// stored again (R4).
+  /// - Parameter connected: the origins that may send their first entry at any moment.
+  func refusal(of key: OriginKey, beside connected: [OriginKey]) -> String? {
+    guard marks[key] == nil, !connected.contains(key) else { return nil }
+    let known: Set<OriginKey> = Set(marks.keys).union(connected)
+    let alike: Int = known.count(where: { key.isPulsar ? $0.isPulsar : !$0.isPulsar && $0.region == key.region })
+    if alike >= Self.maximumIncarnations {
+      let what: String = key.isPulsar ? "Pulsar clusters" : "incarnations of region \(key.region)"
+      return "it has reached the limit of \(Self.maximumIncarnations) \(what)"
+    }
+    return known.count >= Self.maximumOrigins ? "it has reached the limit of \(Self.maximumOrigins) origins" : nil
   }
 
   /// Judges an entry of a chain before it is stored.

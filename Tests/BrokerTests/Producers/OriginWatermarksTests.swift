@@ -151,4 +151,18 @@ import Testing
       #expect(OriginPosition(sourceProperty: bad) == nil)
     }
   }
+
+  @Test func newOriginsAreLimitedAndKnownOnesStay() {
+    var marks = OriginWatermarks()
+    for number in UInt64(1)...63 { marks.persist(OriginKey(region: "us", incarnation: number), at(1, 1)) }
+    let (last, excess) = (OriginKey(region: "us", incarnation: 64), OriginKey(region: "us", incarnation: 65))
+    #expect(marks.refusal(of: last, beside: []) == nil && marks.refusal(of: last, beside: [last]) == nil)
+    #expect(marks.refusal(of: excess, beside: [last]) == "it has reached the limit of 64 incarnations of region us")
+    #expect(marks.refusal(of: us, beside: [last]) == nil)
+    #expect(marks.refusal(of: OriginKey(region: "ap", incarnation: 1), beside: [last]) == nil)
+    let clusters: [OriginKey] = (0..<64).map { OriginKey(region: "c\($0)", incarnation: 0) }
+    #expect(marks.refusal(of: OriginKey(region: "new", incarnation: 0), beside: clusters) != nil)
+    let relayed: [OriginKey] = (0..<961).map { OriginKey(region: "r\($0)", incarnation: 1) }
+    #expect(marks.refusal(of: last, beside: relayed) == "it has reached the limit of 1024 origins")
+  }
 }

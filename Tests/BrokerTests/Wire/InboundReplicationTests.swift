@@ -237,6 +237,30 @@ import TopicLog
     return try await client.receive(.error).error
   }
 
+  @Test func aRegionCannotAddIncarnationsWithoutLimit() async throws {
+    try await TestRegion.with(links: true) { region in
+      for incarnation in UInt64(1)...64 {
+        let client = try await link(region, incarnation: incarnation)
+        _ = try await stream(client, incarnation: incarnation)
+        try await send(client, 0, after: -1, incarnation: incarnation)
+        try await watermark(client, reaches: 0)
+        try await client.close()
+      }
+      let excess = try await link(region, incarnation: 65)
+      let error = try await refusal(excess) {
+        $0.meridianStream.region = "us"
+        $0.meridianStream.incarnation = 65
+        $0.meridianStream.epoch = 1
+      }
+      #expect(error.error == .notAllowedError && error.message.contains("limit of 64 incarnations of region us"))
+      let known = try await link(region)
+      let resume = try await stream(known, epoch: 2).meridianResume
+      #expect(resume.ledgerID == 3 && resume.entryID == 0)
+      try await excess.close()
+      try await known.close()
+    }
+  }
+
   @Test func onlyTheCertificatesRegionMayOpenAStream() async throws {
     func asUS(_ command: inout ProtoCommandProducer) {
       command.meridianStream.region = "us"

@@ -128,6 +128,11 @@ private func withCopies(_ body: (Copy, Copy) async throws -> Void) async throws 
     }
   }
 
+  @Test func otherRegionsCannotAddSubscriptionsWithoutLimit() throws {
+    try SubscriptionSync.requireRoomForCopy(among: 9_999, in: "us")
+    #expect(throws: BrokerError.self) { try SubscriptionSync.requireRoomForCopy(among: 10_000, in: "us") }
+  }
+
   @Test(.virtualTime) func aDeniedRegionAcknowledgesOnlyItsOwnMessages() async throws {
     try await withCopies { us, eu in
       try await eu.region.policies.updateNamespace(eu.name.namespace) { $0.residencyDeny = ["us"] }

@@ -38,6 +38,19 @@ import Testing
     }
   }
 
+  @Test func anotherRegionCannotAddVersionsWithoutLimit() {
+    let records: [SchemaRecord] = (0...Int64(SchemaSet.maximumRecords)).map {
+      SchemaRecord(version: $0, schema: .init(type: .string, data: []), timestampMs: 0, isDeleted: true)
+    }
+    func merge(_ offered: [SchemaRecord]) -> SchemaSet.Merge {
+      SchemaSet([]).merging(offered.map(\.meaning), offered, removedThrough: nil, strategy: .alwaysCompatible)
+    }
+    let (fitting, excess) = (merge(Array(records.dropLast())), merge(records))
+    #expect(fitting.refusal == nil && fitting.additions.count == SchemaSet.maximumRecords)
+    #expect(excess.refusal == "The topic would have 10001 schema versions: the limit is 10000")
+    #expect(excess.additions.isEmpty && excess.wanted.isEmpty)
+  }
+
   @Test func relabellingChangesOnlyTheVersionAndKeepsDamageVisible() throws {
     func entry(_ version: Int64) -> ByteBuffer {
       var (metadata, entry) = (MessageMetadata(producerName: "p", sequenceID: 1, publishTimeMs: 1), ByteBuffer())
