@@ -158,6 +158,29 @@ def test_only_the_peer_announces_its_cas(sites, tmp_path):
     assert trusted(us, "eu") == before
 
 
+def test_a_peer_cannot_suppress_the_next_ca_by_announcing_it(sites, tmp_path):
+    us, eu = sites.us, sites.eu
+    run("certs", "init", "us", "--dir", tmp_path / "next")
+    current, theirs, following = (pathlib.Path(file).read_text() for file in (us.ca, eu.ca, tmp_path / "next/ca.crt"))
+    before, both = trusted(us, "eu"), [fingerprint(us.ca), fingerprint(tmp_path / "next/ca.crt")]
+    peer = Link(us, issue(eu.authority, tmp_path, "eu"), "eu")
+
+    def announced_during_the_claim():
+        """The real eu soon withdraws the claim."""
+        assert peer.may_announce(theirs, following)
+        own = [one["fingerprint"] for one in us.admin("GET", "/meridian/v1/trust")["authorities"]]
+        return both[1] in trusted(us, "eu") and own
+
+    try:
+        pathlib.Path(us.ca).write_text(current + following)
+        eventually(lambda: trusted(eu, "us") == both)
+        assert eventually(announced_during_the_claim) == both
+    finally:
+        peer.close()
+        pathlib.Path(us.ca).write_text(current)
+    eventually(lambda: trusted(us, "eu") == before and trusted(eu, "us") == both[:1])
+
+
 def audited(site, **fields):
     lines = (site.directory / "audit").read_text().split("\n")[:-1]
     return [line for line in map(json.loads, lines) if fields.items() <= line.items()]

@@ -17,19 +17,34 @@ package struct PeerRegion: Codable, Hashable, Sendable {
   @Defaulted package var namespaces: [String] = []
   /// The addresses that `join` last wrote to the cluster record. Any other address there was set by an operator.
   package var discovered: ClusterData?
+  /// The fingerprints of the next CAs that this region has announced to the peer. Not every broker has them in its files yet.
+  package private(set) var offered: [String]?
 
   package init() {}
 
+  /// The fingerprints of the CAs that this region must not treat as its own.
+  package var foreignFingerprints: [String] { authorities.filter { $0.isDisputed != true }.map(\.fingerprint) }
+
+  /// Call it before the peer learns of these CAs.
+  package mutating func noteOffered(_ fingerprints: [String]) {
+    let known: [String] = offered ?? []
+    let new: [String] = fingerprints.filter { !known.contains($0) }
+    if !new.isEmpty { offered = Array((known + new).suffix(2 * Self.maximumAuthorities)) }
+  }
+
   /// Applies the peer's announcement of its current CAs. The others are retired, and remain trusted for the overlap period,
   /// because the peer's brokers do not switch at the same moment.
-  package mutating func accept(_ announced: [RegionAuthority], nowMs: Int64) {
+  /// - Parameter own: the fingerprints that this region announces itself. Anyone can announce a certificate without its key.
+  package mutating func accept(_ announced: [RegionAuthority], nowMs: Int64, own: Set<String> = []) {
     let current = Set(announced.map(\.fingerprint))
     for index in authorities.indices {
       let isCurrent = current.contains(authorities[index].fingerprint)
       authorities[index].retiredAtMs = isCurrent ? nil : authorities[index].retiredAtMs ?? nowMs
     }
     for authority in announced where !authorities.contains(where: { $0.fingerprint == authority.fingerprint }) {
-      authorities.append(authority)
+      var added: RegionAuthority = authority
+      if own.contains(added.fingerprint) || offered?.contains(added.fingerprint) == true { added.isDisputed = true }
+      authorities.append(added)
     }
     // A peer must not be able to grow the record without limit.
     while authorities.count > 2 * Self.maximumAuthorities,
@@ -55,6 +70,8 @@ package struct RegionAuthority: Codable, Hashable, Sendable {
   package var expiresAtMs: Int64?
   /// When the region stopped announcing it.
   package var retiredAtMs: Int64?
+  /// Set if the region that stores it had announced it first. That region keeps announcing it.
+  package var isDisputed: Bool?
 
   package init(pem: String, fingerprint: String, subject: String, expiresAtMs: Int64) {
     self.pem = pem

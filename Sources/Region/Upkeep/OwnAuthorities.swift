@@ -24,7 +24,7 @@ struct OwnAuthorities: Sendable {
   /// - Parameter peers: their CAs are left out, even if an operator has also added them to the trust file.
   func read(excluding peers: [String: PeerRegion]) throws -> RegionTrust {
     var trust = try read()
-    let foreign = Set(peers.values.flatMap { $0.authorities.map(\.fingerprint) }).subtracting(trust.inUse)
+    let foreign = Set(peers.values.flatMap(\.foreignFingerprints)).subtracting(trust.inUse)
     trust.authorities.removeAll { foreign.contains($0.fingerprint) }
     return trust
   }

@@ -86,7 +86,7 @@ package struct PeerTrust: Sendable {
   /// The fingerprints of the CAs that belong to peers, even if an operator has added them to the trust file.
   func foreignAuthorities() async throws -> Set<String> {
     let inUse: [String] = try await readOwn().inUse
-    return Set(store.all.values.flatMap { $0.authorities.map(\.fingerprint) }).subtracting(inUse)
+    return Set(store.all.values.flatMap(\.foreignFingerprints)).subtracting(inUse)
   }
 
   private func readOwn() async throws -> RegionTrust {
@@ -109,8 +109,19 @@ package struct PeerTrust: Sendable {
       return LinkDone()
     }
     let (announced, nowMs) = (try RegionAuthority.parse(message.authorities), WallClock.nowMs())
-    let changed = try await change(sender.region) { if !$0.authorities.isEmpty { $0.accept(announced, nowMs: nowMs) } }
+    // The certificate watch reports unreadable files, which must not keep a peer from rotating its CA.
+    let inFiles: [RegionAuthority] = (try? await readOwn())?.authorities ?? []
+    let offered: [String] = store.all.values.flatMap { $0.offered ?? [] }
+    let ours: Set<String> = Set(inFiles.map(\.fingerprint) + offered)
+    let changed = try await change(sender.region) {
+      if !$0.authorities.isEmpty { $0.accept(announced, nowMs: nowMs, own: ours) }
+    }
     if changed {
+      for authority in announced where ours.contains(authority.fingerprint) {
+        logger.warning(
+          "peer region announced a CA that this region announces too; if it is the peer's, run `meridian join` again",
+          metadata: ["peer": sender.region, "fingerprint": authority.fingerprint])
+      }
       let fingerprints = announced.map(\.fingerprint).joined(separator: ",")
       logger.notice(
         "peer region announced a change of CA certificates",
@@ -181,20 +192,25 @@ package struct PeerTrust: Sendable {
       let peers = store.all
       sent = sent.filter { peers[$0.key] != nil }
       // The certificate watch reports unreadable files.
-      guard !peers.isEmpty, let pems = try? await readRegion().authorities.map(\.pem) else { continue }
+      guard !peers.isEmpty, let trust = try? await readRegion() else { continue }
+      let pems: [String] = trust.authorities.map(\.pem)
+      let unused: [String] = trust.authorities.map(\.fingerprint).filter { !trust.inUse.contains($0) }
       let due = peers.keys.filter { region in sent[region].map { $0.pems != pems || $0.next <= .now() } ?? true }
       let next: [NIODeadline] = await due.concurrentMap { region in
-        let isDone: Bool = await announce(pems, to: region, over: replication)
+        let isDone: Bool = await announce(pems, unused: unused, to: region, over: replication)
         return .now() + (isDone ? interval : .seconds(2))
       }
       for (region, time) in zip(due, next) { sent[region] = (pems, time) }
     }
   }
 
-  private func announce(_ pems: [String], to region: String, over replication: ReplicationService) async -> Bool {
+  private func announce(_ pems: [String], unused: [String], to region: String, over replication: ReplicationService)
+    async -> Bool
+  {
     var message = LinkTrust()
     message.authorities = pems
     do {
+      try await change(region) { $0.noteOffered(unused) }
       if let channel = replication.channel(to: region) {
         if channel.capabilities.supports(.trust) { _ = try await channel.request(message) }
       } else {

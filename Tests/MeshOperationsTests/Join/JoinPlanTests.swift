@@ -210,6 +210,19 @@ import Testing
     #expect(plan.backlogs.map(\.messages) == [nil, nil, nil])
   }
 
+  @Test func aCAThatThisRegionAnnouncedFirstStaysItsOwn() {
+    let announced: [RegionAuthority] = ["theirs", "in files", "from another broker"].map {
+      RegionAuthority(pem: $0, fingerprint: $0, subject: "", expiresAtMs: 1)
+    }
+    var peer = PeerRegion()
+    peer.noteOffered(["from another broker"])
+    peer.accept(announced, nowMs: 0, own: ["in files"])
+    peer.accept(announced, nowMs: 1)
+    #expect(peer.foreignFingerprints == ["theirs"] && peer.authorities.count == 3)
+    peer.noteOffered((0..<100).map { "\($0)" })
+    #expect(peer.offered?.count == 2 * PeerRegion.maximumAuthorities)
+  }
+
   @Test func aRetiredCAOverlapsAndIsThenDropped() {
     func authority(_ name: String) -> RegionAuthority {
       RegionAuthority(pem: name, fingerprint: name, subject: "", expiresAtMs: 1)
