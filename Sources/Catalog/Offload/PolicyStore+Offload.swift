@@ -14,6 +14,21 @@ extension PolicyStore {
     return all.filter(\.policy.isRequested)
   }
 
+  /// The global policy that a release up to 0.2 applied, and that is now ignored. Never offload with it.
+  package func formerOffloadPolicy(of topic: TopicName, broker: OffloadFields) -> OffloadPolicy? {
+    guard let former = cachedTopicPolicyRecord(for: topic)?.formerOffload else { return nil }
+    var policies: TopicPolicies = TopicPolicies()
+    policies.offloadPolicies = former
+    return OffloadPolicy(topic: policies, namespace: cachedPolicies(for: topic.namespace), broker: broker)
+  }
+
+  /// The topics that have a ``formerOffloadPolicy(of:broker:)``, in order.
+  package func topicsWithFormerOffloadPolicy() -> [TopicName] {
+    var topics: [TopicName] = []
+    for (topic, record) in allTopicPolicies() where record.formerOffload != nil { topics.append(topic) }
+    return topics.sorted()
+  }
+
   /// A topic whose own key would go to another server if its namespace had the settings `new` instead of `old`.
   package func topicWithRedirectedKey(
     in namespace: NamespaceName, by new: OffloadFields, insteadOf old: OffloadFields, broker: OffloadFields

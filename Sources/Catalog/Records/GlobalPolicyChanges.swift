@@ -1,3 +1,5 @@
+import JSONCoding
+
 /// What another region's global policies did to a topic, for the audit log.
 package struct GlobalPolicyChanges: Sendable {
   /// Whether they were later than the stored ones.
@@ -85,6 +87,7 @@ extension TopicPolicyRecord {
     let (allowed, foreign): (TopicPolicies, TopicPolicies) = global.splitByArrival
     guard !foreign.isEmpty else { return record }
     record.global = allowed
+    if local.offloadPolicies == nil { record.formerOffload = foreign.offloadPolicies }
     record.refused = RefusedPolicies(region: stamp.region, policies: foreign)
     return record
   }

@@ -70,6 +70,8 @@ public struct TopicPolicyRecord: Codable, Hashable, Sendable {
   /// Set if ``global`` has policies that never cross a link, and they were set here although the stamp is another region's.
   var keepsOwnGlobal: Bool?
   var refused: RefusedPolicies?
+  /// A global offload policy that applied under a release up to 0.2. Its key still opens the ledgers that were offloaded then.
+  var formerOffload: JSONValue?
   /// The stamps and overrides of ``local`` in a synced namespace.
   package var sync: PolicySyncState?
 

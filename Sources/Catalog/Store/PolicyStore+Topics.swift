@@ -31,6 +31,7 @@ extension PolicyStore {
       } else {
         setLocal(policies, of: &record, in: topic.namespace, edit)
       }
+      if policies.offloadPolicies != nil { record.formerOffload = nil }
       return record.isEmpty ? nil : record
     }
     return changed ?? TopicPolicyRecord()
@@ -43,6 +44,7 @@ extension PolicyStore {
       setLocal(TopicPolicies(), of: &record, in: topic.namespace, PolicyEdit())
       record.setGlobal(TopicPolicies(), in: localCluster)
       record.refused = nil
+      record.formerOffload = nil
       return record.isEmpty ? nil : record
     }
   }

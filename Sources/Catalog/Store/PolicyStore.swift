@@ -392,7 +392,7 @@ public final class PolicyStore: Sendable {
         let value: TopicPolicyRecord = stored.vetted(in: localCluster)
         if value.global != stored.global {
           logger.warning(
-            "ignoring a global offload policy that another region may have set; set it again in this region to use it",
+            "ignoring a global offload policy that another region may have set; offloading now follows this region's policies",
             metadata: ["topic": "\(name)", "region": "\(stored.globalStamp?.region ?? "")"])
         }
         publish(key) { $0.topicPolicies.apply(name, value, version: record.version) }

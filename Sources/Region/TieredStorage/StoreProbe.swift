@@ -36,6 +36,13 @@ struct StoreProbe: Sendable {
       configured.insert(["\(namespace)", target.place.identifier])
       stores[access] = ObjectStoreCheck(store: "\(target.place)", usedBy: owner, isConfigured: true)
     }
+    let ignored: [TopicName] = policies.topicsWithFormerOffloadPolicy()
+    if let first = ignored.first {
+      let problem: String =
+        "it is global and another region may have set it, so offloading follows this region's policies; "
+        + "set the topic's policy again in this region (affected topics: \(ignored.count))"
+      ineffective[problem] = ObjectStoreCheck(store: nil, usedBy: "\(first)", isConfigured: false, problem: problem)
+    }
     for record in try await storage.registry.all() where !configured.contains([record.namespace, record.place]) {
       let access: Access = Access(place: try OffloadPlace(identifier: record.place), key: record.key)
       guard stores[access] == nil else { continue }

@@ -84,6 +84,12 @@ extension TieredStorage: LedgerArchives {
     {
       return MeteredArchive(archive: try archive(at: target.place, key: target.key), counts: counts)
     }
+    // The registry has one key for a namespace's place, which may be that of another topic.
+    if let target = try? policies.formerOffloadPolicy(of: topic, broker: defaults)?.target(),
+      target.place.identifier == ledger.store, try await allows(target, in: topic.namespace)
+    {
+      return MeteredArchive(archive: try archive(at: target.place, key: target.key), counts: counts)
+    }
     let place: OffloadPlace = try OffloadPlace(identifier: ledger.store)
     guard let record = try await registry.record(of: place, in: topic.namespace) else {
       throw RegionError("no credentials are known for \(place); set an offload policy for it on \(topic.namespace)")

@@ -122,6 +122,29 @@ struct PolicyArrivalTests {
     }
   }
 
+  @Test func anIgnoredOffloadPolicyKeepsItsKeyUntilThisRegionSetsAnother() async throws {
+    func policy(secret: String) -> JSONValue {
+      .object([
+        "managedLedgerOffloadDriver": .string("aws-s3"), "s3ManagedLedgerOffloadBucket": .string("history"),
+        "s3ManagedLedgerOffloadRegion": .string("us-east-1"), "s3ManagedLedgerOffloadCredentialId": .string("id"),
+        "s3ManagedLedgerOffloadCredentialSecret": .string(secret),
+      ])
+    }
+    try await withTopic { store, topic in
+      try await write(told(topic, ttl: 5, offload: policy(secret: "old"), at: 1), on: topic, in: store)
+      _ = try await store.topicPolicies(for: topic)
+      // Neither a peer nor another local change replaces it.
+      try await store.take(told(topic, ttl: 6, offload: policy(secret: "peer"), at: 2), on: topic, from: "eu")
+      try await store.updateTopicPolicies(topic, isGlobal: true) { $0.maxConsumersPerTopic = 2 }
+      let former = try store.formerOffloadPolicy(of: topic.partition(0), broker: OffloadFields())?.target()
+      #expect(former?.key?.secret == "old")
+      #expect(store.topicsWithFormerOffloadPolicy() == [topic])
+      #expect(store.requestedOffloadPolicies(broker: OffloadFields()).isEmpty)
+      try await store.updateTopicPolicies(topic) { $0.offloadPolicies = policy(secret: "new") }
+      #expect(store.topicsWithFormerOffloadPolicy().isEmpty)
+    }
+  }
+
   @Test(arguments: [Int64.max, Int64.min, 1 << 51])
   func anExtremeStampIsRefusedAndAStoredOneIsReplaced(timeMs: Int64) async throws {
     try await withTopic { store, topic in
