@@ -10,6 +10,7 @@ from guarded import bearer
 from meridian import eventually, quiet
 from processes import Cluster
 from sites import Sites
+from test_peers import audited
 
 
 @pytest.fixture(scope="module")
@@ -77,6 +78,7 @@ def test_migration_is_a_planned_failover(sites):
     us.admin("POST", migrate + "false", {"brokerServiceUrl": eu.url})
     us.admin("POST", migration, True)
     assert us.admin("GET", migration) is True
+    eventually(lambda: audited(eu, peer="us", what=f"change the failover state of {namespace}", outcome="allowed"))
     with contextlib.closing(eu.client()) as client:
         consumer = client.subscribe(f"{namespace}/t", "s")
         assert [consumer.receive(20_000).data() for _ in range(2)] == [b"b", b"c"]

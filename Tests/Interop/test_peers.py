@@ -204,6 +204,41 @@ def test_a_peer_cannot_choose_where_messages_are_offloaded(sites, tmp_path):
     eu.admin("DELETE", f"{topic}/offloadPolicies?isGlobal=true")
 
 
+def test_policies_in_the_property_of_release_0_1_are_checked_and_audited(sites, tmp_path):
+    us, topic = sites.us, "persistent://acme/orders/legacy"
+    path, link = "persistent/acme/orders/legacy", Link(us, issue(sites.eu.authority, tmp_path, "eu"), "eu")
+
+    def tell(time_ms, **policies):
+        text = json.dumps([{"topic": topic, "policies": policies, "stamp": {"timeMs": time_ms, "region": "eu"}}])
+        fields = {1: topic, 2: 1, 3: 1, 4: "pulsar.repl.eu-->us", 6: {1: "meridian.policies", 2: text}}
+        return link.ask(wire.frame(wire.PRODUCER, fields | {1000: {1: "eu", 2: 1, 3: 0}}))
+
+    def refusals(what):
+        return eventually(lambda: audited(us, peer="eu", what=f"set global {what} of {topic}", outcome="refused"))
+
+    offload = {"s3ManagedLedgerOffloadCredentialSecret": "never-audited"}
+    assert tell(1, maxConsumerPerTopic=5, offloadPolicies=offload)[0] != wire.ERROR
+    assert us.admin("GET", f"{path}/maxConsumers?isGlobal=true") == 5
+    for time_ms in (2**63 - 1, -(2**63)):
+        kind, answer = tell(time_ms, maxConsumerPerTopic=6)
+        assert kind == wire.ERROR and b"invalid timestamp" in answer
+    assert "invalid timestamp" in refusals("policies")[0]["detail"]
+    assert "each region sets this policy itself" in refusals("offloadPolicies")[0]["detail"]
+    assert "never-audited" not in (us.directory / "audit").read_text()
+    us.admin("POST", f"{path}/maxConsumers?isGlobal=true", 7)
+    eventually(lambda: sites.eu.admin("GET", f"{path}/maxConsumers?isGlobal=true") == 7)
+
+    us.admin("POST", "namespaces/acme/orders/residencyDeny", ["eu"])
+    try:
+        assert tell(2**45, maxConsumerPerTopic=8, messageTTLInSeconds=1)[0] != wire.ERROR
+        assert "residency rule" in refusals("messageTTLInSeconds")[0]["detail"]
+        assert us.admin("GET", f"{path}/maxConsumers?isGlobal=true") == 8
+        assert us.admin("GET", f"{path}/messageTTL?isGlobal=true") is None
+    finally:
+        us.admin("POST", "namespaces/acme/orders/residencyDeny", [])
+        link.close()
+
+
 def test_produce_is_not_enough_to_send_policy_events(sites):
     us, events = sites.us, "persistent://acme/orders/__change_events"
     us.admin("POST", "namespaces/acme/orders/permissions/writer", ["produce"])

@@ -16,9 +16,11 @@ import requests
 from pulsar.schema import AvroSchema
 
 import test_compaction as compaction
+import test_offload as offload
 import test_replicated_subscriptions as subscriptions
 from load import Load, connect
 from meridian import BINARY, eventually
+from object_stores import EAGER, s3_server
 from processes import Cluster, run
 from test_topic_lifecycle import FOREVER, Site, joined
 from verification import verify
@@ -192,3 +194,51 @@ def test_release_0_2_0_refuses_a_log_with_compacted_batches(tmp_path):
                 assert compaction.read(client, topics[name]) == [("b", "1"), ("a", "2")]
         answer = requests.get(f"{eu.admin_url}/admin/v2/persistent/demo/orders/copied/internalStats", timeout=60)
         assert not answer.ok and "compacted-batches" in answer.text
+
+
+def test_a_global_offload_policy_of_release_0_2_0_is_ignored_and_its_ledgers_stay(tmp_path):
+    if "0.2.0" not in subprocess.check_output([PREVIOUS, "--version"], text=True):
+        pytest.skip("later releases do not send offload policies")
+    topic = "demo/orders/history"
+
+    def value(site, policy):
+        return site.topic("GET", f"history/{policy}?isGlobal=true")
+
+    def restart(site, binary):
+        site.stop()
+        site.binary = binary
+        site.up()
+
+    with s3_server(tmp_path) as store, joined(tmp_path, us=PREVIOUS, eu=PREVIOUS) as (us, eu):
+        with open(us.directory / "broker.conf", "a") as settings:
+            settings.writelines(f"{key}={setting}\n" for key, setting in EAGER.items())
+        restart(us, PREVIOUS)
+        bucket = store.bucket()
+        eu.topic("POST", "history/offloadPolicies?isGlobal=true", store.policy(bucket) | offload.AT_ONCE)
+        eventually(lambda: value(us, "offloadPolicies"))
+        payloads = offload.publish(us, topic)
+        offload.wait_until_only_offloaded(us, topic)
+
+        restart(us, BINARY)
+        assert offload.read(us, topic, len(payloads)) == payloads
+        assert value(us, "offloadPolicies") is None
+        assert "offloading now follows this region's policies" in (us.directory / "log").read_text()
+        doctor = subprocess.run([BINARY, "doctor", "--json", "--admin-url", us.admin_url], capture_output=True)
+        assert b"another region may have set it" in doctor.stdout
+
+        # Other policies flow both ways. 0.2.0 replaces its whole set, and must not lose its offload policy.
+        us.topic("POST", "history/maxConsumers?isGlobal=true", 5)
+        eventually(lambda: value(eu, "maxConsumers") == 5)
+        assert value(eu, "offloadPolicies")["s3ManagedLedgerOffloadBucket"] == bucket
+        eu.topic("POST", "history/maxConsumers?isGlobal=true", 6)
+        eventually(lambda: value(us, "maxConsumers") == 6)
+        assert value(us, "offloadPolicies") is None
+        eventually(lambda: "each region sets this policy itself" in us.audit.read_text())
+
+        eu.stop()
+        restart(us, BINARY)
+        assert offload.read(us, topic, len(payloads)) == payloads
+        assert len(store.objects(bucket)) == 3
+        us.admin("POST", "namespaces/demo/orders/replication", ["us"])
+        us.topic("DELETE", "history?force=true")
+        eventually(lambda: store.objects(bucket) == [], within=60)
