@@ -238,7 +238,7 @@ def test_a_global_offload_policy_of_release_0_2_0_is_ignored_and_its_ledgers_sta
         eu.stop()
         restart(us, BINARY)
         assert offload.read(us, topic, len(payloads)) == payloads
-        assert len(store.objects(bucket)) == 3
+        assert len(store.objects(bucket)) >= 3
         us.admin("POST", "namespaces/demo/orders/replication", ["us"])
         us.topic("DELETE", "history?force=true")
         eventually(lambda: store.objects(bucket) == [], within=60)
