@@ -47,6 +47,12 @@ import Testing
     #expect(String(decoding: table, as: UTF8.self).contains("\nb 2 OK\nc "))
   }
 
+  @Test func aLabelIsHiddenByItsName() {
+    var metrics = MetricsRedactor(Redactor())
+    let text = metrics.redact(Array(#"m{api_token="HUSH",topic="token=",password="HUSH"} 1"#.utf8))
+    #expect(String(decoding: text, as: UTF8.self) == #"m{api_token="***",topic="token=",password="***"} 1"# + "\n")
+  }
+
   @Test func unprintableCharactersInLabelsAreEscaped() {
     var metrics = MetricsRedactor(Redactor())
     let text = metrics.redact(Array("# TYPE m gauge\nm{a=\"\u{1B}[2J\u{9B}é\\\"\"} 1\n".utf8))

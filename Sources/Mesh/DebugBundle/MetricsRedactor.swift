@@ -1,4 +1,5 @@
 import Bytes
+import Credentials
 
 /// Redacts Prometheus text one label value at a time, so that no name can damage a series. Unprintable characters are escaped.
 struct MetricsRedactor {
@@ -26,7 +27,12 @@ struct MetricsRedactor {
       while let start: Int = rest.firstIndex(of: Self.quote) {
         result += rest[...start]
         let value: ArraySlice<UInt8> = Self.value(in: rest[(start + 1)...])
-        result += clean(value)
+        // A topic's property can be a label, so its name may mark a secret.
+        if !value.isEmpty, SecretScanner.endsWithNameOfSecret(rest[..<start].dropLast()) {
+          result += SecretSource.hidden.utf8
+        } else {
+          result += clean(value)
+        }
         result.append(Self.quote)
         rest = rest[value.endIndex...].dropFirst()
       }

@@ -14,6 +14,11 @@ struct SecretScanner {
 
   var secrets: [Range<Int>] { Array([inURLs, inAddresses, tokens, inlineData, privateKeys, assignments].joined()) }
 
+  /// Whether what is assigned to the name at the end of this text is a secret.
+  static func endsWithNameOfSecret(_ text: ArraySlice<UInt8>) -> Bool {
+    assignedNames.contains { text.suffix($0.utf8.count).elementsEqual($0.utf8) }
+  }
+
   /// Where a known secret occurs. A short one counts only as a whole word, because it can be part of a metric's name.
   func occurrences(ofSecret secret: String) -> [Range<Int>] {
     find(secret).filter { $0.count >= 16 || !byte($0.lowerBound - 1).isWordByte && !byte($0.upperBound).isWordByte }
