@@ -90,8 +90,10 @@ package struct RegionFailover: FailoverSite {
 
   package func facts(of namespace: NamespaceName, to target: String) async throws -> FailoverFacts {
     let part = try await askAllBrokers(.facts(target: target), in: namespace)
+    // Pulsar's system topics are never replicated, so they must not stop a failover.
+    let topics: [FailoverFacts.Topic] = part.topics.filter { (try? TopicName($0.name))?.isSystemTopic != true }
     return FailoverFacts(
-      topics: part.topics.sorted { $0.name < $1.name },
+      topics: topics.sorted { $0.name < $1.name },
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
       problems: part.pending)
   }

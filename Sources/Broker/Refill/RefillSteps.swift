@@ -82,7 +82,7 @@ final class RefillSteps: Sendable {
       copy.partitions = try await resolver.partitionedMetadata(around: name)?.partitions ?? index + 1
     }
     let regions: [String] = try await context.policies.topicPolicies(for: name).effective.replicationClusters ?? []
-    copy.excludesTarget = !regions.isEmpty && !regions.contains(target)
+    copy.excludesTarget = name.isSystemTopic || !regions.isEmpty && !regions.contains(target)
     copy.schemas = try await context.schemas.stored(name).history.map {
       var schema: RefillTopic.Schema = RefillTopic.Schema(
         type: $0.schema.type.rawValue, data: Data($0.schema.data).base64EncodedString(),

@@ -319,6 +319,17 @@ import Transport
     }
   }
 
+  @Test func aSystemTopicStopsNeitherAFailoverNorARefill() async throws {
+    try await withUnloadedTopic { pair, _ in
+      let events: TopicName = try TopicName.changeEvents(of: topic.namespace)
+      try await pair.us.broker.topics.open(events)
+      let answer = try await pair.us.broker.refillSteps.performRefill(RefillStep(events, .describe(target: "eu")))
+      #expect(answer.topic?.excludesTarget == true)
+      let facts: FailoverFacts = try await pair.us.broker.failover.facts(of: topic.namespace, to: "eu")
+      #expect(facts.topics.map(\.name) == [topic.description])
+    }
+  }
+
   @Test func uncheckedTopicsAreUnknownAndDoNotStopAForcedFailover() async throws {
     try await withUnloadedTopic { pair, _ in
       await eventually { await isCaughtUp(pair.eu) }
