@@ -46,6 +46,12 @@ struct OffloadPolicyTests {
       let moved: OffloadPolicy.Target = try inherited(values)
       #expect(moved.key == nil && moved.needsSuperuser)
     }
+    let ownKey: [String: String] = others[0].merging([OffloadFields.keyID: "a", OffloadFields.keySecret: "b"]) { $1 }
+    let topics: [[String: String]] = [[:], others[0], others[1], ownKey]
+    let omits: [Bool] = topics.map {
+      OffloadPolicy(topic: Self.fields($0), namespace: namespace, broker: broker).omitsNamespaceKey
+    }
+    #expect(omits == [false, true, true, false])
   }
 
   @Test("A read priority has Pulsar's name in JSON")

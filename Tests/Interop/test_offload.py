@@ -229,6 +229,19 @@ def test_a_rotated_key_is_remembered_and_a_wrong_one_is_not(broker, store):
     assert read(broker, topic, len(payloads)) == payloads
 
 
+def test_ledgers_stay_readable_when_their_topic_no_longer_inherits_the_key(store, tmp_path):
+    topic, endpoint = "public/default/t", "s3ManagedLedgerOffloadServiceEndpoint"
+    path, policy = "namespaces/public/default/offloadPolicies", store.policy(store.bucket())
+    with OffloadingRegion(tmp_path, **EAGER) as region:
+        region.start().admin("POST", path, policy)
+        region.admin("POST", f"persistent/{topic}/offloadPolicies", {endpoint: store.url} | AT_ONCE)
+        payloads = publish(region, topic, count=12)
+        wait_until_only_offloaded(region, topic, count=1)
+        region.admin("POST", path, policy | {endpoint: f"http://localhost:{store.port}"})
+        region.admin("PUT", f"persistent/{topic}/unload")
+        assert read(region, topic, len(payloads)) == payloads
+
+
 def test_the_sweep_removes_an_abandoned_upload_and_keeps_foreign_objects(broker, store):
     topic, bucket = "public/default/sweep", store.bucket()
     broker.admin("POST", f"persistent/{topic}/offloadPolicies", store.settings(bucket) | AT_ONCE)

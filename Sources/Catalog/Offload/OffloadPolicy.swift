@@ -57,6 +57,13 @@ package struct OffloadPolicy: Sendable {
     return Server(driver: kind, endpoint: endpoint.map { (try? OffloadPlace.checked(endpoint: $0)) ?? $0 })
   }
 
+  /// Whether the topic has no key because its namespace's is for another server. Its ledgers may have been offloaded with it.
+  package var omitsNamespaceKey: Bool {
+    guard let kind = server.driver, kind != .filesystem, levels(for: kind).count > 1 else { return false }
+    guard levels[0][OffloadFields.keySecret] == nil, levels[1][OffloadFields.keySecret] != nil else { return false }
+    return OffloadPolicy(namespace: levels[1], broker: levels[2]).server != server
+  }
+
   /// Whether the topic's own key would go to another server, other than the broker's, if the namespace had these settings.
   package func redirectsKey(under namespace: OffloadFields) -> Bool {
     let next: Server = OffloadPolicy(topic: levels[0], namespace: namespace, broker: levels[2]).server

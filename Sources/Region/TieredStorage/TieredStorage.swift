@@ -78,15 +78,17 @@ extension TieredStorage: LedgerArchives {
 
   func archive(holding ledger: ArchivedLedger) async throws -> any LedgerArchive {
     let topic: TopicName = try TopicName(storagePath: ledger.topic)
-    // The current policy has the newest credentials. If it is incomplete, the registry has the last ones that were used.
-    if let target = try? policy(of: topic).target(), target.place.identifier == ledger.store,
+    // The current policy has the newest credentials. If it lacks them, the registry has the last ones that were used.
+    let current: OffloadPolicy = policy(of: topic)
+    if !current.omitsNamespaceKey, let target = try? current.target(), target.place.identifier == ledger.store,
       try await allows(target, in: topic.namespace)
     {
       return MeteredArchive(archive: try archive(at: target.place, key: target.key), counts: counts)
     }
     // The registry has one key for a namespace's place, which may be that of another topic.
-    if let target = try? policies.formerOffloadPolicy(of: topic, broker: defaults)?.target(),
-      target.place.identifier == ledger.store, try await allows(target, in: topic.namespace)
+    if let former = policies.formerOffloadPolicy(of: topic, broker: defaults), !former.omitsNamespaceKey,
+      let target = try? former.target(), target.place.identifier == ledger.store,
+      try await allows(target, in: topic.namespace)
     {
       return MeteredArchive(archive: try archive(at: target.place, key: target.key), counts: counts)
     }
