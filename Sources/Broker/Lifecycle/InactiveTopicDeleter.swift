@@ -6,6 +6,9 @@ import Topics
 
 /// Deletes an inactive topic only after every region that it is replicated to has said that it does not need it. Thread-safe.
 final class InactiveTopicDeleter: Sendable {
+  /// A question to a silent region keeps its slot until it times out, so no tenant may take all slots.
+  static let questionLimits: FairSlots.Limits = FairSlots.Limits(total: 128, tenant: 64)
+
   private let context: BrokerContext
   private let idleTopics: IdleTopics
   private let resolver: PolicyResolver
@@ -15,7 +18,7 @@ final class InactiveTopicDeleter: Sendable {
   private let linkAdmission: LinkAdmission
   private let deleter: TopicDeleter
   /// Limits the questions to other regions about inactive topics, which share a connection with the heartbeats.
-  private let questions: ConcurrencyLimit = ConcurrencyLimit(128)
+  private let questions: FairLimit = FairLimit(InactiveTopicDeleter.questionLimits)
 
   init(
     context: BrokerContext, idleTopics: IdleTopics, resolver: PolicyResolver, replication: ReplicationAccess,
@@ -49,7 +52,8 @@ final class InactiveTopicDeleter: Sendable {
   private func deleteIfUnneeded(_ topic: Topic) async throws {
     let regions = await topic.perform { $0.regionsToAsk }
     if let messenger = replication.messenger, !regions.isEmpty {
-      try await questions.withSlot {
+      let owner: SlotOwner = SlotOwner(path: topic.name.namespace.description)
+      try await questions.withSlot(for: owner) { (_: FairLimit.Slot) async throws -> Void in
         let waiting = try await requireUnneeded(topic.name, in: regions, isRelease: false, messenger)
         try await requireStillInactive(topic, regions)
         for region in waiting { try await topic.allowDeletion(in: region) }
