@@ -232,8 +232,7 @@ extension LinkHome {
       throw PolicyError(.badRequest, "Invalid failover record: expected a namespace name and at most 16 KiB")
     }
     let home: NamespaceHome = try PolicyJSON.decode(NamespaceHome.self, from: Array(record), what: "failover record")
-    // Half of the valid range stays free, so that a superuser can always outrank what a link has brought.
-    guard (0..<(1 << 30)).contains(home.epoch), (0..<(1 << 30)).contains(home.revision) else {
+    guard home.mayArrive(nowMs: WallClock.nowMs()) else {
       throw PolicyError(
         .badRequest, "Invalid failover record: epoch \(home.epoch) or revision \(home.revision) is out of range")
     }

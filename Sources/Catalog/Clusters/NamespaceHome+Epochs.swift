@@ -8,6 +8,14 @@ extension NamespaceHome {
   /// How many more failovers fit into this cycle.
   package var epochsLeft: Int { max(0, Self.lastEpoch - 1 - idEpoch) }
 
+  /// Whether another region may send it. The limit rises by one a second from 2026 on, so that the decision that outranks
+  /// the highest record soon passes too. It stops short of what ``validate()`` allows, so that this decision can be stored.
+  package func mayArrive(nowMs: Int64) -> Bool {
+    let seconds: Int = Int(max(0, nowMs / 1000 - 1_767_225_600))
+    let limit: Int = min((1 << 30) + seconds, Int(Int32.max) - (1 << 20))
+    return (0..<limit).contains(epoch) && (0..<limit).contains(revision)
+  }
+
   /// The first record of the next cycle. Message IDs fall.
   package func resettingEpochs(nowMs: Int64) -> NamespaceHome {
     var next: NamespaceHome = continued(in: epoch - idEpoch + Self.epochsPerCycle)

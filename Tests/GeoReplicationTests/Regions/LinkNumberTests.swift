@@ -20,6 +20,30 @@ import Testing
     #expect(first == NamespaceHome())
   }
 
+  @Test(arguments: [0, 86_400, 900_000_000])
+  func theDecisionAfterTheHighestRecordArrivesASecondLater(seconds: Int) {
+    let nowMs = 1_767_225_600_000 + Int64(seconds) * 1000
+    var highest = NamespaceHome()
+    highest.epoch = (1 << 30) + seconds - 1
+    highest.revision = highest.epoch
+    #expect(highest.mayArrive(nowMs: nowMs))
+    var (activated, revised) = (highest, highest)
+    activated.epoch += 1
+    revised.revision += 1
+    for next in [activated, revised] {
+      #expect(!next.mayArrive(nowMs: nowMs))
+      #expect(next.mayArrive(nowMs: nowMs + 1000))
+    }
+    #expect(highest.resettingEpochs(nowMs: nowMs).mayArrive(nowMs: nowMs + 1_024_000))
+  }
+
+  @Test(arguments: [Int64.min, Int64.max]) func aWrongClockKeepsTheLimitOfFailoverRecords(nowMs: Int64) {
+    var last = NamespaceHome()
+    last.epoch = Int(Int32.max) - NamespaceHome.epochsPerCycle
+    #expect(NamespaceHome().mayArrive(nowMs: nowMs))
+    #expect(!last.mayArrive(nowMs: nowMs))
+  }
+
   @Test func aStandbyDoesNotPassOnAnImpossiblePartitionCount() throws {
     var reply = LinkClientQueryReply()
     reply.partitions = 12
