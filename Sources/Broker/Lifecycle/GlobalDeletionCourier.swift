@@ -144,7 +144,7 @@ struct GlobalDeletionCourier: Sendable {
     var message = LinkTopicDeletion()
     (message.topic, message.origin) = (delivery.topic.description, delivery.id.origin)
     message.id = UInt64(bitPattern: delivery.id.number)
-    message.ageMs = max(0, WallClock.nowMs() - delivery.deletedAtMs)
+    message.ageMs = max(0, WallClock.nowMs() - max(0, delivery.deletedAtMs))
     if context.policies.cachedPolicies(for: delivery.topic.namespace)?.relay != nil {
       let targets: [GlobalDeletion.Target] = store.cached(delivery.topic)?[delivery.id]?.targets ?? []
       message.regions = targets.filter { $0.outcome != .notReplicated }.map(\.region)

@@ -22,7 +22,7 @@ struct PulsarPolicyLog {
     var event: PulsarPolicyEvent = event
     // A change made in this cluster is later than the event before it, even if the cluster's clock is behind.
     if !isFromMeridian, event.stamp.region == cluster, let before = last[event.topic]?.event.stamp {
-      event.stamp.timeMs = max(event.stamp.timeMs, before.timeMs + 1)
+      event.stamp.timeMs = max(event.stamp.timeMs, min(before.timeMs, .max - 1) + 1)
     }
     last[event.topic] = (event, isFromMeridian)
   }
@@ -33,7 +33,7 @@ struct PulsarPolicyLog {
     guard let local else {
       guard var event = remote?.event else { return nil }
       // The original has policies that the event lacks, so it must win if it still arrives from its region.
-      if remote?.isFromMeridian == true { event.stamp.timeMs -= 1 }
+      if remote?.isFromMeridian == true, event.stamp.timeMs > .min { event.stamp.timeMs -= 1 }
       return .adopt(event)
     }
     // The policies that outlive a deletion are written back, or Pulsar's next event would remove them after all.

@@ -89,9 +89,17 @@ public final class PulsarClient: Sendable {
         guard response.response == .success else {
           throw PulsarClientError.broker(response.error, response.message)
         }
-        return Int(response.partitions)
+        return try Self.partitionCount(response.partitions, of: topic)
       }
     }
+  }
+
+  /// Producers and consumers allocate memory for each partition, so a faulty broker's count could exhaust it.
+  static func partitionCount(_ reported: UInt32, of topic: String) throws -> Int {
+    guard reported <= 1_000_000 else {
+      throw PulsarClientError.corrupt("the broker reports \(reported) partitions of \(topic); the limit is 1000000")
+    }
+    return Int(reported)
   }
 
   /// Closes every producer, consumer and reader, and the connections.

@@ -68,6 +68,8 @@ package struct GlobalDeletion: Codable, Hashable, Sendable {
 }
 
 /// The deletions in all regions of one topic name that are unfinished or recent. Stored as one record.
+///
+/// Stored times are only compared, so that those of a damaged record cannot overflow.
 package struct GlobalDeletions: Codable, Hashable, Sendable {
   /// Unfinished deletions of one name.
   package static let limit: Int = 64
@@ -125,7 +127,7 @@ package struct GlobalDeletions: Codable, Hashable, Sendable {
 
   /// Forgets deletions that finished long ago.
   package mutating func expire(nowMs: Int64) {
-    all.removeAll { $0.isFinished && nowMs - $0.changedAtMs >= Self.retentionMs }
+    all.removeAll { $0.isFinished && $0.changedAtMs <= nowMs - Self.retentionMs }
   }
 
   /// Whether entries of the topic must not be exchanged with a region yet.
@@ -140,7 +142,7 @@ package struct GlobalDeletions: Codable, Hashable, Sendable {
         guard target.region == region, target.outcome == .deleted, let answered = target.answeredAtMs else {
           return false
         }
-        return (answered..<answered + Self.graceMs).contains(nowMs)
+        return answered <= nowMs && answered > nowMs - Self.graceMs
       }
     }
   }

@@ -112,6 +112,15 @@ private func parse<Value: Decodable>(_ text: String) throws -> Value {
     #expect(try log.step(for: topic, local: later) == .adopt(event(ttl: 3, at: 21)), "Pulsar's clock is behind")
   }
 
+  @Test func extremeTimesOfEventsDoNotOverflow() throws {
+    var log = PulsarPolicyLog(of: "java")
+    log.append(event(ttl: 1, at: .min), isFromMeridian: true)
+    #expect(try log.step(for: topic, local: nil) == .adopt(event(ttl: 1, at: .min)))
+    log.append(event(ttl: 2, at: .max), isFromMeridian: false)
+    log.append(event(ttl: 3, at: 10), isFromMeridian: false)
+    #expect(try log.step(for: topic, local: nil) == .adopt(event(ttl: 3, at: .max)))
+  }
+
   @Test func jobsAreBoundedRepeatedAndRetried() {
     var schedule = MirrorSchedule()
     let (job, now) = (MirrorSchedule.Job.policies(.publicDefault), NIODeadline.now())

@@ -41,6 +41,17 @@ import Testing
     #expect(deletion(1, knownCreationMs: 500).covers(createdAtMs: 500), "the clock was set back")
   }
 
+  @Test(arguments: [Int64.min, Int64.max]) func extremeStoredTimesAreHarmless(timeMs: Int64) throws {
+    var record = GlobalDeletions(of: try TopicName("t"))
+    let id = deletion(1).id
+    try record.add(deletion(1))
+    record.finishLocally(id, .deleted, nowMs: timeMs)
+    for region in ["eu", "ap"] { record.finish(id, in: region, .deleted, nowMs: timeMs) }
+    #expect(!record.forbidsCreation(by: "eu", nowMs: 1000))
+    record.expire(nowMs: 1000)
+    #expect(record.all.isEmpty == (timeMs < 0))
+  }
+
   @Test func unfinishedDeletionsAreLimited() throws {
     var record = GlobalDeletions(of: try TopicName("t"))
     for number in 0..<GlobalDeletions.limit { try record.add(deletion(Int64(number))) }

@@ -33,6 +33,13 @@ struct ConnectTests {
     return failure
   }
 
+  @Test func anImpossiblePartitionCountIsAFinalError() throws {
+    let largest = try PulsarClient.partitionCount(1_000_000, of: "t")
+    #expect(largest == 1_000_000)
+    let error = #expect(throws: PulsarClientError.self) { _ = try PulsarClient.partitionCount(.max, of: "t") }
+    #expect(error?.isRetryable == false)
+  }
+
   @Test("CONNECTED makes a connection; its end fails what waits, and says who closed it")
   func connected() async throws {
     var connected = ProtoCommandConnected()
