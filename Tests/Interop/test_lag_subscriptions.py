@@ -124,8 +124,12 @@ def test_a_broker_can_disable_replicated_subscriptions(tmp_path):
     us, eu = sites.all
     eu.settings["enableReplicatedSubscriptions"] = "false"
     with sites:
-        sites.run("replication", "enable", "acme/orders", "--regions", "us,eu", "--subscriptions")
+        enable = ("replication", "enable", "acme/orders", "--regions", "us,eu")
+        assert "region eu has enableReplicatedSubscriptions=false" in sites.run(*enable, "--subscriptions", code=1)
+        us.admin("GET", "namespaces/acme/orders", ok=(404,))
+        sites.run(*enable)
         for site in sites.all:
+            site.admin("POST", "namespaces/acme/orders/replicateSubscriptions", True)
             site.admin("PUT", f"{path}/subscription/in-{site.name}?replicated=true")
         assert not subscriptions(eu)["in-eu"]["isReplicated"]
         eventually(lambda: reason in sites.run("lag", "--subs", code=None), within=60)

@@ -211,8 +211,22 @@ extension RegionClient {
   /// A region reports on its subscriptions only if all of its brokers can replicate them.
   fileprivate func requireReplicatedSubscriptions() async throws {
     let reports: MeshReports? = try await find(AdminPath.meridian(["mesh", "reports"]))
-    guard reports?.local.subscriptions == nil else { return }
-    throw MeshError("region \(name) runs an earlier release and cannot replicate subscriptions. Upgrade it first")
+    guard reports?.local.subscriptions != nil else {
+      throw MeshError("region \(name) runs an earlier release and cannot replicate subscriptions. Upgrade it first")
+    }
+    struct Member: Decodable {
+      let name: String
+      let settings: [String: String]?
+    }
+    let key: String = "enableReplicatedSubscriptions"
+    let members: [Member]? = try await find(AdminPath.meridian(["brokers"]))
+    let disabled: [String] = (members ?? []).filter { $0.settings?[key] == "false" }.map { $0.name.printable }
+    // A standalone region publishes no settings in its list of brokers.
+    let own: [String: String] = try await settings()
+    guard !disabled.isEmpty || own[key] == "false" else { return }
+    let brokers: String = disabled.isEmpty ? "its brokers" : disabled.joined(separator: ", ")
+    throw MeshError(
+      "region \(name) has \(key)=false, so --subscriptions would not apply there. Set it to true on \(brokers) first")
   }
 
   /// Nil if the region lacks the namespace, or has no policy sync.

@@ -21,7 +21,7 @@ enum SharedSettings {
     ttlDurationDefaultInSeconds defaultRetentionTimeInMinutes defaultRetentionSizeInMB subscriptionExpirationTimeMinutes
     backlogQuotaDefaultLimitBytes backlogQuotaDefaultLimitSecond backlogQuotaDefaultRetentionPolicy replicationStartAt
     isAllowAutoUpdateSchemaEnabled isSchemaValidationEnforced schemaCompatibilityStrategy delayedDeliveryEnabled
-    forceDeleteNamespaceAllowed forceDeleteTenantAllowed publicServiceUrls
+    forceDeleteNamespaceAllowed forceDeleteTenantAllowed publicServiceUrls enableReplicatedSubscriptions
     """.split(whereSeparator: \.isWhitespace).map(String.init)
   /// Lists whose order does not matter.
   static let listKeys: [String] = [
