@@ -116,6 +116,22 @@ def replicated_subscription(near, far):
         yield
 
 
+def truncation(site):
+    """A broker passes the truncation of each partition to its owner, which may run the other release."""
+    path = "persistent/demo/local/truncated"
+    site.admin("PUT", "namespaces/demo/local", {"replication_clusters": [site.name]})
+    site.admin("PUT", f"{path}/partitions", 8)
+    site.admin("PUT", f"{path}/subscription/s")
+    while True:
+        for broker in site.names[:2]:
+            with contextlib.closing(site.client()) as client:
+                client.create_producer("demo/local/truncated").send(b"one")
+            answer = requests.delete(f"http://{broker}/admin/v2/{path}/truncate", timeout=60)
+            assert answer.status_code == 204, answer.text
+            assert site.admin("GET", f"{path}/partitioned-stats")["subscriptions"]["s"]["msgBacklog"] == 0
+        yield
+
+
 @pytest.fixture
 def sites(tmp_path):
     run("certs", "create-ca", "--dir", tmp_path)
@@ -138,7 +154,7 @@ def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
         feature(near, far)
         for feature in (deduplication, schemas, compacted_view, replicated_subscription)
         for near, far in itertools.permutations(sites)
-    ]
+    ] + [truncation(us)]
     loads = [Load(site.url, [f"persistent://demo/orders/{site.name}-{n}" for n in range(2)]) for site in sites]
 
     def check(stage):

@@ -59,7 +59,12 @@ public final class TopicOperations: Sendable {
 
   /// Deletes the closed ledgers that hold only acknowledged data, whatever the retention is.
   public func truncateTopic(_ name: TopicName) async throws {
-    if try await peers.passOn(.truncate, for: name) { return }
+    do {
+      if try await peers.passOn(.truncate, for: name) { return }
+    } catch let error as BrokerError where error.isUnknownOrder {
+      // An owner of an earlier release truncates by trimming, which spares what retention keeps.
+      if try await peers.passOn(.trim, for: name) { return }
+    }
     try await topics.existingTopic(name).maintenance.truncate()
   }
 
