@@ -23,6 +23,8 @@ package struct SimulatedObjectStore: ObjectStore {
   package var hook: @Sendable (Request, _ isDone: Bool) async throws -> Void = { _, _ in }
   /// Every page of a listing announces another one.
   package var hasEndlessListings: Bool = false
+  /// The same for single pages. It runs under the store's lock.
+  package var isPageEndless: @Sendable () -> Bool = { false }
   /// As in MinIO, unfinished uploads are listed only for an exact key.
   package var listsUploadsOfExactKey: Bool = false
   package let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
@@ -76,7 +78,7 @@ package struct SimulatedObjectStore: ObjectStore {
   }
 
   private func page<Item>(_ items: [Item], after token: String?, by key: (Item) -> String) -> ObjectPage<Item> {
-    if hasEndlessListings { return ObjectPage(items: [], next: "more") }
+    if hasEndlessListings || isPageEndless() { return ObjectPage(items: [], next: "more") }
     let rest: [Item] = items.filter { key($0) > token ?? "" }.sorted { key($0) < key($1) }
     return ObjectPage(items: Array(rest.prefix(2)), next: rest.count > 2 ? key(rest[1]) : nil)
   }

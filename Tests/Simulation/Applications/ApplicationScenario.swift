@@ -176,6 +176,10 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       }
       calm = max(calm, stage.now + time + length)
     }
+    guard story.has(.faults), story.has(.offload), dice.percent(50) else { return }
+    let outage: TimeAmount = stage.milliseconds(500...3000)
+    dice.pick(StoreFault.allCases).inject(into: dice.pick(admin.regions), for: outage)
+    calm = max(calm, stage.now + outage)
   }
 
   // MARK: Failovers

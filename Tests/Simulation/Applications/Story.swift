@@ -64,7 +64,12 @@ struct Story {
     ([.refillActive, .restart, .forcedFailover], [.deduplication], []),
   ]
 
-  static let milestones: [String] = Feature.allCases.map { "feature \($0)" } + Step.allCases.map { "step \($0)" }
+  static let milestones: [String] = {
+    let features: [String] = Feature.allCases.map { "feature \($0)" }
+    let steps: [String] = Step.allCases.map { "step \($0)" }
+    let faults: [String] = StoreFault.allCases.map(\.rawValue)
+    return features + steps + faults
+  }()
 
   private(set) var steps: [Step]
   private var features: Set<Feature>

@@ -8,10 +8,12 @@ struct MemoryArchives: LedgerArchives {
   private let archive: ObjectArchive
 
   init(of region: RegionLife, on machine: Machine) {
-    let store: SimulatedObjectStore = region.objects.hooked { [stage = region.stage] request, isDone in
+    var store: SimulatedObjectStore = region.objects.hooked { [stage = region.stage] request, isDone in
       try await pause(for: stage.milliseconds(1...10))
+      while StoreFault.hangingStore.strikes(in: region) { try await pause(for: TimeAmount.milliseconds(100)) }
       if isDone, case .read = request { stage.tally.note(.offload) }
     }
+    store.isPageEndless = { StoreFault.endlessListing.strikes(in: region) }
     archive = OffloadEngine(incarnation: UInt64(region.number), on: machine.process).archive(
       in: store, store: store.name)
   }

@@ -18,6 +18,8 @@ final class RegionLife: @unchecked Sendable {
   let metadata = MetadataServer()
   let issuer: TokenIssuer?
   let objects: SimulatedObjectStore = SimulatedObjectStore()
+  /// How many faults of each kind are in progress.
+  var storeFaults: [StoreFault: Int] = [:]
   private(set) var bookies: [BookieHost] = []
   private(set) var brokers: [BrokerHost] = []
   var application: Application?
