@@ -64,7 +64,7 @@ struct CachedReader: Sendable {
       guard block.bytes.count - (2 << 20) <= engine.configuration.largestEntryBytes else {
         throw object.error(
           FormatError(
-            .invalid, "it has a block of \(block.bytes.count) bytes, which is more than maxMessageSize allows"))
+            .invalid, "it has a block of \(block.bytes.count) bytes, which is more than any message needs"))
       }
       bytes += block.bytes.count
     }

@@ -15,8 +15,9 @@ package final class OffloadEngine: Sendable {
     package var concurrentUploads: Int = 2
     /// Range reads in flight to one store.
     package var concurrentReads: Int = 16
-    /// A block that could only hold a larger entry is not read, because a store can describe blocks of any size.
-    package var largestEntryBytes: Int = 32 << 20
+    /// A block that could only hold a larger entry is not read, because a store can describe blocks of any size. This is
+    /// the highest `maxMessageSize`, since the setting may have been higher when an entry was stored.
+    package var largestEntryBytes: Int = 60 << 20
     /// The sweep leaves younger objects and uploads alone.
     package var sweepGraceMs: Int64 = 24 * 3_600_000
     /// Owners of a ledger must agree on it to resume each other's uploads, so it is not a setting.

@@ -26,9 +26,7 @@ final class TieredStorage: Sendable {
     (self.configuration, self.policies) = (configuration, policies)
     (defaults, doorkeeper) = (broker.offload, broker.doorkeeper)
     registry = OffloadPlaceRegistry(metadata: metadata)
-    var engine: OffloadEngine.Configuration = configuration.engine
-    engine.largestEntryBytes = max(engine.largestEntryBytes, broker.maxMessageSize)
-    stores = OpenStores(incarnation: broker.incarnation, configuration: engine)
+    stores = OpenStores(incarnation: broker.incarnation, configuration: configuration.engine)
   }
 
   func close() async throws { try await stores.close() }

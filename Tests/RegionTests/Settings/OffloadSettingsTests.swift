@@ -34,6 +34,13 @@ import Testing
     #expect(configuration.keysWithoutMeaning.count == 3 && configuration.fileWarnings.count == 1)
   }
 
+  @Test func noMessageCanBeTooLargeToReadFromAStore() throws {
+    let readable: Int = try broker([:]).tieredStorage.engine.largestEntryBytes
+    let larger: StandaloneConfiguration? = try? broker(["maxMessageSize": "\(readable + 1)"])
+    let accepted: Int = larger?.broker.maxMessageSize ?? 0
+    #expect(accepted <= readable)
+  }
+
   @Test func aSizeIsNotTakenForATime() {
     let error = "\(KeyClassification.unknown("managedLedgerOffloadThresholdInSecondsMB"))"
     #expect(!error.contains("InSeconds`"))
