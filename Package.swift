@@ -68,6 +68,7 @@ let targets: [Target] = [
   // Floor 1
   floor("Bytes", []),
   floor("Queues", []),
+  floor("Election", [], cold),
 
   // Floor 2
   floor("EventLoops", ["CLinux", "Bytes", "Queues"]),
@@ -233,6 +234,7 @@ let targets: [Target] = [
     swiftSettings: strict),
   tests("Bytes", []),
   tests("Queues", []),
+  tests("Election", []),
   tests("EventLoops", ["Bytes", "Queues"]),
   tests("Telemetry", ["Bytes"]),
   tests("Protobuf", ["Bytes"]),

@@ -1,17 +1,20 @@
 #!/usr/bin/env python3
-"""Shows that the topic simulation finds deliberate mistakes.
+"""Shows that the topic simulation and the tests of elections find deliberate mistakes.
 
 All go into one copy of the sources, each behind a switch, so that one build serves them all.
 """
 
 import argparse
+import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from mistakes import MISTAKES, SEEDS
+from election_mistakes import ELECTION
+from mistakes import MISTAKES, SEEDS, Mistake
 from simulate import ROOT, run_all, run_process
 
 COPY = ROOT / ".build/mutants"
@@ -19,16 +22,28 @@ COPY = ROOT / ".build/mutants"
 NAMES = list(dict.fromkeys(mistake[0] for mistake in MISTAKES))
 SWITCH = '\nimport Glibc\nprivate let mutant = getenv("MERIDIAN_MUTANT").flatMap { Int(String(cString: $0)) }\n'
 
+# Election depends on nothing, so its mutants need no build of the other modules.
+ELECTION_PACKAGE = """// swift-tools-version: 6.2
+import PackageDescription
+let package = Package(name: "Mutants", targets: [
+  .target(name: "Election"), .target(name: "TestSupport"),
+  .testTarget(name: "ElectionTests", dependencies: ["Election", "TestSupport"])])
+"""
+ELECTION_SUPPORT = """import Testing
+extension Trait where Self == ParallelizationTrait { public static var oneCore: Self { .serialized } }
+"""
 
-def mutated() -> dict[Path, str]:
+
+def mutated(mistakes: list[Mistake], folder: str) -> dict[Path, str]:
     """The text of each file that has mistakes."""
+    names = list(dict.fromkeys(mistake[0] for mistake in mistakes))
     texts: dict[Path, str] = {}
-    for name, file, piece, replacement in MISTAKES:
-        number = NAMES.index(name)
-        (path,) = (ROOT / "Sources").rglob(f"{file}.swift")
+    for name, file, piece, replacement in mistakes:
+        number = names.index(name)
+        (path,) = (ROOT / folder).rglob(f"{file}.swift")
         parts = re.split(r"\s+".join(map(re.escape, piece.split())), texts.get(path) or path.read_text() + SWITCH)
         if len(parts) == 1:
-            sys.exit(f"mistakes.py: '{name}' needs `{piece}` in {path.name}; adapt it to the code")
+            sys.exit(f"The mistake '{name}' needs `{piece}` in {path.name}; adapt it to the code")
         texts[path] = replacement.replace("ON", f"(mutant == {number})").replace("@", piece).join(parts)
     return texts
 
@@ -60,16 +75,60 @@ def hunt(binary: Path, number: int, name: str) -> bool:
     return False
 
 
+def build_election(texts: dict[Path, str]) -> Path:
+    copy = ROOT / ".build/election-mutants"
+    for folder in ("Sources/Election", "Tests/ElectionTests"):
+        shutil.rmtree(copy / folder, ignore_errors=True)
+        shutil.copytree(ROOT / folder, copy / folder)
+    support = {ROOT / "Package.swift": ELECTION_PACKAGE, ROOT / "Sources/TestSupport/Cores.swift": ELECTION_SUPPORT}
+    for path, text in (texts | support).items():
+        (copy / path.relative_to(ROOT)).parent.mkdir(exist_ok=True)
+        (copy / path.relative_to(ROOT)).write_text(text)
+    subprocess.run(["swift", "build", "--quiet", "--build-tests"], cwd=copy, check=True)
+    return copy / ".build/debug/MutantsPackageTests.xctest"
+
+
+def failing_election_test(binary: Path, number: int) -> str | None:
+    """The first test that fails with that mistake. The random faults are left out: each mistake has a directed test."""
+    command = [str(binary), "--testing-library", "swift-testing", "--skip", "RandomFaultTests"]
+    environment = os.environ | {"MERIDIAN_MUTANT": str(number)}
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
+        for line in run.stdout or []:
+            if found := re.search(r"Test (\w+)\S* recorded an issue", line):
+                run.kill()
+                return found[1]
+    return "a crash" if run.returncode else None
+
+
+def hunt_election(texts: dict[Path, str], words: list[str]) -> list[bool]:
+    names = dict.fromkeys(mistake[0] for mistake in ELECTION)
+    chosen = [(number, name) for number, name in enumerate(names) if any(w in f"election: {name}" for w in words)]
+    if not chosen:
+        return []
+    binary = build_election(texts)
+    if test := failing_election_test(binary, -1):
+        sys.exit(f"The tests of Election fail without a mistake: {test}")
+    caught = []
+    for number, name in chosen:
+        test = failing_election_test(binary, number)
+        print(f"caught   election: {name}: {test}" if test else f"SURVIVED election: {name}", flush=True)
+        caught.append(test is not None)
+    return caught
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("words", nargs="*", default=[""], help="only mistakes with one of these in their name")
     parser.add_argument("--check", action="store_true", help="only look whether each still fits the code")
     options = parser.parse_args()
-    texts = mutated()
+    texts = mutated(MISTAKES, "Sources")
+    election = mutated(ELECTION, "Sources/Election")
     if options.check:
         return 0
-    binary = build(texts)
-    caught = [hunt(binary, *mistake) for mistake in enumerate(NAMES) if any(w in mistake[1] for w in options.words)]
+    caught = hunt_election(election, options.words)
+    if chosen := [mistake for mistake in enumerate(NAMES) if any(w in mistake[1] for w in options.words)]:
+        binary = build(texts)
+        caught += [hunt(binary, *mistake) for mistake in chosen]
     print(f"{sum(caught)} of {len(caught)} mistakes were caught")
     return 0 if all(caught) else 1
 

@@ -1,0 +1,68 @@
+/// An entry for the audit log.
+package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
+  package enum Refusal: String, Sendable {
+    case notEnabled = "automatic failover is not enabled"
+    case stillEnabled = "automatic failover is still enabled"
+    case invalid = "the voters or the record are not valid"
+    case oldTerm = "this voter has promised a later term"
+    case notLeader = "this broker does not lead its region"
+    case notHolder = "this region is not the active one"
+    case notStandby = "this voter is not a standby"
+    case notEligible = "the standby may lack acknowledged messages"
+    case noStandby = "no healthy standby is eligible"
+    case sick = "this region cannot write to its storage"
+    case damped = "the namespace has moved too recently"
+    case noMajority = "no other voter agreed in time"
+  }
+
+  package enum Absence: String, Sendable {
+    case silent = "it does not answer"
+    case stalled = "it does not confirm messages"
+  }
+
+  case enabled(holder: String)
+  case configured(ElectionPolicy)
+  /// A majority knows that the mode is no longer enforcing.
+  case leaseLifted
+  case forgotten
+  case enrolled(term: Term)
+  case ordered(ElectionCause)
+  case voted(for: String, term: Term, ElectionCause)
+  case elected(term: Term, ElectionCause)
+  case promoted(from: String, ElectionCause)
+  case steppedDown(term: Term)
+  case handingOver(to: String, ElectionCause)
+  case failingBack(to: String)
+  case excluded(standby: String, Absence)
+  case restored(standby: String)
+  case overruled(term: Term)
+  case refused(Refusal)
+  /// An automatic move was due, and is not made.
+  case withheld(ElectionCause, Refusal)
+  indirect case observed(ElectionDecision)
+
+  package var description: String {
+    switch self {
+    case .enabled(let holder): "enabled with \(holder) active: an operator ordered it"
+    case .configured(let policy):
+      "set to \(policy.mode.rawValue), continuing alone \(policy.continuesAlone ? "on" : "off"), "
+        + "failback \(policy.failsBack ? "on" : "off"): an operator ordered it"
+    case .leaseLifted: "serves without a lease: a majority knows that failover is no longer automatic"
+    case .forgotten: "deleted its vote: an operator disabled automatic failover"
+    case .enrolled(let term): "enrolled in term \(term): it had no vote, and both regions sent theirs"
+    case .ordered(let cause): "stands for election: \(cause.explanation)"
+    case .voted(let region, let term, let cause): "voted for \(region) in term \(term): \(cause.explanation)"
+    case .elected(let term, let cause): "won term \(term): \(cause.explanation)"
+    case .promoted(let region, let cause): "took over from \(region): \(cause.explanation)"
+    case .steppedDown(let term): "stopped serving: the election has moved on to term \(term)"
+    case .handingOver(let region, let cause): "hands over to \(region): \(cause.explanation)"
+    case .failingBack(let region): "fails back to \(region): it has been healthy for ten minutes"
+    case .excluded(let standby, let absence): "continues without \(standby): \(absence.rawValue)"
+    case .restored(let standby): "made \(standby) eligible: it has every acknowledged message"
+    case .overruled(let term): "turned elections off in term \(term): an operator forced a failover without a majority"
+    case .refused(let refusal): "refused a command: \(refusal.rawValue)"
+    case .withheld(let cause, let refusal): "does not fail over although \(cause.explanation): \(refusal.rawValue)"
+    case .observed(let decision): "only observed: \(decision)"
+    }
+  }
+}

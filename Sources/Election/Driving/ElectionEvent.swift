@@ -1,0 +1,43 @@
+/// What happens to an ``Elector``.
+package enum ElectionEvent<Home: ElectedHome>: Sendable {
+  case tick
+  /// - Parameter from: the authenticated sender.
+  case received(ElectionMessage<Home>, from: String)
+  /// The last ``ElectionAction/store(_:)`` is durable.
+  case stored
+  /// No other elector of this voter starts before that time.
+  case leads(until: BootTime)
+  case writeCheck(passed: Bool)
+  case report(namespace: String, ElectionReport<Home>)
+  /// Answered by a decision, which is ``ElectionDecision/refused(_:)`` if the command has no effect.
+  case command(namespace: String, ElectionCommand<Home>)
+}
+
+/// What the active region tells its elector about a namespace.
+package enum ElectionReport<Home: ElectedHome>: Sendable {
+  /// Receipts have waited for this standby for ``ElectionTiming/alone``.
+  case stalled(standby: String)
+  /// The standby's backlog is so short that producers could wait for it. Repeat it until the standby is eligible.
+  case close(standby: String)
+  /// Answers ``ElectionTask/catchUp(standby:_:)``.
+  case caughtUp(standby: String, ElectionTicket)
+  /// Answers ``ElectionTask/promote(_:term:sources:)``.
+  case promoted(term: Term, Home)
+  case homeChanged(Home)
+}
+
+package enum ElectionCommand<Home: ElectedHome>: Sendable {
+  /// For each of the three voters, with the same mandate.
+  case enable(Mandate<Home>)
+  /// For the holder. The mode `off` disables elections. The voters cannot be changed.
+  case configure(ElectionPolicy)
+  /// For the holder.
+  /// - Parameter isDrained: no broker serves producers or consumers any more, and the target has every message.
+  case handOver(to: String, isDrained: Bool)
+  /// For a standby, when the holder is lost. It takes a vote, but neither damping nor observing prevents it.
+  case takeOver(acceptsLoss: Bool)
+  /// For a region that has no majority. It turns elections off, and the old holder serves until it hears of that.
+  case overrule
+  /// For each voter, once elections are off.
+  case forget
+}

@@ -1,0 +1,136 @@
+/// One voter's part in the elections of all its namespaces: that of a region's leader broker, or of a witness.
+///
+/// Of three voters, the holder of a namespace serves only while another one has promised not to vote for a rival. The
+/// value has no clock or I/O: it takes events and returns actions.
+package struct Elector<Home: ElectedHome>: Sendable {
+  private var site: Site<Home>
+  private var seats: Seats<Home>
+  private var enrolment: Enrolment<Home> = Enrolment()
+  private var leadsUntil: BootTime
+  private var health: (isSick: Bool, mustHandOver: Bool) = (false, false)
+
+  /// - Parameters:
+  ///   - run: a random number for this start.
+  ///   - stored: read after the previous elector of this voter has lost the ability to write. A vote that is not well
+  ///     formed counts as lost.
+  package init(name: String, run: UInt64, stored: [String: StoredVote<Home>], leadsUntil: BootTime, now: BootTime) {
+    (site, seats, self.leadsUntil) = (Site(name: name, run: run, now: now), Seats(run: run), leadsUntil)
+    for (namespace, vote) in stored where vote.isWellFormed && vote.mandate.policy.voters.contains(name) {
+      seats.add(vote, for: namespace, &site)
+    }
+  }
+
+  package var leases: LeaseTable { seats.table }
+  /// How often a namespace has been worked on. Renewals alone do not raise it.
+  package var visits: Int { seats.visits }
+
+  package func status(of namespace: String) -> ElectionStatus<Home>? {
+    guard let voter = seats.all[namespace]?.voter else { return nil }
+    return ElectionStatus(
+      vote: voter.stored,
+      silentVoters: voter.mandate.policy.voters.filter { site.peers[$0]?.condition.isAnswering == false },
+      dampedFor: max(voter.nextMove - site.now, 0))
+  }
+
+  package mutating func handle(_ event: ElectionEvent<Home>, at now: BootTime) -> [ElectionAction<Home>] {
+    site.now = max(site.now, now)
+    // The next leader waits out only the promises that were made before it started.
+    let isLeading: Bool = site.now < leadsUntil
+    switch event {
+    case .stored: site.outbox.writeFinished()
+    case .leads(let until): leadsUntil = until
+    case .writeCheck(let passed): site.sickSince = passed ? nil : site.sickSince ?? site.now
+    case .tick: break
+    case .received(let message, let sender):
+      if isLeading, sender != site.name, message.isWellFormed { receive(message, from: sender) }
+    case .report(let namespace, let report):
+      if isLeading { seats.visit(namespace, &site) { seat, site in seat.holder?.take(report, &seat.voter, &site) } }
+    case .command(let namespace, let command):
+      site.namespace = namespace
+      if let refusal = isLeading ? obey(command, in: namespace) : .notLeader { site.audit(.refused(refusal)) }
+    }
+    if isLeading { advance() }
+    return site.outbox.drain()
+  }
+
+  private mutating func advance() {
+    var hasChanged: Bool = health != (site.sickSince != nil, site.mustHandOver)
+    health = (site.sickSince != nil, site.mustHandOver)
+    let peers: [String] = site.peers.keys.sorted()
+    for peer in peers where site.peers[peer]?.assess(at: site.now) == true { hasChanged = true }
+    seats.visitDue(orAll: hasChanged, &site)
+    for peer in peers { Renewals.send(to: peer, seats, &site) }
+  }
+
+  private mutating func receive(_ message: ElectionMessage<Home>, from sender: String) {
+    switch message {
+    case .renewal(let renewal):
+      Renewals.answer(renewal, from: sender, &seats, &site)
+      for claim in renewal.claims where seats.all[claim.namespace] == nil && claim.mandate.holder == sender {
+        site.namespace = claim.namespace
+        enrolment.ask(about: claim.mandate, &site)
+      }
+    case .grant(let grant): Renewals.take(grant, from: sender, &seats, &site)
+    case .notes(let notes): for note in notes { receive(note, from: sender) }
+    }
+  }
+
+  private mutating func receive(_ note: ElectionMessage<Home>.Note, from sender: String) {
+    guard seats.admits(sender, to: note.namespace, showing: note.body.mandate) else { return }
+    guard seats.all[note.namespace] == nil else {
+      return seats.visit(note.namespace, &site) { seat, site in seat.receive(note.body, from: sender, &site) }
+    }
+    site.namespace = note.namespace
+    if case .ask(let ask) = note.body { enrolment.ask(about: ask.mandate, &site) }
+    guard case .enrolment(site.run, let answer) = note.body, seats.all.count < ElectionLimits.namespaces,
+      let vote = enrolment.take(answer, from: sender, site)
+    else { return }
+    install(vote, for: note.namespace)
+    site.audit(.enrolled(term: vote.promised))
+  }
+
+  private mutating func obey(_ command: ElectionCommand<Home>, in namespace: String) -> ElectionDecision.Refusal? {
+    var refusal: ElectionDecision.Refusal? = .notEnabled
+    switch command {
+    case .enable(let mandate): return enable(mandate, in: namespace)
+    case .forget: return forget(namespace)
+    case .configure(let policy): seats.visit(namespace, &site) { refusal = $0.configure(policy, &$1) }
+    case .takeOver(let acceptsLoss):
+      seats.visit(namespace, &site) { refusal = $0.takeOver(acceptsLoss: acceptsLoss, &$1) }
+    case .overrule: seats.visit(namespace, &site) { refusal = $0.overrule(&$1) }
+    case .handOver(let region, let isDrained):
+      seats.visit(namespace, &site) { seat, site in
+        refusal =
+          seat.holder == nil ? .notHolder : seat.holder?.handOver(to: region, isDrained: isDrained, seat.voter, &site)
+      }
+    }
+    return refusal
+  }
+
+  private mutating func enable(_ mandate: Mandate<Home>, in namespace: String) -> ElectionDecision.Refusal? {
+    guard mandate.isWellFormed, mandate.policy.voters.contains(site.name), ElectionLimits.allows(namespace),
+      seats.all.count < ElectionLimits.namespaces
+    else { return .invalid }
+    if let old = seats.all[namespace]?.voter.stored {
+      guard old.mandate.isDisabled else { return .stillEnabled }
+      guard old.promised < mandate.version.term else { return .oldTerm }
+    }
+    install(StoredVote(promised: mandate.version.term, mandate: mandate), for: namespace)
+    site.audit(.enabled(holder: mandate.holder))
+    return nil
+  }
+
+  private mutating func forget(_ namespace: String) -> ElectionDecision.Refusal? {
+    guard let mandate = seats.all[namespace]?.voter.mandate else { return .notEnabled }
+    guard mandate.isDisabled else { return .stillEnabled }
+    seats.remove(namespace, &site)
+    site.outbox.store(nil, for: namespace)
+    site.audit(.forgotten)
+    return nil
+  }
+
+  private mutating func install(_ vote: StoredVote<Home>, for namespace: String) {
+    seats.add(vote, for: namespace, &site)
+    site.outbox.store(vote, for: namespace)
+  }
+}
