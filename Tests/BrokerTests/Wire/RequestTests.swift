@@ -131,7 +131,8 @@ import Testing
         return try await client.receive(.getOrCreateSchemaResponse).getOrCreateSchemaResponse
       }
       let a = #"{"name":"a","type":"int"}"#
-      #expect(try await register(a).errorCode == .topicNotFound)
+      // The topic does not exist yet.
+      #expect(Array(try await register(a).schemaVersion) == [0, 0, 0, 0, 0, 0, 0, 0])
       try await client.producer(topic)
       #expect(Array(try await register(a).schemaVersion) == [0, 0, 0, 0, 0, 0, 0, 0])
       #expect(Array(try await register(#"\#(a),{"name":"b","type":"int","default":0}"#).schemaVersion).last == 1)
