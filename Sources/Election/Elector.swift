@@ -2,6 +2,16 @@
 ///
 /// Of three voters, the holder of a namespace serves only while another one has promised not to vote for a rival. The
 /// value has no clock or I/O: it takes events and returns actions.
+///
+/// Safety also depends on rules that only the caller can keep:
+/// 1. A voter has one elector at a time. It leads no longer than its metadata lease, and writes only under the leader key.
+/// 2. The time is `CLOCK_BOOTTIME`, read at each check. A cached time would be stale after a pause.
+/// 3. Votes never go back, so they are not restored from a backup.
+/// 4. A namespace that needs a lease gives no receipt and dispatches nothing without a permit.
+/// 5. Every broker of the winner and of its source applies the promised term before a takeover collects messages.
+/// 6. A handover counts as drained only when every broker has parked its clients.
+/// 7. A catch-up takes its mark only when every broker uses a permit that awaits the standby.
+/// 8. Only the mandate changes the active region of a namespace that needs a lease.
 package struct Elector<Home: ElectedHome>: Sendable {
   private var site: Site<Home>
   private var seats: Seats<Home>
