@@ -157,12 +157,18 @@ def test_a_slow_loris_on_each_port(tmp_path, dial):
 
 
 def test_a_flood_of_handshakes(strict, dial):
-    context, done, began = ssl.create_default_context(cafile=strict.ca), 0, time.monotonic()
+    outgoing = ssl.MemoryBIO()
+    with pytest.raises(ssl.SSLWantReadError):
+        ssl.create_default_context(cafile=strict.ca).wrap_bio(
+            ssl.MemoryBIO(), outgoing, server_hostname="localhost"
+        ).do_handshake()
+    hello, done, began = outgoing.read(), 0, time.monotonic()
     with counted(strict, "handshakes", 100):
-        for _ in range(1000):
-            with contextlib.suppress(OSError):
-                context.wrap_socket(dial(strict.tls_port).socket, server_hostname="localhost").close()
-                done += 1
+        # On a busy machine, whole handshakes in a row would stay below the limit.
+        for _ in range(100):
+            for one in [dial(strict.tls_port, start=hello) for _ in range(10)]:
+                with contextlib.suppress(ConnectionError), contextlib.closing(one):
+                    done += one.socket.recv(1) == hello[:1]
         assert 20 <= done <= 20 * (time.monotonic() - began + 2)
 
 
