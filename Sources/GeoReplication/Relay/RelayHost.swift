@@ -233,7 +233,9 @@ final class RelayHost: TopicRelay, OwingSender, @unchecked Sendable {
       guard let terms = grant.terms[rules.local.region], terms.incarnation == rules.local.incarnation,
         terms.gaps.count > 0, !terms.isDirect
       else { continue }
-      if topic.noteGaps(terms.gaps.records, from: grant.origin.region) { epochs.received += 1 }
+      let gaps: [ReplicationGap] = grant.gapsToRecord(
+        in: rules.local.region, during: rules.order, hasEntries: topic.watermarks[grant.origin] != nil)
+      if topic.noteGaps(gaps, from: grant.origin.region) { epochs.received += 1 }
     }
     let news: RelayTable.News = table.merge(other, local: rules.local, includes: rules.includes)
     if news.hasEpoch { epochs.received += 1 }

@@ -1,4 +1,5 @@
 import Access
+import Catalog
 import Statistics
 import TopicLog
 
@@ -38,6 +39,18 @@ struct RelayGrant: Sendable, Equatable {
   var isWaiting: Bool = false
 
   func isNewer(than other: RelayGrant?) -> Bool { other.map { (epoch, version) > ($0.epoch, $0.version) } ?? true }
+
+  /// The gaps that `region` records. An origin can find a copy empty just before it gets the order to refill it. It then
+  /// withdraws that gap and sends its history, but nothing would remove the region's record. Later grants repeat a gap that stays.
+  ///
+  /// - Parameter hasEntries: whether the region stores any entry of the origin.
+  func gapsToRecord(in region: String, during order: RefillOrder?, hasEntries: Bool) -> [ReplicationGap] {
+    let records: [ReplicationGap] = terms[region]?.gaps.records ?? []
+    guard let order, order.purpose == .refill, order.region == region, !order.lostRegions.contains(origin.region),
+      !hasEntries
+    else { return records }
+    return records.filter { $0.reason != .deleted && $0.reason != .startsAtLatest }
+  }
 
   /// Replaces the content with `current`, and raises the version and the epoch as necessary.
   ///
