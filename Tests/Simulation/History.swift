@@ -188,7 +188,10 @@ final class History {
 
   // MARK: Rules
 
-  private func place(_ record: Record, at id: MessageID, in region: RegionLife) {
+  private func place(_ record: Record, at shown: MessageID, in region: RegionLife) {
+    // A consumer that moves after a cumulative acknowledgement sees the same entries in a higher epoch.
+    var id: MessageID = shown
+    id.ledgerID = ClientMessageIDs.stored(Position(ledgerID: shown.ledgerID, entryID: shown.entryID)).ledgerID
     if let known = record.positions.updateValue(id, forKey: region.number) {
       if known != id { stage.fail("R1: \(record) is twice in \(region.name), at \(known) and \(id)") }
       return
