@@ -1,11 +1,12 @@
 import Access
 import Catalog
 import Statistics
+import TestSupport
 import Testing
 
 @testable import GeoReplication
 
-@Suite struct GrantedGapTests {
+@Suite(.oneCore) struct GrantedGapTests {
   private let all: [ReplicationGap.Reason] = [.lost, .deleted, .startsAtLatest, .skipped]
 
   private func recorded(during order: RefillOrder?, hasEntries: Bool = false) -> [ReplicationGap.Reason] {
