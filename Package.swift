@@ -101,7 +101,7 @@ let targets: [Target] = [
 
   // Floor 5
   floor("ObjectStore", ["COpenSSL", "Credentials", "HTTP", "Inputs", "JSONCoding", "Transport"] + ground, cold),
-  floor("Catalog", ["AdminAPI", "Inputs", "JSONCoding", "MetadataStore"] + ground, cold),
+  floor("Catalog", ["AdminAPI", "Election", "Inputs", "JSONCoding", "MetadataStore"] + ground, cold),
   floor("Bookie", ["CLinux", "BookieWire", "Checksums", "MetadataStore", "Transport", "RocksDB"] + ground),
   floor(
     "Ledgers", ["BookieWire", "Checksums", "MetadataStore", "Transport", "Protobuf"] + ground, exclude: ["Protos"]),
@@ -121,12 +121,12 @@ let targets: [Target] = [
   floor("Proxy", ["Catalog", "Console", "HTTP", "Inputs", "Ownership", "PulsarWire", "Transport"] + ground, cold),
   floor(
     "Compaction", ["Checksums", "Compression", "Ledgers", "Protobuf", "PulsarWire", "TopicLog"] + ground, early),
-  floor("Statistics", ["Catalog", "JSONCoding", "LogModel", "Transport"] + ground, cold),
+  floor("Statistics", ["Catalog", "Election", "JSONCoding", "LogModel", "Transport"] + ground, cold),
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
   // Floor 8
   floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
-  floor("Failover", ["Catalog", "LogModel", "Statistics"] + ground, cold),
+  floor("Failover", ["Catalog", "Election", "LogModel", "Statistics"] + ground, cold),
   floor(
     "Subscriptions",
     ["Access", "Catalog", "Compaction", "MetadataStore", "Protobuf", "PulsarWire", "Statistics", "TopicLog"] + ground,
@@ -136,45 +136,40 @@ let targets: [Target] = [
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Compaction", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf", "PulsarWire",
-      "Schemas",
-      "Statistics",
-      "Subscriptions",
-      "TopicLog", "Transport", "Verification",
+      "Access", "Catalog", "Compaction", "Election", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf",
+      "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
     ] + ground, early),
 
   // Floor 10
   floor(
     "Broker",
     [
-      "Access", "Catalog", "Checksums", "Credentials", "Failover", "Inputs", "JSONCoding", "Ledgers", "LinkWire",
-      "MetadataStore", "Ownership",
-      "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Topics", "Transport",
-      "Verification",
+      "Access", "Catalog", "Checksums", "Credentials", "Election", "Failover", "Inputs", "JSONCoding", "Ledgers",
+      "LinkWire", "MetadataStore", "Ownership", "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
+      "TopicLog", "Topics", "Transport", "Verification",
     ] + ground, cold),
 
   floor(
     "GeoReplication",
     [
-      "Access", "AdminClient", "Catalog", "Compaction", "Credentials", "Failover", "JSONCoding", "LinkWire",
-      "MetadataStore",
-      "Protobuf", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics", "Transport",
+      "Access", "AdminClient", "Catalog", "Compaction", "Credentials", "Election", "Failover", "JSONCoding", "LinkWire",
+      "MetadataStore", "Protobuf", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics",
+      "Transport",
     ] + ground, exclude: ["Protos"], early),
 
   // Floor 11
   floor(
     "MeshHealth",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Failover", "Inputs", "JSONCoding", "LinkWire", "MetadataStore",
-      "PulsarClient",
-      "Statistics", "Transport",
+      "AdminAPI", "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "LinkWire", "MetadataStore",
+      "PulsarClient", "Statistics", "Transport",
     ] + ground, cold),
 
   floor(
     "MeshOperations",
     [
-      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "HTTP", "Inputs", "JSONCoding",
-      "LogModel", "MeshHealth", "PulsarClient", "PulsarWire", "Statistics", "Transport", "Verification",
+      "Access", "AdminAPI", "AdminClient", "Catalog", "Credentials", "Election", "Failover", "HTTP", "Inputs",
+      "JSONCoding", "LogModel", "MeshHealth", "PulsarClient", "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 12
@@ -182,9 +177,9 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
-      "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "MeshHealth", "MeshOperations",
-      "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
-      "Transport", "Verification",
+      "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "MeshHealth",
+      "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics",
+      "Subscriptions", "TopicLog", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 13
@@ -192,16 +187,16 @@ let targets: [Target] = [
     "Region",
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
-      "Credentials", "DataDirectories", "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire", "MeshHealth",
-      "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics", "Transport",
-      "YAML",
+      "Credentials", "DataDirectories", "Election", "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire",
+      "MeshHealth", "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics",
+      "Transport", "YAML",
     ] + ground, cold),
 
   // Floor 14
   floor(
     "Mesh",
     [
-      "AdminClient", "Catalog", "Credentials", "DataDirectories", "Inputs", "JSONCoding", "MeshHealth",
+      "AdminClient", "Catalog", "Credentials", "DataDirectories", "Election", "Inputs", "JSONCoding", "MeshHealth",
       "MeshOperations", "Statistics", "Transport", "YAML",
     ] + ground, cold),
 
@@ -210,8 +205,8 @@ let targets: [Target] = [
     "ClientCommands",
     [
       "AdminAPI", "AdminClient", "CBuildInfo", "Catalog", "Commands", "Compression", "Console", "Credentials",
-      "Failover", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient", "PulsarWire",
-      "Statistics", "Transport", "Verification",
+      "Election", "Failover", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient",
+      "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 16

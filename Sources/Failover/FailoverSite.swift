@@ -51,6 +51,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var pending: [String] = []
   /// How many more failovers are possible before the epochs must be reset; nil from a release that cannot reset them.
   package var epochsLeft: Int?
+  /// Nil if the region has no vote on the namespace.
+  package var auto: AutoFailoverState?
 
   package init(namespace: String, region: String, home: NamespaceHome, address: BrokerAddress, destinations: [String]) {
     (self.namespace, self.region, self.home) = (namespace, region, home)

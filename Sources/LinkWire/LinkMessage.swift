@@ -23,6 +23,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case clientQuery = 17
   case orderTurn = 20
   case owedEntries = 21
+  case election = 25
 }
 
 /// A request that one region sends to another over a link.

@@ -11,6 +11,8 @@ package struct ElectionPolicy: Codable, Hashable, Sendable {
   package var mode: Mode
   package var continuesAlone: Bool
   package var failsBack: Bool
+  /// The operator has accepted a policy other than a synchronous quorum. Elections do not depend on it.
+  package var allowsLoss: Bool = false
 
   package init(
     regions: [String], witness: String?, mode: Mode = .enforcing, continuesAlone: Bool = false, failsBack: Bool = false

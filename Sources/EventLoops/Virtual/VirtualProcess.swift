@@ -7,6 +7,7 @@ public final class VirtualProcess: EventLoopGroup, @unchecked Sendable {
 
   /// How far its wall clock is ahead of the world's, in milliseconds.
   public var clockErrorMs: Int64 = 0
+  package var bootClock: VirtualBootClock = VirtualBootClock()
   /// What it has instead of sockets: see `VirtualNetwork` of Transport.
   public var network: AnyObject?
   /// Called on each of its loops after every turn.

@@ -530,6 +530,37 @@ public struct LinkTrust: Message {
   }
 }
 
+/// From one voter of automatic failover to another. Reply: Done.
+public struct LinkElection: Message {
+  /// An ElectionMessage, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _body == nil { return "Election.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(10, _body)
+  }
+}
+
 /// Asks for the receiver's public keys, CAs and CRLs. Refused unless the namespace shares credentials with the sender.
 public struct LinkCredentials: Message {
   public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }

@@ -1,0 +1,67 @@
+import Catalog
+import Election
+
+/// What one voter knows about the automatic failover of a namespace.
+package struct AutoFailoverState: Codable, Hashable, Sendable {
+  /// An entry of the voter's audit log.
+  package struct Decision: Codable, Hashable, Sendable {
+    package var atMs: Int64
+    /// The name of the case of ``ElectionDecision``, such as `promoted`, `withheld` or `observed`.
+    package var kind: String
+    /// What was decided, and why.
+    package var text: String
+
+    package init(atMs: Int64, kind: String, text: String) { (self.atMs, self.kind, self.text) = (atMs, kind, text) }
+  }
+
+  /// The active region has been elected, and has not finished its failover.
+  package struct Takeover: Codable, Hashable, Sendable {
+    package var from: String
+    package var cause: ElectionCause
+    /// When this voter first saw it.
+    package var sinceMs: Int64?
+    /// What keeps it from finishing. Only the elected region knows.
+    package var problem: String?
+  }
+
+  package var namespace: String
+  /// The region or witness that answers.
+  package var voter: String
+  package var policy: ElectionPolicy
+  /// Whether serving takes a lease. It stays true until a majority knows that the mode is no longer enforcing.
+  package var needsLease: Bool
+  /// The winner of `term`.
+  package var activeRegion: String
+  package var term: Term
+  /// Counts the active region's changes within the term.
+  package var revision: Int64
+  /// The voter supports no earlier term.
+  package var promisedTerm: Term
+  /// The standbys that can be elected.
+  package var eligibleStandbys: [String]
+  /// The failover record that the voters keep.
+  package var home: NamespaceHome
+  package var takeover: Takeover?
+  /// The region that the active one is handing over to.
+  package var successor: String?
+  /// The other voters that do not answer this one.
+  package var silentVoters: [String] = []
+  /// 0 unless this voter is the active region and has a lease.
+  package var leaseLeftMs: Int64 = 0
+  /// How long damping still prevents an automatic move.
+  package var dampedForMs: Int64 = 0
+  /// The latest decisions, oldest first.
+  package var decisions: [Decision] = []
+
+  package init(namespace: String, voter: String, vote: NamespaceVote) {
+    let mandate: NamespaceMandate = vote.mandate
+    (self.namespace, self.voter, policy, needsLease) = (namespace, voter, mandate.policy, mandate.needsLease)
+    (activeRegion, term, revision) = (mandate.holder, mandate.version.term, mandate.version.revision)
+    (promisedTerm, eligibleStandbys, home) = (vote.promised, mandate.eligibleStandbys, mandate.home)
+    takeover = mandate.takeover.map { Takeover(from: $0.from, cause: $0.cause) }
+    successor = mandate.successor?.region
+  }
+
+  /// Whether only the vote remains to be deleted.
+  package var isDisabled: Bool { policy.mode == .off && !needsLease }
+}
