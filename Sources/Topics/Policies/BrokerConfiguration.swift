@@ -9,6 +9,8 @@ import Transport
 public struct BrokerConfiguration: Sendable {
   /// The region this broker serves (`clusterName`).
   public var clusterName: String
+  /// Whether this broker is a witness: it votes in automatic failovers, and has no bookies, namespaces or clients.
+  package var isWitness: Bool = false
   /// Which life of the region this is: a region rebuilt from nothing under the same name has another one.
   public var incarnation: UInt64 = 1
   /// The address to listen on (`bindAddress`).
