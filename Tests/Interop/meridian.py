@@ -34,6 +34,8 @@ def eventually(check, within=20, every=0.05, what="the condition"):
 class Region:
     """One `meridian standalone` process."""
 
+    command = "standalone"
+
     def __init__(self, directory, name="standalone"):
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
@@ -51,7 +53,7 @@ class Region:
         self.process = subprocess.Popen(
             [
                 binary,
-                "standalone",
+                self.command,
                 "--data",
                 str(self.directory / "data"),
                 "--cluster",
@@ -107,6 +109,12 @@ class Region:
 
     def client(self, **options):
         return pulsar.Client(self.url, operation_timeout_seconds=20, logger=quiet(), **options)
+
+
+class Witness(Region):
+    """One `meridian witness` process."""
+
+    command = "witness"
 
 
 class Mesh:

@@ -73,6 +73,12 @@ class Site(Region):
         return pulsar.Client(self.url, credential, operation_timeout_seconds=20, logger=quiet(), **options)
 
 
+class WitnessSite(Site):
+    """A secured `meridian witness`."""
+
+    command = "witness"
+
+
 class KeyedSite(Site):
     """Signs its tokens with a key pair and has a CRL, so it can share credentials."""
 
@@ -96,10 +102,15 @@ class KeyedSite(Site):
 
 
 class Sites:
-    """Sites that are not joined yet, as attributes by their names. `settings` apply to each."""
+    """Sites that are not joined yet, as attributes by their names. `settings` apply to each.
 
-    def __init__(self, directory, names=("us", "eu"), kind=Site, **settings):
+    `witness` is the name of a further site that runs `meridian witness`. Join it with `join us eu NAME`.
+    """
+
+    def __init__(self, directory, names=("us", "eu"), kind=Site, witness=None, **settings):
         self.all = [kind(directory, name, **settings) for name in names]
+        if witness:
+            self.all.append(WitnessSite(directory, witness, **settings))
         self.environment = {"XDG_CONFIG_HOME": str(directory / "config")}
         for site in self.all:
             setattr(self, site.name, site)
