@@ -38,7 +38,8 @@ struct Meridian: AsyncParsableCommand {
       CommandGroup(
         "Server",
         [
-          StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, ClientCommand.brokers, ClientCommand.bundles,
+          StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, WitnessCommand.self, ClientCommand.brokers,
+          ClientCommand.bundles,
           DumpReferenceCommand.self,
         ]),
       CommandGroup(

@@ -46,6 +46,7 @@ struct PolicySyncRoutes {
   }
 
   private func enable(_ namespace: NamespaceName, _ body: PolicySyncRequest) async throws {
+    try services.policies.requireNoWitness(among: body.regions)
     var topics: [TopicName: NameMap<String>] = [:]
     for (name, values) in body.topics ?? [:] {
       topics[try Self.topic(name, in: namespace)] = try values.mapValues(Self.text)

@@ -44,6 +44,7 @@ struct CredentialRoutes {
       }
       try GuestIssuers.validate(record)
       _ = try await services.policies.policies(for: request.namespace)
+      try services.policies.requireNoWitness(among: [request.parameter("region")])
       return try await store(record, request)
     }
     routes.delete("\(all)/:region", needs: .operate) { try await store(nil, $0) }

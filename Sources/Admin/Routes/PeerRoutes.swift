@@ -19,7 +19,7 @@ package struct PeerSources: Sendable {
   }
 }
 
-/// The routes of `meridian join` and `meridian leave`: `/meridian/v1/{trust,peers,topic-policies}`.
+/// The routes of `meridian join` and `meridian leave`: `/meridian/v1/{trust,peers,topic-policies,witness,witnesses}`.
 struct PeerRoutes {
   var services: AdminServices
 
@@ -65,6 +65,20 @@ struct PeerRoutes {
       return try .json(await sources.check(region, namespaces))
     }
     registerTopicPolicies(&routes)
+    registerWitnesses(&routes)
+  }
+
+  private func registerWitnesses(_ routes: inout RouteBuilder) {
+    let (policies, name): (PolicyStore, String) = (services.policies, services.localCluster)
+    routes.get("/meridian/v1/witness", needs: .observe) { _ in
+      guard policies.isWitness(name) else { throw PolicyError(.notFound, "\(name) is a region, not a witness") }
+      return try .json(["name": name])
+    }
+    routes.get("/meridian/v1/witnesses", needs: .observe) { _ in try .json(policies.witnesses()) }
+    routes.put("/meridian/v1/witnesses/:cluster", needs: .operate) { request in
+      try await policies.markWitness(request.parameter("cluster"))
+      return .noContent
+    }
   }
 
   /// All topic policies of a namespace in one call, including those of topics that do not exist yet.

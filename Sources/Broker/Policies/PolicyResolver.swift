@@ -19,7 +19,7 @@ package final class PolicyResolver: Sendable {
     do {
       return try await context.policies.policies(for: namespace)
     } catch let error as PolicyError where error.kind == .notFound {
-      throw BrokerError.namespaceNotFound(namespace)
+      throw context.configuration.isWitness ? BrokerError(error) : BrokerError.namespaceNotFound(namespace)
     }
   }
 

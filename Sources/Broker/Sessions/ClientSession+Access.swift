@@ -29,6 +29,10 @@ extension ClientSession {
   var doorkeeper: Doorkeeper { broker.initialConfiguration.doorkeeper }
 
   func require(_ permission: Permission) throws {
+    if broker.initialConfiguration.isWitness, permission.namespace != nil, let refusal = broker.policies.witnessRefusal
+    {
+      throw BrokerError(.notAllowed, refusal)
+    }
     if isShutOut, broker.router.isClosed(for: permission.namespace) { throw broker.clientGate.refusal }
     do { try doorkeeper.require(permission, of: identity.principal, by: broker.policies) } catch {
       throw isShutOut ? broker.clientGate.refusal : error

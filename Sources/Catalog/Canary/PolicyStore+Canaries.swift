@@ -12,6 +12,8 @@ extension PolicyStore {
         throw PolicyError(.badRequest, "Invalid destination \(remote.shown): expected the name of another region")
       }
       _ = try await cluster(remote)
+      try requireRegion()
+      try requireNoWitness(among: [remote])
     }
     try await updateCanaries { $0.set(isEnabled, to: remote) }
   }

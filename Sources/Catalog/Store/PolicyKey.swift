@@ -9,6 +9,7 @@ package enum PolicyKey: Hashable {
   case partitionedTopic(TopicName)
   case pauses(source: String)
   case canaries(source: String)
+  case witness(String)
 
   package static let root = "/admin/"
   package static let clusters = "/admin/clusters/"
@@ -20,6 +21,7 @@ package enum PolicyKey: Hashable {
   package static let partitionedTopics = "/admin/partitioned-topics/"
   static let replicationPauses: String = "/admin/replication-pauses/"
   static let linkCanaries: String = "/admin/link-canaries/"
+  static let witnesses: String = "/admin/witnesses/"
   // These two are read on demand, and are not cached.
   package static let resourceGroups: String = "/admin/resource-groups/"
   package static let resourceQuotas: String = "/admin/resource-quotas/"
@@ -35,12 +37,13 @@ package enum PolicyKey: Hashable {
     case .partitionedTopic(let name): Self.partitionedTopics + name.storagePath
     case .pauses(let source): Self.replicationPauses + source
     case .canaries(let source): Self.linkCanaries + source
+    case .witness(let name): Self.witnesses + name
     }
   }
 
   package var change: PolicyChange {
     switch self {
-    case .cluster(let name), .linkBandwidth(let name): .cluster(name)
+    case .cluster(let name), .linkBandwidth(let name), .witness(let name): .cluster(name)
     case .tenant(let name), .enforcedResidency(let name): .tenant(name)
     case .namespace(let name): .namespace(name)
     case .topicPolicies(let name): .topicPolicies(name)
@@ -75,6 +78,8 @@ package enum PolicyKey: Hashable {
       self = .pauses(source: name)
     } else if let name = rest(Self.linkCanaries) {
       self = .canaries(source: name)
+    } else if let name = rest(Self.witnesses) {
+      self = .witness(name)
     } else {
       return nil
     }

@@ -20,6 +20,8 @@ extension PolicyStore {
       guard present == nil else { throw PolicyError(.conflict, "Cluster already exists: \(name)") }
       return data
     }
+    // An interrupted deletion can have left the mark behind.
+    try await forgetWitness(name)
   }
 
   /// Changes a cluster; throws `notFound`.
@@ -77,6 +79,7 @@ extension PolicyStore {
     _ = try await metadata.update(PeerStore.prefix + name) { _ in nil }
     try await SharedIssuerStore(metadata).removeAll(of: name)
     try await removePauses(within: ReplicationPause.Scope(to: name))
+    try await forgetWitness(name)
   }
 
   /// The values once each, in order of first appearance.

@@ -8,7 +8,7 @@ extension PolicyStore {
   public func policies(for namespace: NamespaceName) async throws -> NamespacePolicies {
     guard let policies = try await read(.namespace(namespace), NamespacePolicies.self),
       policies.isBeingDeleted != true, !isBeingDeleted(tenant: namespace.tenant)
-    else { throw Self.missing(namespace) }
+    else { throw witnessRefusal.map { PolicyError(code: .namespaceNotFound, $0) } ?? Self.missing(namespace) }
     return policies
   }
 
@@ -18,6 +18,7 @@ extension PolicyStore {
     guard namespace != CanaryName.namespace else {
       throw PolicyError(.preconditionFailed, "The namespace name \(namespace) is reserved for link canaries")
     }
+    try requireRegion()
     _ = try await tenant(namespace.tenant)
     var policies = policies
     policies.deleted = false
@@ -100,6 +101,7 @@ extension PolicyStore {
   public func setAllowedClusters(_ namespace: NamespaceName, _ clusters: [String]) async throws {
     try await updateNamespace(namespace) { policies in
       let before = exchange(&policies.allowedClusters, with: unique(clusters))
+      try requireNoWitness(among: clusters)
       for cluster in policies.allowedClusters where cachedCluster(cluster) == nil {
         throw PolicyError(.forbidden, "Invalid cluster id: \(cluster)")
       }
@@ -146,6 +148,7 @@ extension PolicyStore {
 
   /// As `validateReplication`, for a list of clusters that may stand on a namespace or on one of its topics.
   public func validate(clusters: [String], of namespace: NamespaceName) throws(PolicyError) {
+    try requireNoWitness(among: clusters)
     let tenant = cachedTenant(namespace.tenant)
     for cluster in clusters {
       guard let data = cachedCluster(cluster) else {

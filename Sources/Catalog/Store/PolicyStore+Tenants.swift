@@ -61,6 +61,8 @@ extension PolicyStore {
   }
 
   private func validated(_ info: TenantInfo) throws(PolicyError) -> TenantInfo {
+    try requireRegion()
+    try requireNoWitness(among: info.allowedClusters)
     guard !info.allowedClusters.isEmpty else {
       throw PolicyError(.preconditionFailed, "Clusters can not be empty: list at least one in allowedClusters")
     }

@@ -29,6 +29,7 @@ public final class PolicyStore: Sendable {
     var partitionedTopics = VersionedMap<TopicName, PartitionedTopicMetadata>()
     var pauses: VersionedMap<String, ReplicationPauses> = VersionedMap()
     var canaries: VersionedMap<String, CanarySelection> = VersionedMap()
+    var witnesses: VersionedMap<String, WitnessRecord> = VersionedMap()
     var observers: [Int: AsyncStream<PolicyChange>.Continuation] = [:]
     var nextObserver = 0
     var follower: Task<Void, Never>?
@@ -189,10 +190,20 @@ public final class PolicyStore: Sendable {
     state.withLockedValue { $0.canaries[localCluster] } ?? CanarySelection()
   }
 
-  /// Names of all clusters, in order.
+  /// Names of all clusters, in order. Other witnesses are left out, because tools offer this list as places for messages.
   public func clusters() -> [String] {
-    state.withLockedValue { $0.clusters.present.map(\.key) }.sorted()
+    state.withLockedValue { state in
+      state.clusters.present.map(\.key).filter { $0 == localCluster || state.witnesses[$0] == nil }
+    }.sorted()
   }
+
+  /// Names of the witnesses that have a cluster record, in order. A witness lists itself.
+  package func witnesses() -> [String] {
+    state.withLockedValue { state in state.witnesses.present.map(\.key).filter { state.clusters[$0] != nil } }.sorted()
+  }
+
+  /// Whether a cluster, which may be the local one, is a witness, as last seen.
+  package func isWitness(_ name: String) -> Bool { state.withLockedValue { $0.witnesses[name] != nil } }
 
   /// Names of all tenants, in order.
   public func tenants() -> [String] {
@@ -344,6 +355,7 @@ public final class PolicyStore: Sendable {
       state.partitionedTopics.forgetVersions()
       state.pauses.forgetVersions()
       state.canaries.forgetVersions()
+      state.witnesses.forgetVersions()
     }
   }
 
@@ -402,6 +414,9 @@ public final class PolicyStore: Sendable {
       case .canaries(let source):
         let value: CanarySelection = try decode(CanarySelection.self)
         publish(key) { $0.canaries.apply(source, value, version: record.version) }
+      case .witness(let name):
+        let value: WitnessRecord = try decode(WitnessRecord.self)
+        publish(key) { $0.witnesses.apply(name, value, version: record.version) }
       case .pauses(let source):
         let value: ReplicationPauses = try decode(ReplicationPauses.self)
         publish(key) { $0.pauses.apply(source, value, version: record.version) }
@@ -422,6 +437,7 @@ public final class PolicyStore: Sendable {
       case .topicPolicies(let name): state.topicPolicies.apply(name, nil, version: version)
       case .partitionedTopic(let name): state.partitionedTopics.apply(name, nil, version: version)
       case .canaries(let source): state.canaries.apply(source, nil, version: version)
+      case .witness(let name): state.witnesses.apply(name, nil, version: version)
       case .pauses(let source): state.pauses.apply(source, nil, version: version)
       }
     }
@@ -450,6 +466,7 @@ public final class PolicyStore: Sendable {
     known += state.withLockedValue { $0.residencyRules.present }.map { PolicyKey.enforcedResidency(tenant: $0.key) }
     known += state.withLockedValue { $0.pauses.present }.map { PolicyKey.pauses(source: $0.key) }
     known += state.withLockedValue { $0.canaries.present }.map { PolicyKey.canaries(source: $0.key) }
+    known += state.withLockedValue { $0.witnesses.present }.map { PolicyKey.witness($0.key) }
     for key in known where !keys.contains(key) { remove(key, version: newest) }
   }
 }

@@ -257,7 +257,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     let settled: [String: [UnloadedReplicas.Group]] = Dictionary(grouping: unloaded.settled, by: \.region)
     // A topic's own policy may be the only one that lists a region.
     for remote in settled.keys.sorted() where policies.cachedCluster(remote) != nil { _ = link(to: remote) }
-    let links = state.withLockedValue { $0.links }
+    // A link to or from a witness carries only votes, so it has no lag.
+    let links = state.withLockedValue { $0.links }.filter { !policies.isWitness($0.key) && !policies.isWitness(region) }
     let unknown: Set<NamespaceName> =
       unloaded.unknown == nil ? Set(policies.replicatedNamespaces()) : unloaded.unknownNamespaces
     let plans: [NamespaceName: ReplicationPlan] = relayPlans()

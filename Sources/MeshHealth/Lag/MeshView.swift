@@ -58,7 +58,9 @@ package struct MeshView: Sendable {
     self.init([Answer(name: nil, adminURL: adminURL, reports: reports)])
   }
 
-  package init(_ answers: [Answer]) {
+  package init(_ given: [Answer]) {
+    let asked: [(offset: Int, element: Answer)] = Self.withoutWitnesses(given)
+    let answers: [Answer] = asked.map(\.element)
     let all = answers.compactMap(\.reports)
     var relays: [String: Relay] = [:]
     for answer in answers {
@@ -72,7 +74,7 @@ package struct MeshView: Sendable {
     }
     acceptedLosses = (all.map(\.local) + relays.values.map(\.report.status)).flatMap(\.acceptedLosses)
     let known = Set(all.map(\.local.region)).union(relays.keys)
-    for (index, answer) in answers.enumerated() {
+    for (index, answer) in asked {
       let name = answer.reports?.local.region ?? Self.name(of: answer, known: known, all)
       let position = members.firstIndex { $0.region.name == name }
       // Several addresses can belong to one region; one answer is enough.
@@ -173,6 +175,25 @@ package struct MeshView: Sendable {
   }
 
   // MARK: Members
+
+  /// A witness has a context like a region, but no lag. The checks of automatic failover report a silent one.
+  private static func withoutWitnesses(_ answers: [Answer]) -> [(offset: Int, element: Answer)] {
+    let all: [MeshReports] = answers.compactMap(\.reports)
+    let witnesses: Set<String> = Set(all.flatMap { $0.witnesses ?? [] })
+    guard !witnesses.isEmpty else { return Array(answers.enumerated()) }
+    let known: Set<String> = witnesses.union(all.flatMap { [$0.local.region] + $0.others.map(\.status.region) })
+    let regions: [(offset: Int, element: Answer)] = answers.enumerated().filter { _, answer in
+      guard let reports = answer.reports else { return !witnesses.contains(name(of: answer, known: known, all)) }
+      return reports.witnesses?.contains(reports.local.region) != true
+    }
+    guard regions.isEmpty else { return regions }
+    // Asking only witnesses must not look like a healthy mesh.
+    return answers.enumerated().map { offset, answer in
+      var refused: Answer = Answer(name: answer.reports?.local.region ?? answer.name, adminURL: answer.adminURL)
+      refused.problem = "it is a witness, which has no lag; ask a region, or check the witness with `meridian health`"
+      return (offset, refused)
+    }
+  }
 
   private static func answered(_ status: RegionStatus, _ answer: Answer) -> Member {
     Member(

@@ -30,6 +30,8 @@ package struct MeshReports: Codable, Sendable, Equatable {
   package var awaited: [String] = []
   /// The admin URLs that are known for each region.
   package var adminUrls: [String: [String]] = [:]
+  /// The known witnesses, which are no regions and send no reports. A witness lists itself.
+  package var witnesses: [String]?
 
   package init(local: RegionStatus) { self.local = local }
 

@@ -95,7 +95,9 @@ package final class MeshReporter: MeshReporting {
           $0.status.region == channel.remote && $0.status.report.incarnation == channel.remoteIncarnation
         }
     }.map(\.remote)
-    for name in broker.policies.clusters() {
+    let witnesses: [String] = broker.policies.witnesses()
+    if !witnesses.isEmpty { reports.witnesses = witnesses }
+    for name in broker.policies.clusters() + witnesses {
       let record = broker.policies.cachedCluster(name)
       reports.adminUrls[name] = [record?.serviceUrl, record?.serviceUrlTls].compactMap { $0 }
     }

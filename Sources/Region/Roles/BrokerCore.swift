@@ -49,7 +49,11 @@ package struct BrokerCore: Sendable {
       metadata: metadata, localCluster: configuration.clusterName, logger: logger)
     parts.add("the policy store") { policies.close() }
     policies.defaultBundles.store(configuration.defaultNumberOfNamespaceBundles, ordering: .relaxed)
-    try await policies.bootstrap(cluster: cluster, namespaces: namespaces)
+    if configuration.isWitness {
+      try await policies.bootstrapWitness(cluster: cluster)
+    } else {
+      try await policies.bootstrap(cluster: cluster, namespaces: namespaces)
+    }
 
     replication = ReplicationService(
       region: configuration.clusterName, incarnation: configuration.incarnation, policies: policies,

@@ -56,7 +56,7 @@ struct BrokerRole: Sendable {
       brokerConfiguration(configuration, doorkeeper, peerTrust.brokerTLS), links: links,
       cluster: OwnClusterRecord.addresses(for: configuration, in: metadata),
       namespaces: configuration.namespaces, metadata: metadata, ledgers: ledgers, member: member,
-      offload: configuration.tieredStorage, in: parts, group: group,
+      offload: configuration.broker.isWitness ? nil : configuration.tieredStorage, in: parts, group: group,
       logger: logger)
     let (broker, replication) = (core.broker, core.replication)
     dynamic.follow(in: parts, on: group.next()) { [brokerTLS = peerTrust.brokerTLS] changed in
@@ -106,7 +106,10 @@ struct BrokerRole: Sendable {
     }
     sources.lag = { await lag.report() }
     let mesh = MeshReporter(of: broker, replication: replication, lag: lag, peers: peers, logger: logger)
-    await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
+    // A witness does not announce the capability, so regions neither send it lag reports nor wait for any.
+    if !configuration.broker.isWitness {
+      await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
+    }
     sources.mesh = mesh
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker
@@ -147,7 +150,7 @@ struct BrokerRole: Sendable {
     sources.brokerLinks = { await lag.ownLinks() }
     sources.linkInspection = LinkSources(replication, forward: peers.forwarding(within: broker.ownership))
     sources.metrics.append { TrafficMetrics.samples(replication.traffic, cluster: replication.region) }
-    sources.storageCheck = { try await broker.checkStorage() }
+    if !configuration.broker.isWitness { sources.storageCheck = { try await broker.checkStorage() } }
     sources.bookieCount = { try await ledgers.knownBookies().count }
     sources.bookieGroups = {
       try await ledgers.availableBookies().compactMap(\.group).reduce(into: [:]) { $0[$1, default: 0] += 1 }

@@ -61,6 +61,7 @@ public struct Standalone: Sendable {
     let databases = bookieConfigurations.map(\.indexPath)
     let metadata = try await RocksDBStore.open(path: data + "/metadata", sharedBallast: databases, logger: logger)
     parts.add("the metadata store") { try await metadata.close() }
+    try await WitnessMark.requireAbsent(in: metadata, directory: data)
     try await RegionName.check(configuration.clusterName, in: metadata)
     let stores = ["metadata"] + bookieConfigurations.map(\.bookieID)
     DataDirectory.restrict(stores.map { "\(data)/\($0)" }, logger: logger)
