@@ -44,6 +44,8 @@ public final class Topic: @unchecked Sendable {
     logger[metadataKey: "topic"] = "\(name)"
     return logger
   }
+  /// Whether this broker may serve the namespace's clients.
+  package let lease: NamespaceLease
   let createdAtMs: Int64
   /// Holds the snapshot of ``TopicProgress``, and in its properties the topic's other records.
   let progressCursor: TopicCursor
@@ -101,6 +103,7 @@ public final class Topic: @unchecked Sendable {
     self.sharedPolicies = policies
     self.services = services
     self.createdAtMs = createdAtMs
+    lease = services.leases.lease(of: name.namespace)
     writerState = TopicWriter.State(progress)
     usageState = TopicUsage.State(loadedAtMs: createdAtMs)
     admission = TopicAdmission(policies.value, topicEpoch: topicEpoch)

@@ -28,6 +28,7 @@ package struct TopicLoader: Sendable {
   package var publishTimes: NIOLockedValueBox<LatencyHistogram> { services.publishTimes }
   /// The deletions of topics in all regions.
   package var deletions: GlobalDeletionStore { services.deletions }
+  package var leases: NamespaceLeases { services.leases }
   private let services: TopicServices
   package let logger: Logger
 

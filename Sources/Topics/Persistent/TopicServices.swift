@@ -11,6 +11,7 @@ final class TopicServices: Sendable {
   let schemas: SchemaRegistry
   let compactionSlots: FairLimit
   let deletions: GlobalDeletionStore
+  let leases: NamespaceLeases = NamespaceLeases()
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
 
   init(configuration: BrokerConfiguration, metadata: any MetadataStore, schemas: SchemaRegistry, logger: Logger) {
