@@ -40,6 +40,9 @@ package struct FailoverMesh: Sendable {
 
   subscript(name: String) -> FailoverRegion? { answers[name] }
 
+  /// The admin URL that a region has recorded for another cluster.
+  func adminURL(of name: String) -> String? { answers.urls(of: name).first }
+
   /// The newest report of a region that any other region has.
   func lastReport(of name: String) -> RelayedStatus? {
     regions.flatMap(\.reports.others).filter { $0.status.region == name }.min { $0.ageMs < $1.ageMs }

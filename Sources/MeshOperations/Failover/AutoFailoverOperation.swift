@@ -1,0 +1,103 @@
+import Catalog
+import Election
+import Failover
+import MeshHealth
+
+/// Enables, reconfigures or disables the automatic failover of a namespace.
+package struct AutoFailoverOperation: MeshOperation {
+  package struct Settings: Sendable {
+    /// The cluster name or context name of the region that serves clients.
+    package var active: String
+    /// Needed with two regions, unless the namespace already has one.
+    package var witness: String?
+    /// Whether `active` applies only to a namespace that has no active region yet.
+    package var keepsActiveRegion: Bool = false
+    package var observes: Bool = false
+    package var continuesAlone: Bool = false
+    package var allowsLoss: Bool = false
+    package var failsBack: Bool = false
+
+    package init(active: String, witness: String? = nil) { (self.active, self.witness) = (active, witness) }
+  }
+
+  package enum Change: Sendable {
+    case enable(Settings)
+    case disable
+  }
+
+  /// For the first answers of the regions and the witness.
+  package var timeout: Duration = .seconds(5)
+  /// How long each step may take, such as a standby's catching up.
+  package var stepTimeout: Duration = .seconds(60)
+
+  private let change: Change
+  private let namespace: NamespaceName
+  private let regions: RegionSet
+
+  /// - Parameter regions: must also lead to the witness.
+  package init(_ change: Change, of namespace: NamespaceName, in regions: RegionSet) {
+    (self.change, self.namespace, self.regions) = (change, namespace, regions)
+  }
+
+  package func plan() async throws -> AutoFailoverPlan {
+    let mesh: FailoverMesh = try await FailoverMesh(regions, timeout: timeout)
+    guard case .enable(var settings) = change else {
+      let survey: FailoverSurvey = try await mesh.survey(of: namespace)
+      let voters: AutoFailoverVoters = await voters(survey, witness: nil, mesh)
+      let status: AutoFailoverStatus = await voters.status()
+      return AutoFailoverPlan(namespace, .disabling(status, of: namespace), voters: voters, mesh: mesh)
+    }
+    settings.active = try mesh.region(settings.active).name
+    let survey: FailoverSurvey = try await mesh.survey(of: namespace, around: settings.active)
+    if settings.keepsActiveRegion, let current = survey.home.region { settings.active = current }
+    let voters: AutoFailoverVoters = await voters(survey, witness: settings.witness, mesh)
+    settings.witness = settings.witness.map(voters.clusterName)
+    var quorums: [String: ReplicationQuorum] = [:]
+    for name in survey.states.keys.sorted() {
+      let policies: NamespacePolicies = try await mesh.region(name).client.get(AdminPath.namespace(namespace))
+      quorums[name] = policies.replicationQuorum
+    }
+    let status: AutoFailoverStatus = await voters.status()
+    var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, quorums: quorums, status)
+    for target in course.targetsToCheck {
+      let failover: FailoverPlan = try await FailoverOperation(namespace, to: target, in: mesh).plan()
+      course.include(failover.findings, refusal: failover.refusal)
+    }
+    return AutoFailoverPlan(namespace, course, voters: voters, mesh: mesh)
+  }
+
+  /// Enabling returns when the active region has its lease and a standby is eligible. Warnings do not stop it.
+  package func run(_ plan: AutoFailoverPlan, progress: @escaping @Sendable (String) -> Void) async throws
+    -> AutoFailoverStatus
+  {
+    guard !plan.hasProblems else {
+      throw MeshError(lines: plan.findings.filter { $0.severity == .critical }.flatMap(\.lines))
+    }
+    let run: AutoFailoverRun = AutoFailoverRun(voters: plan.voters, stepTimeout: stepTimeout)
+    for step in plan.course.steps {
+      progress(step.text)
+      switch step {
+      case .takeOver(let region): try await run.takeOver(in: region)
+      case .turnOff: try await run.turnOff()
+      case .forget: try await run.forget()
+      case .move(let region):
+        var move: FailoverOperation = FailoverOperation(namespace, to: region, in: plan.mesh)
+        move.stepTimeout = stepTimeout
+        _ = try await move.run { $0.lines.forEach(progress) }
+      case .enrol(let policy, let active): try await run.enrol(policy, active: active)
+      case .configure(let policy): try await run.configure(policy)
+      case .awaitStandby: try await run.awaitStandby()
+      }
+    }
+    return await plan.voters.status()
+  }
+
+  private func voters(_ survey: FailoverSurvey, witness: String?, _ mesh: FailoverMesh) async -> AutoFailoverVoters {
+    let policies: [ElectionPolicy] = survey.states.values.compactMap(\.auto?.policy)
+    var voters: AutoFailoverVoters = AutoFailoverVoters(of: namespace, survey, in: mesh, timeout: timeout)
+    for name in Set(policies.compactMap(\.witness) + [witness].compactMap { $0 }).sorted() {
+      await voters.addWitness(name, from: WitnessFinder(regions: regions, mesh: mesh, timeout: timeout))
+    }
+    return voters
+  }
+}
