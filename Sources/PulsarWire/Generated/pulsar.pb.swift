@@ -2165,6 +2165,10 @@ public struct ProtoCommandProducerSuccess: Message {
   public var meridianResume: ProtoMeridianOrigin { get { _meridianResume?.value ?? ProtoMeridianOrigin() } set { _meridianResume = Boxed(newValue) } }
   public var hasMeridianResume: Bool { _meridianResume != nil }
   public mutating func clearMeridianResume() { _meridianResume = nil }
+  /// As in CommandSendReceipt.
+  public var meridianPromised: Int64 { get { _meridianPromised ?? 0 } set { _meridianPromised = newValue } }
+  public var hasMeridianPromised: Bool { _meridianPromised != nil }
+  public mutating func clearMeridianPromised() { _meridianPromised = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _requestID: UInt64?
@@ -2174,6 +2178,7 @@ public struct ProtoCommandProducerSuccess: Message {
   private var _topicEpoch: UInt64?
   private var _producerReady: Bool?
   private var _meridianResume: Boxed<ProtoMeridianOrigin>?
+  private var _meridianPromised: Int64?
 
   public var missingField: String? {
     if _requestID == nil { return "CommandProducerSuccess.request_id" }
@@ -2191,6 +2196,7 @@ public struct ProtoCommandProducerSuccess: Message {
       case 40: _topicEpoch = try reader.uint64()
       case 48: _producerReady = try reader.bool()
       case 8002: try reader.message(&_meridianResume)
+      case 8008: _meridianPromised = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2199,6 +2205,7 @@ public struct ProtoCommandProducerSuccess: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.int64(8008, _meridianPromised)
     writer.message(8002, _meridianResume)
     writer.bool(48, _producerReady)
     writer.uint64(40, _topicEpoch)
@@ -2318,6 +2325,10 @@ public struct ProtoCommandSendReceipt: Message {
   public var meridianWatermark: ProtoMeridianOrigin { get { _meridianWatermark?.value ?? ProtoMeridianOrigin() } set { _meridianWatermark = Boxed(newValue) } }
   public var hasMeridianWatermark: Bool { _meridianWatermark != nil }
   public mutating func clearMeridianWatermark() { _meridianWatermark = nil }
+  /// The highest election term that the receiver had promised for the namespace after it stored the entries.
+  public var meridianPromised: Int64 { get { _meridianPromised ?? 0 } set { _meridianPromised = newValue } }
+  public var hasMeridianPromised: Bool { _meridianPromised != nil }
+  public mutating func clearMeridianPromised() { _meridianPromised = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _producerID: UInt64?
@@ -2325,6 +2336,7 @@ public struct ProtoCommandSendReceipt: Message {
   private var _messageID: Boxed<ProtoMessageIdData>?
   private var _highestSequenceID: UInt64?
   private var _meridianWatermark: Boxed<ProtoMeridianOrigin>?
+  private var _meridianPromised: Int64?
 
   public var missingField: String? {
     if _producerID == nil { return "CommandSendReceipt.producer_id" }
@@ -2341,6 +2353,7 @@ public struct ProtoCommandSendReceipt: Message {
       case 26: try reader.message(&_messageID)
       case 32: _highestSequenceID = try reader.uint64()
       case 8002: try reader.message(&_meridianWatermark)
+      case 8008: _meridianPromised = try reader.int64()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2349,6 +2362,7 @@ public struct ProtoCommandSendReceipt: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.int64(8008, _meridianPromised)
     writer.message(8002, _meridianWatermark)
     writer.uint64(32, _highestSequenceID)
     writer.message(26, _messageID)

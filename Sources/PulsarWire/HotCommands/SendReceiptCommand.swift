@@ -18,6 +18,8 @@ public struct SendReceiptCommand: Hashable, Sendable {
   }
   /// It is rare, and would make every command larger.
   @usableFromInline var boxedWatermark: Boxed<OriginStamp>?
+  /// With a watermark: the highest election term that the receiver has promised for the namespace, or 0.
+  public var promised: Int64 = 0
 
   /// Creates the command.
   @inlinable @inline(__always)
@@ -40,6 +42,7 @@ public struct SendReceiptCommand: Hashable, Sendable {
       messageID: proto.hasMessageID ? MessageIDData(proto.messageID) : nil,
       highestSequenceID: proto.highestSequenceID,
       watermark: proto.hasMeridianWatermark ? OriginStamp(proto.meridianWatermark) : nil)
+    promised = proto.meridianPromised
   }
 }
 
@@ -63,6 +66,7 @@ extension SendReceiptCommand {
       case 8002:
         var nested = try reader.nested()
         watermark = try OriginStamp.decode(&nested, merging: watermark)
+      case 8008: promised = Int64(bitPattern: try reader.varint())
       default: try reader.skip(tag)
       }
     }
@@ -76,6 +80,7 @@ extension SendReceiptCommand {
     if let messageID { size += ProtobufSize.delimited(26, messageID.encodedSize) }
     if highestSequenceID != 0 { size += ProtobufSize.field(32, highestSequenceID) }
     if let watermark = boxedWatermark?.value { size += ProtobufSize.delimited(8002, watermark.encodedSize) }
+    if promised != 0 { size += ProtobufSize.field(8008, UInt64(bitPattern: promised)) }
     return size
   }
 
@@ -91,5 +96,6 @@ extension SendReceiptCommand {
       writer.field(8002, UInt64(watermark.encodedSize))
       watermark.write(to: &writer)
     }
+    if promised != 0 { writer.field(8008, UInt64(bitPattern: promised)) }
   }
 }
