@@ -10,8 +10,9 @@ MINUTES ?= 10
 DIRECTORY ?= .
 SIZE ?= 131072
 COUNT ?= 600
+DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -66,9 +67,10 @@ soak: build ## Run three regions of two brokers under faults and failovers for M
 	@scripts/venv.sh
 	@$(MEASURE) Tests/Soak/soak.py --minutes $(MINUTES) $(SOAK)
 
-drills: build ## Run the failover drills with standalone regions and with a cluster; PULSAR_HOME adds the Java client
+drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME adds the Java client
 	@scripts/venv.sh
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
+	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_drills.py
 
 order: build ## Same as build; kept for scripts that call it
 
@@ -97,6 +99,10 @@ scale: build ## Measure a million topics, 150,000 connections, a takeover and de
 
 bench-quorum: build ## Measure receipt latency and throughput with a replication quorum at a 75 ms round trip
 	@MERIDIAN_BIN=$${MERIDIAN_BIN:-$(MERIDIAN)} Benchmarks/quorum.py
+
+bench-failover: build ## Measure how long Java and Python clients pause in an automatic failover (FAILOVER=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/auto_failover.py $(FAILOVER)
 
 bench-link: build ## Measure link compression, drain times and the replicated message rate (LINK=--help lists the options)
 	@MERIDIAN_BIN=$(MERIDIAN) Benchmarks/link.py $(LINK)

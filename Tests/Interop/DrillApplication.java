@@ -1,6 +1,8 @@
+import com.google.gson.Gson;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.impl.ControlledClusterFailover;
 
@@ -8,31 +10,40 @@ import org.apache.pulsar.client.impl.ControlledClusterFailover;
 public class DrillApplication {
   static volatile boolean stopping;
 
+  @SuppressWarnings("unchecked")
   public static void main(String[] args) throws Exception {
     String url = args[0], token = args[1], topic = args[2];
-    ClientBuilder builder = PulsarClient.builder().authentication(AuthenticationFactory.token(token));
+    ClientBuilder builder = PulsarClient.builder();
     if (args.length > 4) {
       builder.serviceUrlProvider(ControlledClusterFailover.builder().defaultServiceUrl(url).urlProvider(args[4])
           .urlProviderHeader(Map.of("Authorization", "Bearer " + token)).checkInterval(500, TimeUnit.MILLISECONDS).build());
     } else {
       builder.serviceUrl(url);
     }
-    PulsarClient client = builder.build();
+    Map<String, Object> setup = new Gson().fromJson(System.getenv().getOrDefault("DRILL_SETUP", "{}"), Map.class);
+    if (setup.containsKey("java")) builder.loadConf((Map<String, Object>) setup.get("java"));
+    if (setup.containsKey("trustFile")) builder.tlsTrustCertsFilePath((String) setup.get("trustFile"));
+    PulsarClient client = builder.authentication(AuthenticationFactory.token(token)).build();
+    if (setup.isEmpty()) run(client, topic, Integer.parseInt(args[3]), Schema.BYTES, String::getBytes);
+    else run(client, topic, Integer.parseInt(args[3]), Schema.STRING, text -> text);
+  }
+
+  static <T> void run(PulsarClient client, String topic, int rate, Schema<T> schema, Function<String, T> value) throws Exception {
     for (String name : new String[] {"cumulative", "shared"}) {
-      Consumer<byte[]> consumer = client.newConsumer().topic(topic).subscriptionName(name)
+      Consumer<T> consumer = client.newConsumer(schema).topic(topic).subscriptionName(name)
           .subscriptionType(name.equals("shared") ? SubscriptionType.Shared : SubscriptionType.Failover).subscribe();
       start(() -> consume(name, consumer));
     }
-    Producer<byte[]> producer =
-        client.newProducer().topic(topic).sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();
-    start(() -> produce(producer, Integer.parseInt(args[3])));
+    Producer<T> producer =
+        client.newProducer(schema).topic(topic).sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();
+    start(() -> produce(producer, rate, value));
     while (System.in.read() >= 0) stopping = true;
     Runtime.getRuntime().halt(0);
   }
 
-  static Void consume(String name, Consumer<byte[]> consumer) throws Exception {
+  static Void consume(String name, Consumer<?> consumer) throws Exception {
     while (true) {
-      Message<byte[]> message = consumer.receive();
+      Message<?> message = consumer.receive();
       Thread.sleep(Math.max(0, message.getPublishTime() + 500 - System.currentTimeMillis()));
       System.out.println(name + " " + new String(message.getData()).trim());
       if (name.equals("shared")) consumer.acknowledgeAsync(message);
@@ -40,13 +51,13 @@ public class DrillApplication {
     }
   }
 
-  static Void produce(Producer<byte[]> producer, int rate) throws Exception {
+  static <T> Void produce(Producer<T> producer, int rate, Function<String, T> value) throws Exception {
     long start = System.nanoTime();
-    for (long next = 0; next < 300L * rate && !stopping; next++) {
+    for (long next = 0; next < 900L * rate && !stopping; next++) {
       long number = next;
       TimeUnit.NANOSECONDS.sleep(start + number * 1_000_000_000 / rate - System.nanoTime());
       System.out.println("sent " + number);
-      producer.newMessage().key("" + number).value(String.format("%-200d", number).getBytes()).sendAsync()
+      producer.newMessage().key("" + number).value(value.apply(String.format("%-200d", number))).sendAsync()
           .whenComplete((id, error) -> System.out.println((error == null ? "receipt " : "failed ") + number));
     }
     System.out.println("stopped 0");

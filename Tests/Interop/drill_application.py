@@ -2,10 +2,15 @@
 
 It publishes numbers until it reads a line, and exits when its input ends. Two consumers stay half a second behind, so a
 failover always finds a backlog. Each event is a line: `sent`, `receipt`, `failed`, `cumulative` or `shared`, and the number.
+
+With DRILL_SETUP, it uses TLS and a schema. The variable has the output of `meridian failover client-config --json`, or only
+its `trustFile` for a client with the library's defaults.
 """
 
 import functools
+import json
 import os
+import pathlib
 import sys
 import threading
 import time
@@ -13,9 +18,14 @@ import time
 import pulsar
 import requests
 
+SETUP = json.loads(os.environ.get("DRILL_SETUP", "{}"))
+# The library's default logger writes to standard output.
+EVENTS = os.dup(1)
+os.dup2(2, 1)
+
 
 def report(event, number):
-    os.write(1, f"{event} {number}\n".encode())
+    os.write(EVENTS, f"{event} {number}\n".encode())
 
 
 class PolledService(pulsar.ServiceInfoProvider):
@@ -55,24 +65,37 @@ def produce(producer, rate, stopping):
         report("receipt" if result == pulsar.Result.Ok else "failed", number)
 
     start = time.monotonic()
-    for number in range(300 * rate):
+    for number in range(900 * rate):
         if stopping.wait(max(0, start + number / rate - time.monotonic())):
             break
         report("sent", number)
-        producer.send_async(b"%-200d" % number, functools.partial(answered, number), partition_key=str(number))
+        text = f"{number:<200}"
+        done = functools.partial(answered, number)
+        producer.send_async(text if SETUP else text.encode(), done, partition_key=str(number))
     report("stopped", 0)
 
 
-def main(url, token, topic, rate, failover_url=None):
+def connect(url, token, failover_url):
+    if "settings" in SETUP:
+        names = {"pulsar": pulsar, "Path": pathlib.Path}
+        exec(SETUP["settings"]["python"].partition("\nproducer = ")[0], names)
+        return names["client"]
+    if SETUP:
+        return pulsar.Client(url, pulsar.AuthenticationToken(token), tls_trust_certs_file_path=SETUP["trustFile"])
     logger = pulsar.FileLogger(pulsar.LoggerLevel.Info, "python-client.log")
     if failover_url:
-        client = pulsar.Client(PolledService(url, token, failover_url), logger=logger)
-    else:
-        client = pulsar.Client(url, pulsar.AuthenticationToken(token), logger=logger)
-    ordered = client.subscribe(topic, "cumulative", pulsar.ConsumerType.Failover)
-    shared = client.subscribe(topic, "shared", pulsar.ConsumerType.Shared)
+        return pulsar.Client(PolledService(url, token, failover_url), logger=logger)
+    return pulsar.Client(url, pulsar.AuthenticationToken(token), logger=logger)
+
+
+def main(url, token, topic, rate, failover_url=None):
+    client = connect(url, token, failover_url)
+    schema = pulsar.schema.StringSchema() if SETUP else pulsar.schema.BytesSchema()
+    ordered = client.subscribe(topic, "cumulative", pulsar.ConsumerType.Failover, schema=schema)
+    shared = client.subscribe(topic, "shared", pulsar.ConsumerType.Shared, schema=schema)
     producer = client.create_producer(
         topic,
+        schema=schema,
         batching_enabled=True,
         send_timeout_millis=0,
         max_pending_messages=50_000,

@@ -44,13 +44,15 @@ if "PULSAR_HOME" in os.environ and shutil.which("java"):
 class Application:
     """A client process. `events[kind][number]` has the times at which it reported that event."""
 
-    def __init__(self, name, directory, url, token, *failover_url):
-        self.name, self.topic = name, f"persistent://{NAMESPACE}/{name}"
+    def __init__(self, name, directory, url, token, *failover_url, namespace=NAMESPACE, rate=RATE, setup=None):
+        """The name begins with the language, as in `java` or `java-default`."""
+        self.name, self.topic = name, f"persistent://{namespace}/{name}"
         self.events = collections.defaultdict(dict)
         with open(directory / f"{name}.log", "w") as log:
-            command = [*CLIENTS[name], url, token, self.topic, str(RATE), *failover_url]
+            command = [*CLIENTS[name.split("-")[0]], url, token, self.topic, str(rate), *failover_url]
+            environment = os.environ | {"DRILL_SETUP": json.dumps(setup or {})}
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
-            self.process = subprocess.Popen(command, cwd=directory, text=True, **pipes)
+            self.process = subprocess.Popen(command, cwd=directory, env=environment, text=True, **pipes)
         threading.Thread(target=self.read, daemon=True).start()
 
     def read(self):
@@ -61,14 +63,14 @@ class Application:
     def numbers(self, kind):
         return set(self.events[kind])
 
-    def await_all(self, numbers, *kinds):
+    def await_all(self, numbers, *kinds, within=60):
         def check():
             for kind in kinds:
                 missing = sorted(set(numbers) - self.numbers(kind))
                 assert not missing, f"{self.name}: {len(missing)} without `{kind}`, from {missing[:5]}"
             return True
 
-        eventually(check, within=60)
+        eventually(check, within=within)
 
     def stop_publishing(self):
         print(file=self.process.stdin, flush=True)

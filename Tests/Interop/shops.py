@@ -106,6 +106,12 @@ class Shops:
                 sale.may_be_late = True
                 sale.may_be_lost |= is_wiped and min(times) <= killed + 1
 
+    def excuse_resent(self, since):
+        """With a synchronous quorum, a failover loses nothing. A message that had no receipt yet can be stored twice."""
+        for sale in self._sales().values():
+            if max(sale.receipts.get(topic, float("inf")) for topic in ("orders", "stock")) >= since:
+                sale.may_be_late = True
+
     def await_progress(self):
         """Waits until messages that are sent from now on have receipts and have reached every consumer."""
         counts = {shop: len(shop.sales) + 4 for shop in self._shops}

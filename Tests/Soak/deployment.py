@@ -125,6 +125,10 @@ class Deployment:
                     raise AssertionError(f"waited {self.timeout} s for {what}: {error}") from None
             time.sleep(every)
 
+    def repeat(self, line):
+        """A command can be refused while the mesh recovers from the previous fault. commands.log has every attempt."""
+        return self.retry(line, lambda: self.cli(*line.split()), every=3)
+
     def admin(self, region, method, path, body=None, at=0):
         def attempt():
             answer = region.call(method, path, body, at)

@@ -5,6 +5,7 @@ import json
 import time
 
 import deployment as mesh
+import elections
 from shops import PARTITIONS, Shops
 
 NAMESPACE = "soak/shop"
@@ -14,18 +15,18 @@ KINDS = ("planned failover", "forced failover", "wipe active", "wipe standby")
 class Failovers:
     def __init__(self, deployment, traffic):
         self._deployment, self._traffic, self._active = deployment, traffic, mesh.REGIONS[0]
-        self.shops = None
+        self.shops, self.elections = None, elections.Elections(deployment)
 
     def prepare(self):
         """Returns the applications, which have a token of one region only."""
         deployment, home = self._deployment, self._deployment.regions[self._active]
         options = "--retention 30d --subscriptions --share-credentials"
-        self._repeat(f"replication enable {NAMESPACE} --regions {','.join(mesh.REGIONS)} {options}")
+        self._deployment.repeat(f"replication enable {NAMESPACE} --regions {','.join(mesh.REGIONS)} {options}")
         deployment.admin(home, "POST", f"namespaces/{NAMESPACE}/deduplication", True)
         deployment.admin(home, "POST", f"namespaces/{NAMESPACE}/permissions/app", ["produce", "consume"])
         deployment.admin(home, "PUT", f"persistent/{NAMESPACE}/orders/partitions", PARTITIONS)
         self._move(self._active)
-        setup = json.loads(self._repeat(f"failover client-config {NAMESPACE} --json"))
+        setup = json.loads(self._deployment.repeat(f"failover client-config {NAMESPACE} --json"))
         token = deployment.directory / "app.token"
         token.write_text(home.app_token)
         connection = setup["serviceUrl"], token, setup["trustFile"]
@@ -40,16 +41,20 @@ class Failovers:
         if fault.kind == "planned failover":
             self._move(standby)
         elif fault.kind == "wipe standby":
-            with self._traffic.losing(standby):
-                deployment.regions[standby].down()
-            self._refill(deployment.regions[standby])
+            with self.elections.without(standby):
+                with self._traffic.losing(standby):
+                    deployment.regions[standby].down()
+                self._refill(deployment.regions[standby])
+        elif fault.kind == "wipe active":
+            with self.elections.without(self._active):
+                self._lose_active(standby, fault.seconds / 4, is_wiped=True)
         else:
-            self._lose_active(standby, fault.seconds / 4, is_wiped=fault.kind == "wipe active")
+            self._lose_active(standby, fault.seconds / 4, is_wiped=False)
         self.shops.check()
 
     def _lose_active(self, standby, isolated_seconds, is_wiped):
         deployment, lost = self._deployment, self._deployment.regions[self._active]
-        self._repeat(f"failover plan {NAMESPACE} --to {standby}")
+        self._deployment.repeat(f"failover plan {NAMESPACE} --to {standby}")
         with contextlib.ExitStack() as stack:
             if is_wiped:
                 stack.enter_context(self._traffic.losing(lost.name))
@@ -71,15 +76,12 @@ class Failovers:
 
     def _refill(self, region):
         self._deployment.rebuild(region)
-        for namespace, outcome in ((NAMESPACE, "stays closed"), (mesh.NAMESPACE, "is now open")):
-            output = self._repeat(f"replication refill {namespace} --region {region.name} --yes")
+        outcomes = {elections.NAMESPACE: "stays closed", NAMESPACE: "stays closed", mesh.NAMESPACE: "is now open"}
+        for namespace, outcome in outcomes.items():
+            output = self._deployment.repeat(f"replication refill {namespace} --region {region.name} --yes")
             assert outcome in output, output
-        self._repeat(f"accept-loss {region.name} --confirm {region.name}")
+        self._deployment.repeat(f"accept-loss {region.name} --confirm {region.name}")
 
     def _move(self, target, options=""):
         self._active = target
-        return self._repeat(f"failover run {NAMESPACE} --to {target} --yes {options}")
-
-    def _repeat(self, line):
-        """A command can be refused while the mesh recovers from the previous fault. commands.log has every attempt."""
-        return self._deployment.retry(line, lambda: self._deployment.cli(*line.split()), every=3)
+        return self._deployment.repeat(f"failover run {NAMESPACE} --to {target} --yes {options}")

@@ -5,12 +5,14 @@ import random
 import signal
 import time
 
+import elections
 import failovers
 from deployment import BOOKIES, NAMESPACE, REGIONS
 from traffic import LOGS, PARTITIONED
 
 KINDS = (
     "cut link",
+    elections.KIND,
     "kill broker",
     "stop broker",
     "kill bookie",
@@ -36,6 +38,8 @@ class Fault:
     cut: tuple[str, str] | None
 
     def __str__(self):
+        if self.kind == elections.KIND:
+            return f"kill the active region of {elections.NAMESPACE}"
         if self.kind in failovers.KINDS:
             return f"{self.kind}, with the standby {self.region} (or else {self.peer})"
         action, target = self.kind.split()
@@ -51,20 +55,25 @@ class Fault:
         return f"{self.kind} {place}{duration}" + (f", with {'-'.join(self.cut)} cut" if self.is_during_cut else "")
 
     @property
+    def loses_region(self):
+        return self.kind in (elections.KIND, "kill region", "stop region", "forced failover")
+
+    @property
     def is_during_cut(self):
         return self.cut is not None and self.kind != "cut link"
 
 
 def schedule(seed, kinds):
-    """Endless rounds of the kinds. Each starts with a cut, so that even the shortest run needs a relay."""
+    """Endless rounds of the kinds. Each starts with a cut and an automatic failover, so that even a short run has both."""
     generator = random.Random(seed)
-    others = [kind for kind in kinds if kind != KINDS[0]]
+    first = [KINDS[0], *{elections.KIND}.intersection(kinds)]
+    others = [kind for kind in kinds if kind not in first]
     while True:
-        for kind in (KINDS[0], *generator.sample(others, len(others))):
+        for kind in (*first, *generator.sample(others, len(others))):
             region, peer = generator.sample(REGIONS, 2)
             cut = (
                 tuple(generator.sample(REGIONS, 2))
-                if generator.random() < 0.4 and kind not in failovers.KINDS
+                if generator.random() < 0.4 and kind not in (elections.KIND, *failovers.KINDS)
                 else None
             )
             # Shorter and longer than the session timeout.
@@ -75,7 +84,9 @@ def schedule(seed, kinds):
 
 def inject(fault, deployment, traffic, operator):
     """Returns when the fault has ended, and the messages sent during it have been delivered."""
-    if fault.kind in failovers.KINDS:
+    if fault.kind == elections.KIND:
+        operator.elections.lose_active()
+    elif fault.kind in failovers.KINDS:
         operator.inject(fault)
     elif fault.cut:
         with deployment.network.cut(*fault.cut):

@@ -21,6 +21,7 @@ import traceback
 
 import requests
 
+import elections
 import failovers
 from deployment import NAMESPACE, REGIONS, Deployment
 from faults import KINDS, inject, schedule
@@ -40,7 +41,8 @@ def inject_faults(deployment, traffic, operator, options):
         progress(
             f"fault {len(injected)}: {fault} ({counts['acknowledged']:,} acknowledged, {counts['relayed']:,} relayed)"
         )
-        inject(fault, deployment, traffic, operator)
+        with operator.elections.watching(fault):
+            inject(fault, deployment, traffic, operator)
         deployment.check_invariants()
         if (minutes := (time.monotonic() - begun) / 60) >= options.minutes:
             return injected, minutes
@@ -60,10 +62,11 @@ def soak(deployment, traffic, options):
     traffic.start()
     traffic.await_delivery()
     operator = failovers.Failovers(deployment, traffic)
-    with operator.prepare() as shops:
+    with operator.prepare() as shops, operator.elections.prepare() as automatic_shops:
         faults, minutes = inject_faults(deployment, traffic, operator, options)
         progress("checking the regions")
         shops.check()
+        automatic_shops.check()
     traffic.drain()
     counts, kinds = traffic.counts, collections.Counter(fault.kind for fault in faults)
     print(f"Duration:   {minutes:.1f} minutes, seed {options.seed}")
@@ -84,6 +87,9 @@ def soak(deployment, traffic, options):
     assert compared >= counts["acknowledged"] - counts["selective"], "meridian verify did not compare every message"
     print(f"Shops:      {shops}")
     print(f"            The regions are equal in {verify(deployment, failovers.NAMESPACE):,} messages.")
+    print(f"Elections:  {operator.elections.moves} automatic failovers, none without a lost region")
+    print(f"            {automatic_shops}")
+    print(f"            The regions are equal in {verify(deployment, elections.NAMESPACE):,} messages.")
     deployment.check_invariants()
     print("Processes:  no invariant violation, no unexpected exit")
 
@@ -94,6 +100,8 @@ def save_state(deployment):
         (deployment.directory / "lag.json").write_text(deployment.run("lag", "--json").stdout)
     for region in deployment.regions.values():
         with contextlib.suppress(requests.RequestException):
+            votes = region.call("GET", "/meridian/v1/failover/auto", timeout=15)
+            (region.directory / "votes.json").write_text(votes.text)
             for log in LOGS:
                 for route in ("stats", "internalStats"):
                     answer = region.call("GET", f"persistent/{log}/{route}", timeout=15)

@@ -1,0 +1,75 @@
+"""Measures how long Java and Python applications pause when the active region is lost and nobody types a command.
+
+Two regions and a witness run on this machine, 75 ms apart, with TLS, authentication, a synchronous quorum and
+--continue-alone. `java` and `python` have the settings of `meridian failover client-config`. The default clients have only
+its service URL. MERIDIAN_BIN selects the binary, and Java needs PULSAR_HOME. Example: make bench-failover FAILOVER="--runs 3"
+"""
+
+import argparse
+import pathlib
+import shutil
+import sys
+import tempfile
+from typing import Any
+
+from auto_drills import AutoDrill, Voters
+from drills import CLIENTS
+
+TARGET_SECONDS: int = 20
+FAULTS: dict[str, str] = {"killed": "region killed", "dropped": "packets dropped"}
+
+
+def measure(voters: Any, fault: str, run: int) -> tuple[float, list[Any]]:
+    """Returns the time until the standby was active, and the figures of each application."""
+    with AutoDrill(voters, f"{fault}-{run}") as drill:
+        drill.start_applications(*CLIENTS, *(f"{language}-default" for language in CLIENTS))
+        with drill.killed("us") if fault == "killed" else drill.isolated("us"):
+            figures: list[Any] = drill.finish(FAULTS[fault], drill.await_failover())
+        drill.check_recovery("eu")
+        drill.disable()
+        return drill.elected_after, figures
+
+
+def span(seconds: list[float]) -> str:
+    return f"{min(seconds):.1f} to {max(seconds):.1f} s" if len(seconds) > 1 else f"{seconds[0]:.1f} s"
+
+
+def report(results: dict[str, list[tuple[float, list[Any]]]]) -> bool:
+    """Prints the table, and returns whether the clients with the printed settings met the target."""
+    print("\n| fault | client | standby active after | producer paused | consumers paused | lost | repeated |")
+    print("| --- " * 7 + "|")
+    slowest: float = 0
+    for fault, runs in results.items():
+        for client in zip(*(figures for _, figures in runs)):
+            producers: list[float] = [one.producers for one in client]
+            consumers: list[float] = [one.consumers for one in client]
+            cells: list[str] = [FAULTS[fault], client[0].name, span([elected for elected, _ in runs])]
+            cells += [span(producers), span(consumers), str(sum(len(one.lost) for one in client))]
+            print(f"| {' | '.join(cells)} | {max(one.repeated for one in client)} |")
+            if client[0].name in CLIENTS:
+                slowest = max(slowest, *producers, *consumers)
+    print(f"\nLongest pause with the printed settings: {slowest:.1f} s (target: at most {TARGET_SECONDS} s)")
+    return slowest <= TARGET_SECONDS
+
+
+def main() -> None:
+    parser: argparse.ArgumentParser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--runs", type=int, default=1, help="number of runs of each fault (default: 1)")
+    parser.add_argument("--only", choices=FAULTS, help="measure only this fault")
+    options: argparse.Namespace = parser.parse_args()
+    if options.runs < 1:
+        parser.error(f"invalid --runs {options.runs}: expected at least 1")
+    if "java" not in CLIENTS:
+        print("Java is not measured: it needs `java` and PULSAR_HOME.")
+    # A failed run keeps its logs.
+    directory: pathlib.Path = pathlib.Path(tempfile.mkdtemp(prefix="meridian-failover-"))
+    with Voters(directory) as voters:
+        faults: list[str] = [options.only] if options.only else list(FAULTS)
+        results = {fault: [measure(voters, fault, run) for run in range(options.runs)] for fault in faults}
+    if not report(results):
+        sys.exit(f"The target was missed. The logs are in {directory}.")
+    shutil.rmtree(directory)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,106 @@
+"""The commands and URLs of automatic failover, as an operator uses them with two secured regions and a witness."""
+
+import json
+
+import pytest
+import requests
+from auto_drills import TIMEOUT, WITNESS, AutoDrill, Voters
+from guarded import bearer
+from meridian import eventually
+from verification import verify
+
+
+@pytest.fixture(scope="module")
+def voters(tmp_path_factory):
+    with Voters(tmp_path_factory.mktemp("voters")) as voters:
+        yield voters
+
+
+def status(drill):
+    return drill.json("failover status").get("auto")
+
+
+def polled_url(drill):
+    """What the witness tells Java's ControlledClusterFailover."""
+    witness = drill.voters.witness
+    url = witness.https_url + drill.path("service-url?tls=true")
+    answer = requests.get(url, verify=witness.ca, timeout=30)
+    assert answer.ok, answer.text
+    return answer.json()["serviceUrl"]
+
+
+def audit(site, namespace):
+    return "\n".join(line for line in (site.directory / "audit").read_text().splitlines() if namespace in line)
+
+
+def test_enable_refuses_what_is_unsafe_and_asks_about_warnings(voters):
+    with AutoDrill(voters, "refusals", options=None) as drill:
+        command = "failover auto enable"
+        assert "two regions and a witness" in drill.cli(command, "--active=us --yes", code=1)
+        assert "cannot be its witness" in drill.cli(command, "--active=us --witness=eu --yes", code=1)
+        assert "--allow-loss" in drill.enable(code=1)
+        drill.set_quorum()
+        unconfirmed = drill.cli(command, f"--active=us --witness={WITNESS}", code=1)
+        assert "will hold producers" in unconfirmed and "--continue-alone" in unconfirmed and "--yes" in unconfirmed
+        with drill.killed(WITNESS):
+            assert "all three voters must be reachable" in drill.enable("--continue-alone", code=1)
+        assert status(drill) is None
+        assert requests.get(voters.us.admin_url + drill.path("auto"), timeout=30).status_code == 401
+        order = {"json": {"action": "takeOver"}, "headers": bearer(voters.eu.token("shop")), "timeout": 30}
+        assert requests.post(voters.eu.admin_url + drill.path("auto"), **order).status_code == 403
+
+        assert "will hold producers" not in drill.enable("--continue-alone")
+        drill.await_settled("us")
+        assert "--allow-loss" in drill.cli("namespaces remove-replication-quorum", "--context=us", code=1)
+        drill.enable("--continue-alone --allow-loss")
+        drill.cli("namespaces remove-replication-quorum", "--context=us")
+        drill.disable()
+
+
+def test_observing_reports_a_failover_and_makes_none(voters):
+    with AutoDrill(voters, "observed", "--observe --continue-alone") as drill:
+        assert status(drill)["mode"] == "observing"
+        with drill.isolated("us"):
+            eventually(lambda: "observed" in drill.decisions("eu"), TIMEOUT, what="eu would have been elected")
+            assert (drill.is_active("us"), drill.is_active("eu")) == (True, False)
+            assert "only observed" in drill.cli("failover status")
+            assert "only observed" in audit(voters.eu, drill.namespace)
+        drill.check_recovery("us")
+        drill.disable()
+
+
+def test_manual_failovers_go_through_the_voters(voters):
+    with AutoDrill(voters, "manual") as drill:
+        drill.start_applications("python")
+        shown = status(drill)
+        assert (shown["mode"], shown["activeRegion"], shown["eligibleStandbys"]) == ("enforcing", "us", ["eu"])
+        assert set(shown["voters"]) == {"us", "eu", WITNESS}
+        assert WITNESS in drill.cli("failover status")
+        assert polled_url(drill) == voters.us.public_url
+        voters.run("lag", "--until-ok", "--max-wait=2m")
+
+        with drill.dropping(("us", "eu")):
+            drill.flows()
+            eventually(lambda: "eligible" in voters.run("lag", code=None), TIMEOUT, 1, "lag warns")
+            refused = drill.cli("failover run", "--to=eu --force --yes --ignore-problems", code=1)
+            assert "--allow-loss" in refused
+        drill.await_settled("us")
+
+        term = drill.state(WITNESS)["term"]
+        for target, options, reason in (("eu", "", "a planned failover"), ("us", "--force", "an operator ordered it")):
+            eventually(lambda: drill.cli("failover plan", f"--to={target}"), TIMEOUT, 1, "the plan finds no problem")
+            drill.cli("failover run", f"--to={target} --yes {options}")
+            drill.await_settled(target)
+            drill.flows()
+            assert polled_url(drill) == voters[target].public_url
+            earlier, term = term, drill.state(WITNESS)["term"]
+            assert term > earlier
+            assert f"won term {term}: {reason}" in audit(voters[target], drill.namespace)
+
+        drill.disable()
+        assert status(drill) is None
+        orders = [json.loads(line) for line in audit(voters.us, drill.namespace + "/failover/auto").splitlines()]
+        assert any(order.get("role") == "admin" for order in orders), orders
+        assert (drill.is_active("us"), drill.is_active("eu")) == (True, False)
+        drill.finish("manual failovers", "us")
+        verify(drill.namespace, **voters.environment)
