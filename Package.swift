@@ -304,7 +304,7 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
-        "Verification",
+        "Election", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
         "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),
