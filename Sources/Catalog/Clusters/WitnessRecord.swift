@@ -47,6 +47,10 @@ extension PolicyStore {
         + "`meridian failover auto enable --witness \(witness)`")
   }
 
+  func requireNoWitness(in relay: RelayTopology?) throws(PolicyError) {
+    if let relay { try requireNoWitness(among: witnesses().filter(relay.contains)) }
+  }
+
   func requireRegion() throws(PolicyError) {
     if let witnessRefusal { throw PolicyError(.preconditionFailed, witnessRefusal) }
   }

@@ -32,6 +32,7 @@ extension PolicyStore {
       try validateReplication(policies, of: namespace)
     }
     try policies.check()
+    try requireNoWitness(in: policies.relay)
     let bundles = policies.bundles?.numBundles ?? 0
     if bundles <= 0 {
       policies.bundles = BundlesData(count: defaultBundles.load(ordering: .relaxed))
@@ -80,6 +81,7 @@ extension PolicyStore {
         if policies.refill?.purpose == .failover { policies.refill = nil }
       }
       try policies.check(insteadOf: present)
+      if policies.relay != present.relay { try requireNoWitness(in: policies.relay) }
       try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)
       old = present
       new = policies

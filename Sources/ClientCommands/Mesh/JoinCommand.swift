@@ -21,6 +21,8 @@ struct JoinCommand: AsyncParsableCommand {
       The command can be repeated, for example to add a region or a namespace. It
       keeps addresses that an operator has set. `meridian leave` undoes it.
 
+      A witness is joined like a region, but gets no tenants or namespaces.
+
       Examples:
         meridian join us eu --namespace acme/orders
         meridian join us=http://us:8080 eu=http://eu:8080 --namespace acme/orders
@@ -66,14 +68,16 @@ struct JoinCommand: AsyncParsableCommand {
   func run() async throws {
     ProgressLine.begin("Joining the regions", json: false)
     var namespaces = try namespace.names()
-    if namespaces.isEmpty, regions.allSatisfy({ $0.region.url != nil }) {
-      namespaces = [try NamespaceName(Self.demoNamespace)]
-      note("No --namespace was given, so \(Self.demoNamespace) is created if it is missing, and replicated.")
-    }
     var admins: [RegionClient] = []
     for region in regions {
       guard let admin = try await region.connect() else { throw region.unknownContext }
       admins.append(admin)
+    }
+    var hasWitness: Bool = false
+    for admin in admins where !hasWitness { hasWitness = try await admin.witnesses().contains(admin.name) }
+    if namespaces.isEmpty, !hasWitness, regions.allSatisfy({ $0.region.url != nil }) {
+      namespaces = [try NamespaceName(Self.demoNamespace)]
+      note("No --namespace was given, so \(Self.demoNamespace) is created if it is missing, and replicated.")
     }
     var operation: JoinOperation = JoinOperation(admins, namespaces: namespaces)
     (operation.listener, operation.linkURLs) = (listener, try linkURLsByCluster(admins))
@@ -88,6 +92,10 @@ struct JoinCommand: AsyncParsableCommand {
     let state = "\(names.joined(separator: " and ")) \(plan.changes.isEmpty ? "were already joined" : "are joined")"
     guard !namespaces.isEmpty else {
       print(state)
+      if let witness = plan.witnesses.first {
+        return note(
+          "To let \(witness) vote: meridian failover auto enable TENANT/NAMESPACE --active REGION --witness \(witness)")
+      }
       return note(
         "No --namespace was given. To replicate one: meridian replication enable TENANT/NAMESPACE --regions "
           + regions.map(\.name).joined(separator: ","))

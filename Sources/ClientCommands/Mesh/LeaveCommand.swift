@@ -109,7 +109,7 @@ struct LeaveCommand: AsyncParsableCommand {
       throw CommandFailure(
         "cannot ask region \(member.name) which regions it is joined to; list those regions with --from")
     }
-    let names = try await admin.otherClusters()
+    let names = try await admin.otherMembers()
     let remedy = "list the regions that \(member.name) is joined to with --from CONTEXT or --from NAME=URL"
     if !force, let missing = try names.first(where: { try RegionFinder.region(named: $0) == nil }) {
       throw CommandFailure("there is no context for peer \(missing.shown); \(remedy), or add --force if it is gone")
@@ -124,7 +124,7 @@ struct LeaveCommand: AsyncParsableCommand {
   /// A skipped region cannot report its cluster name, so a mistyped or different name would silently change nothing.
   private func requireKnown(_ skipped: [String], to admins: [RegionClient]) async throws {
     var known: Set<String> = []
-    for admin in admins { known.formUnion(try await admin.otherClusters()) }
+    for admin in admins { known.formUnion(try await admin.otherMembers()) }
     known.subtract(admins.map(\.name))
     guard !known.isEmpty, let unknown = skipped.first(where: { !known.contains($0) }) else { return }
     Output.note(

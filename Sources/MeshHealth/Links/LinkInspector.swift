@@ -92,7 +92,15 @@ package struct LinkInspector: Sendable {
     func rank(_ answer: Answer) -> (String, Int, Int) {
       (answer.report.region, answer.report.problem == nil ? 0 : 1, answer.index)
     }
+    // A witness has no replication links, so its silence leaves none unknown.
     var seen: Set<String> = []
+    if answers.contains(where: { $0.report.problem != nil }) {
+      let answered: [Answer] = answers.filter { $0.report.problem == nil }
+      for answer in answered {
+        let witnesses: [String]? = try? await mesh.client(answer.index).get("/meridian/v1/witnesses")
+        seen.formUnion(witnesses ?? [])
+      }
+    }
     return answers.sorted { rank($0) < rank($1) }.filter { seen.insert($0.report.region).inserted }
   }
 

@@ -27,7 +27,7 @@ package struct JoinOperation: MeshOperation {
 
   package func plan() async throws -> JoinPlan {
     try RegionClient.requireDistinct(regions)
-    return try await joiner.plan(listener: listener, linkURLs: linkURLs)
+    return try await joiner.plan(listener: listener, linkURLs: linkURLs, admitsWitnesses: true)
   }
 
   /// Returns a note for each region that retains nothing of a namespace.
@@ -35,13 +35,15 @@ package struct JoinOperation: MeshOperation {
     func report(_ change: RegionChange) { if plan.changes.shows(change) { progress(.applied(change.line)) } }
     try await regions.apply(plan.linkChanges, progress: report)
     try require(await joiner.checkLinks(withNamespaces: false), "No namespace was changed.")
-    for text in await joiner.relayNotes() { progress(.note(text)) }
+    let storing: RegionJoiner = RegionJoiner(
+      regions: regions.filter { !plan.witnesses.contains($0.name) }, namespaces: namespaces)
+    for text in await storing.relayNotes() { progress(.note(text)) }
     guard !namespaces.isEmpty else { return [] }
     try await regions.apply(plan.namespaceChanges, progress: report)
-    try require(await joiner.checkLinks(withNamespaces: true), "The changes were kept.")
+    try require(await storing.checkLinks(withNamespaces: true), "The changes were kept.")
     progress(.awaitingLinks)
-    try require(await joiner.awaitLinks(), "The changes were kept.")
-    return await joiner.retentionNotices().map(\.description)
+    try require(await storing.awaitLinks(), "The changes were kept.")
+    return await storing.retentionNotices().map(\.description)
   }
 
   private func require(_ faults: [String], _ state: String) throws(MeshError) {

@@ -13,6 +13,9 @@ package struct JoinPlan: OperationPlan {
   /// Sentences for the operator.
   package private(set) var notes: [String] = []
 
+  /// The names of the witnesses among the members.
+  package let witnesses: [String]
+
   private let relay: RelayTopology?
 
   package var changes: [RegionChange] { linkChanges + namespaceChanges }
@@ -31,16 +34,26 @@ package struct JoinPlan: OperationPlan {
 
   /// - Parameter relay: the topology to set for the namespaces. Pairs that it does not link are not joined.
   /// - Throws: ``MeshError`` if the regions cannot be joined as they are.
-  init(_ regions: [JoiningRegion], namespaces: [NamespaceName], relay: RelayTopology? = nil) throws {
+  init(_ members: [JoiningRegion], namespaces: [NamespaceName], relay: RelayTopology? = nil) throws {
     self.relay = relay
-    for region in regions {
-      for other in regions where other.name != region.name {
+    witnesses = members.filter(\.isWitness).map(\.name)
+    // A witness gets links, and no part in any tenant or namespace.
+    let regions: [JoiningRegion] = members.filter { !$0.isWitness }
+    if let witness = members.first(where: \.isWitness), regions.count < (namespaces.isEmpty ? 1 : 2) {
+      throw MeshError(
+        "\(witness.name) is a witness, which stores no messages; "
+          + (regions.isEmpty ? "join it with regions" : "name a second region, or omit --namespace"))
+    }
+    for region in members {
+      for other in members where other.name != region.name {
         guard relay?.separates(region.name, other.name) != true else {
           try register(other.name, in: region)
           continue
         }
-        let plan = try PeerPlan(of: other, in: region, namespaces: namespaces)
+        let plan = try PeerPlan(
+          of: other, in: region, namespaces: region.isWitness || other.isWitness ? [] : namespaces)
         linkChanges += plan.changes
+        try markIfWitness(other, in: region)
         notes += plan.notes
         for authority in plan.authorities
         where !authorities.contains(where: { $0.region == other.name && $0.authority == authority }) {
@@ -53,7 +66,7 @@ package struct JoinPlan: OperationPlan {
             + "Add its CA to each peer's trust file, and each peer's CA to its trust file.")
       }
     }
-    authorities = regions.flatMap { region in authorities.filter { $0.region == region.name } }
+    authorities = members.flatMap { region in authorities.filter { $0.region == region.name } }
     let names = regions.map(\.name)
     var tenants: [String] = []
     for namespace in namespaces {
@@ -76,6 +89,22 @@ package struct JoinPlan: OperationPlan {
       }
       for region in regions { try replicate(namespace, names, in: region) }
     }
+  }
+
+  private mutating func markIfWitness(_ other: JoiningRegion, in region: JoiningRegion) throws {
+    guard other.isWitness != (region.witnesses?.contains(other.name) == true) else { return }
+    guard other.isWitness else {
+      throw MeshError(
+        "\(region.name) knows \(other.name) as a witness, but it is a region now; nothing was changed. Run first: "
+          + "meridian leave \(other.name) --from \(region.name)")
+    }
+    guard region.witnesses != nil else {
+      throw MeshError("region \(region.name) cannot use a witness: it runs an earlier release or Apache Pulsar")
+    }
+    // If the cluster exists, this goes first: a region that replicates to it refuses, and keeps its address and CA.
+    let change: RegionChange = try RegionChange(
+      region.name, "new witness \(other.name)", "PUT", AdminPath.meridian(["witnesses", other.name]), nil)
+    if region.clusters[other.name] == nil { linkChanges.append(change) } else { linkChanges.insert(change, at: 0) }
   }
 
   /// Tenants and namespaces can list only clusters that have a record.

@@ -26,8 +26,12 @@ struct JoiningRegion: Sendable {
   var namespaces: [NamespaceName: NamespacePolicies] = [:]
   var topicPolicies: [NamespaceName: [TopicPolicyEntry]] = [:]
   var authentication = Authentication()
+  /// The clusters that it knows as witnesses, which includes itself if it is one; nil if its release has none.
+  var witnesses: [String]?
   /// What must stay as it is in its records of the other regions.
   var preserved: Preserved = .nothing
+
+  var isWitness: Bool { witnesses?.contains(name) == true }
 
   enum Preserved: Sendable { case nothing, addresses, addressesAndTrust }
 

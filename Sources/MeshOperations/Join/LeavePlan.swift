@@ -38,6 +38,7 @@ package struct LeavePlan: Sendable {
   }
 
   init(_ regions: [LeavingRegion], namespaces: [NamespaceName]) throws {
+    for region in regions { try Self.requireNoElections(in: region) }
     let relays: RelayRemoval = try RelayRemoval(separating: regions)
     (changes, notes) = (relays.preparations, relays.notes)
     // Sync ends first, so that the revocations below stay local. Sending ends before access does, so that no link is refused.
@@ -56,6 +57,16 @@ package struct LeavePlan: Sendable {
         if namespaces.isEmpty { try disallow(name, policies, in: region) }
       }
       if namespaces.isEmpty { try removePeers(of: region) } else { try unshare(namespaces, in: region) }
+    }
+  }
+
+  /// A witness can keep an outdated vote, so only the regions that have the namespace decide.
+  private static func requireNoElections(in region: LeavingRegion) throws(MeshError) {
+    for name in region.namespaces.keys.sorted() {
+      guard let voter = region.voters[name.description]?.first(where: region.others.contains) else { continue }
+      throw MeshError(
+        "\(voter) votes in the automatic failover of \(name); nothing was changed. Run first: "
+          + "meridian failover auto disable \(name)")
     }
   }
 

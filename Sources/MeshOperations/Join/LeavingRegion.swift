@@ -18,6 +18,8 @@ struct LeavingRegion: Sendable {
   var homes: [NamespaceName: NamespaceHome] = [:]
   /// The regions whose credentials each namespace accepts.
   var issuers: [NamespaceName: [String]] = [:]
+  /// The voters of each namespace whose automatic failover is on.
+  var voters: [String: [String]] = [:]
   /// Nil for Apache Pulsar.
   var lag: LagReport?
 }
@@ -27,8 +29,10 @@ extension LeavingRegion {
   init(reading region: RegionClient, others: [String], only: [NamespaceName]) async throws {
     struct Sync: Decodable { var regions: [String]? }
     self.init(name: region.name, others: others)
-    clusters = try await region.otherClusters()
+    clusters = try await region.otherMembers()
     peers = try await region.find(AdminPath.meridian(["peers"])) ?? [:]
+    let votes: [AutoFailoverState] = try await region.find(AdminPath.meridian(["failover", "auto"])) ?? []
+    for vote in votes where !vote.isDisabled { voters[vote.namespace] = vote.policy.voters }
     var names = only
     if only.isEmpty {
       for tenant in try await region.get(AdminPath.pulsar(["tenants"]), as: [String].self) {

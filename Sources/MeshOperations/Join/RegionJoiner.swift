@@ -24,12 +24,14 @@ struct RegionJoiner: Sendable {
 
   /// Changes nothing.
   /// - Parameter linkURLs: by cluster name, the addresses at which other regions reach these regions.
-  func plan(listener: String?, linkURLs: [String: String]) async throws -> JoinPlan {
+  /// - Parameter admitsWitnesses: false if every member must be able to store the namespaces.
+  func plan(listener: String?, linkURLs: [String: String], admitsWitnesses: Bool = false) async throws -> JoinPlan {
     var known: [JoiningRegion] = []
     for region in regions {
       known.append(try await read(region, listener: listener))
       known[known.count - 1].linkURL = linkURLs[region.name]
     }
+    if !admitsWitnesses { try Self.requireNoWitness(among: known) }
     return try JoinPlan(known, namespaces: namespaces, relay: relay)
   }
 
@@ -63,7 +65,13 @@ struct RegionJoiner: Sendable {
       guard records[own] != nil, works[own] || listener(of: other) == nil else { continue }
       known[own].preserved = works[own] && works[other] ? .addressesAndTrust : .addresses
     }
+    try requireNoWitness(among: known)
     return try JoinPlan(known, namespaces: [namespace])
+  }
+
+  private static func requireNoWitness(among members: [JoiningRegion]) throws(MeshError) {
+    guard let witness = members.first(where: \.isWitness) else { return }
+    throw MeshError("\(witness.name) is a witness, which stores no messages; list only regions. Nothing was changed.")
   }
 
   /// Has each region connect to each other one. Regions of an earlier release cannot do that and are skipped.
@@ -165,6 +173,7 @@ struct RegionJoiner: Sendable {
         RegionAuthority(pem: $0.pem, fingerprint: $0.fingerprint, subject: $0.subject, expiresAtMs: $0.expiresAtMs)
       }
       found.peers = try await region.get(AdminPath.meridian(["peers"]))
+      found.witnesses = try await region.find(AdminPath.meridian(["witnesses"]))
     }
     struct Member: Decodable { var address: BrokerAddress? }
     let listeners = ListText.read(settings["advertisedListeners"] ?? "")

@@ -95,6 +95,15 @@ package struct RegionClient: Sendable {
     try await get(AdminPath.pulsar(["clusters"]), as: [String].self).filter { $0 != name }
   }
 
+  /// The witnesses that it has a record of. A witness lists itself.
+  package func witnesses() async throws -> [String] { try await find(AdminPath.meridian(["witnesses"])) ?? [] }
+
+  /// The names of the other regions and of the witnesses.
+  package func otherMembers() async throws -> [String] {
+    let regions: [String] = try await otherClusters()
+    return try await regions + witnesses().filter { $0 != name }
+  }
+
   /// The broker's settings, under Pulsar's names.
   func settings() async throws -> [String: String] { try await get(Self.settingsPath) }
 
