@@ -34,6 +34,9 @@ package struct Elector<Home: ElectedHome>: Sendable {
   /// How often a namespace has been worked on. Renewals alone do not raise it.
   package var visits: Int { seats.visits }
 
+  /// The other voters that do not answer.
+  package var silentVoters: Set<String> { Set(site.peers.filter { !$0.value.condition.isAnswering }.keys) }
+
   package func status(of namespace: String) -> ElectionStatus<Home>? {
     guard let voter = seats.all[namespace]?.voter else { return nil }
     return ElectionStatus(

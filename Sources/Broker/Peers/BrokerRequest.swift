@@ -57,6 +57,8 @@ package enum BrokerRequest: Codable, Sendable {
   case finish(deletion: Deletion)
   /// For the leader.
   case finishGlobalDeletions(name: TopicName)
+  /// For the leader.
+  case elector(request: ElectorRequest)
 }
 
 /// How a broker reaches the others.

@@ -33,6 +33,7 @@ package struct PeerResponder: Sendable {
     case .clients(let namespace, let ageMs):
       return await ClientArrivals(of: broker).ownClients(of: namespace, minimumAgeMs: ageMs)
     case .refill(let namespace): return try await broker.refill.applyOrder(of: namespace)
+    case .elector(let request): return try await broker.elector.answer(request)
     case .finish(let deletion):
       try await broker.deleter.finish(deletion)
       return true

@@ -25,6 +25,7 @@ public final class Broker: Sendable {
   package let resolver: PolicyResolver
   let replication: ReplicationAccess
   package let peers: PeerClient
+  package let elector: RegionElector
   /// The ports and addresses of this broker.
   public let ports: BrokerPorts
   /// Lists topics.
@@ -67,6 +68,7 @@ public final class Broker: Sendable {
     resolver = PolicyResolver(context: context)
     replication = ReplicationAccess()
     peers = PeerClient(context: context, resolver: resolver, transport: transport)
+    elector = RegionElector(context: context, peers: peers, replication: replication, on: loop)
     ports = BrokerPorts(context: context)
     catalog = TopicCatalog(context: context, directory: directory, resolver: resolver, peers: peers)
     indexer = IdleIndexer(
@@ -116,6 +118,7 @@ public final class Broker: Sendable {
   /// Nil if this is the only broker that can reach the metadata.
   package var ownership: BundleOwnership? { context.ownership }
   package var clientGate: ClientGate { context.clientGate }
+  package var votes: StoredVotes { context.votes }
 
   // MARK: Parts without state, built on demand
 
@@ -208,6 +211,8 @@ public final class Broker: Sendable {
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
     try await clientGate.load()
+    // A namespace that needs a lease must not serve its first client without one.
+    try await context.votes.load()
     let isClosed: Bool = clientGate.isClosed
     try await context.schemas.start(peers: schemaExchange)
     canaryTopics.start(self)
@@ -260,6 +265,7 @@ public final class Broker: Sendable {
     linkInbox.register(LinkSchemaClaim.self) { try await self.schemaExchange.receive($0, from: $1) }
     linkInbox.register(LinkClientQuery.self) { try await ClientQueryReceiver(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkTopicOwner.self) { try await self.router.receive($0, from: $1) }
+    linkInbox.register(LinkElection.self) { try await self.elector.receive($0, from: $1) }
     linkInbox.register(LinkGlobalPolicies.self) { try await self.globalPolicies.receive($0, from: $1) }
   }
 
@@ -288,7 +294,8 @@ public final class Broker: Sendable {
         await pauseUnlessCancelled(for: .seconds(1))
       }
     }
-    tasks.withLockedValue { $0 = [deletions, homes, maintenance, schemaSync, schemaWatch, updates] }
+    let voteWatch: Task<Void, Never> = Task(on: group.next()) { [votes] in await votes.follow() }
+    tasks.withLockedValue { $0 = [deletions, homes, maintenance, schemaSync, schemaWatch, updates, voteWatch] }
   }
 
   /// Applies changed dynamic settings, and returns when the loaded topics have them. Calls must not overlap.
@@ -310,6 +317,7 @@ public final class Broker: Sendable {
     for task in tasks.withLockedValue({ $0 }) { task.cancel() }
     await ports.stopListening()
     linkInbox.close()
+    await elector.shutdown()
     topics.stopLoading()
     await topics.closingInTime { [self] in
       await withTaskGroup(of: Void.self) { group in

@@ -18,6 +18,7 @@ final class BrokerContext: Sendable {
   /// Nil where no second broker can reach the metadata: then all topics are this one's.
   let ownership: BundleOwnership?
   let clientGate: ClientGate
+  let votes: StoredVotes
   let logger: Logger
 
   init(
@@ -28,6 +29,7 @@ final class BrokerContext: Sendable {
     (self.ownership, self.logger) = (ownership, logger)
     schemas = SchemaRegistry(metadata: metadata)
     clientGate = ClientGate(of: configuration.clusterName, in: metadata)
+    votes = StoredVotes(of: configuration.clusterName, in: metadata, logger: logger)
     loader = TopicLoader(
       configuration: configuration, metadata: metadata, ledgers: ledgers,
       cache: EntryCacheBudget(limit: configuration.managedLedgerCacheSize), schemas: schemas, archives: archives,

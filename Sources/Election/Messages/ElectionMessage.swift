@@ -66,6 +66,26 @@ package enum ElectionMessage<Home: ElectedHome>: Codable, Equatable, Sendable {
     }
   }
 
+  /// How many namespaces it names.
+  package var itemCount: Int {
+    switch self {
+    case .renewal(let renewal): renewal.claims.count
+    case .grant(let grant): grant.accepted.count
+    case .notes(let notes): notes.count
+    }
+  }
+
+  /// The message without the claims and notes that the receiver rejects, so that they cost no other namespace its lease.
+  package func keeping(_ isKept: (_ namespace: String, Mandate<Home>?) -> Bool) -> ElectionMessage {
+    switch self {
+    case .renewal(var renewal):
+      renewal.claims = renewal.claims.filter { isKept($0.namespace, $0.mandate) }
+      return .renewal(renewal)
+    case .grant: return self
+    case .notes(let notes): return .notes(notes.filter { isKept($0.namespace, $0.body.mandate) })
+    }
+  }
+
   /// For the receiver to check what this module cannot: the names of namespaces and regions, and the homes.
   package var mandates: [(namespace: String, mandate: Mandate<Home>)] {
     switch self {

@@ -85,3 +85,12 @@ package struct StoredVote<Home: ElectedHome>: Codable, Equatable, Sendable {
   package internal(set) var promised: Term
   package internal(set) var mandate: Mandate<Home>
 }
+
+extension StoredVote {
+  /// Stands in for a vote that is gone. The voter may have promised any term, so none of its confirmations counts, and no
+  /// elector takes this vote.
+  /// - Parameter mandate: the latest one that the voter knows of.
+  package init(lost mandate: Mandate<Home>) { self.init(promised: ElectionLimits.number * 2, mandate: mandate) }
+
+  package var isLost: Bool { promised > ElectionLimits.number }
+}

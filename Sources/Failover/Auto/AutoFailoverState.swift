@@ -50,6 +50,9 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
   package var leaseLeftMs: Int64 = 0
   /// How long damping still prevents an automatic move.
   package var dampedForMs: Int64 = 0
+  /// Set if the voter was restored or rebuilt without its vote. It neither votes nor gets a lease, and the other fields
+  /// are what it has last heard. `forget` deletes such a vote in any mode.
+  package var isVoteLost: Bool?
   /// The latest decisions, oldest first.
   package var decisions: [Decision] = []
 
@@ -60,6 +63,7 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
     (promisedTerm, eligibleStandbys, home) = (vote.promised, mandate.eligibleStandbys, mandate.home)
     takeover = mandate.takeover.map { Takeover(from: $0.from, cause: $0.cause) }
     successor = mandate.successor?.region
+    if vote.isLost { (isVoteLost, promisedTerm) = (true, term) }
   }
 
   /// Whether only the vote remains to be deleted.

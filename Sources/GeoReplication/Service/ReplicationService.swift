@@ -2,6 +2,7 @@ import Statistics
 import Topics
 import Catalog
 import EventLoops
+import LinkWire
 import PulsarClient
 import Telemetry
 import TopicLog
@@ -30,6 +31,8 @@ public final class ReplicationService: TopicReplicatorFactory {
   private struct State {
     var links: [String: Link] = [:]
     var traffic: [String: TrafficMeter] = [:]
+    /// The other voters of automatic failover.
+    var kept: Set<String> = []
     var follower: Task<Void, Never>?
     var sampler: Task<Void, Never>?
     var limiter: Task<Void, Never>?
@@ -207,6 +210,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   /// A link for every region that shares a namespace with this one; links that nobody needs any more are closed.
   private func linkNamedRegions() {
     var named: Set<String> = canaries.destinations
+    named.formUnion(state.withLockedValue { $0.kept }.filter { policies.cachedCluster($0) != nil })
     for namespace in policies.namespaces() {
       // Policy changes must travel even if messages flow in the other direction only.
       named.formUnion(PolicySyncStore(policies).peers(of: namespace))
@@ -322,6 +326,16 @@ public final class ReplicationService: TopicReplicatorFactory {
       }
     }
     return samples
+  }
+}
+
+extension ReplicationService: LinkKeeper {
+  package func keepLinks(to regions: Set<String>) {
+    let isRunning: Bool = state.withLockedValue { state in
+      state.kept = regions
+      return state.follower != nil && !state.isStopped
+    }
+    if isRunning { linkNamedRegions() }
   }
 }
 

@@ -1,4 +1,5 @@
 import Admin
+import Broker
 import Catalog
 import Checksums
 import FoundationEssentials
@@ -29,6 +30,7 @@ package struct MetadataDump: Sendable {
     presences + [
       RegionKeys.owners, RegionKeys.loads, RegionKeys.settings, "/region/health", "/ledgers/underreplicated/locks/",
       "/ledgers/underreplicated/auditor", ReportStore.peers, ActionRuns.keys, RegionKeys.authorities,
+      DecisionJournal.prefix,
     ]
   /// How far a restored counter jumps: the region has gone on counting since the dump.
   private static let leap: Int64 = 1 << 20
@@ -114,8 +116,12 @@ package struct MetadataDump: Sendable {
   }
 
   private static func lasting(in store: any MetadataStore) async throws -> [MetadataRecord] {
-    try await store.list(prefix: "/").filter { record in
-      record.key != RegionKeys.leader && !transient.contains { record.key.hasPrefix($0) }
+    try await store.list(prefix: "/").compactMap { record in
+      guard record.key != RegionKeys.leader, !transient.contains(where: record.key.hasPrefix) else { return nil }
+      guard record.key.hasPrefix(VoteKeys.prefix) else { return record }
+      return try VoteCoding.forBackup(record.value).map {
+        MetadataRecord(key: record.key, value: $0, version: record.version)
+      }
     }
   }
 

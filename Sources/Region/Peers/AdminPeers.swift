@@ -37,6 +37,7 @@ package struct AdminPeers: BrokerPeers {
       case .replicationBacklogs, .clients: .seconds(2)
       case .names, .stats: .seconds(5)
       case .topic: .seconds(30)
+      case .elector(let request): request.timeout
       case .failover(_, .settle), .failover(_, .facts), .refill: .seconds(15)
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }

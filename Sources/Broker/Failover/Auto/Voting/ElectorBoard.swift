@@ -1,0 +1,95 @@
+import Access
+import Catalog
+import Election
+import EventLoops
+import Failover
+import Telemetry
+
+/// What the elector of the leading broker knows at one moment.
+package struct ElectorView: Sendable {
+  package var leases: LeaseTable
+  /// The other voters that do not answer.
+  package var silentVoters: Set<String>
+}
+
+/// Where a broker's successive electors publish their leases, tasks and decisions. Thread-safe.
+final class ElectorBoard: Sendable {
+  typealias TaskHandler = @Sendable (NamespaceName, ElectionTask<NamespaceHome>) -> Void
+
+  private struct State {
+    var view: ElectorView?
+    var observers: [@Sendable () -> Void] = []
+    var handlers: [TaskHandler] = []
+    var counts: [String: Int] = [:]
+    var takeovers: [NamespaceName: (sinceMs: Int64, problem: String?)] = [:]
+  }
+
+  private let context: BrokerContext
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  init(context: BrokerContext) { self.context = context }
+
+  var view: ElectorView? { state.withLockedValue { $0.view } }
+  var decisionCounts: [String: Int] { state.withLockedValue { $0.counts } }
+
+  func observeView(_ observer: @escaping @Sendable () -> Void) {
+    state.withLockedValue { $0.observers.append(observer) }
+  }
+  func handleTasks(_ handler: @escaping TaskHandler) { state.withLockedValue { $0.handlers.append(handler) } }
+
+  /// Releases the observers and handlers, which usually refer to the elector.
+  func close() { state.withLockedValue { ($0.observers, $0.handlers) = ([], []) } }
+
+  /// Tells the observers if the view has changed.
+  func show(_ view: ElectorView?) {
+    let observers: [@Sendable () -> Void] = state.withLockedValue { state in
+      guard let old = exchange(&state.view, with: view) else { return view == nil ? [] : state.observers }
+      guard let view else { return state.observers }
+      return view.leases.differs(from: old.leases) || view.silentVoters != old.silentVoters ? state.observers : []
+    }
+    for observer in observers { observer() }
+  }
+
+  func assign(_ task: ElectionTask<NamespaceHome>, in namespace: NamespaceName) {
+    for handler in state.withLockedValue({ $0.handlers }) { handler(namespace, task) }
+  }
+
+  /// Counts a decision, and writes it to the log and the audit log.
+  func announce(_ decision: ElectionDecision, in namespace: NamespaceName) {
+    state.withLockedValue { $0.counts[decision.kind, default: 0] += 1 }
+    let level: Logger.Level =
+      switch decision {
+      case .voteLost: .error
+      case .voted, .elected, .promoted, .steppedDown, .excluded, .overruled, .withheld, .observed: .warning
+      default: .info
+      }
+    context.logger.log(
+      level: level, "automatic failover decision", metadata: ["namespace": "\(namespace)", "decision": "\(decision)"])
+    context.configuration.doorkeeper.audit?.record(
+      Principal(), "decide the automatic failover of \(namespace)", .allowed, decision.description)
+  }
+
+  // MARK: Takeovers
+
+  func voteChanged(_ vote: NamespaceVote?, in namespace: NamespaceName) {
+    state.withLockedValue {
+      $0.takeovers[namespace] =
+        vote?.mandate.takeover == nil ? nil : $0.takeovers[namespace] ?? (WallClock.nowMs(), nil)
+    }
+  }
+
+  func noteTakeoverProblem(_ problem: String?, in namespace: NamespaceName) {
+    state.withLockedValue { $0.takeovers[namespace]?.problem = problem }
+  }
+
+  /// What every broker can say about a vote.
+  func state(of namespace: NamespaceName, _ vote: NamespaceVote) -> AutoFailoverState {
+    var result: AutoFailoverState = AutoFailoverState(
+      namespace: namespace.description, voter: context.policies.localCluster, vote: vote)
+    if let takeover = state.withLockedValue({ $0.takeovers[namespace] }) {
+      result.takeover?.sinceMs = takeover.sinceMs
+      result.takeover?.problem = takeover.problem
+    }
+    return result
+  }
+}

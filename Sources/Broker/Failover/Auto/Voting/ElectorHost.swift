@@ -1,0 +1,95 @@
+import Catalog
+import Election
+import EventLoops
+import Ownership
+import Telemetry
+
+/// Runs an elector while this broker leads its region. Confined to the parts' loop.
+///
+/// Without votes, it has no timer, and starts an elector only for a command or another voter's message.
+final class ElectorHost: @unchecked Sendable {
+  /// A store that refuses every write would otherwise be asked in a tight loop.
+  private static let restartInterval: TimeAmount = .seconds(1)
+
+  private let parts: ElectorRunner.Parts
+  private var runner: ElectorRunner?
+  private var starting: EventLoopFuture<ElectorRunner>?
+  private var nextStart: NIODeadline = .distantPast
+  private var ticks: RepeatedTask?
+  private var writeCheck: Task<Void, Never>?
+  private var isClosed: Bool = false
+
+  init(_ parts: ElectorRunner.Parts) { self.parts = parts }
+
+  func voteChanged(in namespace: NamespaceName) {
+    runner?.voteChanged(in: namespace)
+    guard !parts.context.votes.isEmpty, !isClosed else { return rest() }
+    guard ticks == nil else { return }
+    ticks = parts.loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(ElectionTiming.tick)) {
+      [weak self] _ in self?.tick()
+    }
+  }
+
+  /// Fails unless this broker leads.
+  func leadingRunner() -> EventLoopFuture<ElectorRunner> {
+    runner?.handle(.tick)
+    if let runner, !runner.isStopped { return parts.loop.makeSucceededFuture(runner) }
+    runner = nil
+    writeCheck.take()?.cancel()
+    if let starting { return starting }
+    guard !isClosed, let leads = leadership() else {
+      return parts.loop.makeFailedFuture(BrokerError.notReady("This broker does not lead its region at the moment"))
+    }
+    let started: EventLoopPromise<ElectorRunner> = parts.loop.makePromise(of: ElectorRunner.self)
+    let delay: TimeAmount = nextStart > .now() ? nextStart - .now() : .zero
+    (starting, nextStart) = (started.futureResult, .now() + delay + Self.restartInterval)
+    Task(on: parts.loop) { [self] in
+      let result: Result<ElectorRunner, any Error>
+      do {
+        if delay > .zero { try await pause(for: .nanoseconds(delay.nanoseconds)) }
+        result = .success(try await ElectorRunner(parts, leads: leads))
+      } catch {
+        parts.context.logger.debug("failed to start the elector", metadata: ["reason": "\(error)"])
+        result = .failure(error)
+      }
+      parts.loop.execute { [self] in
+        (starting, runner) = (nil, try? result.get())
+        if isClosed { runner?.stop() } else { runner?.handle(.tick) }
+        started.completeWith(result)
+      }
+    }
+    return started.futureResult
+  }
+
+  /// Returns the write check, which ends soon.
+  func close() -> Task<Void, Never>? {
+    isClosed = true
+    runner.take()?.stop()
+    defer { rest() }
+    return writeCheck
+  }
+
+  private func rest() {
+    ticks.take()?.cancel()
+    guard let check = writeCheck.take() else { return }
+    check.cancel()
+    runner?.handle(.writeCheck(passed: true))
+  }
+
+  private func tick() {
+    // The next tick tries again.
+    _ = leadingRunner()
+    guard let runner, writeCheck == nil, !parts.context.configuration.isWitness else { return }
+    let loop: any EventLoop = parts.loop
+    writeCheck = Task(on: loop) { [check = WriteCheck(loader: parts.context.loader, loop: loop)] in
+      await check.run { passed in loop.execute { runner.handle(.writeCheck(passed: passed)) } }
+    }
+  }
+
+  /// Tells whether the present leadership still lasts; nil if this broker does not lead.
+  private func leadership() -> (@Sendable () -> Bool)? {
+    guard let ownership = parts.context.ownership else { return { true } }
+    guard let session = ownership.session, ownership.isLeader else { return nil }
+    return { ownership.isLeader && ownership.session == session }
+  }
+}

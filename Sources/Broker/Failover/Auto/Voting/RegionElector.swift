@@ -1,0 +1,159 @@
+import Catalog
+import Election
+import EventLoops
+import Failover
+import LinkWire
+import Ownership
+import Telemetry
+
+/// The region's voice in automatic failover. Any broker takes calls, and passes them to the leader. Thread-safe.
+package final class RegionElector: Sendable {
+  private let context: BrokerContext
+  private let peers: PeerClient
+  private let board: ElectorBoard
+  private let host: ElectorHost
+  private let loop: any EventLoop
+
+  init(context: BrokerContext, peers: PeerClient, replication: ReplicationAccess, on loop: any EventLoop) {
+    (self.context, self.peers, self.loop) = (context, peers, loop)
+    let links: VoterLinks = VoterLinks(context: context, replication: replication)
+    board = ElectorBoard(context: context)
+    host = ElectorHost(ElectorRunner.Parts(context: context, board: board, links: links, loop: loop))
+    // Weak, because they hold the context.
+    context.votes.observe { [weak links, weak board, weak host] namespace, vote in
+      links?.voteChanged(vote, in: namespace)
+      board?.voteChanged(vote, in: namespace)
+      if let host { loop.execute { host.voteChanged(in: namespace) } }
+    }
+  }
+
+  func shutdown() async {
+    // A check that waits for a bookie must not hold up the shutdown. The next leader recovers its log.
+    if let check = await loop.perform({ [host] in host.close() }) {
+      // Only the timeout throws.
+      try? await withTimeout(.seconds(1), on: loop) { await check.value }
+    }
+    board.close()
+  }
+
+  // MARK: This broker
+
+  /// Nil unless this broker leads, and has started its elector.
+  package var view: ElectorView? { context.ownership?.isLeader == false ? nil : board.view }
+
+  /// The decisions since this broker started, by ``ElectionDecision/kind``.
+  package var decisionCounts: [String: Int] { board.decisionCounts }
+
+  /// `observer` is called after each change of ``view``, before any message that depends on it is sent. It must not block.
+  package func observeView(_ observer: @escaping @Sendable () -> Void) { board.observeView(observer) }
+
+  /// Every handler gets every task. It must not block.
+  package func handleTasks(_ handler: @escaping @Sendable (NamespaceName, ElectionTask<NamespaceHome>) -> Void) {
+    board.handleTasks(handler)
+  }
+
+  /// Says in the namespace's state what keeps its takeover from finishing.
+  package func noteTakeoverProblem(_ problem: String?, in namespace: NamespaceName) {
+    board.noteTakeoverProblem(problem, in: namespace)
+  }
+
+  // MARK: The region
+
+  /// Returns when the decision is durable. After an error, the command may or may not have taken effect.
+  package func command(_ command: ElectionCommand<NamespaceHome>, in namespace: NamespaceName) async throws
+    -> ElectionDecision
+  {
+    // The other voters would ignore it.
+    if case .enable(let mandate) = command, !ElectionCoding.isValid(mandate, nowMs: WallClock.nowMs()) {
+      return .refused(.invalid)
+    }
+    guard let decision = try await askLeader(.command(command, namespace: namespace)).decision else {
+      throw BrokerError(.internalError, "The leading broker returned no decision")
+    }
+    return decision
+  }
+
+  /// A report can be lost, so its sender repeats it while it matters.
+  package func report(_ report: ElectionReport<NamespaceHome>, in namespace: NamespaceName) async {
+    await context.logger.attempt("report to the elector", level: .debug) {
+      _ = try await askLeader(.report(report, namespace: namespace))
+    }
+  }
+
+  /// Nil if the region has no vote on the namespace.
+  package func state(of namespace: NamespaceName) async throws -> AutoFailoverState? {
+    guard try await context.votes.refresh(namespace) != nil else { return nil }
+    return try await askLeader(.states(namespace: namespace)).states.first
+  }
+
+  /// Ordered by namespace.
+  package func states() async throws -> [AutoFailoverState] {
+    context.votes.isEmpty ? [] : try await askLeader(.states(namespace: nil)).states
+  }
+
+  /// Fills in ``FailoverState/auto``, at no cost for namespaces without a vote.
+  package func completing(_ states: [FailoverState]) async -> [FailoverState] {
+    guard !context.votes.isEmpty else { return states }
+    let voted: [NamespaceName] = states.compactMap { try? NamespaceName($0.namespace) }.filter {
+      context.votes.vote(of: $0) != nil
+    }
+    guard !voted.isEmpty else { return states }
+    let known: [AutoFailoverState]
+    do { known = try await askLeader(.states(namespace: voted.count == 1 ? voted.first : nil)).states } catch {
+      known = voted.compactMap(leaderlessState)
+    }
+    let byName: [String: AutoFailoverState] = Dictionary(known.map { ($0.namespace, $0) }) { $1 }
+    return states.map { state in
+      var state: FailoverState = state
+      state.auto = byName[state.namespace]
+      return state
+    }
+  }
+
+  /// Without a leader, the region has no lease and hears nobody.
+  private func leaderlessState(of namespace: NamespaceName) -> AutoFailoverState? {
+    guard let vote = context.votes.vote(of: namespace) else { return nil }
+    var state: AutoFailoverState = board.state(of: namespace, vote)
+    state.silentVoters = vote.mandate.policy.voters.filter { $0 != context.policies.localCluster }
+    return state
+  }
+
+  // MARK: Other voters and brokers
+
+  func receive(_ link: LinkElection, from sender: LinkSender) async throws -> LinkDone {
+    guard context.policies.cachedCluster(sender.region) != nil, sender.region != context.policies.localCluster else {
+      throw BrokerError(
+        .notAllowed, "Region \(sender.region) is not joined with \(context.policies.localCluster): run `meridian join`")
+    }
+    _ = try await askLeader(.message(ElectionCoding.decode(link, nowMs: WallClock.nowMs()), sender: sender.region))
+    return LinkDone()
+  }
+
+  /// Fails unless this broker leads, so a request is never passed on twice.
+  func answer(_ request: ElectorRequest) async throws -> ElectorRequest.Answer {
+    try await loop.flatSubmit { [self] in
+      host.leadingRunner().flatMap { [self] runner -> EventLoopFuture<ElectorRequest.Answer> in
+        var answer: ElectorRequest.Answer = ElectorRequest.Answer()
+        switch request {
+        case .command(let command, let namespace):
+          return runner.obey(command, in: namespace).map { ElectorRequest.Answer(decision: $0) }
+        case .message(let message, let sender): runner.receive(message, from: sender)
+        case .report(let report, let namespace): runner.handle(.report(namespace: namespace.description, report))
+        case .states(let namespace):
+          answer.states = (namespace.map { [$0] } ?? context.votes.all.keys.sorted()).compactMap(runner.state)
+        }
+        return loop.makeSucceededFuture(answer)
+      }
+    }.get()
+  }
+
+  private func askLeader(_ request: ElectorRequest) async throws -> ElectorRequest.Answer {
+    guard let ownership = context.ownership, !ownership.isLeader else { return try await answer(request) }
+    guard let leader = ownership.watch.map.leader, leader.broker != ownership.name else {
+      throw BrokerError.notReady("Region \(context.policies.localCluster) has no leading broker at the moment")
+    }
+    return try await withTimeout(TimeAmount(request.timeout), on: loop) { [peers] in
+      try await peers.ask(leader, .elector(request: request))
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import Catalog
+import Election
+import EventLoops
+import LinkWire
+import Telemetry
+
+/// Keeps the links to the other voters open, and sends election messages over them. Thread-safe.
+///
+/// The messages use a link's control connection, which no backlog, bandwidth limit or pause holds up.
+final class VoterLinks: Sendable {
+  private struct State {
+    var voters: [NamespaceName: [String]] = [:]
+    /// In how many namespaces each other voter takes part.
+    var shares: [String: Int] = [:]
+    var windows: [String: ElectionWindow] = [:]
+  }
+
+  private let context: BrokerContext
+  private let replication: ReplicationAccess
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+
+  init(context: BrokerContext, replication: ReplicationAccess) {
+    (self.context, self.replication) = (context, replication)
+  }
+
+  /// In every broker, so that a new leader has its links already. Calls must not overlap.
+  func voteChanged(_ vote: NamespaceVote?, in namespace: NamespaceName) {
+    let others: [String]? = vote?.mandate.policy.voters.filter { $0 != context.policies.localCluster }
+    let changed: Set<String>? = state.withLockedValue { state in
+      guard state.voters[namespace] != others else { return nil }
+      let before: Set<String> = Set(state.shares.keys)
+      for voter in others ?? [] { state.shares[voter, default: 0] += 1 }
+      for voter in exchange(&state.voters[namespace], with: others) ?? [] { state.shares[voter, default: 0] -= 1 }
+      state.shares = state.shares.filter { $0.value > 0 }
+      return Set(state.shares.keys) == before ? nil : Set(state.shares.keys)
+    }
+    if let changed { (replication.replicatorFactory as? any LinkKeeper)?.keepLinks(to: changed) }
+  }
+
+  /// Neither waits nor retries.
+  func send(_ message: VoterMessage, to voter: String, on loop: any EventLoop) {
+    // An elector greets former voters until it restarts.
+    if case .renewal = message, state.withLockedValue({ $0.shares[voter] == nil }) { return }
+    let items: Int = message.itemCount
+    guard let messenger = replication.messenger, context.policies.cachedCluster(voter) != nil,
+      case .meridian(let capabilities) = messenger.peer(voter), capabilities.supports(.election),
+      state.withLockedValue({ $0.windows[voter, default: ElectionWindow()].begin(items: items) })
+    else { return }
+    Task(on: loop) { [self] in
+      do { _ = try await messenger.request(ElectionCoding.encode(message), to: voter) } catch {
+        context.logger.debug("failed to send an election message", metadata: ["voter": voter, "reason": "\(error)"])
+      }
+      state.withLockedValue { $0.windows[voter]?.finish(items: items) }
+    }
+  }
+}
