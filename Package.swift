@@ -258,8 +258,8 @@ let targets: [Target] = [
   tests(
     "Broker",
     [
-      "Access", "Bookie", "Catalog", "Checksums", "Compaction", "Compression", "Ledgers", "MetadataStore", "PulsarWire",
-      "Schemas", "Statistics",
+      "Access", "Bookie", "Catalog", "Checksums", "Compaction", "Compression", "Election", "Ledgers",
+      "MetadataStore", "PulsarWire", "Schemas", "Statistics",
       "Subscriptions", "TopicLog", "Topics", "Transport",
     ] + ground),
   tests(

@@ -24,6 +24,13 @@ package enum LoadedTopic: Sendable {
     }
   }
 
+  package var lease: NamespaceLease {
+    switch self {
+    case .persistent(let topic): topic.lease
+    case .nonPersistent(let topic): topic.lease
+    }
+  }
+
   private var publishThrottle: PublishThrottle? {
     switch self {
     case .persistent(let topic): topic.producers.throttle

@@ -57,7 +57,18 @@ struct FailoverRoutes {
       return try .json(await broker.failover.divergence(of: request.namespace, cuts: cuts))
     }
     routes.get("\(one)/divergence/entries", needs: .administer) { try .json(await entries($0)) }
-    routes.get("\(one)/service-url", needs: .lookUp) { try .json(["serviceUrl": await serviceURL($0)]) }
+    // A witness has no namespaces, so it cannot grant anything to applications.
+    let isWitness: Bool = services.sources.member?.configuration.isWitness == true
+    routes.get("\(one)/service-url", needs: isWitness ? .probe : .lookUp) {
+      try .json(["serviceUrl": await serviceURL($0)])
+    }
+    routes.get("\(one)/active", needs: .probe) { request in
+      // One answer for every reason, because the caller has no credentials.
+      guard try broker.router.isActive(request.namespace) else {
+        throw AdminFailure(503, "The namespace is not active in this region")
+      }
+      return .text("ok")
+    }
   }
 
   private func audited(_ state: FailoverState) throws -> AdminResponse {
@@ -88,21 +99,33 @@ struct FailoverRoutes {
 
   /// What Java's `ControlledClusterFailover` polls: the active region, or this one if all are active.
   private func serviceURL(_ request: AdminRequest) async throws -> String {
-    let namespace = try request.namespace
-    if try broker.router.isClosed(for: namespace) { throw try broker.clientGate.refusal }
-    // A region that has just returned must not call the clients back before it has heard from the others.
-    if try broker.resolver.home(of: namespace).transition == nil {
-      _ = try await broker.router.awaitClientAccess(to: namespace, for: .producer)
-    }
-    let state = try await broker.failover.state(of: namespace)
-    let (address, isTLS) = (state.home.address ?? state.address, try request.flag("tls", default: request.isTLS))
-    let url = isTLS ? address.serviceURLTLS : address.serviceURL
+    let (active, isTLS) = (
+      try await activeRegion(of: request.namespace), try request.flag("tls", default: request.isTLS)
+    )
+    let url = isTLS ? active.address.serviceURLTLS : active.address.serviceURL
     guard !url.isEmpty else {
       throw PolicyError(
         .preconditionFailed,
-        "Region \(state.home.region ?? state.region) has no \(isTLS ? "TLS" : "plaintext") service URL: use tls=\(!isTLS)"
-      )
+        "Region \(active.name) has no \(isTLS ? "TLS" : "plaintext") service URL: use tls=\(!isTLS)")
     }
     return url
+  }
+
+  private func activeRegion(of namespace: NamespaceName) async throws -> (name: String, address: BrokerAddress) {
+    let broker: Broker = try broker
+    if broker.configuration.isWitness {
+      guard let home = broker.router.electedHome(of: namespace), let name = home.region, let address = home.address
+      else { throw PolicyError(.notFound, "This witness does not vote on namespace \(namespace)") }
+      return (name, address)
+    }
+    if broker.router.isClosed(for: namespace) { throw broker.clientGate.refusal }
+    // A region that has just returned or lost its lease must not call the clients back.
+    if broker.router.awaitsElection(in: namespace) {
+      try await broker.router.awaitElection(in: namespace)
+    } else if broker.resolver.home(of: namespace).transition == nil {
+      _ = await broker.router.awaitClientAccess(to: namespace, for: .producer)
+    }
+    let state: FailoverState = try await broker.failover.state(of: namespace)
+    return (state.home.region ?? state.region, state.home.address ?? state.address)
   }
 }

@@ -2,6 +2,7 @@ import Catalog
 import EventLoops
 import Ownership
 import Telemetry
+import TopicLog
 import Topics
 
 /// Loads topics on demand, each on one event loop, and closes them when the broker gives them up. Thread-safe.
@@ -146,7 +147,8 @@ package final class TopicProvider: Sendable {
     guard name.isPersistent else {
       let topic = NonPersistentTopic(
         name: name, policies: effective, configuration: context.configuration, schemas: context.schemas,
-        replicatorFactory: replication.replicatorFactory, on: loop, logger: context.logger)
+        lease: context.loader.leases.lease(of: name.namespace), replicatorFactory: replication.replicatorFactory,
+        on: loop, logger: context.logger)
       loop.execute {
         topic.onInactive = { [weak self] in self?.reportInactive(.nonPersistent($0)) }
         topic.start()
@@ -158,7 +160,7 @@ package final class TopicProvider: Sendable {
       try await ownership?.confirm(name)
     }
     let factory = replication.replicatorFactory
-    try await topic.onLoop { topic in
+    let hasLeaseMark: Bool = try await topic.onLoop { topic in
       topic.onUnusable = { [weak self] topic, error in
         guard let self else { return }
         context.logger.warning(
@@ -167,10 +169,12 @@ package final class TopicProvider: Sendable {
       }
       topic.onInactive = { [weak self] in self?.reportInactive(.persistent($0)) }
       topic.start(replicatorFactory: factory)
+      return topic.log.hasLeaseMark
     }
     // Before the first message can be published: a cursor that is made later might miss some.
     do {
       try await topic.startReplicators()
+      if hasLeaseMark != topic.lease.terms.needsLease { try await topic.saveLeaseMark() }
     } catch {
       await topic.close()
       throw error

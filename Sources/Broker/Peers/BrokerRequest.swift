@@ -1,5 +1,6 @@
 import Bytes
 import Catalog
+import Election
 import Failover
 import JSONCoding
 import Ownership
@@ -19,7 +20,7 @@ package enum BrokerRequest: Codable, Sendable {
     case use(region: String, isRelease: Bool)
     case divergentEntries(after: Position)
     case readPosition(at: Position)
-    case verifiedCopy
+    case verifiedCopy, removeLeaseMark
     case publish(batch: PublishBatch)
     case digests(request: DigestRequest)
     case refill(action: RefillStep.Action)
@@ -57,6 +58,8 @@ package enum BrokerRequest: Codable, Sendable {
   case finish(deletion: Deletion)
   /// For the leader.
   case finishGlobalDeletions(name: TopicName)
+  /// For the leader: how much is left of the region's leases.
+  case loan(request: LoanRequest)
   /// For the leader.
   case elector(request: ElectorRequest)
 }

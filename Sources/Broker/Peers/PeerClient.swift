@@ -103,7 +103,7 @@ extension BrokerRequest.Order {
       .owedEntries, .divergentEntries, .readPosition, .verifiedCopy, .digests:
       return true
     case .open, .unload, .terminate, .trim, .compact, .reserve, .reserveIgnoringReplication, .release, .remove, .use,
-      .relayedReports, .subscribe, .inherit, .setReplicated, .setProperties, .truncate:
+      .relayedReports, .subscribe, .inherit, .setReplicated, .setProperties, .truncate, .removeLeaseMark:
       return true
     default: return false
     }

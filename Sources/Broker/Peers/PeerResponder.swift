@@ -34,6 +34,7 @@ package struct PeerResponder: Sendable {
       return await ClientArrivals(of: broker).ownClients(of: namespace, minimumAgeMs: ageMs)
     case .refill(let namespace): return try await broker.refill.applyOrder(of: namespace)
     case .elector(let request): return try await broker.elector.answer(request)
+    case .loan(let request): return try broker.leases.loans.lend(request)
     case .finish(let deletion):
       try await broker.deleter.finish(deletion)
       return true
@@ -69,6 +70,7 @@ package struct PeerResponder: Sendable {
       return try await broker.inactiveDeleter.use(of: name, askedBy: region, isRelease: isRelease)
     case .readPosition(let position): return try await broker.idResolver.readPosition(at: position, of: name)
     case .sendingRegions: return try await broker.globalDeleter.sendingRegions(of: name)
+    case .removeLeaseMark: try await LeaseMarks(broker: broker).remove(from: name)
     case .removeCopy: try await broker.globalDeleter.removeCopy(of: name)
     case .reserve: try await broker.deleter.reserveForPeer(name, ignoringReplication: false)
     case .reserveIgnoringReplication: try await broker.deleter.reserveForPeer(name, ignoringReplication: true)

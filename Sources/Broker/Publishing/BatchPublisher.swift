@@ -90,6 +90,7 @@ final class BatchPublisher: @unchecked Sendable {
   private func receive(_ replies: [PublishReply]) {
     pending.settle(replies)
     guard context.isSureOfItsTopics else { return finish(rest: "The broker may have lost the topic") }
+    guard topic.lease.isHeld else { return finish(rest: "The region has no lease for the namespace") }
     let ids: ClientMessageIDs = resolver.messageIDs(in: topic.name.namespace)
     func stored(_ position: Position) -> PublishBatch.Outcome {
       .stored(at: Position(ledgerID: ids.shown(ledgerID: position.ledgerID), entryID: position.entryID))

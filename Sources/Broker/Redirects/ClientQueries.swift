@@ -32,7 +32,7 @@ package final class ClientQueries: Sendable {
     resolver.home(of: namespace).region.flatMap { $0 == context.policies.localCluster ? nil : $0 }
   }
 
-  /// A broker that has just started may not know yet that it is in a standby.
+  /// A broker that has just started may not know yet that it is in a standby, and a standby may be about to take over.
   private func confirmedActiveRegion(of namespace: NamespaceName) async -> String? {
     if resolver.home(of: namespace).transition == nil {
       _ = await router.awaitClientAccess(to: namespace, for: .consumer)
@@ -69,6 +69,7 @@ package final class ClientQueries: Sendable {
     if let version { query.version = version }
     do {
       if let reply = try await ask(query, of: region, in: topic.namespace) { return try SchemaRecord(reply.schema) }
+      guard activeRegion(of: topic.namespace) != nil else { return nil }
       return try await (replication.replicatorFactory as? any RemoteSchemaReader)?
         .schema(of: topic, version: version, in: region)
     } catch let error as BrokerError where error.kind == .notReady || error.kind == .schemaNotFound {
@@ -108,14 +109,16 @@ package final class ClientQueries: Sendable {
     return list
   }
 
-  /// Nil if the region's release does not support the query.
+  /// Nil if the region's release does not support the query, or if this region has taken over meanwhile.
   private func ask(_ query: LinkClientQuery, of region: String, in namespace: NamespaceName) async throws
     -> LinkClientQueryReply?
   {
     let reply: LinkClientQueryReply?
     do {
-      reply = try await withTimeout(Self.timeout, on: context.group.any()) { [replication] in
-        try await replication.routeIfSupported(query, to: region, in: namespace)
+      reply = try await router.asking(region, about: namespace) { [context, replication] in
+        try await withTimeout(Self.timeout, on: context.group.any()) {
+          try await replication.routeIfSupported(query, to: region, in: namespace)
+        }
       }
     } catch {
       throw BrokerError.notReady("Failed to ask the active region \(region) about \(query.name): \(error)")

@@ -1,4 +1,5 @@
 import Catalog
+import Election
 import EventLoops
 import LinkWire
 import Ownership
@@ -21,12 +22,13 @@ public final class ClientRouter: Sendable {
   private let replication: ReplicationAccess
   private let ports: BrokerPorts
   private let linkAdmission: LinkAdmission
+  private let leases: BrokerLeases
 
   init(
     context: BrokerContext, homeExchange: HomeExchange, counters: BrokerCounters, resolver: PolicyResolver,
-    replication: ReplicationAccess, ports: BrokerPorts, linkAdmission: LinkAdmission
+    replication: ReplicationAccess, ports: BrokerPorts, linkAdmission: LinkAdmission, leases: BrokerLeases
   ) {
-    (self.context, self.homeExchange) = (context, homeExchange)
+    (self.context, self.homeExchange, self.leases) = (context, homeExchange, leases)
     (self.counters, self.resolver) = (counters, resolver)
     (self.replication, self.ports, self.linkAdmission) = (replication, ports, linkAdmission)
   }
@@ -65,10 +67,80 @@ public final class ClientRouter: Sendable {
     let home = resolver.home(of: namespace)
     let access = home.access(for: client, in: context.policies.localCluster)
     if access == .serve, context.clientGate.isClosed { return .wait(reason: context.clientGate.reason) }
+    // A lease proves that no other region has taken over.
+    switch leases.verdict(for: client, of: namespace, home: home) {
+    case .asRecorded?: return access
+    case .park(let reason)?, .refuse(let reason)?: return .wait(reason: reason)
+    case nil: break
+    }
     guard access == .serve, wait.isRunning(at: now),
       let peer = wait.awaited(among: resolver.destinations(of: namespace), home, at: now)
     else { return access }
     return .wait(reason: "the broker has just started, and is asking region \(peer) whether it has taken over")
+  }
+
+  private func verdict(in namespace: NamespaceName) -> LeaseStanding.Verdict? {
+    leases.isInUse ? leases.verdict(for: .consumer, of: namespace, home: resolver.home(of: namespace)) : nil
+  }
+
+  /// Whether the namespace has automatic failover, and does not only observe.
+  private func needsLease(_ namespace: NamespaceName) -> Bool { verdict(in: namespace) != nil }
+
+  /// Whether this region has lost the lease and knows no other active region. Clients must not be parked here: their URL may
+  /// list the region that takes over.
+  func isFenced(from namespace: NamespaceName) -> Bool {
+    if case .refuse? = verdict(in: namespace) { true } else { false }
+  }
+
+  /// Whether the region that the failover record names may not be the one that serves.
+  package func awaitsElection(in namespace: NamespaceName) -> Bool {
+    (verdict(in: namespace) ?? .asRecorded) != .asRecorded
+  }
+
+  /// Parks a request while ``awaitsElection(in:)``, and throws if no region is known to serve afterwards.
+  package func awaitElection(in namespace: NamespaceName) async throws {
+    guard awaitsElection(in: namespace) else { return }
+    let access: ClientAccess = await awaitClientAccess(to: namespace, for: .consumer)
+    if case .wait = access, let refusal = access.refusal(in: namespace) { throw refusal }
+  }
+
+  /// Whether this broker takes the namespace's producers now. False if the namespace does not exist.
+  package func isActive(_ namespace: NamespaceName) -> Bool {
+    context.policies.cachedPolicies(for: namespace) != nil && context.isSureOfItsTopics
+      && clientAccess(to: namespace, for: .producer) == .serve
+  }
+
+  /// The failover record that the voters know. A witness has no other.
+  package func electedHome(of namespace: NamespaceName) -> NamespaceHome? {
+    context.votes.vote(of: namespace).flatMap { $0.mandate.isDisabled ? nil : $0.mandate.home }
+  }
+
+  /// Asks `region` in a client's place. Returns nil as soon as this region has taken over from it.
+  func asking<Reply: Sendable>(
+    _ region: String, about namespace: NamespaceName, _ ask: @escaping @Sendable () async throws -> Reply?
+  ) async throws -> Reply? {
+    guard needsLease(namespace) else { return try await ask() }
+    let (loop, deadline): (any EventLoop, NIODeadline) = (context.group.any(), .now() + Self.longestParking)
+    let outcome: NIOLockedValueBox<Result<Reply?, any Error>?> = NIOLockedValueBox(nil)
+    let answered: ChangeSignal = ChangeSignal(on: loop)
+    let task: Task<Void, Never> = Task(on: loop) {
+      let result: Result<Reply?, any Error>
+      do { result = .success(try await ask()) } catch { result = .failure(error) }
+      outcome.withLockedValue { $0 = result }
+      answered.signal()
+    }
+    defer { task.cancel() }
+    while .now() < deadline, !Task.isCancelled {
+      let seen: Int = answered.count
+      let access: ClientAccess = clientAccess(to: namespace, for: .consumer)
+      if access == .serve { return nil }
+      switch (outcome.withLockedValue { $0 }, access) {
+      case (.success(let reply)?, _): return reply
+      case (.failure(let error)?, .redirect): throw error
+      default: await answered.wait(since: seen, until: .now() + .milliseconds(100))
+      }
+    }
+    throw BrokerError.notReady("region \(region) does not answer")
   }
 
   /// Whether a closed region has nothing to tell a client. Once it knows the active region, it redirects like any standby.
@@ -84,9 +156,9 @@ public final class ClientRouter: Sendable {
     while true {
       let seen = homeExchange.changes.count
       let access = clientAccess(to: namespace, for: client)
-      guard case .wait = access, .now() < deadline, !Task.isCancelled, !context.clientGate.isClosed else {
-        return access
-      }
+      guard case .wait = access, .now() < deadline, !Task.isCancelled, !context.clientGate.isClosed,
+        !isFenced(from: namespace)
+      else { return access }
       // The wait after a start ends without a signal.
       await homeExchange.changes.wait(since: seen, until: .now() + .milliseconds(250))
     }
@@ -99,9 +171,11 @@ public final class ClientRouter: Sendable {
   package func remoteLookup(
     _ topic: TopicName, listener: String?, userAgent: String, isTLS: Bool, hasAuthorization: Bool
   ) async throws -> RemoteLookup? {
-    guard case .redirect(let region, let address) = clientAccess(to: topic.namespace, for: .consumer),
-      !ClientLibrary(version: userAgent).isUsedByReplicators
-    else { return nil }
+    guard !ClientLibrary(version: userAgent).isUsedByReplicators else { return nil }
+    try await awaitElection(in: topic.namespace)
+    guard case .redirect(let region, let address) = clientAccess(to: topic.namespace, for: .consumer) else {
+      return nil
+    }
     let url = isTLS ? address.webServiceURLTLS : address.webServiceURL
     if !hasAuthorization, !url.isEmpty {
       var chance = Chance()
@@ -111,7 +185,10 @@ public final class ClientRouter: Sendable {
     message.topic = topic.description
     if let listener { message.listener = listener }
     do {
-      guard let reply = try await replication.messenger?.route(message, to: region) else { return nil }
+      let reply: LinkTopicOwnerReply? = try await asking(region, about: topic.namespace) { [replication, message] in
+        try await replication.messenger?.route(message, to: region)
+      }
+      guard let reply else { return nil }
       return .owner(
         BrokerAddress(
           serviceURL: reply.service, serviceURLTLS: reply.secureService, webServiceURL: reply.admin,

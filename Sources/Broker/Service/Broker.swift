@@ -26,6 +26,7 @@ public final class Broker: Sendable {
   let replication: ReplicationAccess
   package let peers: PeerClient
   package let elector: RegionElector
+  package let leases: BrokerLeases
   /// The ports and addresses of this broker.
   public let ports: BrokerPorts
   /// Lists topics.
@@ -69,6 +70,9 @@ public final class Broker: Sendable {
     replication = ReplicationAccess()
     peers = PeerClient(context: context, resolver: resolver, transport: transport)
     elector = RegionElector(context: context, peers: peers, replication: replication, on: loop)
+    leases = BrokerLeases(
+      context: context, directory: directory, sessions: sessions, resolver: resolver, peers: peers, elector: elector,
+      accessChanges: homeExchange.changes, on: loop)
     ports = BrokerPorts(context: context)
     catalog = TopicCatalog(context: context, directory: directory, resolver: resolver, peers: peers)
     indexer = IdleIndexer(
@@ -83,7 +87,7 @@ public final class Broker: Sendable {
     linkAdmission = LinkAdmission(context: context, resolver: resolver, catalog: catalog)
     router = ClientRouter(
       context: context, homeExchange: homeExchange, counters: counters, resolver: resolver, replication: replication,
-      ports: ports, linkAdmission: linkAdmission)
+      ports: ports, linkAdmission: linkAdmission, leases: leases)
     queries = ClientQueries(
       context: context, resolver: resolver, replication: replication, router: router, catalog: catalog)
     schemaExchange = SchemaExchange(
@@ -294,8 +298,11 @@ public final class Broker: Sendable {
         await pauseUnlessCancelled(for: .seconds(1))
       }
     }
+    let leaseKeeping: Task<Void, Never> = Task(on: group.next()) { [leases] in await leases.run() }
     let voteWatch: Task<Void, Never> = Task(on: group.next()) { [votes] in await votes.follow() }
-    tasks.withLockedValue { $0 = [deletions, homes, maintenance, schemaSync, schemaWatch, updates, voteWatch] }
+    tasks.withLockedValue {
+      $0 = [deletions, homes, leaseKeeping, maintenance, schemaSync, schemaWatch, updates, voteWatch]
+    }
   }
 
   /// Applies changed dynamic settings, and returns when the loaded topics have them. Calls must not overlap.

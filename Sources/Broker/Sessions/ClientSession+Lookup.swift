@@ -37,7 +37,28 @@ extension ClientSession {
   }
 
   func handle(_ command: ProtoCommandLookupTopic) {
-    if let response = checkAccess(command) ?? redirect(command) { return send(ProtoBaseCommand(response)) }
+    if let response = checkAccess(command) { return send(ProtoBaseCommand(response)) }
+    guard broker.leases.isInUse, let topic = try? TopicName(command.topic),
+      broker.router.awaitsElection(in: topic.namespace), !mayBeReplicator
+    else { return answer(command) }
+    runLookup(needing: permission(toLookUp: topic)) {
+      try await self.broker.router.awaitElection(in: topic.namespace)
+    } then: { session, result in
+      guard case .failure(let error) = result else { return session.answer(command) }
+      session.fail(command, with: error)
+    }
+  }
+
+  private func fail(_ command: ProtoCommandLookupTopic, with error: any Error) {
+    let error: BrokerError = BrokerError.wrap(error)
+    var response: ProtoCommandLookupTopicResponse = ProtoCommandLookupTopicResponse()
+    (response.requestID, response.response) = (command.requestID, .failed)
+    (response.error, response.message) = (lookupCode(of: error), error.message)
+    send(ProtoBaseCommand(response))
+  }
+
+  private func answer(_ command: ProtoCommandLookupTopic) {
+    if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
     let requestID = command.requestID
     runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)
@@ -65,11 +86,7 @@ extension ClientSession {
         // The URL then only identifies the broker, whether or not the client speaks TLS.
         if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
         if address.serviceURLTLS.isEmpty { response.brokerServiceURLTls = address.serviceURL }
-      case .failure(let error):
-        let error = BrokerError.wrap(error)
-        response.response = .failed
-        response.error = session.lookupCode(of: error)
-        response.message = error.message
+      case .failure(let error): return session.fail(command, with: error)
       }
       session.send(ProtoBaseCommand(response))
     }

@@ -32,7 +32,7 @@ extension ClientSession {
   }
 
   /// A redirected replicator would write a second copy of its messages into the active region.
-  private var mayBeReplicator: Bool {
+  var mayBeReplicator: Bool {
     let admission = replicatorAdmission
     if client?.features.hasMeridian == true || !admission.regionsOfRole.isEmpty { return true }
     guard library.isUsedByReplicators else { return false }
@@ -130,6 +130,7 @@ extension ClientSession {
     }
     // The failover may have happened while it was being opened.
     if case .redirect = broker.router.clientAccess(to: namespace, for: kind) { failoverChanged(in: namespace) }
+    if broker.router.isFenced(from: namespace) { leaseHold.dismissClients(of: [namespace]) }
   }
 
   /// After a release no region redirects, so a client with both regions in its URL would alternate between them.

@@ -11,7 +11,8 @@ extension ClientSession {
     eventLoop.assertInEventLoop()
     guard !isClosed, mayServe() else { return }
     var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * max(0, $1.settled) })
-    for reply in replies { encode(reply, into: &buffer) }
+    let checksLeases: Bool = broker.leases.isInUse
+    for reply in replies where !checksLeases || !leaseHold.keeps(reply) { encode(reply, into: &buffer) }
     if buffer.readableBytes > 0 { write(buffer) }
     if pending.isHalfFree(
       count: broker.initialConfiguration.maxPendingPublishRequestsPerConnection,

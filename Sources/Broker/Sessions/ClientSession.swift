@@ -54,6 +54,8 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var policyFeeds: [UInt64: ChangeEventFeed] = [:]
   var consumers: [UInt64: ConsumerState] = [:]
   var failoverViews: [NamespaceName: FailoverView] = [:]
+  var leaseState: LeaseHold.State = LeaseHold.State()
+  var leaseHold: LeaseHold { LeaseHold(self) }
   /// Nil until the client lists or watches topics.
   private(set) var usedTopicLists: TopicListRequests?
   let address: String
@@ -253,6 +255,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
     producers = [:]
     policyFeeds = [:]
     consumers = [:]
+    leaseState = LeaseHold.State()
     usedTopicLists?.closeAll()
     expander = nil
     held = []
@@ -421,6 +424,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   func deliver(_ batch: Deliveries, epoch: UInt64?, to sink: SessionConsumerSink) {
     eventLoop.assertInEventLoop()
     guard !isClosed, sink.isAttached, mayServe(), let client else { return }
+    if broker.leases.isInUse, leaseHold.keeps(batch, epoch: epoch, for: sink) { return }
     let keepsBrokerMetadata = client.getsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))

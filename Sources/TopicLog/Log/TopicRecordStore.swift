@@ -11,6 +11,9 @@ final class TopicRecordStore: @unchecked Sendable {
   private var recordVersion: MetadataVersion?
   private var createdAtMs: Int64 = 0
   private var isDeleting: Bool = false
+  var needsLease: Bool = false
+  /// Nil while a write that changes it has an unknown outcome.
+  private(set) var savedNeedsLease: Bool? = false
   private(set) var properties: [String: String] = [:]
   /// Ledgers that left the log and still have to be deleted from the bookies.
   private(set) var condemned: Set<Int64> = []
@@ -116,6 +119,7 @@ final class TopicRecordStore: @unchecked Sendable {
       condemnedCopies = record.condemnedCopies
       sideLedgers = record.sideLedgers
       views = ViewReplication(record)
+      (needsLease, savedNeedsLease) = (record.needsLease, record.needsLease)
       if record.hasTerminatedAt {
         terminatedAt = record.terminatedAt.position
         log.roller.refuse(.terminated(topic: log.name))
@@ -169,6 +173,7 @@ final class TopicRecordStore: @unchecked Sendable {
     record.sideLedgers = sideLedgers
     views.write(to: &record)
     record.deleting = isDeleting
+    record.needsLease = needsLease
     if let terminatedAt { record.terminatedAt = PositionRecord(terminatedAt) }
     if log.chain.trimmedThrough > .earliest { record.trimmedThrough = PositionRecord(log.chain.trimmedThrough) }
     return record
@@ -185,8 +190,10 @@ final class TopicRecordStore: @unchecked Sendable {
         let record: TopicRecord = makeRecord()
         // A write that seems to fail may still take effect.
         if !record.sendsView { views.isSendingSaved = false }
+        if record.needsLease != savedNeedsLease { savedNeedsLease = nil }
         recordVersion = try await log.metadata.put(log.keys.topic, try record.encoded(), expected: .exactly(version))
         views.isSendingSaved = record.sendsView
+        savedNeedsLease = record.needsLease
         return
       } catch MetadataError.versionMismatch {
         // Either another owner, or an earlier write of ours whose answer was lost.

@@ -12,6 +12,16 @@ extension TopicRecord {
     case sideLedgers = "side-ledgers"
     case compactedBatches = "compacted-batches"
     case viewTransfer = "view-transfer"
+    case autoFailover = "auto-failover"
+  }
+
+  /// Whether the topic is served only with a lease. The list of features is all that says so.
+  var needsLease: Bool {
+    get { requiredFeatures.contains(Feature.autoFailover.rawValue) }
+    set {
+      requiredFeatures.removeAll { $0 == Feature.autoFailover.rawValue }
+      if newValue { requiredFeatures.append(Feature.autoFailover.rawValue) }
+    }
   }
 
   init(_ stored: MetadataRecord, of name: String) throws(TopicLogError) {
@@ -52,6 +62,7 @@ extension TopicRecord {
     if !sideLedgers.isEmpty { record.requiredFeatures.append(Feature.sideLedgers.rawValue) }
     if compactedBatchesBefore > 0 { record.requiredFeatures.append(Feature.compactedBatches.rawValue) }
     if sendsView { record.requiredFeatures.append(Feature.viewTransfer.rawValue) }
+    record.needsLease = needsLease
     let bytes: [UInt8] = try record.serializedBytes()
     return record.requiredFeatures.isEmpty ? bytes : [0] + bytes
   }

@@ -20,8 +20,9 @@ package final class NamespaceLease: Sendable {
   /// By the boot clock; `.max` if no lease is needed.
   private let endMs: Atomic<Int64> = Atomic(.max)
   private let current: NIOLockedValueBox<Terms> = NIOLockedValueBox(Terms())
+  private let isAnyNeeded: ManagedAtomic<Bool>
 
-  package init() {}
+  package init(isAnyNeeded: ManagedAtomic<Bool> = ManagedAtomic(false)) { self.isAnyNeeded = isAnyNeeded }
 
   /// Takes a lock.
   package var terms: Terms { current.withLockedValue { $0 } }
@@ -36,6 +37,7 @@ package final class NamespaceLease: Sendable {
   @discardableResult
   package func update(_ terms: Terms, until end: BootTime) -> Bool {
     let new: Int64 = terms.needsLease ? end.milliseconds : .max
+    if terms.needsLease { isAnyNeeded.store(true, ordering: .releasing) }
     return current.withLockedValue { current in
       let isChanged: Bool = exchange(&current, with: terms) != terms
       let old: Int64 = endMs.exchange(new, ordering: .acquiringAndReleasing)
@@ -49,13 +51,17 @@ package final class NamespaceLease: Sendable {
 /// The ``NamespaceLease`` of each namespace that has had a topic or a vote in this broker. Thread-safe.
 package final class NamespaceLeases: Sendable {
   private let all: NIOLockedValueBox<[NamespaceName: NamespaceLease]> = NIOLockedValueBox([:])
+  private let isAnyNeeded: ManagedAtomic<Bool> = ManagedAtomic(false)
 
   package init() {}
+
+  /// Whether any namespace has needed a lease since the start.
+  package var isInUse: Bool { isAnyNeeded.load(ordering: .acquiring) }
 
   package func lease(of namespace: NamespaceName) -> NamespaceLease {
     all.withLockedValue { all in
       if let known = all[namespace] { return known }
-      let new: NamespaceLease = NamespaceLease()
+      let new: NamespaceLease = NamespaceLease(isAnyNeeded: isAnyNeeded)
       all[namespace] = new
       return new
     }

@@ -17,6 +17,7 @@ package final class NonPersistentTopic: @unchecked Sendable {
   package let eventLoop: any EventLoop
   package let configuration: BrokerConfiguration
   let schemas: SchemaRegistry
+  let lease: NamespaceLease
   package let logger: Logger
   let createdAtMs = WallClock.nowMs()
   package var policies: EffectivePolicies { sharedPolicies.value }
@@ -38,12 +39,13 @@ package final class NonPersistentTopic: @unchecked Sendable {
 
   package init(
     name: TopicName, policies: EffectivePolicies, configuration: BrokerConfiguration, schemas: SchemaRegistry,
-    replicatorFactory: (any TopicReplicatorFactory)?, on eventLoop: any EventLoop, logger: Logger
+    lease: NamespaceLease, replicatorFactory: (any TopicReplicatorFactory)?, on eventLoop: any EventLoop, logger: Logger
   ) {
     self.name = name
     sharedPolicies = Boxed(policies)
     self.configuration = configuration
     self.schemas = schemas
+    self.lease = lease
     self.eventLoop = eventLoop
     publishThrottle = PublishThrottle(eventLoop: eventLoop)
     var logger = logger
