@@ -68,6 +68,14 @@ import Testing
     #expect(world.isFlowing && world.decisions(of: "a").last == .excluded(standby: "b", .stalled))
   }
 
+  @Test func anIncompleteStandbyIsIneligibleUntilItHasCaughtUp() {
+    let world = World()
+    world.handle(.report(namespace: "n0", .incomplete(standby: "b")), at: world.a)
+    #expect(world.a.elector?.status(of: "n0")?.vote.mandate.eligibleStandbys == [])
+    world.run(seconds: 8)
+    #expect(world.decisions(of: "a").suffix(2) == [.excluded(standby: "b", .incomplete), .restored(standby: "b")])
+  }
+
   @Test(arguments: Shape.allCases) func aPlannedFailoverWaitsForNoPromise(shape: Shape) {
     let world = World(shape)
     world.failOver(from: world.a, to: world.b)

@@ -2,6 +2,7 @@ import Access
 import Catalog
 import LinkWire
 import PulsarWire
+import Topics
 
 extension ClientSession {
   /// This broker's answer to a region that introduces itself in CONNECT.
@@ -12,6 +13,12 @@ extension ClientSession {
     peer.linkVersion = min(LinkCapabilities.linkVersion, other.linkVersion)
     peer.capabilities = broker.linkInbox.capabilities.union(.streams).rawValue & other.capabilities
     return peer
+  }
+
+  /// Goes out with each watermark. It is read after the entries are stored: a takeover that begins later collects them.
+  func promisedTerm(in topic: LoadedTopic) -> Int64 {
+    guard broker.leases.isInUse, case .persistent(let topic) = topic else { return 0 }
+    return topic.lease.terms.promised
   }
 
   func handle(_ command: ProtoCommandMeridianLink) {

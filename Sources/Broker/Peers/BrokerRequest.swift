@@ -50,6 +50,8 @@ package enum BrokerRequest: Codable, Sendable {
   case clients(namespace: NamespaceName, minimumAgeMs: Int64)
   /// Applies the stored refill order to its own topics of a namespace.
   case refill(namespace: NamespaceName)
+  /// About the standbys of its own topics, from the leader.
+  case standbys(question: StandbyQuestion)
   /// Of all its topics that are loaded or looked after.
   case stats
   /// Of its topics in the namespaces that have a replication backlog limit.

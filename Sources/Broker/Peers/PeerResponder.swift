@@ -35,6 +35,7 @@ package struct PeerResponder: Sendable {
     case .refill(let namespace): return try await broker.refill.applyOrder(of: namespace)
     case .elector(let request): return try await broker.elector.answer(request)
     case .loan(let request): return try broker.leases.loans.lend(request)
+    case .standbys(let question): return await StandbyInspector(broker: broker).answer(question)
     case .finish(let deletion):
       try await broker.deleter.finish(deletion)
       return true

@@ -212,6 +212,7 @@ public final class Broker: Sendable {
     // A rebuilt region counts from the start again, while the producers that it has named live on.
     let offset: Int64 = Int64(configuration.incarnation % 1_000_000) * 1000
     sessions.start(producerNamePrefix: "\(configuration.clusterName)-\(offset + life)")
+    let standbys: StandbyWatch = StandbyWatch(of: self)
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
     try await clientGate.load()
@@ -236,6 +237,7 @@ public final class Broker: Sendable {
       throw error
     }
     startTasks()
+    tasks.withLockedValue { $0 += standbys.start() }
     if isClosed {
       let opening: Task<Void, Never> = Task(on: context.group.next()) { [context, ports] in
         await context.clientGate.whenOpen(logger: context.logger) { try await ports.startListening(accept) }

@@ -161,6 +161,7 @@ extension ClientSession {
       if let epoch = ready ?? grant.topicEpoch { success.topicEpoch = UInt64(bitPattern: epoch) }
       success.producerReady = grant.isReady || ready != nil
       if let resume = grant.resume, resume.ledgerID >= 0 { success.meridianResume = resume.proto }
+      if spec.stream != nil, case let term = promisedTerm(in: topic), term != 0 { success.meridianPromised = term }
       send(ProtoBaseCommand(success))
       if !spec.isFromReplicator { noteOpened(.producer, spec.producerID, in: namespace) }
     }

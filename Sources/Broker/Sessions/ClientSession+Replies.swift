@@ -57,8 +57,10 @@ extension ClientSession {
           highestSequenceID: highest),
         into: &buffer)
     case .watermark(let sequenceID, let stamp):
-      PulsarFrameEncoder.encode(
-        SendReceiptCommand(producerID: reply.producerID, sequenceID: sequenceID, watermark: stamp), into: &buffer)
+      var command = SendReceiptCommand(producerID: reply.producerID, sequenceID: sequenceID, watermark: stamp)
+      // A stream that is still being opened ignores receipts. Its answer has the watermark.
+      if case .open(_, let topic, _, _) = state { command.promised = promisedTerm(in: topic) }
+      PulsarFrameEncoder.encode(command, into: &buffer)
     case .failed(let sequenceID, let error, let message):
       encode(.sendError(reply.producerID, sequenceID: sequenceID, error, message), into: &buffer)
     case .closedAndFailed(let sequenceID, let error, let message):

@@ -1,6 +1,6 @@
 /// An entry for the audit log.
-package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
-  package enum Refusal: String, Sendable {
+package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConvertible {
+  package enum Refusal: String, Codable, Sendable {
     case notEnabled = "automatic failover is not enabled"
     case stillEnabled = "automatic failover is still enabled"
     case invalid = "the voters or the record are not valid"
@@ -13,11 +13,13 @@ package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
     case sick = "this region cannot write to its storage"
     case damped = "the namespace has moved too recently"
     case noMajority = "no other voter agreed in time"
+    case voteLost = "this voter has lost its vote: disable automatic failover, and enable it again"
   }
 
-  package enum Absence: String, Sendable {
+  package enum Absence: String, Codable, Sendable {
     case silent = "it does not answer"
     case stalled = "it does not confirm messages"
+    case incomplete = "it has lost messages or its vote, or has a replication gap"
   }
 
   case enabled(holder: String)
@@ -26,6 +28,8 @@ package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
   case leaseLifted
   case forgotten
   case enrolled(term: Term)
+  /// The voter has no vote, but has learned that it should have one.
+  case voteLost(holder: String)
   case ordered(ElectionCause)
   case voted(for: String, term: Term, ElectionCause)
   case elected(term: Term, ElectionCause)
@@ -41,6 +45,31 @@ package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
   case withheld(ElectionCause, Refusal)
   indirect case observed(ElectionDecision)
 
+  /// The name of the case.
+  package var kind: String {
+    switch self {
+    case .enabled: "enabled"
+    case .configured: "configured"
+    case .leaseLifted: "leaseLifted"
+    case .forgotten: "forgotten"
+    case .enrolled: "enrolled"
+    case .voteLost: "voteLost"
+    case .ordered: "ordered"
+    case .voted: "voted"
+    case .elected: "elected"
+    case .promoted: "promoted"
+    case .steppedDown: "steppedDown"
+    case .handingOver: "handingOver"
+    case .failingBack: "failingBack"
+    case .excluded: "excluded"
+    case .restored: "restored"
+    case .overruled: "overruled"
+    case .refused: "refused"
+    case .withheld: "withheld"
+    case .observed: "observed"
+    }
+  }
+
   package var description: String {
     switch self {
     case .enabled(let holder): "enabled with \(holder) active: an operator ordered it"
@@ -50,6 +79,7 @@ package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
     case .leaseLifted: "serves without a lease: a majority knows that failover is no longer automatic"
     case .forgotten: "deleted its vote: an operator disabled automatic failover"
     case .enrolled(let term): "enrolled in term \(term): it had no vote, and both regions sent theirs"
+    case .voteLost(let holder): "stays out of the elections: it has no vote, and \(holder) counts it as a voter"
     case .ordered(let cause): "stands for election: \(cause.explanation)"
     case .voted(let region, let term, let cause): "voted for \(region) in term \(term): \(cause.explanation)"
     case .elected(let term, let cause): "won term \(term): \(cause.explanation)"
@@ -57,6 +87,7 @@ package enum ElectionDecision: Hashable, Sendable, CustomStringConvertible {
     case .steppedDown(let term): "stopped serving: the election has moved on to term \(term)"
     case .handingOver(let region, let cause): "hands over to \(region): \(cause.explanation)"
     case .failingBack(let region): "fails back to \(region): it has been healthy for ten minutes"
+    case .excluded(let standby, .incomplete): "made \(standby) ineligible: \(Absence.incomplete.rawValue)"
     case .excluded(let standby, let absence): "continues without \(standby): \(absence.rawValue)"
     case .restored(let standby): "made \(standby) eligible: it has every acknowledged message"
     case .overruled(let term): "turned elections off in term \(term): an operator forced a failover without a majority"

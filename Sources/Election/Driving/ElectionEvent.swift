@@ -14,9 +14,11 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
 }
 
 /// What the active region tells its elector about a namespace.
-package enum ElectionReport<Home: ElectedHome>: Sendable {
+package enum ElectionReport<Home: ElectedHome>: Codable, Sendable {
   /// Receipts have waited for this standby for ``ElectionTiming/alone``.
   case stalled(standby: String)
+  /// The standby has lost acknowledged messages or its vote, or will never get some messages.
+  case incomplete(standby: String)
   /// The standby's backlog is so short that producers could wait for it. Repeat it until the standby is eligible.
   case close(standby: String)
   /// Answers ``ElectionTask/catchUp(standby:_:)``.
@@ -26,7 +28,7 @@ package enum ElectionReport<Home: ElectedHome>: Sendable {
   case homeChanged(Home)
 }
 
-package enum ElectionCommand<Home: ElectedHome>: Sendable {
+package enum ElectionCommand<Home: ElectedHome>: Codable, Sendable {
   /// For each of the three voters, with the same mandate.
   case enable(Mandate<Home>)
   /// For the holder. The mode `off` disables elections. The voters cannot be changed.

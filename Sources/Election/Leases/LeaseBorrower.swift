@@ -24,7 +24,7 @@ package struct Loan: Codable, Hashable, Sendable {
     return shares.count <= ElectionLimits.namespaces
       && shares.values.allSatisfy {
         spans.contains($0.left) && ElectionLimits.allows($0.permit.term) && $0.permit.awaited.count <= 2
-          && $0.permit.backers.count <= 2
+          && $0.permit.excluded.count <= 2 && $0.permit.backers.count <= 2
       }
   }
 }

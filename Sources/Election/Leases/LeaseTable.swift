@@ -3,8 +3,10 @@ package struct Permit: Codable, Hashable, Sendable {
   package let term: Term
   /// The standbys that receipts wait for. A quorum of N regions needs N - 1 of them, or all if there are fewer.
   package let awaited: [String]
+  /// The standbys that the region continues without.
+  package var excluded: [String] = []
   /// The voters whose sessions cover the namespace.
-  let backers: [String]
+  package let backers: [String]
 
   /// Whether a confirmation counts toward the quorum. This protects messages even if clocks fail.
   /// - Parameter promised: the standby's ``StoredVote/promised``, read after it stored the message.
@@ -22,7 +24,7 @@ package struct LeaseTable: Sendable {
   var entries: [String: Entry] = [:]
   var sessionEnds: [String: BootTime] = [:]
   /// Changes with the entries, but not with a renewal.
-  private(set) var version: ElectionTicket
+  package private(set) var version: ElectionTicket
 
   init(version: ElectionTicket) { self.version = version }
 

@@ -33,6 +33,14 @@ struct Eligibility<Home: ElectedHome>: Sendable {
     }
   }
 
+  /// Under every policy. Receipts still wait for the standby, unless the region may continue alone.
+  mutating func disqualify(_ standby: String, _ voter: inout Voter<Home>, _ site: inout Site<Home>) {
+    rejoining[standby] = nil
+    guard voter.mandate.takeover == nil, voter.mandate.eligibleStandbys.contains(standby) else { return }
+    voter.revise(&site) { $0.eligible.removeAll { $0 == standby } }
+    site.audit(.excluded(standby: standby, .incomplete))
+  }
+
   /// Receipts wait for the standby before it catches up. Otherwise it would never be known to have everything.
   mutating func invite(_ standby: String, _ mandate: Mandate<Home>, _ site: inout Site<Home>) {
     observedAbsent.remove(standby)

@@ -13,8 +13,11 @@ struct Holder<Home: ElectedHome>: Sendable {
 
   func entry(_ mandate: Mandate<Home>) -> LeaseTable.Entry? {
     guard isEstablished, !succession.isResigning else { return nil }
+    let awaited: [String] = eligibility.awaited(mandate)
     let permit: Permit = Permit(
-      term: mandate.version.term, awaited: eligibility.awaited(mandate), backers: lease.accepted.keys.sorted())
+      term: mandate.version.term, awaited: awaited,
+      excluded: mandate.policy.regions.filter { $0 != mandate.holder && !awaited.contains($0) },
+      backers: lease.accepted.keys.sorted())
     return LeaseTable.Entry(permit: permit, remainder: lease.remainder)
   }
 
@@ -33,6 +36,7 @@ struct Holder<Home: ElectedHome>: Sendable {
   mutating func take(_ report: ElectionReport<Home>, _ voter: inout Voter<Home>, _ site: inout Site<Home>) {
     switch report {
     case .stalled(let standby): eligibility.exclude(standby, .stalled, &voter, &site)
+    case .incomplete(let standby): eligibility.disqualify(standby, &voter, &site)
     case .close(let standby): eligibility.invite(standby, voter.mandate, &site)
     case .caughtUp(let standby, let ticket): eligibility.restore(standby, ticket, &voter, &site)
     case .homeChanged(let home): if home > voter.mandate.home { voter.revise(&site) { $0.home = home } }

@@ -38,6 +38,9 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   let epoch: UInt64
   let openedAtMs: Int64 = WallClock.nowMs()
   let mode: Mode
+  /// The election term that the remote last said it has promised. Nil if it has no elections, or has not answered.
+  private(set) var promised: Int64?
+  private let hasElections: Bool
   private weak var source: (any OutboundSource)?
   private let resume: @Sendable () -> Void
   private let topic: Topic
@@ -70,6 +73,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
     } else {
       mode = connection.server.featureFlags.supportsReplDedupByLidAndEid ? .position : .ordered
     }
+    hasElections = connection.linkCapabilities.supports(.election)
     writer.onRoom = resume
     connection.register(self, id: writer.producerID)
   }
@@ -89,6 +93,9 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
 
   /// The remote has accepted the stream, and has the origin's entries up to `watermark`.
   func opened(at watermark: Position?) { audit.opened(watermark: watermark) }
+
+  /// A broker of an earlier release reports no term, although the other brokers of its region may have voted.
+  func notePromise(_ term: Int64) { if hasElections { promised = term } }
 
   /// - Parameter isComplete: tells a Meridian region that it has every entry of this region.
   func close(isComplete: Bool = false) {

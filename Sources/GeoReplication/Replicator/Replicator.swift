@@ -53,6 +53,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   private var peekedAt: Position?
   private var isPeeking = false
   var pauseWatch: PauseWatch = PauseWatch()
+  var confirmations: Confirmations = Confirmations()
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
     self.topic = topic
@@ -170,6 +171,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         retry(after: pause)
       case .rewind(let position):
         audit.rewound(to: position)
+        confirmations.rewound(from: cursor.markDelete)
         cursor.rewind(to: topic.log.position(after: position))
         relay?.renewGrant(rewound: link.remote)
       case .gap(let from, let through, let reason): record(from, through, reason)
@@ -232,7 +234,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
           onlyExisting: state.stage.isReportingIdle, isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
-          producerID: stream.producerID, epoch: epoch, on: connection
+          producerID: stream.producerID, epoch: epoch, on: connection, onPromise: { stream.notePromise($0) }
         ).whenComplete { [weak self] result in
           guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }
           switch result {
@@ -249,6 +251,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
             skipUnseen(while: { self.isOpening(epoch) }, completion: { self.fail(epoch, ErrorText.describe(error)) })
           case .success(let stamp):
             owner = connection
+            confirmations.confirmed(
+              through: stamp.map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) }, promised: stream.promised)
             stream.takeTurns(after: stamp)
             verify(stamp, of: stream)
           }
@@ -304,6 +308,11 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         watermark.incarnation == link.incarnation
       else { return }
       position = Position(ledgerID: watermark.ledgerID, entryID: watermark.entryID)
+      // A receipt that overtakes the answer to the opening has no term.
+      if state.stage.flow != nil {
+        stream.notePromise(receipt.promised)
+        confirmations.confirmed(through: position, promised: stream.promised)
+      }
     case .position:
       let named = Position(
         ledgerID: Int64(bitPattern: receipt.sequenceID), entryID: Int64(bitPattern: receipt.highestSequenceID))

@@ -15,6 +15,8 @@ extension Topic {
 
   /// The terms of ``lease`` have changed, or it has returned after a lapse. On the topic's loop.
   package func leaseChanged() {
+    // A closing topic still releases receipts.
+    quorum?.leaseChanged()
     guard state != .closed else { return }
     if lease.terms.needsLease != log.hasLeaseMark {
       Task(on: eventLoop) { await logger.attempt("save the topic's required features") { try await saveLeaseMark() } }

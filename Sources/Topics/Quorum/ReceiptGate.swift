@@ -1,4 +1,5 @@
 import Catalog
+import Election
 import EventLoops
 import Queues
 import TopicLog
@@ -57,6 +58,8 @@ struct ReceiptGate: Sendable {
   /// The message of each producer of which a chunk has failed.
   private var brokenMessages: [Sender: Int64] = [:]
   private let createdAt: NIODeadline
+  /// When a permit last began to await a standby. The standby is not to blame for the time before.
+  private var awaitingSince: NIODeadline = .distantPast
 
   /// - Parameter hasLocalEntries: false if no client has ever published here, so that there is nothing to catch up on.
   init(
@@ -91,6 +94,16 @@ struct ReceiptGate: Sendable {
     return activation.target.map { copies.awaited(for: $0, audience: nil) } ?? []
   }
 
+  /// Whether the region has no permit, so that no receipt can be released.
+  var isSuspended: Bool { copies.fence.map { $0.permit == nil } ?? false }
+
+  /// The regions that have kept a receipt held for so long that the region may continue without them.
+  func stalledRegions(now: NIODeadline) -> [String] {
+    guard !isSuspended, let since = holdingSince, now - max(since, awaitingSince) >= .milliseconds(ElectionTiming.alone)
+    else { return [] }
+    return awaitedRegions
+  }
+
   /// Whether a producer may have stored messages whose receipts cannot be released yet.
   func holdsMessages(of sender: Sender) -> Bool { isInheriting || held.contains { $0.sender == sender } }
 
@@ -99,6 +112,13 @@ struct ReceiptGate: Sendable {
   mutating func apply(_ quorum: ReplicationQuorum, regions: Set<String>, head: Position, now: NIODeadline) {
     copies.setRegions(regions)
     if quorum != activation.wanted { activation.want(quorum, head: head, now: now) }
+  }
+
+  /// - Parameter fence: nil if the namespace needs no lease.
+  mutating func apply(_ fence: QuorumFence?, now: NIODeadline) {
+    let before: [String] = copies.fence?.permit?.awaited ?? []
+    if fence?.permit?.awaited.allSatisfy(before.contains) == false { awaitingSince = now }
+    copies.fence = fence
   }
 
   /// - Parameter head: the end of the log. Every local entry up to it has been passed to ``hold(_:now:)``.
@@ -134,7 +154,11 @@ struct ReceiptGate: Sendable {
 
   /// The verdict on the oldest held entry; nil if it must wait. After each event, call it until it returns nil.
   mutating func next() -> Verdict? {
-    guard let quorum = activation.enforced else { return held.popFirst().map { _ in .release } }
+    guard !isSuspended else { return nil }
+    // A standby can be elected at any time, so there is no grace for a topic that is still catching up.
+    guard let quorum = copies.fence == nil ? activation.enforced : activation.wanted else {
+      return held.popFirst().map { _ in .release }
+    }
     settle(quorum)
     // How long ago another broker stored an entry is not known for certain, so the maximum lag does not apply to it.
     guard !isInheriting, let entry = held.first, let verdict = judge(entry, quorum) else { return nil }

@@ -1,3 +1,4 @@
+import Election
 import Statistics
 import TopicLog
 
@@ -9,6 +10,12 @@ struct RegionCopies: Sendable {
     case lost
   }
 
+  private struct Tally {
+    var regions: Int = 0
+    var stored: Int = 0
+    var waiting: Int = 0
+  }
+
   private struct Copy: Sendable {
     let region: String
     var passed: Position = .earliest
@@ -16,6 +23,10 @@ struct RegionCopies: Sendable {
     var start: Position
     var gaps: [ReplicationGap] = []
     var hasReported: Bool = false
+    var promised: Term?
+    var role: QuorumFence.Role = .counted
+
+    func isAwaited(for position: Position) -> Bool { position > passed || role == .uncounted }
 
     func stores(_ position: Position) -> Bool {
       position <= watermark && position > start && !gaps.contains { $0.contains(position) }
@@ -25,6 +36,10 @@ struct RegionCopies: Sendable {
   private var copies: [Copy] = []
   /// Where replicators began that left out entries which were not safe yet. A later watermark does not cover those.
   private(set) var starts: [String: Position]
+  /// Nil unless the namespace needs a lease. The last reports are judged again when it changes.
+  var fence: QuorumFence? {
+    didSet { for index in copies.indices { assignRole(at: index) } }
+  }
 
   init(starts: [String: Position] = [:]) { self.starts = starts }
 
@@ -35,6 +50,11 @@ struct RegionCopies: Sendable {
     copies = regions.sorted().map { region in
       copies.first { $0.region == region } ?? Copy(region: region, start: starts[region] ?? .earliest)
     }
+    for index in copies.indices { assignRole(at: index) }
+  }
+
+  private mutating func assignRole(at index: Int) {
+    copies[index].role = fence?.role(of: copies[index].region, promised: copies[index].promised) ?? .counted
   }
 
   /// - Parameter settled: nothing up to this position will be asked about again.
@@ -48,6 +68,10 @@ struct RegionCopies: Sendable {
     copies[index].hasReported = true
     copies[index].passed = progress.passed
     copies[index].watermark = progress.watermark ?? .earliest
+    if copies[index].promised != progress.promised {
+      copies[index].promised = progress.promised
+      assignRole(at: index)
+    }
     // A replicator keeps only its latest gaps, so earlier ones stay here for as long as they matter.
     func matters(_ gap: ReplicationGap) -> Bool {
       Position(ledgerID: gap.throughLedgerId, entryID: gap.throughEntryId) > settled
@@ -64,18 +88,30 @@ struct RegionCopies: Sendable {
 
   /// - Parameter regions: the quorum, including the local region.
   func fate(of position: Position, audience: [String]?, regions: Int) -> Fate {
-    let needed = min(regions - 1, audience?.count ?? .max)
-    var (stored, waiting) = (0, 0)
-    for copy in copies where audience?.contains(copy.region) != false {
-      if position > copy.passed {
-        waiting += 1
+    var needed: Int = min(regions - 1, audience?.count ?? .max)
+    var (standbys, outsiders, hasExcluded): (Tally, Tally, Bool) = (Tally(), Tally(), false)
+    func add(_ copy: borrowing Copy, to tally: inout Tally) {
+      tally.regions += 1
+      if copy.isAwaited(for: position) {
+        tally.waiting += 1
       } else if copy.stores(position) {
-        stored += 1
+        tally.stored += 1
       }
     }
-    if stored >= needed { return .safe }
+    for copy in copies where audience?.contains(copy.region) != false {
+      switch copy.role {
+      case .counted, .uncounted: add(copy, to: &standbys)
+      case .outsider: add(copy, to: &outsiders)
+      case .excluded: hasExcluded = true
+      }
+    }
+    if hasExcluded { needed = min(needed, standbys.regions + outsiders.regions) }
+    // A takeover collects from voters only, so other regions fill only the places that no standby can.
+    let spare: Int = max(0, needed - standbys.regions)
+    if standbys.stored + min(outsiders.stored, spare) >= needed { return .safe }
+    let possible: Int = standbys.stored + standbys.waiting + min(outsiders.stored + outsiders.waiting, spare)
     // A topic that has too few regions may get them back.
-    return stored + waiting >= needed || copies.count < regions - 1 ? .waiting : .lost
+    return possible >= needed || copies.count < regions - 1 ? .waiting : .lost
   }
 
   /// Whether enough cursors for a quorum of `regions` have reached `position`.
@@ -85,6 +121,7 @@ struct RegionCopies: Sendable {
 
   /// The regions that are still to get an entry.
   func awaited(for position: Position, audience: [String]?) -> [String] {
-    copies.filter { $0.passed < position && audience?.contains($0.region) != false }.map(\.region)
+    copies.filter { $0.role != .excluded && $0.isAwaited(for: position) && audience?.contains($0.region) != false }
+      .map(\.region)
   }
 }

@@ -13,6 +13,11 @@ public struct ReplicatorProgress: Sendable {
   public var gaps: [ReplicationGap]
   /// Why the stream is not working; empty while it works.
   public var reason: String
+  /// The election term that the region had promised when it confirmed the watermark. Nil if it has not said so to this
+  /// replicator: the watermark is from an earlier owner, from a relay, or from a peer without elections.
+  package var promised: Int64?
+  /// Whether the region has lost entries that it had confirmed, and has not got all of them again.
+  package var hasLostEntries: Bool = false
 
   /// A report of its parts.
   public init(region: String, passed: Position, watermark: Position?, gaps: [ReplicationGap] = [], reason: String = "")

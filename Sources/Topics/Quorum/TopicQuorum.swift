@@ -39,6 +39,16 @@ final class TopicQuorum: @unchecked Sendable {
     gate = ReceiptGate(
       quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.writer.position,
       hasLocalEntries: topic.writer.counters.localMessages > 0, now: .now())
+    gate.apply(QuorumFence(topic.lease.terms), now: .now())
+  }
+
+  /// Judges the held receipts by the namespace's present permit.
+  func leaseChanged() {
+    guard let topic else { return }
+    let fence: QuorumFence? = QuorumFence(topic.lease.terms)
+    guard fence != gate.copies.fence else { return }
+    gate.apply(fence, now: .now())
+    advance()
   }
 
   func apply(_ quorum: ReplicationQuorum) {
@@ -52,7 +62,10 @@ final class TopicQuorum: @unchecked Sendable {
     guard let topic, !isEnded else { return }
     let now = NIODeadline.now()
     for replicator in topic.replicators.all {
-      if let progress = replicator.progress { gate.update(progress, head: topic.writer.position, now: now) }
+      guard let progress = replicator.progress else { continue }
+      gate.update(progress, head: topic.writer.position, now: now)
+      // Only a stream tells what the region has promised.
+      if gate.copies.fence?.permit != nil, progress.promised == nil, gate.holdingSince != nil { replicator.wake() }
     }
     release()
     inherit(from: topic)
@@ -64,6 +77,8 @@ final class TopicQuorum: @unchecked Sendable {
   /// From now on the producer's answers pass through the gate.
   @discardableResult
   func watch(_ producer: TopicProducer) -> HeldAnswers {
+    // A change of the lease does not reach a topic that is still being loaded.
+    if producer.held == nil { leaseChanged() }
     let answers = producer.held ?? HeldAnswers(of: producer, in: self)
     producer.held = answers
     return answers
@@ -164,6 +179,7 @@ final class TopicQuorum: @unchecked Sendable {
 
   /// Throws unless a client's producer may attach.
   func admit(_ name: String, to topic: Topic) throws(BrokerError) {
+    leaseChanged()
     if let refusal {
       throw BrokerError(.quotaExceededHold, "Cannot create producer on topic \(topic.name): \(refusal)")
     }
@@ -266,14 +282,26 @@ final class TopicQuorum: @unchecked Sendable {
 
   // MARK: Status
 
+  var stalledRegions: [String] { isEnded ? [] : gate.stalledRegions(now: .now()) }
+
+  /// Whether the next owner would hold the same receipts, or the topic takes no messages at all.
+  var survivesReload: Bool { isInForce || gate.hasTooFewRegions }
+
+  private var isInForce: Bool {
+    let wanted: ReplicationQuorum = gate.activation.wanted
+    return gate.activation.established == wanted && durable?.weakened(to: wanted) == wanted
+  }
+
   var stats: ReplicationQuorumStats {
     let wanted = gate.activation.wanted
     var stats = ReplicationQuorumStats(regions: wanted.regions, maxLagMs: wanted.maxLagMs)
-    stats.isInForce = gate.activation.established == wanted && durable?.weakened(to: wanted) == wanted
+    stats.isInForce = isInForce
+    stats.failedReceipts = failedReceipts
+    // The clients have been sent away. What the gate keeps matters only if they return with the same messages.
+    guard !gate.isSuspended else { return stats }
     stats.heldReceipts = gate.heldCount
     stats.heldSeconds = gate.holdingSince.map { Double((NIODeadline.now() - $0).nanoseconds / 1_000_000) / 1000 } ?? 0
     stats.refusesProducers = refusal != nil
-    stats.failedReceipts = failedReceipts
     stats.waitingFor = gate.awaitedRegions
     var reasons = refusal.map { [$0] } ?? []
     if !stats.isInForce { reasons.append("catching up on the replication backlog") }

@@ -1,0 +1,177 @@
+import Catalog
+import Election
+import EventLoops
+import Ownership
+import Telemetry
+import Topics
+
+/// Tells the elector which standbys stall receipts, have lost messages, or have caught up. Only the leader of a region that
+/// holds a namespace does anything: once a second it asks each broker one question about all namespaces. Thread-safe.
+final class StandbyWatch: Sendable {
+  private struct State {
+    var roster: StandbyRoster
+    var permitVersion: ElectionTicket?
+    /// The catch-ups that are waiting to start. The elector repeats one until it has succeeded.
+    var tickets: [Standby: ElectionTicket] = [:]
+    var explainedAt: [Standby: NIODeadline] = [:]
+  }
+
+  private static let interval: Duration = .seconds(1)
+  private static let surveyTimeout: TimeAmount = .seconds(2)
+  private static let catchUpTimeout: TimeAmount = .seconds(60)
+  private static let explanationInterval: TimeAmount = .seconds(60)
+
+  private let broker: Broker
+  private let loop: any EventLoop
+  private let changes: ChangeSignal
+  private let state: NIOLockedValueBox<State>
+
+  /// Before the broker's votes are loaded and its elector is started.
+  init(of broker: Broker) {
+    self.broker = broker
+    loop = broker.context.group.next()
+    changes = ChangeSignal(on: loop)
+    state = NIOLockedValueBox(State(roster: StandbyRoster(of: broker.policies.localCluster)))
+    broker.context.votes.observe { [weak self] namespace, vote in
+      self?.state.withLockedValue { $0.roster.take(vote?.mandate, of: namespace) }
+      self?.changes.signal()
+    }
+    broker.elector.handleTasks { [weak self] namespace, task in
+      guard let self, case .catchUp(let region, let ticket) = task else { return }
+      state.withLockedValue { $0.tickets[Standby(namespace: namespace, region: region)] = ticket }
+      changes.signal()
+    }
+  }
+
+  /// The broker cancels the tasks when it stops.
+  func start() -> [Task<Void, Never>] {
+    let surveys: Task<Void, Never> = Task(on: loop) { [self] in
+      while await waitUntil({ !$0.roster.isEmpty }) {
+        await survey()
+        await pauseUnlessCancelled(for: Self.interval)
+      }
+    }
+    // A slow catch-up must not delay the report of a stall.
+    let catchUps: Task<Void, Never> = Task(on: loop) { [self] in
+      while await waitUntil({ !$0.tickets.isEmpty }) {
+        await catchUp(state.withLockedValue { exchange(&$0.tickets, with: [:]) })
+      }
+    }
+    return [surveys, catchUps]
+  }
+
+  /// Returns false if the task is cancelled first.
+  private func waitUntil(_ condition: (State) -> Bool) async -> Bool {
+    while !Task.isCancelled {
+      let seen: Int = changes.count
+      if state.withLockedValue({ condition($0) }) { return true }
+      await changes.wait(since: seen, until: .now() + .seconds(86_400))
+    }
+    return false
+  }
+
+  // MARK: Surveys
+
+  private func survey() async {
+    guard let view = broker.elector.view else { return }
+    let now: BootTime = .now()
+    let review: StandbyRoster.Review = state.withLockedValue { state in
+      if exchange(&state.permitVersion, with: view.leases.version) != view.leases.version {
+        state.roster.permitsChanged()
+      }
+      return state.roster.review(silent: view.silentVoters, now: now) {
+        view.leases.permit(for: $0.description, at: now)?.backers
+      }
+    }
+    let findings: StandbyFindings = await askAll(
+      .survey(candidates: review.candidates), about: review.candidates, within: Self.surveyTimeout)
+    let roster: StandbyRoster = state.withLockedValue { $0.roster }
+    for standby in findings.incomplete.union(review.voteless).filter(roster.isEligible).sorted() {
+      await broker.elector.report(.incomplete(standby: standby.region), in: standby.namespace)
+    }
+    for standby in findings.stalled.filter(roster.contains).sorted() {
+      await broker.elector.report(.stalled(standby: standby.region), in: standby.namespace)
+    }
+    for standby in unopposed(review.candidates, findings) {
+      await broker.elector.report(.close(standby: standby.region), in: standby.namespace)
+    }
+  }
+
+  // MARK: Catching up
+
+  private func catchUp(_ tickets: [Standby: ElectionTicket]) async {
+    var standbys: [Standby] = tickets.keys.sorted()
+    // Topics move, so no broker takes its marks while another one may still send receipts without the standby.
+    let holds: StandbyFindings = await askAll(.hold(standbys: standbys), about: standbys, within: Self.catchUpTimeout)
+    standbys = unopposed(standbys, holds)
+    guard !standbys.isEmpty else { return }
+    var findings: StandbyFindings = await askAll(
+      .catchUp(standbys: standbys), about: standbys, within: Self.catchUpTimeout)
+    for standby in standbys where findings.obstacles[standby] == nil {
+      do {
+        try await requireCover(of: standby.namespace, by: findings.ranges[standby.namespace] ?? [])
+      } catch {
+        findings.object(to: standby, "\(error)")
+      }
+    }
+    for standby in unopposed(standbys, findings) {
+      guard let ticket = tickets[standby] else { continue }
+      await broker.elector.report(.caughtUp(standby: standby.region, ticket), in: standby.namespace)
+      state.withLockedValue { $0.explainedAt[standby] = nil }
+    }
+  }
+
+  /// Throws if a stored topic lies outside the ranges.
+  private func requireCover(of namespace: NamespaceName, by ranges: [HashRange]) async throws {
+    try broker.ownership?.requireSession()
+    guard !HashRange.coverAll(ranges) else { return }
+    let uncovered: [TopicName] = try await broker.catalog.storedTopics(in: namespace) { name in
+      let hash: UInt32 = name.bundleHash
+      return !ranges.contains { $0.contains(hash) }
+    }.filter { !broker.policies.isBeingDeleted($0) }
+    guard let first = uncovered.first else { return }
+    // The lookup assigns an owner.
+    for name in uncovered { _ = try await broker.ownership?.remoteOwner(of: name) }
+    throw BrokerError.notReady("no broker has answered for \(first)")
+  }
+
+  // MARK: Brokers
+
+  /// A broker that does not answer keeps `standbys` from becoming eligible until it loses its session.
+  private func askAll(_ question: StandbyQuestion, about standbys: [Standby], within limit: TimeAmount) async
+    -> StandbyFindings
+  {
+    let others: [BrokerSession] = broker.ownership?.others ?? []
+    let parts: [StandbyFindings] = await ([nil] + others.map(Optional.some)).concurrentMap { [broker, loop] other in
+      guard let other else { return await StandbyInspector(broker: broker).answer(question) }
+      do {
+        return try await withTimeout(limit, on: loop) {
+          try await broker.peers.ask(other, .standbys(question: question))
+        }
+      } catch {
+        var failure: StandbyFindings = StandbyFindings()
+        for standby in standbys { failure.object(to: standby, "broker \(other.broker) has not answered: \(error)") }
+        return failure
+      }
+    }
+    return parts.reduce(into: StandbyFindings()) { $0.add($1) }
+  }
+
+  /// Logs now and then why the others are not eligible.
+  private func unopposed(_ standbys: [Standby], _ findings: StandbyFindings) -> [Standby] {
+    let now: NIODeadline = .now()
+    for standby in standbys {
+      guard let reason = findings.obstacles[standby] else { continue }
+      let isDue: Bool = state.withLockedValue { state in
+        if let last = state.explainedAt[standby], now - last < Self.explanationInterval { return false }
+        state.explainedAt[standby] = now
+        return true
+      }
+      guard isDue else { continue }
+      broker.context.logger.info(
+        "standby has not caught up",
+        metadata: ["namespace": "\(standby.namespace)", "region": standby.region, "reason": reason])
+    }
+    return standbys.filter { findings.obstacles[$0] == nil }
+  }
+}
