@@ -5,6 +5,8 @@ import EventLoops
 /// What a seed makes of the mesh.
 struct MeshShape {
   static let names = ["us", "eu", "ap", "sa", "af"]
+  /// The third voter of two regions.
+  static let witness: String = "witness"
 
   /// A topic, alone in a namespace of this name.
   enum Kind: String {
@@ -56,6 +58,9 @@ struct MeshShape {
 
   /// How long faults and messages keep coming, in milliseconds. Unloading needs pauses between the messages.
   var stormMs: Int { scenario == .unloading ? 20_000 : 4000 }
+
+  /// The regions, and the witness if there is one.
+  var voters: [String] { regions + (story?.election?.hasWitness == true ? [Self.witness] : []) }
 
   /// The topics that faults aim at.
   var targets: [Kind] { scenario == .failover || story != nil ? [.moving] : topics }
@@ -121,6 +126,7 @@ struct MeshShape {
     regions = Array(Self.names.prefix(story.has(.thirdRegion) ? 3 : 2))
     (brokers, bookies, roundTrip) = (dice.percent(25) ? 2 : 1, 2, .milliseconds(dice.pick([2, 10, 20])))
     entriesPerLedger = story.has(.trimming) || story.has(.offload) ? 6 : 50_000
+    if let election = story.election { brokers = election.brokers }
   }
 
   mutating func arrange(_ layout: Layout, count: Int) {
@@ -155,7 +161,7 @@ struct MeshShape {
 
   /// All brokers of a region, as clients and links are given them.
   func hosts(of region: String, port: Int) -> String {
-    (1...brokers).map { "\(region)-broker-\($0):\(port)" }.joined(separator: ",")
+    (1...(region == Self.witness ? 1 : brokers)).map { "\(region)-broker-\($0):\(port)" }.joined(separator: ",")
   }
 
   /// What an operator sets in `region`.

@@ -13,7 +13,8 @@ public final class TopicSimulation {
   /// The mesh of a seed. With `isVerbose` it prints its log.
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
-    let story: Story? = Story.seeds.contains(seed) ? Story(seed: seed, stage.dice) : nil
+    let story: Story? =
+      Story.seeds.contains(seed) ? Story(seed: seed, stage.dice) : ElectionPlot(seed: seed, stage.dice).map(Story.init)
     self.init(story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice), stage)
   }
 
@@ -30,7 +31,8 @@ public final class TopicSimulation {
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
     let required: [String] =
-      shape.story == nil ? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue) : Story.milestones
+      shape.story.map { $0.election == nil ? Story.milestones : ElectionPlot.milestones }
+      ?? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
     return stage.tally.counts.merging(required.map { ($0, 0) }, uniquingKeysWith: +)
   }
 

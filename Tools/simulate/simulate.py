@@ -19,6 +19,9 @@ SEEDS_PER_PROCESS = 25
 # The seeds that run applications (Story.seeds). A story costs about three other seeds, so a series has fewer of them.
 STORIES: range = range(1_000_000, 2_000_000)
 SEEDS_PER_STORY: int = 6
+# The seeds of automatic failover (ElectionPlot.seeds), and after them its drills. They cost about as much as two stories.
+ELECTIONS: range = range(2_000_000, 3_000_000)
+SEEDS_PER_ELECTION: int = 25
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -75,13 +78,19 @@ def run_all(
             yield from runs
 
 
+def is_long(seed: int) -> bool:
+    """Whether the seed runs a story, an election or one of its drills."""
+    return STORIES.start <= seed < ELECTIONS.stop + 100
+
+
 def with_stories(seeds: range) -> list[int]:
-    """Spreads stories among the seeds, so that all processes have similar work."""
+    """Spreads stories and elections among the seeds, so that all processes have similar work."""
     mixed: list[int] = []
     for seed in seeds:
         mixed.append(seed)
-        if seed % SEEDS_PER_STORY == SEEDS_PER_STORY - 1 and seed not in STORIES:
-            mixed.append(STORIES[seed // SEEDS_PER_STORY % len(STORIES)])
+        for others, share in ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION)):
+            if seed % share == share - 1 and not is_long(seed):
+                mixed.append(others[seed // share % len(others)])
     return mixed
 
 
@@ -89,7 +98,7 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     begun = time.monotonic()
     counts: Counter[str] = Counter()
     runs = []
-    size: int = SEEDS_PER_PROCESS // 3 if all(seed in STORIES for seed in seeds) else SEEDS_PER_PROCESS
+    size: int = SEEDS_PER_PROCESS // 3 if all(map(is_long, seeds)) else SEEDS_PER_PROCESS
     for run in run_all(binary, seeds, {}, size):
         runs.append(run)
         counts.update(run.counts)

@@ -27,6 +27,8 @@ final class LibraryClient: @unchecked Sendable {
   private let shape: MeshShape
   private let loop: any EventLoop
   private var pool: [String: EventLoopFuture<PulsarConnection>] = [:]
+  /// When each region last failed a connection or a lookup.
+  private var failures: [String: NIODeadline] = [:]
 
   init(_ name: String, _ library: Library, regions: [String], _ mesh: TopicSimulation, _ witness: Witness) {
     (self.library, self.regions, self.witness, shape) = (library, regions, witness, mesh.shape)
@@ -63,7 +65,10 @@ final class LibraryClient: @unchecked Sendable {
       lookup.requestID = connection.makeID()
       let answer: ProtoCommandLookupTopicResponse = try await connection.ask(.init(lookup), lookup.requestID)
         .lookupTopicResponse
-      guard answer.response != .failed else { throw PulsarClientError.broker(answer.error, answer.message) }
+      guard answer.response != .failed else {
+        failures[Self.region(of: connection.address.host)] = stage.now
+        throw PulsarClientError.broker(answer.error, answer.message)
+      }
       connection = try await connect(toOneOf: [ServiceAddress(answer.brokerServiceURL).host])
       if answer.response == .connect { return connection }
       lookup.authoritative = answer.authoritative
@@ -94,14 +99,28 @@ final class LibraryClient: @unchecked Sendable {
     throw PulsarClientError.broker(answer.errorCode, answer.errorMessage)
   }
 
+  /// With automatic failover, the URL lists all regions, and nobody tells the client which are unreachable.
+  private var listsAllRegions: Bool { witness.story.election != nil }
+
   private var configuredHosts: [String] {
-    regions.first(where: canReach).map { region in (1...shape.brokers).map { "\(region)-broker-\($0)" } } ?? []
+    regions.filter(canReach).prefix(listsAllRegions ? .max : 1).flatMap { region in
+      (1...shape.brokers).map { "\(region)-broker-\($0)" }
+    }
+  }
+
+  private static func region(of host: String) -> String { String(host.prefix { $0 != "-" }) }
+
+  /// The hosts of the region that has not failed for the longest time.
+  private func preferred(of hosts: [String]) -> [String] {
+    guard listsAllRegions else { return hosts }
+    let best: String? = hosts.map(Self.region).min { failures[$0] ?? .distantPast < failures[$1] ?? .distantPast }
+    return hosts.filter { Self.region(of: $0) == best }
   }
 
   private func canReach(_ host: String) -> Bool { !unreachable.contains(where: host.hasPrefix) }
 
   private func connect(toOneOf hosts: [String]) async throws -> PulsarConnection {
-    guard let host = stage.dice.pick(1, of: hosts.filter(canReach)).first else {
+    guard let host = stage.dice.pick(1, of: preferred(of: hosts.filter(canReach))).first else {
       throw PulsarClientError.connection("no route to \(hosts)")
     }
     if let known = pool[host] { return try await known.get() }
@@ -113,7 +132,9 @@ final class LibraryClient: @unchecked Sendable {
       to: ServiceAddress(host: host, port: 6650, isTLS: false), options: options, on: loop,
       logger: stage.logger(machine.name))
     pool[host] = opening
-    opening.flatMap { $0.closeFuture }.whenComplete { _ in self.pool[host] = nil }
+    opening.flatMap { $0.closeFuture }.whenComplete { _ in
+      (self.pool[host], self.failures[Self.region(of: host)]) = (nil, self.stage.now)
+    }
     return try await opening.get()
   }
 

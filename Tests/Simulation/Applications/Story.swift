@@ -72,7 +72,15 @@ struct Story {
   }()
 
   private(set) var steps: [Step]
+  /// Takes the place of the steps.
+  private(set) var election: ElectionPlot?
   private var features: Set<Feature>
+
+  init(_ election: ElectionPlot) {
+    (steps, self.election, features) = ([], election, election.features)
+    if !election.hasWitness { features.insert(.thirdRegion) }
+    if election.durability == .synchronous { features.insert(.quorum) }
+  }
 
   init(seed: UInt64, _ dice: Dice) {
     let plot: (steps: [Step], with: Set<Feature>, without: Set<Feature>) = Self.plots[
@@ -113,6 +121,7 @@ struct Story {
     if has(.uploadedSchemas) { policies.isAllowAutoUpdateSchema = false }
     if has(.relays) { policies.relay = Layout.full.topology(of: regions) }
     if has(.quorum) { policies.replicationQuorum = ReplicationQuorum(regions: 2, maxLagMs: 0) }
+    if let election { policies.replicationQuorum = election.durability.quorum }
     if has(.compaction) { policies.compactionThreshold = has(.automaticCompaction) ? 600 : 1 << 30 }
     if has(.bandwidthLimit) { policies.replicationBandwidth = BandwidthLimit(bytesPerSecond: 2000) }
     if has(.backlogLimit) { policies.replicationBacklogLimit = .init(maxAgeSeconds: 10, action: .hold) }

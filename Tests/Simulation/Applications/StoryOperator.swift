@@ -24,7 +24,7 @@ final class StoryOperator: @unchecked Sendable {
   }
 
   private var stage: Stage { mesh.stage }
-  private var admin: Operator { Operator(mesh, regions: members) }
+  private var admin: Operator { Operator(mesh, regions: story.election == nil ? members : mesh.shape.voters) }
 
   var regions: [RegionLife] { members.map(region) }
 
@@ -96,6 +96,9 @@ final class StoryOperator: @unchecked Sendable {
     }
     active = target
   }
+
+  /// The voters have made a region active.
+  func noteActive(_ region: String) { active = region }
 
   func planFailover(to target: String) throws -> FailoverPlan {
     try admin.complete("plan a failover to \(target)") { try await self.failover(to: target, $0).plan() }

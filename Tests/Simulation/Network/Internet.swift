@@ -22,6 +22,8 @@ final class Internet {
   var troubles: [Trouble] = []
   /// Sees the regions and the size of each write.
   var onWrite: ((_ from: String, _ to: String, _ bytes: Int) -> Void)?
+  /// Sees the server's end of each new connection.
+  var onAccept: ((SimulatedWire) -> Void)?
   /// What runs under each name.
   var hosts: [String: Machine] = [:]
   private let roundTrip: TimeAmount

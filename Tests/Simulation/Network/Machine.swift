@@ -82,6 +82,7 @@ final class Machine: VirtualNetwork, @unchecked Sendable {
         }
         let (near, far) = (SimulatedWire(self, loop), SimulatedWire(peer, group.next()))
         (near.other, far.other) = (far, near)
+        self.internet.onAccept?(far)
         stage.after(there, on: far.loop) { accept(far, far.loop) }
         completion(.success(near))
       }

@@ -16,6 +16,8 @@ final class SimulatedWire: Wire {
   let loop: any EventLoop
   var other: SimulatedWire?
   let machine: Machine
+  /// Sees everything that this end writes, when it writes it.
+  var onWrite: ((ByteBuffer) -> Void)?
   private var connection: Connection?
   private var unsent: [Packet] = []
   private var lastArrival = NIODeadline.distantPast
@@ -52,6 +54,7 @@ final class SimulatedWire: Wire {
     var bytes = ByteBuffer()
     for piece in pieces { bytes.writeBytes(UnsafeRawBufferPointer(start: piece.iov_base, count: piece.iov_len)) }
     if let other { machine.internet.onWrite?(machine.region, other.machine.region, bytes.readableBytes) }
+    onWrite?(bytes)
     send(.bytes(bytes))
     return .bytes(bytes.readableBytes)
   }

@@ -41,7 +41,7 @@ final class AdminHost: @unchecked Sendable {
   func startReports(of core: BrokerCore, _ lag: RegionLag, in parts: Assembly) async {
     let group: VirtualProcess = metadata.machine.process
     reporter = MeshReporter(of: core.broker, replication: core.replication, lag: lag, peers: peers, logger: logger)
-    await reporter?.start(in: parts, on: group, keepsHistory: false)
+    if !core.broker.configuration.isWitness { await reporter?.start(in: parts, on: group, keepsHistory: false) }
     (sources.member, sources.mesh) = (core.broker, reporter)
     sources.peers = trust.start(core, in: parts, group: group)
     sources.lag = { await lag.report() }

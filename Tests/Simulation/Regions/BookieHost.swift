@@ -7,6 +7,8 @@ final class BookieHost: @unchecked Sendable {
   let disk: SimulatedDisk
   /// How long the disk takes for what it is given.
   var latency = TimeAmount.microseconds(500)
+  /// It does not start while an ``Outage`` lasts.
+  var outages: Int = 0
   private(set) var machine: Machine?
   private let region: RegionLife
 
@@ -20,6 +22,7 @@ final class BookieHost: @unchecked Sendable {
 
   func start() {
     guard !region.isLost else { return }
+    guard outages == 0 else { return stage.after(.milliseconds(250)) { self.start() } }
     let machine = Machine(name, in: region.name, region.internet)
     self.machine = machine
     machine.tap = { [self] in region.history.arrived($0, at: name, in: region) }

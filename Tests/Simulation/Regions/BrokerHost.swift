@@ -11,6 +11,8 @@ import Ledgers
 /// A real broker, started again whenever it ends.
 final class BrokerHost: BrokerPeers, @unchecked Sendable {
   let name: String
+  /// It does not start while an ``Outage`` lasts.
+  var outages: Int = 0
   private(set) var machine: Machine?
   private(set) var metadata: MetadataClient?
   /// Nil while it does not serve.
@@ -58,14 +60,18 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
 
   func start() {
     guard !region.isLost else { return }
+    guard outages == 0 else { return stage.after(.milliseconds(250)) { self.start() } }
     let machine = Machine(name, in: region.name, loops: stage.dice.number(1...2), region.internet)
     let metadata = MetadataClient(region.metadata, machine)
     (self.machine, self.metadata) = (machine, metadata)
+    if region.shape.story?.election?.hasDrift == true {
+      machine.process.bootClock.setRate(stage.dice.pick([0.95, 1.05, 0.98, 1.02]), at: stage.now)
+    }
     machine.process.afterTurn = { [self] in region.history.checkPositions(of: self, in: region) }
     machine.run { [self] in
       do {
         try await Assembly.start(stage.logger(name)) { try await serve($0, machine, metadata) }
-        try await watchLag()
+        if !region.isWitness { try await watchLag() }
       } catch {
         stage.note("\(name) does not start: \(error)")
         crash(for: .milliseconds(100))
@@ -113,7 +119,8 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     let core = try await BrokerCore(
       configuration, links: links, cluster: region.shape.ownRecord(of: region.name), namespaces: [], metadata: metadata,
       ledgers: ledgers,
-      member: .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
+      member: region.isWitness
+        ? nil : .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
       archives: region.shape.story?.has(.offload) == true ? MemoryArchives(of: region, on: machine) : nil,
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation
@@ -162,6 +169,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     get throws {
       var broker = BrokerConfiguration(clusterName: region.name)
       broker.advertisedAddress = name
+      broker.isWitness = region.isWitness
       broker.brokerServicePortTLS = 6651
       broker.tls = try Certificates.of(region.name)
       broker.tls?.clientAuth = .required

@@ -13,7 +13,7 @@ enum Certificates {
     let root = directory + "/ca.crt"
     try Data(authority.certificatePEM.utf8).write(to: URL(fileURLWithPath: root))
     var all: [String: TLSConfiguration] = [:]
-    for name in MeshShape.names + [Intruder.name] {
+    for name in MeshShape.names + [Intruder.name, MeshShape.witness] {
       let files = try authority.issueFiles(
         name: name, directory: directory, commonName: name, dnsNames: (1...3).map { "\(name)-broker-\($0)" },
         ipAddresses: [])

@@ -7,11 +7,12 @@ import MetadataStore
 import SimulatedStore
 import Topics
 
-/// One life of a region: its metadata, its bookies, its brokers, and an application.
+/// One life of a region: its metadata, its bookies, its brokers, and an application. A witness has only metadata and one broker.
 final class RegionLife: @unchecked Sendable {
   let name: String
   /// Counts the lives of all regions.
   let number: Int
+  let isWitness: Bool
   let shape: MeshShape
   let internet: Internet
   let history: History
@@ -41,14 +42,15 @@ final class RegionLife: @unchecked Sendable {
     self.internet = internet
     self.history = history
     issuer = shape.story?.has(.sharedCredentials) == true ? try! TokenIssuer() : nil
-    number = history.lives.count
-    history.lives.append(self)
+    isWitness = name == MeshShape.witness
+    number = isWitness ? -1 : history.lives.count
+    if !isWitness { history.lives.append(self) }
     metadata.onChange = { [unowned self] in
       history.policies.checkGrants(after: $0, in: self)
       history.onMetadataChange($0, self)
     }
-    bookies = (1...shape.bookies).map { BookieHost("\(name)\(number)-bookie-\($0)", self) }
-    brokers = (1...shape.brokers).map { BrokerHost("\(name)-broker-\($0)", self) }
+    bookies = isWitness ? [] : (1...shape.bookies).map { BookieHost("\(name)\(number)-bookie-\($0)", self) }
+    brokers = (1...(isWitness ? 1 : shape.brokers)).map { BrokerHost("\(name)-broker-\($0)", self) }
     for bookie in bookies { bookie.start() }
     for broker in brokers { stage.after(.milliseconds(30)) { broker.start() } }
   }

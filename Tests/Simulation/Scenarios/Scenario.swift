@@ -52,7 +52,10 @@ enum ScenarioKind {
     case .failover: FailoverScenario(mesh)
     case .unloading: UnloadingScenario(mesh)
     case .operations: mesh.shape.operation.map { OperationScenario(mesh, $0) }
-    case .applications: mesh.shape.story.map { ApplicationScenario(mesh, $0) }
+    case .applications:
+      mesh.shape.story.map { story -> any Scenario in
+        story.election.map { ElectionScenario(mesh, story, $0) } ?? ApplicationScenario(mesh, story)
+      }
     case .relays: mesh.shape.plot.map { RelayScenario(mesh, $0) }
     }
   }

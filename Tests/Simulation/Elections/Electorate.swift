@@ -1,0 +1,92 @@
+import Broker
+import Catalog
+import EventLoops
+import Failover
+import MeshOperations
+import Ownership
+
+/// The three voters, and an operator's commands to them. Methods that throw advance the time.
+final class Electorate: @unchecked Sendable {
+  /// Nil in a mesh of three regions.
+  private(set) var witness: RegionLife?
+  private let mesh: TopicSimulation
+  private let plot: ElectionPlot
+
+  init(_ mesh: TopicSimulation, _ plot: ElectionPlot) { (self.mesh, self.plot) = (mesh, plot) }
+
+  private var stage: Stage { mesh.stage }
+  private var admin: Operator { Operator(mesh, regions: mesh.shape.voters) }
+
+  var voters: [RegionLife] { mesh.regions + (witness.map { [$0] } ?? []) }
+
+  /// Starts a witness with an empty disk in place of any other, and joins it to both regions.
+  func startWitness() throws {
+    witness?.lose()
+    let life: RegionLife = RegionLife(MeshShape.witness, mesh.shape, mesh.regions[0].internet, mesh.history)
+    witness = life
+    try stage.run(atMost: .seconds(10)) { life.brokers[0].core == nil ? "the witness does not start" : nil }
+    for region in mesh.shape.regions {
+      try admin.complete("join \(region) and the witness") {
+        var regions: RegionSet = $0
+        let near: RegionClient = try await regions.region(region)
+        let far: RegionClient = try await regions.region(MeshShape.witness)
+        _ = try await JoinOperation([near, far], namespaces: []).run { _ in }
+      }
+    }
+  }
+
+  func enable(_ namespaces: [NamespaceName], active: String, allowsLoss: Bool) throws {
+    var settings: AutoFailoverOperation.Settings = .init(active: active, witness: witness?.name)
+    (settings.observes, settings.continuesAlone) = (plot.isObserving, plot.durability.continuesAlone)
+    settings.allowsLoss = allowsLoss
+    try run(.enable(settings), for: namespaces, as: "enable automatic failover with \(active) active")
+  }
+
+  func disable() throws { try run(.disable, for: [Witness.topic.namespace], as: "disable automatic failover") }
+
+  private func run(_ change: AutoFailoverOperation.Change, for namespaces: [NamespaceName], as name: String) throws {
+    try admin.complete(name) { [stage] regions in
+      _ = try await namespaces.concurrentMap { namespace -> AutoFailoverStatus in
+        var operation: AutoFailoverOperation = AutoFailoverOperation(change, of: namespace, in: regions)
+        (operation.timeout, operation.stepTimeout) = (.seconds(3), .seconds(15))
+        return try await operation.run { stage.note("OPERATOR: \($0)") }
+      }
+    }
+  }
+
+  func leader(of voter: RegionLife) -> BrokerHost? {
+    let machine: Machine? = voter.metadata.holder(of: RegionKeys.leader)
+    return voter === witness ? voter.brokers[0] : voter.brokers.first { $0.machine === machine }
+  }
+
+  /// What a voter says about itself; nil if it cannot answer. It advances the time by a moment.
+  func state(of voter: RegionLife) -> AutoFailoverState? {
+    guard let host = leader(of: voter), let broker = host.core?.broker, let process = host.machine?.process,
+      !process.isStopped
+    else { return nil }
+    let answer: AutoFailoverState?? = try? stage.world.run(on: process.next(), limit: .seconds(2)) {
+      try await broker.elector.state(of: Witness.topic.namespace)
+    }
+    return answer ?? nil
+  }
+
+  /// Each voter's stored vote, what it says about itself, and its last decisions.
+  func describe() -> [String] {
+    voters.flatMap { voter in
+      let stored: String = "\(voter.name) stores: \(voter.vote?.summary ?? "no vote"); \(home(of: voter))"
+      guard let state = state(of: voter) else { return [stored, "  it has no leader that answers with a state"] }
+      let problem: String = state.takeover?.problem.map { ", takeover: \($0)" } ?? ""
+      let decisions: [String] = state.decisions.suffix(6).map { "  \(Self.time($0.atMs)) ms \($0.text)" }
+      return [stored, "  lease left \(state.leaseLeftMs) ms, silent voters \(state.silentVoters)\(problem)"] + decisions
+    }
+  }
+
+  private func home(of voter: RegionLife) -> String {
+    let home: NamespaceHome = voter.home(of: .moving)
+    let step: String = home.transition.map { ", \($0.step) to \($0.to)" } ?? ""
+    return voter === witness ? "it is the witness" : "its home is \(home.region ?? "all") in epoch \(home.epoch)\(step)"
+  }
+
+  /// The time of the log, from that of a world's wall clock.
+  private static func time(_ wallMs: Int64) -> Int64 { wallMs - 1_700_000_000_000 + 1000 }
+}

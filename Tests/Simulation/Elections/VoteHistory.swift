@@ -1,0 +1,137 @@
+import Bytes
+import Catalog
+import Election
+import EventLoops
+
+/// The rules of automatic failover. It believes only the metadata stores, the bookies and the bytes that brokers send to
+/// clients.
+final class VoteHistory {
+  /// The newest mandate that any voter has stored.
+  private(set) var latest: NamespaceMandate?
+  /// Whether there is a cause for another region to become active.
+  var allowsMove: Bool = true { didSet { if !allowsMove { winners = [] } } }
+  /// While a clock is stopped, two regions may serve.
+  var trustsClocks: Bool = true
+  /// Of all namespaces.
+  private(set) var writes: Int = 0
+  /// What has happened, for the message of a failure.
+  private(set) var journal: [String] = []
+  private var votes: [String: (life: RegionLife, vote: NamespaceVote)] = [:]
+  private var epoch: Int = 0
+  /// The regions that have won an election since a move was last allowed.
+  private var winners: Set<String> = []
+  private let mesh: TopicSimulation
+  private let witness: Witness
+  private let plot: ElectionPlot
+
+  init(_ mesh: TopicSimulation, _ witness: Witness, _ plot: ElectionPlot) {
+    (self.mesh, self.witness, self.plot) = (mesh, witness, plot)
+    let others: (String, RegionLife) -> Void = mesh.history.onMetadataChange
+    mesh.history.onMetadataChange = { [self] key, voter in
+      others(key, voter)
+      if key.hasPrefix(VoteKeys.prefix) { writes += 1 }
+      if key == VoteKeys.key(of: Witness.topic.namespace) { stored(voter.vote, in: voter) }
+      if key == PolicyKey.namespaces + "\(Witness.topic.namespace)" { stored(voter.home(of: .moving), in: voter) }
+    }
+    mesh.regions[0].internet.onAccept = { [self] wire in
+      if wire.other?.machine.region == LibraryClient.place { watch(wire) }
+    }
+  }
+
+  func note(_ text: String) {
+    mesh.stage.note(text)
+    journal.append("\(mesh.stage.now.uptimeNanoseconds / 1_000_000) ms \(text)")
+  }
+
+  private func stored(_ vote: NamespaceVote?, in voter: RegionLife) {
+    let before: NamespaceVote? = votes[voter.name].flatMap { $0.life === voter ? $0.vote : nil }
+    votes[voter.name] = vote.map { (voter, $0) }
+    guard vote != before else { return }
+    note("VOTE of \(voter.name): \(vote?.summary ?? "deleted")")
+    guard let vote else {
+      if before?.mandate.isDisabled == false { witness.report("votes", "\(voter.name) deletes a vote that is in use") }
+      return
+    }
+    if let before, vote.promised < before.promised || vote.mandate.version < before.mandate.version {
+      witness.report("votes", "the vote of \(voter.name) goes back from \(before.summary) to \(vote.summary)")
+    }
+    if plot.isObserving, let before, vote.promised != before.promised || vote.mandate.needsLease {
+      witness.report("observing", "\(voter.name) changes its vote to \(vote.summary)")
+    }
+    if let latest, vote.mandate.version == latest.version, vote.mandate != latest {
+      witness.report("votes", "\(voter.name) stores another mandate under the same version: \(vote.summary)")
+    }
+    if vote.mandate.holder == voter.name, vote.mandate.takeover != nil { winners.insert(voter.name) }
+    guard latest.map({ vote.mandate.version > $0.version }) != false else { return }
+    if let latest, vote.mandate.holder != latest.holder, !allowsMove {
+      witness.report("no cause", "\(vote.mandate.holder) is elected instead of \(latest.holder)")
+    }
+    latest = vote.mandate
+  }
+
+  private func stored(_ home: NamespaceHome, in region: RegionLife) {
+    guard home.epoch > epoch else { return }
+    epoch = home.epoch
+    note("HOME in \(region.name): \(home.region ?? "all") in epoch \(epoch)")
+    if !allowsMove { witness.report("no cause", "\(region.name) begins epoch \(epoch)") }
+    if let latest, latest.needsLease, home.region != region.name || !winners.contains(region.name) {
+      witness.report("R17, epochs", "\(region.name) begins epoch \(epoch), although \(latest.holder) is elected")
+    }
+  }
+
+  /// Finds the receipts and messages among the frames that a broker writes to a client.
+  private func watch(_ wire: SimulatedWire) {
+    let machine: Machine = wire.machine
+    var unread: ByteBuffer = ByteBuffer()
+    wire.onWrite = { [self] bytes in
+      unread.writeImmutableBuffer(bytes)
+      while let size = unread.getInteger(at: unread.readerIndex, as: UInt32.self), unread.readableBytes >= 4 + size {
+        // After the two sizes comes the command's first field, its type.
+        switch unread.getInteger(at: unread.readerIndex + 8, as: UInt16.self) {
+        case 0x0807: served("a receipt", by: machine)
+        case 0x0809: served("a message", by: machine)
+        default: break
+        }
+        unread.moveReaderIndex(forwardBy: 4 + Int(size))
+      }
+    }
+  }
+
+  private func served(_ what: String, by broker: Machine) {
+    guard let latest, latest.needsLease else { return }
+    mesh.stage.tally.note("receipts and messages under a lease")
+    guard latest.holder == broker.region else {
+      guard trustsClocks else { return }
+      return witness.report("R17", "\(broker.name) sends \(what) after \(latest.holder) has won \(latest.version.term)")
+    }
+    if latest.takeover != nil, trustsClocks {
+      witness.report("R17, takeovers", "\(broker.name) sends \(what) during its takeover")
+    }
+    guard !plot.durability.allowsLoss else { return }
+    // Of three regions, a standby is completed when it is elected.
+    let complete: [String] = plot.hasWitness ? latest.eligible : [latest.holder]
+    for region in mesh.regions where complete.contains(region.name) {
+      guard let lacking = witness.events.first(where: { $0.mustSurvive && !$0.isStored(in: region) }) else { continue }
+      let role: String = region.name == latest.holder ? "serves" : "is eligible"
+      witness.report("R17, no loss", "\(region.name) \(role) without the acknowledged \(lacking)")
+    }
+  }
+}
+
+extension RegionLife {
+  /// As the metadata store has it.
+  var vote: NamespaceVote? { read(NamespaceVote.self, VoteKeys.key(of: Witness.topic.namespace)) }
+}
+
+extension NamespaceVote {
+  var summary: String {
+    let parts: [String?] = [
+      "promised \(promised)", "\(mandate.holder) holds \(mandate.version.term).\(mandate.version.revision)",
+      "eligible \(mandate.eligible.joined(separator: "+"))", "epoch \(mandate.home.epoch)",
+      mandate.policy.mode.rawValue,
+      mandate.needsLease ? nil : "no lease needed", mandate.takeover.map { "takeover from \($0.from) (\($0.cause))" },
+      mandate.successor.map { "successor \($0.region)" }, mandate.damping.isWaiting ? "damped" : nil,
+    ]
+    return parts.compactMap { $0 }.joined(separator: ", ")
+  }
+}
