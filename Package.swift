@@ -196,7 +196,8 @@ let targets: [Target] = [
   floor(
     "Mesh",
     [
-      "AdminClient", "Catalog", "Credentials", "DataDirectories", "Election", "Inputs", "JSONCoding", "MeshHealth",
+      "AdminClient", "Catalog", "Credentials", "DataDirectories", "Election", "Failover", "Inputs", "JSONCoding",
+      "MeshHealth",
       "MeshOperations", "Statistics", "Transport", "YAML",
     ] + ground, cold),
 

@@ -70,6 +70,9 @@ read_topology() {
     [ ${#from_files[@]} -gt 0 ] || fail "cannot use $topology_file: ${ignored_because:-it does not exist, and $folder has no REGION.env files}" 66
     description=$(describe_env_files "${from_files[@]}")
   fi
+  if [ -n "$(items witness)" ] || items auto-failover | grep -q '^[^ ]* true'; then
+    fail "$topology_file sets \`witness\` or \`autoFailover\`, which only \`meridian mesh up\` applies; for containers, see docs/two-sites.md#add-a-witness" 65
+  fi
   regions=()
   while read -r region _; do
     check_region_name "$region"

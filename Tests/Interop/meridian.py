@@ -172,7 +172,8 @@ class Mesh:
         return json.loads(self.cli("mesh", "status", "--json", "--data", str(self.data)).stdout)
 
     def pid(self, name):
-        return next(r.get("pid") for r in self.status()["regions"] if r["name"] == name)
+        status = self.status()
+        return next(r.get("pid") for r in [*status["regions"], status.get("witness", {})] if r.get("name") == name)
 
     def kill(self, name):
         pid = self.pid(name)

@@ -12,6 +12,7 @@ struct MeshDescribeCommand: AsyncParsableCommand {
       Prints one line per item. Lists are separated by commas, and - stands for a value that is not set.
 
         region NAME PULSAR_PORT TLS_PORT ADMIN_PORT
+        witness NAME PULSAR_PORT TLS_PORT ADMIN_PORT
         link REGION REGION
         tenant NAME REGIONS
         namespace NAME REGIONS SEND_TO DEDUPLICATION START_AT MINUTES MEGABYTES SYNC
@@ -19,6 +20,7 @@ struct MeshDescribeCommand: AsyncParsableCommand {
         quorum NAMESPACE REGIONS MAX_LAG_MS
         relay NAMESPACE ENABLED
         backlog-limit NAMESPACE ACTION BYTES SECONDS
+        auto-failover NAMESPACE ENABLED OBSERVE CONTINUE_ALONE ALLOW_LOSS FAIL_BACK
 
       The lines after "namespace" appear only for namespaces with these keys. A quorum or limit that is off has no values.
 
@@ -31,6 +33,9 @@ struct MeshDescribeCommand: AsyncParsableCommand {
     let parsed = try TopologyFile.parse(try TextFile.read(topology), file: topology)
     for region in parsed.regions {
       print("region \(region.name) \(region.pulsarPort) \(region.pulsarTLSPort) \(region.adminPort)")
+    }
+    if let witness = parsed.witness {
+      print("witness \(witness.name) \(witness.pulsarPort) \(witness.pulsarTLSPort) \(witness.adminPort)")
     }
     for link in parsed.links { print("link \(link.ends.joined(separator: " "))") }
     for tenant in parsed.tenants { print("tenant \(tenant.name) \(Self.list(tenant.regions))") }
@@ -46,6 +51,10 @@ struct MeshDescribeCommand: AsyncParsableCommand {
       print(words.joined(separator: " "))
       if let isOn = namespace.replicateSubscriptions { print("subscriptions \(namespace.name) \(isOn)") }
       if let isOn = namespace.relay { print("relay \(namespace.name) \(isOn)") }
+      if let auto = namespace.autoFailover {
+        let flags: [Bool] = [auto.isEnabled, auto.observes, auto.continuesAlone, auto.allowsLoss, auto.failsBack]
+        print("auto-failover \(namespace.name) \(flags.map(\.description).joined(separator: " "))")
+      }
       switch namespace.replicationBacklogLimit {
       case .limited(let limit):
         let values: [String] = [limit.maxBytes, limit.maxAgeSeconds].map { $0?.description ?? "-" }

@@ -26,6 +26,11 @@ enum MeshStatusOutput {
         region.name, region.state, region.pid.map { String($0) } ?? "-", region.pulsarUrl, region.pulsarTlsUrl,
         region.adminUrl + (region.adminWanUrl.map { " (through the WAN: \($0))" } ?? ""))
     }
+    if let witness = status.witness {
+      regions.add(
+        "\(witness.name) (witness)", witness.state, witness.pid.map { String($0) } ?? "-", "-", witness.pulsarTlsUrl,
+        witness.adminUrl + (witness.adminWanUrl.map { " (through the WAN: \($0))" } ?? ""))
+    }
     regions.print(layout)
     if let problem = status.problem { Output.note("warning: \(problem)\n") }
     guard !status.links.isEmpty else { return }

@@ -76,7 +76,8 @@ public struct MeshStatus: Codable, Sendable, Equatable {
     public var from: String
     /// Region that receives.
     public var to: String
-    /// State of the link as the sender reports it, `unknown` when the sender does not answer.
+    /// State of the link as the sender reports it, `unknown` when the sender does not answer, and `votes` to and from
+    /// the witness.
     public var state: String
     /// Why it is in this state.
     public var reason: String?
@@ -92,6 +93,8 @@ public struct MeshStatus: Codable, Sendable, Equatable {
 
   /// Every region of the topology.
   public var regions: [Region]
+  /// The witness, if the topology has one.
+  public var witness: Region?
   /// Every directed link.
   public var links: [Link]
   /// What is wrong with the mesh as a whole; absent if nothing is.

@@ -14,12 +14,13 @@ extension LocalMeshRegions {
     var tls: TLSConfiguration = TLSConfiguration()
     if FileManager.default.isReadableFile(atPath: authority) { tls.trustRootsFile = authority }
     let identity: AdminIdentity = AdminIdentity(MeshTokens(in: directory).identity.credential, tls: tls)
-    let regions = context.regions.map {
-      RegionEndpoint(name: $0.name, adminURL: $0.adminUrl, serviceURL: $0.pulsarUrl, identity: identity)
+    func endpoint(_ region: MeshContext.Region) -> RegionEndpoint {
+      RegionEndpoint(name: region.name, adminURL: region.adminUrl, serviceURL: region.pulsarUrl, identity: identity)
     }
     let state = try? MeshStateFile(directory: directory).load()
     self.init(
-      regions: regions, isRunning: state.map { $0.supervisor != nil || !$0.processes.isEmpty } ?? false,
-      directURLs: context.regions.compactMap(\.directAdminUrl))
+      regions: context.regions.map(endpoint),
+      isRunning: state.map { $0.supervisor != nil || !$0.processes.isEmpty } ?? false,
+      directURLs: context.regions.compactMap(\.directAdminUrl), witness: context.witness.map(endpoint))
   }
 }

@@ -39,6 +39,7 @@ public struct MeshDirectory: Sendable {
     let file = regionConfiguration(name)
     return switch RegionPart.Role(of: name) {
     case .standalone: ["standalone", "--config", file]
+    case .witness: ["witness", "--config", file]
     case .broker: ["broker", "--config", file]
     case .bookie: ["bookie", "run", "--config", file]
     case .etcd: ["--config-file", file]

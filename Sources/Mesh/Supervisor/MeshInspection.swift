@@ -26,10 +26,10 @@ struct MeshInspection {
     func server(_ region: Topology.Region) -> ProcessIdentity? {
       region.servers.compactMap { processes[$0.name] }.first(where: \.isRunning)
     }
-    let running = topology.regions.filter { server($0) != nil }
+    let running = topology.members.filter { server($0) != nil }
     let answers = await ask(running)
     var status = MeshStatus(regions: [], links: [])
-    for region in topology.regions {
+    for region in topology.members {
       let answer = answers[region.name]
       let state =
         switch answer?.isServing {
@@ -45,16 +45,19 @@ struct MeshInspection {
           adminUrl: region.url("http", \.httpPort)))
       for peer in topology.peers(of: region.name) {
         let link = answer?.lag?.links.first { $0.to == peer }
+        let carriesOnlyVotes: Bool = region.isWitness || peer == topology.witness?.name
+        let unreported: String = carriesOnlyVotes ? "votes" : answer?.lag == nil ? "unknown" : "idle"
         let forward = await shape(region.name, peer) ?? WANShape()
         let backward = await shape(peer, region.name) ?? WANShape()
         status.links.append(
           .init(
-            from: region.name, to: peer, state: link?.state.rawValue ?? (answer?.lag == nil ? "unknown" : "idle"),
+            from: region.name, to: peer, state: link?.state.rawValue ?? unreported,
             reason: link.flatMap { $0.reason.isEmpty ? nil : $0.reason },
             rttMs: Double((forward.delay + backward.delay).nanoseconds) / 1e6,
             jitterMs: Double(forward.jitter.nanoseconds) / 1e6, bandwidth: forward.bandwidth, isCut: forward.isCut))
       }
     }
+    if topology.witness != nil { status.witness = status.regions.popLast() }
     return status
   }
 

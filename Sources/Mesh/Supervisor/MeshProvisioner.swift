@@ -20,6 +20,10 @@ struct MeshProvisioner {
     var relay: RelayTopology?
   }
 
+  /// Writes the cluster records, so that links find the emulated WAN.
+  func connect() async throws { try await inEachRegion { try await connect($0, $1) } }
+
+  /// Creates the tenants and namespaces, after ``connect()``.
   func provision() async throws {
     try await inEachRegion { try await provision($0, $1) }
     // Sync starts only when every region has the namespace.
@@ -27,7 +31,7 @@ struct MeshProvisioner {
   }
 
   private func inEachRegion(_ step: (Topology.Region, AdminClient) async throws -> Void) async throws {
-    for region in topology.regions {
+    for region in topology.members {
       let client = try AdminClient(
         url: "http://127.0.0.1:\(region.adminPort)", as: MeshTokens(in: directory).identity, timeout: .seconds(30),
         group: group)
@@ -40,7 +44,7 @@ struct MeshProvisioner {
     }
   }
 
-  private func provision(_ region: Topology.Region, _ client: AdminClient) async throws {
+  private func connect(_ region: Topology.Region, _ client: AdminClient) async throws {
     for peer in topology.peers(of: region.name) {
       guard let remote = topology.region(peer) else { continue }
       var cluster = ClusterData()
@@ -60,7 +64,11 @@ struct MeshProvisioner {
       cluster.brokerClientKeyFilePath = directory.privateKey(region.name)
       if topology.authenticates { cluster.authenticateByCertificate() }
       try await put(client, "clusters/\(peer)", cluster, updatable: true)
+      if remote.isWitness { _ = try await client.send("PUT", "/meridian/v1/witnesses/\(peer)") }
     }
+  }
+
+  private func provision(_ region: Topology.Region, _ client: AdminClient) async throws {
     let indirect: [String] = topology.indirectPeers(of: region.name)
     for other in indirect { try await put(client, "clusters/\(other)", ClusterData(), updatable: true) }
     for tenant in topology.tenants where tenant.regions.contains(region.name) {

@@ -45,6 +45,8 @@ public struct MeshContext: Codable, Sendable, Equatable {
   public var version = 1
   /// The regions in the order of the topology.
   public var regions: [Region]
+  /// The witness, if the topology has one. Commands use it only by name.
+  public var witness: Region?
 
   /// A context of regions.
   public init(regions: [Region]) {

@@ -137,25 +137,30 @@ public actor MeshSupervisor {
         "region \(region.name) has data that was created \(region.brokers == 0 ? "with" : "without") the `brokers` setting; specify another directory with --data"
       )
     }
-    let missing = topology.regions.flatMap(\.parts).filter { state.processes[$0.name]?.isRunning != true }
+    let missing = topology.members.flatMap(\.parts).filter { state.processes[$0.name]?.isRunning != true }
     for part in missing { try await checkPorts(of: part) }
     try makeCertificates()
     try tokens?.make()
     var started: [String] = []
     do {
       for part in missing {
-        await progress("starting region \(part.name)")
+        await progress("starting \(part.label)")
         try start(part)
         started.append(part.name)
       }
       try await waitUntilServing(progress)
       let ports = proxyPorts
-      try await MeshProvisioner(
-        topology: topology, directory: directory, group: group,
-        proxyPort: { ports[WANEmulator.key($0, $1)] }
-      ).provision()
+      let provisioner: MeshProvisioner = MeshProvisioner(
+        topology: topology, directory: directory, group: group, proxyPort: { ports[WANEmulator.key($0, $1)] })
+      let elections: MeshElections = MeshElections(
+        topology: topology, identity: MeshTokens(in: directory).identity, group: group, progress: progress)
+      try await provisioner.connect()
+      // While elections are on, regions refuse other clusters and a weaker quorum.
+      try await elections.disable()
+      try await provisioner.provision()
       try writeContext()
       try await waitUntilLinked(progress)
+      try await elections.enable()
     } catch {
       await MeshProcess.stop(state.processes.filter { started.contains($0.key) })
       for name in started { state.processes[name] = nil }
@@ -177,7 +182,7 @@ public actor MeshSupervisor {
   private func makeCertificates() throws {
     try FileManager.default.createDirectory(atPath: directory.certificates, withIntermediateDirectories: true)
     let authority = try CertificateAuthority.loadOrCreate(directory: directory.certificates)
-    for region in topology.regions {
+    for region in topology.members {
       try authority.renewFiles(
         name: region.name, directory: directory.certificates, commonName: region.name,
         dnsNames: ["localhost", region.name],
@@ -206,22 +211,22 @@ public actor MeshSupervisor {
 
   private func waitUntilServing(_ progress: @escaping @Sendable (String) async -> Void) async throws {
     let probe = RegionProbe(directory, group: group)
-    for part in topology.regions.flatMap(\.parts) {
+    for part in topology.members.flatMap(\.parts) {
       let deadline = ContinuousClock.now + .seconds(60)
       while await !probe.isServing(part) {
         guard state.processes[part.name]?.isRunning == true else {
           throw MeshError(
-            "region \(part.name) exited during startup; see \(directory.regionLog(part.name)): \(lastLogLine(part))"
+            "\(part.label) exited during startup; see \(directory.regionLog(part.name)): \(lastLogLine(part))"
           )
         }
         guard ContinuousClock.now < deadline else {
           throw MeshError(
-            "region \(part.name) is not ready after 60 s; see \(directory.regionLog(part.name))")
+            "\(part.label) is not ready after 60 s; see \(directory.regionLog(part.name))")
         }
         try await pause(for: .milliseconds(50))
       }
       served.insert(part.region.name)
-      await progress("region \(part.name) is ready")
+      await progress("\(part.label) is ready")
     }
   }
 
@@ -268,7 +273,8 @@ public actor MeshSupervisor {
       await wan.shape(from: from, to: to)
     }
     for (index, region) in topology.regions.enumerated() { status.regions[index].adminWanUrl = adminWANURL(region) }
-    served.formUnion(status.regions.filter { $0.state == "serving" }.map(\.name))
+    if let witness = topology.witness { status.witness?.adminWanUrl = adminWANURL(witness) }
+    served.formUnion((status.regions + [status.witness].compactMap { $0 }).filter { $0.state == "serving" }.map(\.name))
     return status
   }
 
@@ -284,12 +290,14 @@ public actor MeshSupervisor {
   }
 
   private func writeContext() throws {
-    let context = MeshContext(
-      regions: topology.regions.map {
-        .init(
-          name: $0.name, adminUrl: adminWANURL($0) ?? $0.url("http", \.httpPort), pulsarUrl: $0.url("pulsar", \.port),
-          directAdminUrl: adminWANURL($0) == nil ? nil : $0.url("http", \.httpPort))
-      })
+    func entry(_ region: Topology.Region) -> MeshContext.Region {
+      let (direct, wan): (String, String?) = (region.url("http", \.httpPort), adminWANURL(region))
+      return MeshContext.Region(
+        name: region.name, adminUrl: wan ?? direct, pulsarUrl: region.url("pulsar", \.port),
+        directAdminUrl: wan == nil ? nil : direct)
+    }
+    var context: MeshContext = MeshContext(regions: topology.regions.map(entry))
+    context.witness = topology.witness.map(entry)
     try JSONEncoder().encode(context).write(to: URL(fileURLWithPath: directory.contextFile), options: .atomic)
   }
 

@@ -46,7 +46,7 @@ extension RegionPart {
         "httpServerPort": "\(httpPort)", "journalDirectories": data + "/journal",
         "ledgerDirectories": data + "/ledgers",
       ]
-    case .broker, .standalone:
+    case .broker, .standalone, .witness:
       var settings = [
         "clusterName": region.name, "dataDirectory": data, "bindAddress": host, "advertisedAddress": host,
         "brokerServicePort": "\(port)",

@@ -1,7 +1,7 @@
 /// One process of a region of a local mesh. Its ports follow from the region's.
 struct RegionPart: Sendable {
   enum Role: String, CaseIterable {
-    case broker, bookie, etcd, standalone
+    case broker, bookie, etcd, standalone, witness
 
     /// Of a process, by its ``RegionPart/name``.
     init(of name: String) { self = Self.allCases.first { name.contains(".\($0)-") } ?? .standalone }
@@ -15,7 +15,11 @@ struct RegionPart: Sendable {
   /// `us`, or `us.broker-2`: no region has a dot in its name.
   var name: String { role == .standalone ? region.name : "\(region.name).\(role)-\(number)" }
 
-  var servesClients: Bool { role == .standalone || role == .broker }
+  /// What progress and errors call it.
+  var label: String { role == .witness ? "witness \(region.name)" : "region \(name)" }
+
+  /// Whether it has the ports of a broker.
+  var servesClients: Bool { role == .standalone || role == .broker || role == .witness }
 
   /// For its own protocol.
   var port: Int { servesClients ? region.pulsarPort + offset : region.adminPort + offset }
@@ -25,7 +29,7 @@ struct RegionPart: Sendable {
 
   private var offset: Int {
     switch role {
-    case .standalone, .broker: 10 * (number - 1)
+    case .standalone, .broker, .witness: 10 * (number - 1)
     case .etcd: 100
     case .bookie: 100 + 2 * number
     }
@@ -41,6 +45,7 @@ struct RegionPart: Sendable {
 extension Topology.Region {
   /// In the order of their start.
   var parts: [RegionPart] {
+    if isWitness { return [RegionPart(region: self, role: .witness)] }
     let counts: [(RegionPart.Role, Int)] =
       brokers == 0 ? [(.standalone, 1)] : [(.etcd, 1), (.bookie, bookies), (.broker, brokers)]
     return counts.flatMap { role, count in (1...count).map { RegionPart(region: self, role: role, number: $0) } }

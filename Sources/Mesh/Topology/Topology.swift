@@ -18,6 +18,8 @@ public struct Topology: Sendable, Equatable {
     public var brokers = 0
     /// Bookies as processes, if it has such brokers.
     public var bookies = 3
+    /// Whether it is the witness, which is one process and has no namespaces.
+    public internal(set) var isWitness: Bool = false
 
     /// A region with its ports.
     public init(name: String, pulsarPort: Int, pulsarTLSPort: Int, adminPort: Int) {
@@ -87,6 +89,8 @@ public struct Topology: Sendable, Equatable {
     public var replicationStartTimeMs: Int64?
     /// The limit on unreplicated data; nil leaves the setting as it is.
     public var replicationBacklogLimit: BacklogLimit?
+    /// Automatic failover; nil leaves the setting as it is.
+    public var autoFailover: AutoFailover?
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {
@@ -100,6 +104,20 @@ public struct Topology: Sendable, Equatable {
     case off
     /// The policy of each region.
     case limited(ReplicationBacklogLimit)
+  }
+
+  /// The value of a namespace's `autoFailover`. The options are those of `meridian failover auto enable`.
+  public struct AutoFailover: Sendable, Equatable {
+    /// False turns it off.
+    public var isEnabled: Bool
+    /// `--observe`.
+    public var observes: Bool = false
+    /// `--continue-alone`.
+    public var continuesAlone: Bool = false
+    /// `--allow-loss`.
+    public var allowsLoss: Bool = false
+    /// `--fail-back`.
+    public var failsBack: Bool = false
   }
 
   /// The value of a namespace's `replicationQuorum`.
@@ -122,10 +140,15 @@ public struct Topology: Sendable, Equatable {
   public var authenticates = false
   /// The region in which the operator is located: admin calls to other regions cross the emulated WAN. Nil: none do.
   public var adminFrom: String?
+  /// The third voter of namespaces with two regions. It has a link to every region.
+  public var witness: Region?
 
-  /// The region of that name.
+  /// The regions, and then the witness.
+  var members: [Region] { regions + [witness].compactMap { $0 } }
+
+  /// The region or witness of that name.
   public func region(_ name: String) -> Region? {
-    regions.first { $0.name == name }
+    members.first { $0.name == name }
   }
 
   /// The link between two regions, whichever way they are named.

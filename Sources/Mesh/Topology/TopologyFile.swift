@@ -9,6 +9,8 @@ import YAML
 /// Every key is checked: an unknown one is an error that names the line and what is allowed there.
 public struct TopologyFile {
   private let file: String
+  /// For a better error where the witness is listed as a region.
+  private var witnessName: String?
 
   /// Parses the text of a file.
   ///
@@ -24,12 +26,14 @@ public struct TopologyFile {
       throw TopologyError(file, line: nil, "not valid YAML: \(error)")
     }
     guard let root else { throw TopologyError(file, line: nil, "the file is empty; it needs a `regions` section") }
-    return try TopologyFile(file: file).topology(root)
+    var reader: TopologyFile = TopologyFile(file: file)
+    return try reader.topology(root)
   }
 
-  private func topology(_ root: YAMLNode) throws -> Topology {
+  private mutating func topology(_ root: YAMLNode) throws -> Topology {
     let fields = try mapping(
-      root, "the file", allowed: ["regions", "links", "tenants", "namespaces", "authentication", "adminFrom"])
+      root, "the file",
+      allowed: ["regions", "links", "tenants", "namespaces", "authentication", "adminFrom", "witness"])
     guard let regionsNode = fields["regions"] else { throw fail(root, "there is no `regions` section") }
     var topology = Topology(regions: [], links: [], tenants: [], namespaces: [])
     if let node = fields["authentication"] {
@@ -50,19 +54,27 @@ public struct TopologyFile {
       topology.regions[index].bookies = try count(region["bookies"], "bookies", 3...9)
     }
     guard !topology.regions.isEmpty else { throw fail(regionsNode, "`regions` must list at least one region") }
+    topology.witness = try fields["witness"].map { try witness($0, topology) }
+    witnessName = topology.witness?.name
     var ports: [Int: String] = [:]
-    for region in topology.regions {
+    for region in topology.members {
+      let place: YAMLNode = region.isWitness ? fields["witness"] ?? regionsNode : regionsNode
       for (_, port) in region.parts.flatMap(\.ports) {
         guard port <= 65_535 else {
-          throw fail(regionsNode, "region \(region.name) would need port \(port); set lower ports")
+          throw fail(
+            place, "\(region.isWitness ? "witness" : "region") \(region.name) would need port \(port); set lower ports")
         }
         if let other = ports.updateValue(region.name, forKey: port) {
-          throw fail(regionsNode, "port \(port) is used twice, by \(other) and \(region.name)")
+          throw fail(place, "port \(port) is used twice, by \(other) and \(region.name)")
         }
       }
     }
 
     if let node = fields["links"] { topology.links = try links(node, topology) }
+    if let witness = topology.witness?.name {
+      let unlinked: [Topology.Region] = topology.regions.filter { topology.link($0.name, witness) == nil }
+      topology.links += unlinked.map { Topology.Link(ends: [$0.name, witness]) }
+    }
     if let node = fields["adminFrom"] { topology.adminFrom = try adminFrom(node, topology) }
     if let node = fields["tenants"] {
       for (name, tenant) in try entries(node, "tenants") {
@@ -80,6 +92,43 @@ public struct TopologyFile {
     return topology
   }
 
+  private func witness(_ node: YAMLNode, _ topology: Topology) throws -> Topology.Region {
+    var values: [String: YAMLNode] = ["name": node]
+    if node.mapping != nil { values = try mapping(node, "witness", allowed: ["name", "pulsar", "pulsarTls", "admin"]) }
+    guard let name = values["name"]?.string, (try? BooleanText.read(name)) == nil else {
+      throw fail(
+        node, "`witness` must be a name, such as `witness: ap`, or a mapping such as { name: ap, admin: 38080 }")
+    }
+    try checkName(name, node)
+    guard topology.region(name) == nil else {
+      throw fail(node, "witness `\(name)` is also declared under `regions`; remove it there, or choose another name")
+    }
+    let base: Int = 10_000 * (topology.regions.count + 1)
+    var witness: Topology.Region = Topology.Region(
+      name: name, pulsarPort: try port(values["pulsar"], default: base + 6650),
+      pulsarTLSPort: try port(values["pulsarTls"], default: base + 6651),
+      adminPort: try port(values["admin"], default: base + 8080))
+    witness.isWitness = true
+    return witness
+  }
+
+  private func autoFailover(_ node: YAMLNode, of namespace: Topology.Namespace, _ topology: Topology) throws
+    -> Topology.AutoFailover
+  {
+    var failover: Topology.AutoFailover = Topology.AutoFailover(isEnabled: true)
+    if node.mapping == nil {
+      failover.isEnabled = try value(node, "autoFailover", BooleanText.read)
+    } else {
+      let values: [String: YAMLNode] = try mapping(
+        node, "autoFailover", allowed: ["observe", "continueAlone", "allowLoss", "failBack"])
+      func flag(_ key: String) throws -> Bool { try values[key].map { try value($0, key, BooleanText.read) } ?? false }
+      (failover.observes, failover.continuesAlone) = (try flag("observe"), try flag("continueAlone"))
+      (failover.allowsLoss, failover.failsBack) = (try flag("allowLoss"), try flag("failBack"))
+    }
+    if let problem = failover.problem(of: namespace, in: topology) { throw fail(node, "`autoFailover` \(problem)") }
+    return failover
+  }
+
   private func adminFrom(_ node: YAMLNode, _ topology: Topology) throws -> String {
     let names = topology.regions.map(\.name)
     let name = try region(value(node, "adminFrom") { $0 }, node, names)
@@ -95,7 +144,7 @@ public struct TopologyFile {
     var links: [Topology.Link] = []
     for item in list {
       let values = try mapping(item, "a link", allowed: ["between", "rtt", "jitter", "bandwidth"])
-      let ends = try regionList(values["between"], topology.regions.map(\.name))
+      let ends = try regionList(values["between"], topology.members.map(\.name), default: topology.regions.map(\.name))
       guard ends.count == 2, ends[0] != ends[1] else {
         throw fail(item, "`between` must list two different regions")
       }
@@ -128,7 +177,7 @@ public struct TopologyFile {
       node, "namespace \(name)",
       allowed: [
         "regions", "sendTo", "deduplication", "replicationStartAt", "retentionTime", "retentionSize", "syncPolicies",
-        "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit",
+        "replicateSubscriptions", "replicationQuorum", "relay", "replicationBacklogLimit", "autoFailover",
       ])
     var deduplication = false
     if let flag = values["deduplication"] {
@@ -168,6 +217,7 @@ public struct TopologyFile {
     if let node = values["replicationQuorum"] {
       namespace.replicationQuorum = try quorum(node, of: namespace, topology)
     }
+    if let node = values["autoFailover"] { namespace.autoFailover = try autoFailover(node, of: namespace, topology) }
     return namespace
   }
 
@@ -293,7 +343,10 @@ public struct TopologyFile {
       }
       // The default of these is the least restrictive choice, which an unset template variable must not select.
       if value.isNull,
-        ["authentication", "sendTo", "replicationQuorum", "replicationBacklogLimit", "size", "age"].contains(key)
+        [
+          "authentication", "sendTo", "replicationQuorum", "replicationBacklogLimit", "size", "age", "autoFailover",
+          "observe", "witness",
+        ].contains(key)
           || key == "regions" && !allowed.contains("links")
       {
         throw fail(value, "`\(key)` in \(what) has no value; give it one, or remove the key to use the default")
@@ -312,6 +365,9 @@ public struct TopologyFile {
   }
 
   private func region(_ name: String, _ node: YAMLNode, _ known: [String]) throws -> String {
+    guard known.contains(name) || name != witnessName else {
+      throw fail(node, "`\(name)` is the witness, which stores no messages; list only regions here")
+    }
     guard known.contains(name) else { throw fail(node, "region `\(name)` is not declared under `regions`") }
     return name
   }

@@ -9,9 +9,15 @@ package struct LocalMeshRegions: Sendable {
   package let isRunning: Bool
   /// The own admin URLs of the regions that commands reach through an emulated WAN.
   private let directURLs: [String]
+  private let witness: RegionEndpoint?
 
-  package init(regions: [RegionEndpoint], isRunning: Bool, directURLs: [String] = []) {
-    (self.regions, self.isRunning, self.directURLs) = (regions, isRunning, directURLs)
+  package init(regions: [RegionEndpoint], isRunning: Bool, directURLs: [String] = [], witness: RegionEndpoint? = nil) {
+    (self.regions, self.isRunning, self.directURLs, self.witness) = (regions, isRunning, directURLs, witness)
+  }
+
+  /// The region or the witness of this name.
+  func member(named name: String) -> RegionEndpoint? {
+    regions.first { $0.name == name } ?? witness.flatMap { $0.name == name ? $0 : nil }
   }
 
   /// Whether every broker in an admin URL belongs to this mesh.

@@ -74,7 +74,7 @@ package struct RegionResolver {
 
   /// A stored context, or else a region of the local mesh. With `--data`, the local mesh comes first.
   package func region(named name: String) throws -> RegionEndpoint? {
-    let local = { try self.mesh()?.regions.first { $0.name == name } }
+    let local = { try self.mesh()?.member(named: name) }
     let stored = { try self.contexts()[name]?.endpoint() }
     return try (data == nil ? stored() ?? local() : local() ?? stored()).map(withVariables)
   }
@@ -153,7 +153,7 @@ package struct RegionResolver {
     guard let local = try? mesh(), local.isRunning, selected.contains(where: { local.contains($0.adminURL) }),
       !local.contains(stored?.adminURL ?? "")
     else { return try stored.map(withVariables) }
-    return try (local.regions.first { $0.name == name } ?? stored).map(withVariables)
+    return try (local.member(named: name) ?? stored).map(withVariables)
   }
 
   // MARK: - Parts

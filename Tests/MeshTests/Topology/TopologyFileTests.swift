@@ -105,7 +105,7 @@ import Testing
     ),
     (
       "regions:\n  us:\nlink: []",
-      "mesh.yaml, line 3: unknown key `link` in the file; expected one of regions, links, tenants, namespaces, authentication, adminFrom"
+      "mesh.yaml, line 3: unknown key `link` in the file; expected one of regions, links, tenants, namespaces, authentication, adminFrom, witness"
     ),
     (
       "regions:\n  us:\n  eu:\nlinks:\n  - { between: [us, ap] }",
