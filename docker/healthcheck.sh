@@ -9,7 +9,7 @@ tab=$'\t'
 command=$(
   for process in "${1:-/proc}"/[0-9]*; do
     tr '\0' '\t' <"$process/cmdline" && echo
-  done 2>/dev/null | grep -m 1 -E "^([^$tab]*/)?meridian$tab(standalone|broker|bookie${tab}run)$tab" || :
+  done 2>/dev/null | grep -m 1 -E "^([^$tab]*/)?meridian$tab(standalone|witness|broker|bookie${tab}run)$tab" || :
 )
 broker_keys="bindAddress webServicePort webServicePortTls dataDirectory tlsCertificateFilePath
   tlsRequireTrustedClientCertOnConnect"

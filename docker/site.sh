@@ -4,6 +4,7 @@
 #   docker/site.sh up REGION ADDRESS     start the site; ADDRESS is the DNS name or IPv4 address that others connect to
 #   docker/site.sh up                    start it again with the saved settings; running containers are kept
 #   docker/site.sh up ... --closed       start a rebuilt site closed to clients, until its refill ends
+#   docker/site.sh witness NAME ADDRESS  start a witness instead of a cluster; up, token, renew, roll and down work as for a site
 #   docker/site.sh backup FILE           save the site's keys, settings and metadata; keep the file private
 #   docker/site.sh restore FILE          restore the keys and settings, to rebuild a site that has lost its messages
 #   docker/site.sh restore FILE --metadata    also restore the metadata, and start the site; its bookies must have their data
@@ -32,9 +33,13 @@ unset REGION ADVERTISED_ADDRESS WAN_1 WAN_2 AUTHORITY_VOLUME PORT_SET PROMETHEUS
 
 project() { echo "meridian-site-$(project_suffix "$1")"; }
 
+is_witness() { [ "$(env_value "$settings" SITE_KIND)" = witness ]; }
+
 compose() {
+  local file=region.yaml
+  if is_witness; then file=witness.yaml; fi
   PROMETHEUS_PEERS=$site_dir/prometheus PROMETHEUS_CONFIG=$(setting PROMETHEUS_CONFIG peers/config.yaml) \
-    "${program[@]}" -p "$(project "$1")" -f "$docker_dir/region.yaml" --env-file "$settings" "${@:2}"
+    "${program[@]}" -p "$(project "$1")" -f "$docker_dir/$file" --env-file "$settings" "${@:2}"
 }
 
 setting() { # variable, [default]
@@ -65,7 +70,7 @@ check_address() {
   esac
 }
 
-configure() { # region, address
+configure() { # region, address, [witness]
   check_region_name "$1"
   check_address "$2"
   if [ ! -f "$settings" ]; then
@@ -83,6 +88,12 @@ NAMESPACE=public/default
 WAN_1=site-$1-1
 WAN_2=site-$1-2
 SETTINGS
+    if [ -n "${3:-}" ]; then save SITE_KIND witness; fi
+  fi
+  if is_witness; then
+    [ -n "${3:-}" ] || fail "$site_dir belongs to a witness; use \`$0 witness NAME ADDRESS\`, or set SITE_DIR to another directory"
+  elif [ -n "${3:-}" ]; then
+    fail "$site_dir belongs to region $(setting REGION); run the witness on a third host, or set SITE_DIR to another directory"
   fi
   [ "$(setting REGION)" = "$1" ] ||
     fail "$site_dir belongs to region $(setting REGION), not $1; set SITE_DIR to another directory, or delete that site with \`down -v\`"
@@ -122,6 +133,29 @@ Then run on your workstation:
     --service-url pulsar+ssl://$address:$(port PULSAR_TLS_PORT 6651) --token-file $region/admin.token --tls-trust $region/ca.crt
 Console: https://$address:$(port ADMIN_TLS_PORT 8443)/console/
   Import $region/ca.crt into your browser, and sign in with the token in $region/admin.token.
+STEPS
+}
+
+start_witness() {
+  load
+  save_environment
+  require_image "$image"
+  issue_secrets "$region"
+  echo "$region: certificates and tokens ready"
+  start_services "$region" witness witness
+  quietly compose "$region" up -d --no-deps renewal || fail "$region: failed to start the certificate renewal service"
+  export_credentials
+  cat <<STEPS
+
+Witness $region is up. It is safe to run this command again.
+Open these TCP ports of $address:
+  $(port PULSAR_TLS_PORT 6651)  to both sites
+  $(port ADMIN_TLS_PORT 8443)  to operators
+Then run on your workstation:
+  scp -r $address:$(printf %q "$site_dir")/credentials/. $region
+  meridian context add $region --admin-url https://$address:$(port ADMIN_TLS_PORT 8443) \\
+    --token-file $region/admin.token --tls-trust $region/ca.crt
+  meridian join SITE SITE $region
 STEPS
 }
 
@@ -188,8 +222,21 @@ monitor() { # region, address, CA file, [token file]
 [ $# -gt 0 ] || { print_help >&2 && exit 64; }
 command=$1
 shift
+if is_witness; then
+  case "$command $*" in
+    "up ") command=witness && set -- "$(setting REGION)" "$(setting ADVERTISED_ADDRESS)" ;;
+    "backup "* | "restore "*) fail "a witness is never backed up or restored: start it empty, and run \`meridian join\` again" ;;
+    "share-metrics "* | "monitor "*) fail "a witness has no Prometheus; the sites report whether it answers" ;;
+    "up "*--closed*) usage_error "--closed does not apply to a witness" ;;
+  esac
+fi
 case $command in
   -h | --help | help) print_help ;;
+  witness)
+    [ $# -eq 2 ] || usage_error "witness expects a name and an address, e.g. witness ap ap.example.com"
+    configure "$1" "$2" witness
+    start_witness
+    ;;
   up)
     arguments=()
     for argument in "$@"; do
@@ -253,7 +300,12 @@ case $command in
     load
     require_image "$image"
     save_environment
-    roll_cluster "$region"
+    if is_witness; then
+      quietly compose "$region" rm --stop --force witness renewal
+      start_witness
+    else
+      roll_cluster "$region"
+    fi
     ;;
   down)
     case "$*" in "" | -v | --volumes) ;; *) usage_error "down expects -v or no arguments" ;; esac

@@ -31,9 +31,9 @@ objcopy --strip-all --add-gnu-debuglink="$work/meridian.debug" "$binary" "$tree/
 "$binary" --generate-completion-script zsh >"$tree/share/zsh/vendor-completions/_meridian"
 "$binary" --generate-completion-script fish >"$tree/share/fish/vendor_completions.d/meridian.fish"
 "$here/manual.sh" "$binary" | gzip -9n >"$tree/share/man/man1/meridian.1.gz"
-cp "$here/meridian.service" "$tree/lib/systemd/system/"
+cp "$here"/{meridian,meridian-witness}.service "$tree/lib/systemd/system/"
 echo 'u meridian - "Meridian" /var/lib/meridian' >"$tree/lib/sysusers.d/meridian.conf"
-cp "$here/meridian.conf" "$tree/share/doc/meridian/"
+cp "$here"/{meridian,witness}.conf "$tree/share/doc/meridian/"
 cp LICENSE "$tree/share/doc/meridian/copyright"
 runtime=$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
 cp "$runtime/../../share/swift/LICENSE.txt" "$tree/share/doc/meridian/licenses/swift"
@@ -46,10 +46,10 @@ pack "$name" "$name"
 pack "$name-symbols" meridian.debug
 
 deb=$work/deb
-install -D -m 0644 "$here/meridian.conf" "$deb/etc/meridian/meridian.conf"
+install -D -m 0644 -t "$deb/etc/meridian" "$here"/{meridian,witness}.conf
 mv "$tree" "$deb/usr"
 install -D -t "$deb/DEBIAN" "$here"/{postinst,prerm,postrm}
-echo /etc/meridian/meridian.conf >"$deb/DEBIAN/conffiles"
+printf '%s\n' /etc/meridian/{meridian,witness}.conf >"$deb/DEBIAN/conffiles"
 cat >"$deb/DEBIAN/control" <<CONTROL
 Package: meridian
 Version: $version
