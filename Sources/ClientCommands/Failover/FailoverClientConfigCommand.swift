@@ -13,6 +13,7 @@ struct FailoverClientConfigCommand: AsyncParsableCommand {
       Writes the CA certificates of the namespace's regions to one file, and connects
       to each region with it. Prints a service URL with all regions, and settings for
       Java, Python and Go. All regions must be reachable. No region is changed.
+      A namespace with automatic failover gets shorter timeouts, so enable that first.
 
       Example: meridian failover client-config acme/orders --token-file shop.token
       """)
@@ -54,6 +55,7 @@ struct FailoverClientConfigCommand: AsyncParsableCommand {
         print(["", "\(name.prefix(1).uppercased())\(name.dropFirst()):"] + code(name).map { "  \($0)" })
       }
     }
+    for note in setup.notes where language == nil { print(["", note]) }
     for warning in setup.warnings { Output.note("Warning: \(warning)\n") }
   }
 }

@@ -16,7 +16,7 @@ struct FailoverCommand: ParsableCommand {
       FailoverPlanCommand.self, FailoverStatusCommand.self, FailoverRunCommand.self, Cancel.self, Release.self,
       Dismiss.self,
       FailoverDivergenceCommand.self, FailoverResetEpochsCommand.self,
-      FailoverClientConfigCommand.self,
+      FailoverClientConfigCommand.self, FailoverAutoCommand.self,
     ])
 
   /// Lets a script pass `--yes` to every command that changes a failover.

@@ -1,6 +1,7 @@
 import Catalog
 import Commands
 import Failover
+import MeshHealth
 import MeshOperations
 import Statistics
 
@@ -10,7 +11,8 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     commandName: "status", abstract: "Show the active region of a namespace, and any failover in progress.",
     discussion: """
       Also shows what each region does with clients, which differs while a region has
-      not heard of a failover. The exit code does not depend on what is found.
+      not heard of a failover. With automatic failover, shows what each voter knows,
+      and the latest decisions. The exit code does not depend on what is found.
 
       Example: meridian failover status acme/orders
       """)
@@ -21,6 +23,8 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     let home: NamespaceHome
     let regions: [String: NamespaceHome]
     let unreachable: [String: String]
+    /// Nil if no region has a vote.
+    let auto: AutoFailoverStatus?
   }
 
   @Argument(help: "Namespace, as tenant/namespace (default: all replicated namespaces).")
@@ -38,12 +42,14 @@ struct FailoverStatusCommand: AsyncParsableCommand {
   func run() async throws {
     let mesh = try await options.connect()
     let namespaces = try namespace.map { [try NamespaceName($0.name)] } ?? mesh.namespaces()
-    let results = await namespaces.results { name in
-      let survey = try await mesh.survey(of: name)
-      return Status(
-        namespace: name, home: survey.home, regions: survey.states.mapValues(\.home), unreachable: survey.unreachable)
+    let surveys: [FailoverSurvey] = try await namespaces.results { try await mesh.survey(of: $0) }.map { try $0.get() }
+    let elections: [AutoFailoverStatus?] = try await AutoFailoverStatus.all(
+      of: surveys, in: mesh, options.mesh.regionSet(), timeout: options.timeout.duration())
+    let found: [Status] = surveys.enumerated().map { index, survey in
+      Status(
+        namespace: namespaces[index], home: survey.home, regions: survey.states.mapValues(\.home),
+        unreachable: survey.unreachable, auto: elections[index])
     }
-    let found = try results.map { try $0.get() }
     if options.json { return try namespace == nil ? JSONOutput.print(found) : JSONOutput.print(found[0]) }
     print(found.isEmpty ? ["No namespace is replicated."] : Array(found.map(lines).joined(separator: [""])))
   }
@@ -56,7 +62,13 @@ struct FailoverStatusCommand: AsyncParsableCommand {
         table.add(name, "?", "?", "?")
         continue
       }
-      let access = [ClientAccess.Client.producer, .consumer].map { Self.text(of: own.access(for: $0, in: name)) }
+      let vote: AutoFailoverState? = status.auto?.voters[name]
+      let isFenced: Bool = vote.map { $0.needsLease && $0.leaseLeftMs <= 0 } == true
+      let access: [String] = [ClientAccess.Client.producer, .consumer].map { client in
+        let access: ClientAccess = own.access(for: client, in: name)
+        if case .serve = access, isFenced { return "waiting" }
+        return Self.text(of: access)
+      }
       table.add([name, "\(own.epoch)"] + access)
       if own != status.home { notes.append("\(name) has not heard of the latest change yet.") }
     }
@@ -66,6 +78,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     }
     return ["\(status.namespace): \(status.home.statusText)"] + table.lines(tables.layout) + notes
       + status.home.takeoverLines(status.namespace)
+      + (status.auto?.lines(TableLayout(width: tables.layout.width)) ?? [])
   }
 
   private static func text(of access: ClientAccess) -> String {

@@ -28,7 +28,7 @@ function describe({ data, isStale, ageSeconds }) {
     const title = `The console has no current data from ${data.region}`;
     return { regions, links, active, risk, title, state: STATES.unknown, problems: [] };
   }
-  return { regions, links, active, risk: data.risk, problems: data.problems, ...headline(data.verdict, regions, links) };
+  return { regions, links, active, risk: data.risk, problems: data.problems, autoFailover: data.autoFailover, ...headline(data.verdict, regions, links) };
 }
 
 const age = (seconds) => (Number.isFinite(seconds) ? `${format.seconds(Math.ceil(seconds))} old` : "no data");

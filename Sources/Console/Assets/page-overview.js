@@ -7,7 +7,7 @@ import { localList } from "./lists.js";
 import { levelState, mesh } from "./mesh.js";
 import { drainTime, elsewhere, gapsLink } from "./replication.js";
 import { badge, icon, STATES } from "./states.js";
-import { card, detail, link, linkLink, loaded, namespaceLink, notice } from "./widgets.js";
+import { card, detail, link, linkLink, loaded, namespaceLink, notice, table } from "./widgets.js";
 
 // More would push the diagram off the screen.
 const LEADING_PROBLEMS = 2;
@@ -20,6 +20,15 @@ const COLUMNS = [
   ["Throughput", ({ live }) => format.byteRate(live.outBytesPerSecond), "number"],
   ["Round trip", ({ live }) => format.milliseconds(live.rttMs), "number"],
   ["Reason", ({ reason, live, lag }) => [reason, detail(drainTime(live)), detail(lag.gaps > 0 && gapsLink(lag))], "prose"],
+];
+
+const ELECTION_COLUMNS = [
+  ["Namespace", ({ namespace, voters }) => [namespaceLink(namespace), detail(`Voters: ${voters.join(", ")}`)], "prose"],
+  ["Mode", ({ mode }) => format.sentence(mode)],
+  ["Active region", ({ activeRegion }) => activeRegion],
+  ["Eligible standbys", ({ eligibleStandbys }) => eligibleStandbys.join(", ") || "None"],
+  ["Recent decisions", ({ decisions }) =>
+    decisions.slice(0, 3).map(({ atMs, voter, text }) => h("div", {}, `${voter}: ${text}`, detail(format.time(atMs)))), "wide"],
 ];
 
 export function overviewPage() {
@@ -35,9 +44,16 @@ export function overviewPage() {
       notices(leading),
       h("div", { class: "split" }, card("Mesh", diagram(data), otherConsoles(data.regions), enableButton()), history()),
       others.length > 0 && card("Notices", notices(others)),
+      data.autoFailover && automaticFailover(data.autoFailover),
       localList("Links", data.links, { columns: COLUMNS, key: (link) => link.name, none: "There are no links." }),
     ];
   });
+}
+
+function automaticFailover({ count, namespaces }) {
+  const rest = count - namespaces.length;
+  return card("Automatic failover", table(ELECTION_COLUMNS, namespaces),
+    rest > 0 && detail(`Run meridian failover status to see ${format.counted(rest, "more namespace")}.`));
 }
 
 function activeRegions(groups) {

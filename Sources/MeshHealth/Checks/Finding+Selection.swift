@@ -11,7 +11,8 @@ extension [Finding] {
     let counted: [Finding] = with(
       onlyNamespaces ? .namespaceLag : .linkLag, .report, .epochs, .canary, .certificate, .certificateRenewal, .gap,
       .loss,
-      .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions)
+      .relayedLoss, .blockedRelay, .quorumState, .backlogLimit, .missingClients, .retention, .subscriptions,
+      .autoFailover)
     return counted.map(\.severity.verdict).max() ?? .ok
   }
 
@@ -21,6 +22,8 @@ extension [Finding] {
   }
 
   func headline(of code: Finding.Code) -> String? { with(code).compactMap(\.headline).first }
+
+  var autoFailoverHeadline: String? { with(.autoFailover).worstFirst.first?.headline }
 
   /// The links whose canary fails or, if there are none, has no result.
   var canaryHeadline: String? {

@@ -60,6 +60,7 @@ package struct DoctorRow: Encodable, Sendable, Equatable {
     case .quorumState: "replication quorum"
     case .backlogLimit: "backlog limit"
     case .epochs: "failover epochs"
+    case .autoFailover: "automatic failover"
     case .stalledConsumer: "stalled consumer"
     case .cursor: "replication cursor"
     case .loss, .relayedLoss: "lost messages"

@@ -21,6 +21,7 @@ public struct LagDocument: Encodable, Sendable {
   let retentionNotices: [RetentionNotice]
   let withheld: [WithheldNotice]?
   let epochShortages: [EpochShortage]?
+  let autoFailover: [AutoFailoverHealth]?
   let blockedRelays: [BlockedRelay]?
   let destinationGaps: [DestinationGaps]?
   let quorums: [RegionQuorum]?
@@ -37,6 +38,7 @@ public struct LagDocument: Encodable, Sendable {
     namespaces = lag.namespaces
     (losses, silentSources, retentionNotices) = (lag.losses, lag.silentSources, lag.notices)
     epochShortages = lag.epochShortages.isEmpty ? nil : lag.epochShortages
+    autoFailover = lag.autoFailover.isEmpty ? nil : lag.autoFailover
     withheld = lag.withheld.isEmpty ? nil : lag.withheld
     blockedRelays = lag.blockedRelays.isEmpty ? nil : lag.blockedRelays
     destinationGaps = lag.destinationGaps.isEmpty ? nil : lag.destinationGaps

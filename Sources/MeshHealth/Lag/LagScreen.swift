@@ -72,13 +72,15 @@ public struct LagScreen: Sendable {
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
-      findings.headline(of: .missingClients), quorumHeadline, limitHeadline, findings.canaryHeadline,
+      findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
+      findings.canaryHeadline,
       sentences.headline, subscriptions?.headline,
     ].compactMap { $0 }
     let headline = start + (news.isEmpty ? "" : "   " + news.joined(separator: "; ").printable)
     let notices: [String] = (subscriptions?.notices ?? []) + sentences.notices
     let sections: [[String]] = [
-      wrap(headline) + escaped(sentences.summary), escaped(sentences.clients), escaped(sentences.pauses),
+      wrap(headline) + escaped(sentences.summary), escaped(sentences.autoFailover), escaped(sentences.clients),
+      escaped(sentences.pauses),
       escaped(sentences.canaries),
       escaped(sentences.quorums), escaped(sentences.blockedRelays), escaped(sentences.backlogLimits),
       escaped(sentences.epochs),
@@ -100,6 +102,7 @@ public struct LagScreen: Sendable {
     }
     parts += lag.regions.filter { !$0.isCurrent && $0.ageSeconds == nil }.map { "\($0.name) unknown" }
     parts += sentences.lacking.map { "\($0) is missing messages" }
+    if let election = findings.autoFailoverHeadline { parts.append(election) }
     if let clients = findings.headline(of: .missingClients) { parts.append(clients) }
     if let quorumHeadline { parts.append(quorumHeadline) }
     if let canaries = findings.canaryHeadline { parts.append(canaries) }

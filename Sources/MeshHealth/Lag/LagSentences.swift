@@ -72,6 +72,17 @@ struct LagSentences {
     limited(findings.with(.quorumState).filter { $0.headline != nil }) { ["QUORUM: \($0.sentences)"] }
   }
 
+  var autoFailover: [String] {
+    let limit: Int = max(1, style.namespaces)
+    let lines: [String] = lag.autoFailover.prefix(limit).flatMap { health -> [String] in
+      let problems: [String] = health.findings.atLeast(.warning).worstFirst.map { "  \($0.sentences)" }
+      return ["AUTOMATIC FAILOVER: \(health.namespace): \(health.summary)."] + problems
+        + health.decisions.prefix(3).map { "  \($0.line)" }
+    }
+    let rest: Int = lag.autoFailover.count - limit
+    return lines + (rest > 0 ? ["and \(rest) more; `meridian failover status` lists them"] : [])
+  }
+
   var epochs: [String] { limited(findings.with(.epochs)) { ["EPOCHS: \($0.sentences)"] } }
 
   var backlogLimits: [String] {

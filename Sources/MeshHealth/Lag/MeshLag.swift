@@ -111,6 +111,7 @@ public struct MeshLag: Sendable, Equatable {
   package var silentSources: [SilentSource] = []
   var routes: [Route] = []
   var epochShortages: [EpochShortage] = []
+  var autoFailover: [AutoFailoverHealth] = []
   var blockedRelays: [BlockedRelay] = []
   var destinationGaps: [DestinationGaps] = []
   var quorums: [RegionQuorum] = []
@@ -144,6 +145,7 @@ public struct MeshLag: Sendable, Equatable {
         return $0.from == link.from && (awaited.isEmpty || awaited.contains(link.to))
       }
       copy.missingClients = missingClients.filter { $0.region == link.to }
+      copy.autoFailover = autoFailover.filter { $0.voters.contains(link.from) && $0.voters.contains(link.to) }
       copy.notices = notices.filter { $0.region == link.to }
       copy.silentSources = silentSources.filter { $0.from == link.from && $0.to == link.to }
     }
@@ -152,6 +154,7 @@ public struct MeshLag: Sendable, Equatable {
       copy.namespaces.removeAll { $0.lag.namespace != namespace }
       copy.routes.removeAll { $0.namespace != namespace }
       copy.epochShortages.removeAll { $0.namespace != namespace }
+      copy.autoFailover.removeAll { $0.namespace != namespace }
       copy.losses.removeAll { $0.namespace != namespace }
       copy.blockedRelays.removeAll { $0.namespace != namespace }
       copy.destinationGaps.removeAll { $0.gaps.namespace != namespace }

@@ -165,6 +165,7 @@ package struct MeshView: Sendable {
     lag.namespaces.sort { rank($0) > rank($1) }
     lag.withheld = withheldNotices
     lag.epochShortages = EpochShortage.all(in: currentStatuses)
+    lag.autoFailover = AutoFailoverHealth.all(in: currentStatuses)
     lag.blockedRelays = blockedRelays
     lag.destinationGaps = DestinationGaps.all(in: members)
     lag.missingClients = currentStatuses.flatMap { $0.missingClients ?? [] }

@@ -33,6 +33,7 @@ package struct MeshOverview: Encodable {
   let regions: [OverviewRegion]
   let links: [Link]
   let active: [ActiveRegion]
+  let autoFailover: AutoFailoverOverview?
   let risk: String
   let problems: [MeshProblem]
 
@@ -53,6 +54,7 @@ package struct MeshOverview: Encodable {
     verdict = max(findings.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
     let own: TenantView = scoped ?? TenantView(view, local: reports.local, tenants: nil)
     active = ActiveRegion.all(in: view.members.compactMap(\.status), where: own.shows)
+    autoFailover = AutoFailoverOverview(lag.autoFailover)
     risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
     problems = MeshProblem.all(in: findings)
   }

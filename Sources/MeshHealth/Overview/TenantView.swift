@@ -36,6 +36,7 @@ struct TenantView {
     lag.losses = all.losses.filter { shows($0.namespace) }
     lag.notices = all.notices.filter { shows($0.namespace) }
     lag.epochShortages = all.epochShortages.filter { shows($0.namespace) }
+    lag.autoFailover = all.autoFailover.filter { shows($0.namespace) && $0.voters.contains(region) }
     lag.withheld = all.withheld.filter { shows($0.namespace) }
     lag.blockedRelays = all.blockedRelays.filter { shows($0.namespace) }
     lag.destinationGaps = all.destinationGaps.filter { shows($0.gaps.namespace ?? "") }

@@ -30,6 +30,8 @@ package struct RegionStatus: Codable, Sendable, Equatable {
   package var isClosed: Bool?
   /// The failovers to this region whose clients have not all arrived. Nil if there are none.
   package var missingClients: [ClientArrival]?
+  /// Nil if the region votes on no namespace.
+  package var votes: [VoterReport]?
   /// Whether every broker of the region contributed. False for a release that reports only its lag.
   package var isComplete: Bool = false
   /// Whether details were dropped to fit ``maximumSize``.
@@ -48,6 +50,10 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     var names: [String] = namespaces.map(\.namespace) + (quorums ?? []).map(\.namespace)
     names += report.links.flatMap { $0.gapsByNamespace ?? [] }.compactMap(\.namespace)
     regions += (missingClients ?? []).map(\.region) + namespaces.compactMap(\.active?.region)
+    for vote in votes ?? [] {
+      regions += vote.policy.voters + [vote.activeRegion]
+      names.append(vote.namespace)
+    }
     for inbound in inboundGaps ?? [] {
       regions.append(inbound.from)
       names.append(inbound.gaps.namespace ?? "")
@@ -95,6 +101,7 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     quorums = quorums.map { Array($0.prefix(max(1, limit))) }
     blockedRelays = blockedRelays.map { Array($0.prefix(max(1, limit))) }
     missingClients = missingClients.map { Array($0.prefix(max(1, limit))) }
+    votes = votes.map { Array($0.sorted { $0.urgency > $1.urgency }.prefix(max(1, limit))) }
     // A part of the list would look like all of it.
     subscriptions = subscriptions.flatMap { $0.count > limit ? nil : SubscriptionLag.shortened($0, toList: 0) }
     inboundGaps = inboundGaps.map { Array($0.sorted { $0.gaps.isOpen && !$1.gaps.isOpen }.prefix(max(1, limit))) }

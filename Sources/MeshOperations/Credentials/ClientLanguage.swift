@@ -3,21 +3,24 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
   case java, python, go
 
   /// Source code that creates `client`, and `producer` for the variable `topic`.
-  func settings(url: String, trustFile: String?, tokenFile: String?) -> String {
+  func settings(
+    url: String, trustFile: String?, tokenFile: String?, timeouts: ClientTimeouts = .manual,
+    watch: PythonRegionWatch? = nil
+  ) -> String {
     let (url, trust, token): (String, String?, String?) = (
       Self.quoted(self == .go ? Self.repeatingHosts(of: url) : url), trustFile.map(Self.quoted),
       tokenFile.map(Self.quoted)
     )
     let lines: [String?] =
       switch self {
-      case .java: Self.java(url, trust, token)
-      case .python: Self.python(url, trust, token)
-      case .go: Self.go(url, trust, token)
+      case .java: Self.java(url, trust, token, timeouts)
+      case .python: Self.python(url, trust, token, timeouts, watch)
+      case .go: Self.go(url, trust, token, timeouts)
       }
     return lines.compactMap { $0 }.joined(separator: "\n")
   }
 
-  private static func java(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
+  private static func java(_ url: String, _ trust: String?, _ token: String?, _ timeouts: ClientTimeouts) -> [String?] {
     [
       "PulsarClient client = PulsarClient.builder()",
       "    .serviceUrl(\(url))",
@@ -25,22 +28,28 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       token.map {
         "    .authentication(\"org.apache.pulsar.client.impl.auth.AuthenticationToken\",\n        Path.of(\($0)).toUri().toString())"
       },
-      "    .connectionTimeout(5, TimeUnit.SECONDS)",
-      "    .maxBackoffInterval(5, TimeUnit.SECONDS)",
-      "    .keepAliveInterval(10, TimeUnit.SECONDS)",
+      "    .connectionTimeout(\(timeouts.connectSeconds), TimeUnit.SECONDS)",
+      "    .maxBackoffInterval(\(timeouts.maxBackoffSeconds), TimeUnit.SECONDS)",
+      "    .keepAliveInterval(\(timeouts.keepAliveSeconds), TimeUnit.SECONDS)",
       "    .build();",
       "Producer<byte[]> producer = client.newProducer().topic(topic)",
       "    .sendTimeout(0, TimeUnit.SECONDS).blockIfQueueFull(true).create();",
     ]
   }
 
-  private static func python(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
-    [
+  private static func python(
+    _ url: String, _ trust: String?, _ token: String?, _ timeouts: ClientTimeouts, _ watch: PythonRegionWatch?
+  ) -> [String?] {
+    let authentication: String? = token.map { "pulsar.AuthenticationToken(lambda: Path(\($0)).read_text().strip())" }
+    let provider: String? = watch?.source(url: url, trust: trust ?? "None", authentication: authentication ?? "None")
+    return [
+      provider,
       "client = pulsar.Client(",
-      "    \(url),",
-      trust.map { "    tls_trust_certs_file_path=\($0),\n    tls_validate_hostname=True," },
-      token.map { "    authentication=pulsar.AuthenticationToken(lambda: Path(\($0)).read_text().strip())," },
-      "    connection_timeout_ms=5000,",
+      provider == nil ? "    \(url)," : "    ActiveRegion(),",
+      provider == nil ? trust.map { "    tls_trust_certs_file_path=\($0)," } : nil,
+      trust == nil ? nil : "    tls_validate_hostname=True,",
+      provider == nil ? authentication.map { "    authentication=\($0)," } : nil,
+      "    connection_timeout_ms=\(timeouts.connectSeconds * 1000),",
       ")",
       "producer = client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True)",
       "# For consumers. If the download of a message's schema fails, AvroSchema decodes with the wrong one.",
@@ -52,7 +61,7 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
     ]
   }
 
-  private static func go(_ url: String, _ trust: String?, _ token: String?) -> [String?] {
+  private static func go(_ url: String, _ trust: String?, _ token: String?, _ timeouts: ClientTimeouts) -> [String?] {
     [
       "// These settings are derived from the Go library's source, and are untested.",
       "client, err := pulsar.NewClient(pulsar.ClientOptions{",
@@ -60,7 +69,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       "    URL: \(url),",
       trust.map { "    TLSTrustCertsFilePath: \($0),\n    TLSValidateHostname: true," },
       token.map { "    Authentication: pulsar.NewAuthenticationTokenFromFile(\($0))," },
-      "    ConnectionTimeout: 5 * time.Second,",
+      "    ConnectionTimeout: \(timeouts.connectSeconds) * time.Second,",
+      timeouts == .manual ? nil : "    KeepAliveInterval: \(timeouts.keepAliveSeconds) * time.Second,",
       "})",
       "if err != nil {\n    return err\n}",
       "producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: -1})",

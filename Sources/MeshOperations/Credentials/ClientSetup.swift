@@ -21,6 +21,12 @@ package struct ClientSetup: Encodable, Sendable {
   package let trustFile: String?
   /// Source code, by language.
   package private(set) var settings: [String: String] = [:]
+  /// The timeouts of `settings`, by the keys of Java's `ClientConfigurationData`.
+  package let java: [String: Int]
+  /// The timeouts of `settings`, by the keywords of `pulsar.Client`.
+  package let python: [String: Int]
+  /// What a client library cannot set.
+  package private(set) var notes: [String] = []
   package private(set) var warnings: [String] = []
 
   /// Writes the trust bundle, and tests it against each region.
@@ -55,6 +61,18 @@ package struct ClientSetup: Encodable, Sendable {
     serviceUrl =
       scheme + regions.map { $0.serviceUrl.trimmingPrefix(scheme).prefix { $0 != "/" } }.joined(separator: ",")
     self.trustFile = usesTLS ? trustFile : nil
+    let isAutomatic: Bool = survey.states.values.contains { $0.auto?.isDisabled == false }
+    let timeouts: ClientTimeouts = isAutomatic ? .automatic : .manual
+    (java, python) = (timeouts.java, timeouts.python)
+    let watch: PythonRegionWatch? =
+      isAutomatic ? PythonRegionWatch(of: namespace, at: addresses, usesTLS: usesTLS) : nil
+    if isAutomatic {
+      notes.append(
+        "Python cannot set a keep-alive interval or a maximum backoff, so it needs up to a minute to notice dropped packets. "
+          + (watch == nil
+            ? "Give every region an HTTP address to get settings that avoid this."
+            : "ActiveRegion avoids this if the application can reach the regions' HTTP ports."))
+    }
     if usesTLS { try await Self.writeBundle(of: clients, to: trustFile) }
     try await checkAddresses(group: group)
     let needsToken: Bool = try await checkCredentials(of: clients, namespace)
@@ -65,7 +83,8 @@ package struct ClientSetup: Encodable, Sendable {
     }
     for language in ClientLanguage.allCases {
       settings[language.rawValue] = language.settings(
-        url: serviceUrl, trustFile: self.trustFile, tokenFile: needsToken ? tokenFile : nil)
+        url: serviceUrl, trustFile: self.trustFile, tokenFile: needsToken ? tokenFile : nil, timeouts: timeouts,
+        watch: watch)
     }
   }
 

@@ -7,8 +7,6 @@ import MeshHealth
 package struct AutoFailoverStatus: Encodable, Sendable {
   private enum CodingKeys: CodingKey { case mode, activeRegion, eligibleStandbys, voters, withoutVote, unreachable }
 
-  private static let shownDecisions: Int = 10
-
   package private(set) var voters: [String: AutoFailoverState] = [:]
   /// Those that answered, and have no vote on the namespace.
   package private(set) var withoutVote: [String] = []

@@ -85,6 +85,29 @@ extension MetricGroup {
     labels: ["cluster", "namespace"],
     metrics: [.gauge("meridian_failover_epochs_left", "Failovers that are possible before the epochs must be reset.")])
 
+  static let autoFailover: MetricGroup = MetricGroup(
+    title: "Automatic failover",
+    note: """
+      Only the leader broker of a region and the witness report these, while they vote on a namespace. \
+      `meridian lag` shows which namespaces are affected.
+      """,
+    labels: ["cluster"],
+    metrics: [
+      .gauge("meridian_auto_failover_namespaces", "Namespaces that are enforcing or observing.", labels: ["mode"]),
+      .gauge("meridian_auto_failover_without_standby", "Namespaces that have no eligible standby."),
+      .gauge("meridian_auto_failover_without_lease", "Namespaces that are active in this region and have no lease."),
+      .gauge("meridian_auto_failover_damped", "Namespaces that have moved too recently to fail over by themselves."),
+      .gauge("meridian_auto_failover_voter_silent", "1 if the voter does not answer, otherwise 0.", labels: ["voter"]),
+      .gauge("meridian_auto_failover_takeover_seconds", "Age of the oldest unfinished takeover; 0 if there is none."),
+      .gauge(
+        "meridian_auto_failover_last_timestamp_seconds",
+        "Unix time at which this region last took over without an operator; 0 if no such decision is known."),
+      .gauge(
+        "meridian_auto_failover_last_observed_timestamp_seconds",
+        "Unix time at which an observing namespace would last have failed over; 0 if no such decision is known."),
+      .counter("meridian_auto_failover_decisions_total", "Audited decisions of this voter.", labels: ["kind"]),
+    ])
+
   static let backlogLimits: MetricGroup = MetricGroup(
     title: "Replication backlog limits",
     note: "Only for namespaces with a limit. Every broker reports the region's totals, so do not sum across brokers.",

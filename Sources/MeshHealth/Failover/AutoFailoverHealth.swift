@@ -1,0 +1,156 @@
+import Election
+
+/// The automatic failover of one namespace, from the reports of its regions: an element of `autoFailover` in
+/// `meridian lag --json`. Its findings are what `lag`, `doctor` and the console say about it.
+struct AutoFailoverHealth: Encodable, Sendable, Equatable {
+  struct Decision: Encodable, Sendable, Equatable {
+    let voter: String
+    let atMs: Int64
+    let ageSeconds: Double
+    let kind: String
+    let text: String
+
+    var line: String { "\(Humanize.seconds(ageSeconds)) ago, \(voter): \(text)" }
+  }
+
+  private enum CodingKeys: CodingKey {
+    case namespace, mode, activeRegion, voters, eligibleStandbys, silentVoters, decisions
+  }
+
+  /// The alert `AutoFailoverTakeoverStuck` has the same limit.
+  private static let takeoverSeconds: Double = 30
+  /// How long a decision that was not carried out is a warning.
+  private static let warningSeconds: Double = 600
+
+  let namespace: String
+  let mode: ElectionPolicy.Mode
+  let activeRegion: String
+  let voters: [String]
+  let eligibleStandbys: [String]
+  let silentVoters: [String]
+  /// The newest first.
+  let decisions: [Decision]
+  private let latest: VoterReport
+  private let reports: [VoterReport]
+  private let withoutVote: [String]
+
+  /// The most urgent first, and then those with the latest decisions.
+  static func all(in statuses: [RegionStatus]) -> [AutoFailoverHealth] {
+    // Unrelated regions can have a namespace of the same name.
+    let groups: [[String]: [VoterReport]] = Dictionary(grouping: statuses.flatMap { $0.votes ?? [] }) {
+      [$0.namespace] + $0.policy.voters
+    }
+    let complete: [String] = statuses.filter { !$0.isTruncated && $0.isComplete }.map(\.region)
+    let ranked: [(rank: (Int, Double, String, String), health: AutoFailoverHealth)] = groups.values.compactMap {
+      guard let health = AutoFailoverHealth($0, complete: complete) else { return nil }
+      let urgency: Int = $0.map(\.urgency).max() ?? 0
+      let age: Double = health.decisions.first?.ageSeconds ?? .infinity
+      return ((-urgency, age, health.namespace, health.voters.joined(separator: ",")), health)
+    }
+    return ranked.sorted { $0.rank < $1.rank }.map(\.health)
+  }
+
+  /// - Parameter complete: the regions whose reports list all their votes.
+  private init?(_ all: [VoterReport], complete: [String]) {
+    let reports: [VoterReport] = all.sorted { $0.voter < $1.voter }
+    guard let latest = reports.max(by: { ($0.term, $0.revision) < ($1.term, $1.revision) }), !latest.isDisabled else {
+      return nil
+    }
+    (self.latest, self.reports, namespace, mode) = (latest, reports, latest.namespace, latest.policy.mode)
+    (activeRegion, voters, eligibleStandbys) = (latest.activeRegion, latest.policy.voters, latest.eligibleStandbys)
+    silentVoters = Set(reports.flatMap(\.silentVoters)).sorted()
+    withoutVote = latest.policy.regions.filter { name in
+      complete.contains(name) && !reports.contains { $0.voter == name }
+    }
+    decisions = reports.flatMap { report in
+      report.decisions.reversed().map {
+        Decision(voter: report.voter, atMs: $0.atMs, ageSeconds: $0.ageSeconds, kind: $0.kind, text: $0.text)
+      }
+    }.sorted { $0.ageSeconds < $1.ageSeconds }
+  }
+
+  /// Such as `enforcing, us is active, eu is eligible`.
+  var summary: String {
+    let standbys: String = eligibleStandbys.isEmpty ? "no standby" : eligibleStandbys.joined(separator: " and ")
+    return "\(mode == .off ? "turning off" : mode.rawValue), \(activeRegion) is active, "
+      + "\(standbys) \(eligibleStandbys.count > 1 ? "are" : "is") eligible"
+  }
+
+  var findings: [Finding] {
+    let all: [Finding] = service + absences + readiness + unusedDecisions
+    return all.isEmpty ? [Finding(.autoFailover, .ok, of: .init(namespace: namespace), summary)] : all
+  }
+
+  private var status: String { "`meridian failover status \(namespace)`" }
+
+  private var service: [Finding] {
+    let own: VoterReport? = reports.first { $0.voter == activeRegion && $0.term == latest.term }
+    if let takeover = own?.takeover ?? latest.takeover {
+      let text: String =
+        "\(activeRegion) has been taking over from \(takeover.from) for \(Humanize.seconds(takeover.ageSeconds))"
+      return [
+        finding(
+          takeover.ageSeconds > Self.takeoverSeconds ? .critical : .warning,
+          text + (takeover.problem.map { ": \($0)" } ?? ""), remedy: "Clients wait until it ends. See \(status).")
+      ]
+    }
+    guard own?.lacksLease == true else { return [] }
+    return [
+      finding(
+        .critical, "the active region \(activeRegion) has no lease, so it serves no clients",
+        remedy: "Restore its link to one of the other voters. See \(status).")
+    ]
+  }
+
+  private var absences: [Finding] {
+    let silent: [Finding] = silentVoters.map { name in
+      let askers: String = reports.filter { $0.silentVoters.contains(name) }.map(\.voter).joined(separator: " and ")
+      return finding(
+        .warning, "the voter \(name) does not answer \(askers)",
+        remedy: "The loss of another voter would stop the namespace. Start \(name), or repair its links.")
+    }
+    let empty: [Finding] = withoutVote.map {
+      finding(
+        .warning, "\($0) has no vote", remedy: "Repeat `meridian failover auto enable \(namespace)` with its options.")
+    }
+    let unknown: [Finding] = reports.filter { !$0.isLive }.map {
+      finding(
+        .unknown, "the leader broker of \($0.voter) did not report its vote", remedy: "Run `meridian health` there.")
+    }
+    return silent + empty + unknown
+  }
+
+  private var readiness: [Finding] {
+    var all: [Finding] = []
+    if eligibleStandbys.isEmpty {
+      all.append(
+        finding(
+          .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",
+          remedy: "A standby becomes eligible when it has caught up. Repair its link, or accept its gaps."))
+    }
+    if let seconds = reports.map(\.dampedSeconds).max(), seconds > 0 {
+      all.append(
+        finding(
+          .warning, "it has moved recently, and will not move by itself for \(Humanize.seconds(seconds))",
+          remedy: "`meridian failover run` still works."))
+    }
+    return all
+  }
+
+  private var unusedDecisions: [Finding] {
+    let recent: [Decision] = decisions.filter { $0.ageSeconds < Self.warningSeconds }
+    let observed: Decision? = mode == .observing ? recent.first { $0.kind == "observed" } : nil
+    let withheld: Decision? = recent.first { decision in
+      // A later decision of that voter supersedes it, and so does the return of a silent region.
+      decision.kind == "withheld" && recent.first { $0.voter == decision.voter } == decision
+        && (silentVoters.contains(activeRegion) || !decision.text.contains(ElectionCause.silence.explanation))
+    }
+    return [observed, withheld].compactMap { $0 }.map { finding(.warning, $0.line, remedy: "See \(status).") }
+  }
+
+  private func finding(_ severity: Finding.Severity, _ text: String, remedy: String) -> Finding {
+    Finding(
+      .autoFailover, severity, of: .init(namespace: namespace), "\(namespace): \(text)", remedy: remedy,
+      headline: "\(namespace): \(text)")
+  }
+}

@@ -1,0 +1,66 @@
+import Election
+import Failover
+
+/// What a region reports about its vote on one namespace. It is smaller than ``AutoFailoverState``, because regions
+/// exchange it every second, and it has ages instead of times, so that no two regions' clocks are compared.
+package struct VoterReport: Codable, Sendable, Equatable {
+  struct Decision: Codable, Sendable, Equatable {
+    let atMs: Int64
+    let ageSeconds: Double
+    let kind: String
+    let text: String
+  }
+
+  struct Takeover: Codable, Sendable, Equatable {
+    let from: String
+    let ageSeconds: Double
+    let problem: String?
+  }
+
+  private static let keptDecisions: Int = 3
+  private static let keptDecisionSeconds: Double = 86_400
+
+  let namespace: String
+  let voter: String
+  let policy: ElectionPolicy
+  let activeRegion: String
+  let term: Term
+  let revision: Int64
+  let eligibleStandbys: [String]
+  let silentVoters: [String]
+  /// True if this is the active region, and its clients wait for a lease.
+  let lacksLease: Bool
+  let dampedSeconds: Double
+  let takeover: Takeover?
+  let decisions: [Decision]
+  /// Whether the region's leader broker answered. If not, only the stored vote is known.
+  let isLive: Bool
+  let isDisabled: Bool
+
+  package init(_ state: AutoFailoverState, isLive: Bool = true, nowMs: Int64) {
+    func age(_ atMs: Int64) -> Double { max(0, Double(nowMs) - Double(atMs)) / 1000 }
+    (namespace, voter, policy, activeRegion) = (state.namespace, state.voter, state.policy, state.activeRegion)
+    (term, revision, eligibleStandbys) = (state.term, state.revision, state.eligibleStandbys)
+    (silentVoters, lacksLease) = (state.silentVoters, isLive && state.lacksLease)
+    (self.isLive, isDisabled, dampedSeconds) = (isLive, state.isDisabled, Double(state.dampedForMs / 1000))
+    takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }
+    decisions = state.decisions.suffix(Self.keptDecisions)
+      .map { Decision(atMs: $0.atMs, ageSeconds: age($0.atMs), kind: $0.kind, text: $0.text) }
+      .filter { $0.ageSeconds < Self.keptDecisionSeconds }
+  }
+
+  /// Decides which reports are kept when not all of them fit.
+  var urgency: Int {
+    if isDisabled { return 0 }
+    if lacksLease || takeover != nil { return 4 }
+    if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 { return 3 }
+    return decisions.contains { ["observed", "withheld"].contains($0.kind) } ? 2 : 1
+  }
+}
+
+extension AutoFailoverState {
+  /// Whether this is the active region, and it should have a lease but has none.
+  package var lacksLease: Bool {
+    voter == activeRegion && needsLease && leaseLeftMs <= 0 && takeover == nil && successor == nil
+  }
+}
