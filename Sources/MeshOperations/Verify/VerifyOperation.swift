@@ -83,7 +83,9 @@ package struct VerifyOperation: MeshOperation {
     let peers: [String] = answers.all.flatMap { ($0.listing.destinations ?? []) + $0.sources }
     let absent: Set<String> = Set(peers.filter { answers[$0] == nil }).subtracting(excluded)
     guard requiresAll || answers.all.isEmpty else { return absent.sorted() }
+    let witnesses: [String] = answers.all.flatMap(\.witnesses)
     let failed: Set<String> = Set(regions.selected.map(\.label)).intersection(answers.failures.keys)
+      .subtracting(witnesses + witnesses.flatMap(answers.urls))
     return absent.union(failed.subtracting(absent.union(excluded).flatMap(answers.urls))).sorted()
   }
 }

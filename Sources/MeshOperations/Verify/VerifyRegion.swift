@@ -16,6 +16,8 @@ final class VerifyRegion: RegionAnswer, VerifySite {
   let adminURLs: [String: [String]]
   /// The joined regions that report replicating the namespace to it.
   let sources: [String]
+  /// The witnesses that it knows, which have nothing to compare.
+  let witnesses: [String]
   /// Set when retries did not help, so that the remaining topics do not each wait for a region that is down.
   private let outage: NIOLockedValueBox<AdminClientError?> = NIOLockedValueBox(nil)
 
@@ -45,6 +47,7 @@ final class VerifyRegion: RegionAnswer, VerifySite {
     // A tenant admin may not read the reports, and finds the other regions through contexts.
     let reports: MeshReports? = try? await probe.get(AdminPath.meridian(["mesh", "reports"]), as: MeshReports.self)
     (self.listing, adminURLs) = (listing, reports?.adminUrls ?? [:])
+    witnesses = reports?.witnesses ?? []
     sources = (reports?.local.contacts ?? []).filter { topic == nil && $0.completeThroughMs["\(namespace)"] != nil }
       .map(\.origin.region).filter(listing.clusters.contains)
     client = try connect(listing.origin.region)

@@ -32,6 +32,32 @@ struct PolicyStoreTests {
     }
   }
 
+  @Test func aWitnessIsNoPlaceForMessages() async throws {
+    try await withStore { store, _ in
+      for name in ["ap", "eu"] { try await store.createCluster(name, ClusterData()) }
+      try await store.updateTenant("public", TenantInfo(allowedClusters: ["us", "eu"]))
+      #expect(await status { try await store.markWitness("eu") } == 412)
+      #expect(await status { try await store.markWitness("us") } == 412)
+      try await store.markWitness("ap")
+      #expect(store.clusters() == ["eu", "us"] && store.witnesses() == ["ap"])
+      let relay = RelayTopology(links: ["us": ["ap"], "ap": ["us"]])
+      let attempts: [() async throws -> Void] = [
+        { try await store.createTenant("acme", TenantInfo(allowedClusters: ["us", "ap"])) },
+        { try await store.setReplicationClusters(.publicDefault, ["us", "ap"]) },
+        { try await store.setAllowedClusters(.publicDefault, ["us", "ap"]) },
+        { try await store.setCanary(true, to: "ap") },
+        { _ = try await store.updateNamespace(.publicDefault) { $0.relay = relay } },
+      ]
+      for attempt in attempts {
+        let error = await #expect(throws: PolicyError.self) { try await attempt() }
+        #expect(error?.reason.contains("ap is a witness") == true)
+      }
+      try await store.deleteCluster("ap")
+      try await store.createCluster("ap", ClusterData())
+      #expect(store.clusters() == ["ap", "eu", "us"] && store.witnesses().isEmpty)
+    }
+  }
+
   @Test("A fresh region has its cluster, public and public/default; a second start changes nothing")
   func bootstrap() async throws {
     try await withStore { store, _ in

@@ -49,6 +49,7 @@ import Testing
       switch path[0] {
       case "clusters": regions[index].clusters[path[1]] = try body() as ClusterData
       case "peers": regions[index].peers[path[1]] = try body() as PeerRegion
+      case "witnesses": regions[index].witnesses?.append(path[1])
       case "tenants": regions[index].tenants[path[1]] = try body() as TenantInfo
       default:
         let name = try NamespaceName(tenant: path[1], localName: path[2])
@@ -66,6 +67,35 @@ import Testing
     }
     #expect(try JoinPlan(regions, namespaces: namespaces, relay: relay).changes.map(\.summary) == [])
     return plan
+  }
+
+  @Test func aWitnessGetsLinksAndNoNamespace() throws {
+    var regions = try ["us", "eu", "ap"].map { try region($0, ca: "ca-\($0)") }
+    regions[2].witnesses = ["ap"]
+    let error = #expect(throws: MeshError.self) { try JoinPlan(regions, namespaces: []) }
+    #expect(error?.description.contains("earlier release") == true)
+    (regions[0].witnesses, regions[1].witnesses) = ([], [])
+    #expect(throws: MeshError.self) { try JoinPlan(Array(regions[1...]), namespaces: [orders]) }
+    try join(&regions, [orders])
+    #expect(regions[0].witnesses == ["ap"] && regions[0].peers["ap"]?.namespaces == [])
+    #expect(regions[0].tenants["acme"]?.allowedClusters == ["us", "eu"])
+    #expect(regions[0].namespaces[orders]?.replicationClusters == ["us", "eu"])
+    #expect(regions[2].namespaces.isEmpty && regions[2].peers.keys.sorted() == ["eu", "us"])
+
+    // It has lost its disk, and made a new CA.
+    regions[2] = try region("ap", ca: "new")
+    regions[2].witnesses = ["ap"]
+    try join(&regions)
+    #expect(regions[1].peers["ap"]?.authorities.map(\.fingerprint) == ["new"])
+  }
+
+  @Test func aVoterCannotLeave() throws {
+    var us = LeavingRegion(name: "us", others: ["ap"], clusters: ["eu", "ap"])
+    us.namespaces[orders] = NamespacePolicies()
+    #expect(try LeavePlan([us], namespaces: []).changes.map(\.summary) == ["removed cluster ap"])
+    us.voters["acme/orders"] = ["us", "eu", "ap"]
+    let error = #expect(throws: MeshError.self) { try LeavePlan([us], namespaces: []) }
+    #expect(error?.description.contains("failover auto disable acme/orders") == true)
   }
 
   @Test func spokesKnowEachOtherByNameUntilTheyAreJoined() throws {
