@@ -84,7 +84,7 @@ public final class ClientRouter: Sendable {
   }
 
   /// Whether the namespace has automatic failover, and does not only observe.
-  private func needsLease(_ namespace: NamespaceName) -> Bool { verdict(in: namespace) != nil }
+  func needsLease(_ namespace: NamespaceName) -> Bool { verdict(in: namespace) != nil }
 
   /// Whether this region has lost the lease and knows no other active region. Clients must not be parked here: their URL may
   /// list the region that takes over.

@@ -79,7 +79,10 @@ extension ClientSession {
   func announceMigration(of kind: ClientAccess.Client, _ id: UInt64, in namespace: NamespaceName) {
     guard case .redirect(_, let address) = broker.router.clientAccess(to: namespace, for: kind) else { return }
     // With only the target in its URL, the client could never come back if the target were lost.
-    let keepsWayBack = library.keepsMigrationURL && !mayBeReplicator
+    let isElected: Bool = broker.router.needsLease(namespace)
+    let keepsWayBack: Bool = library.keepsMigrationURL && (isElected || !mayBeReplicator)
+    // Its next lookup is redirected instead, and it keeps its own URL.
+    if isElected, keepsWayBack, regionAddress == nil, !mayBeReplicator { return }
     sendMigration(of: kind, id, to: address, or: keepsWayBack ? regionAddress : nil)
   }
 

@@ -49,7 +49,8 @@ import TopicLog
       let broker = scene.region.broker
       var home = NamespaceHome()
       (home.region, home.epoch) = ("eu", 1)
-      home.address = BrokerAddress(ClusterData(brokerServiceUrl: "pulsar://eu:6650"))
+      home.address = BrokerAddress(
+        serviceURL: "pulsar://eu:6650", serviceURLTLS: "", webServiceURL: "", webServiceURLTLS: "")
       try await scene.region.policies.updateNamespace(.publicDefault) { [home] in $0.home = home }
       #expect(broker.router.isActive(.publicDefault))
       let policy = ElectionPolicy(regions: ["eu", "us"], witness: "w")

@@ -10,7 +10,8 @@ import Testing
   private static func home(_ region: String, epoch: Int = 1) -> NamespaceHome {
     var home = NamespaceHome()
     (home.region, home.epoch) = (region, epoch)
-    home.address = BrokerAddress(ClusterData(brokerServiceUrl: "pulsar://\(region):6650"))
+    home.address = BrokerAddress(
+      serviceURL: "pulsar://\(region):6650", serviceURLTLS: "", webServiceURL: "", webServiceURLTLS: "")
     return home
   }
 
