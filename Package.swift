@@ -270,7 +270,8 @@ let targets: [Target] = [
   tests(
     "GeoReplication",
     [
-      "Access", "Bookie", "Broker", "Catalog", "Failover", "Ledgers", "MetadataStore", "PulsarClient", "PulsarWire",
+      "Access", "Bookie", "Broker", "Catalog", "Election", "Failover", "Ledgers", "MetadataStore", "PulsarClient",
+      "PulsarWire",
       "JSONCoding", "LinkWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transport", "Verification",
     ] + ground),

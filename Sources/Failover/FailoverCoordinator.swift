@@ -4,7 +4,7 @@ import EventLoops
 /// Takes the regions of one namespace through a failover. It keeps no state, so any call can be interrupted and repeated.
 ///
 /// The target of a failover in progress stores the decision that ends it before any other region does. An activation and
-/// a cancellation can therefore never both succeed.
+/// a cancellation can therefore never both succeed. With automatic failover, the active region takes that place.
 package struct FailoverCoordinator: Sendable {
   package struct Options: Sendable {
     /// Whether to go on without the regions that cannot be reached or drained.
@@ -13,6 +13,10 @@ package struct FailoverCoordinator: Sendable {
     package var holds: Bool = false
     /// Where clients reach the target; nil for the URLs in its own cluster record.
     package var address: BrokerAddress?
+    /// With automatic failover: whether a target that may lack acknowledged messages can be elected.
+    package var acceptsLoss: Bool = false
+    /// With automatic failover: whether to turn elections off instead of asking the voters.
+    package var overrules: Bool = false
 
     package init() {}
   }
@@ -62,6 +66,14 @@ package struct FailoverCoordinator: Sendable {
   package func run(to target: String, _ options: Options = Options()) async throws -> Outcome {
     let survey = await survey()
     let state = try survey.check(to: target, isForced: options.isForced)
+    if let holder = survey.electedRegion {
+      let move = VotedMove(namespace: namespace, target: target, sites: sites, options: options, onEvent: onEvent)
+      guard options.isForced, options.overrules else { return try await run(move, from: holder, survey) }
+      try await move.overrule()
+      var plain: Options = options
+      plain.overrules = false
+      return try await run(to: target, plain)
+    }
     var (home, lost) = (survey.home, Set(survey.unreachable.keys))
     let isUndecided = home.mayHaveEnded(in: lost)
     if home.region == target, !isUndecided {
@@ -117,11 +129,65 @@ package struct FailoverCoordinator: Sendable {
     return outcome
   }
 
-  /// Gives up the failover in progress: the regions that served before it serve again. Its target must be reachable.
+  /// Only drains. The elected region activates itself.
+  private func run(_ move: VotedMove, from holder: String, _ survey: FailoverSurvey) async throws -> Outcome {
+    let (target, options, elected): (String, Options, String?) = (move.target, move.options, survey.electedTarget)
+    if holder == target, elected == nil {
+      if survey.home.transition != nil { try await onEvent(.cancelling) }
+      let next: NamespaceHome = survey.home.cancelling()
+      _ = try await conclude(options.address.map(next.changingAddress) ?? next, survey)
+      // Without a lease, the region is active in name only.
+      return try await announce(move.awaitActivation(within: .zero, failingAs: .refused), survey)
+    }
+    let isUnderWay: Bool = elected == target || holder == target
+    if let elected, !isUnderWay, !options.isForced {
+      throw FailoverError(.refused, "the voters are moving namespace \(namespace) to \(elected): try again afterwards")
+    }
+    try await move.prepare()
+    let own: AutoFailoverState? = survey.states[holder]?.auto
+    let drains: Bool = !isUnderWay && elected == nil && (!options.isForced || own?.leaseLeftMs ?? 0 > 0)
+    let isDrained: Bool = drains ? try await drain(holder, to: target, survey, options) : false
+    try await onEvent(.activating)
+    if drains || !isUnderWay && own?.takeover != nil && own?.successor == nil {
+      try await move.handOver(from: holder, isDrained: isDrained)
+    } else if !isUnderWay {
+      try await move.takeOver()
+    }
+    let home: NamespaceHome = try await move.awaitActivation(
+      within: stepTimeout, failingAs: drains ? .timedOut : .refused)
+    try await onEvent(.redirecting)
+    return try await announce(home, survey)
+  }
+
+  /// Returns whether `holder` has finished both steps.
+  private func drain(_ holder: String, to target: String, _ survey: FailoverSurvey, _ options: Options) async throws
+    -> Bool
+  {
+    let next: NamespaceHome = survey.home.beginning(to: target, nowMs: WallClock.nowMs())
+    if !options.isForced { try await sendSchemas(from: holder, before: next) }
+    try await onEvent(.draining)
+    let first: FailoverSurvey = await ask([holder]) {
+      try await $0.decide(.askingVoters(next, basedOn: survey.home), of: namespace)
+    }
+    guard try first.require(holder).home == next else { throw superseded(in: holder) }
+    _ = await ask(Set(survey.states.keys).subtracting([holder])) {
+      try await $0.decide(.askingVoters(next, basedOn: next), of: namespace)
+    }
+    let lost: Set<String> = Set(survey.unreachable.keys)
+    guard try await !step(next, without: lost, options).contains(holder) else { return false }
+    try await onEvent(.movingSubscriptions)
+    return try await !step(next.movingSubscriptions(), without: lost, options).contains(holder)
+  }
+
+  /// Gives up the failover in progress: the regions that served before it serve again. Its target must be reachable, or
+  /// with automatic failover the active region.
   package func cancel() async throws -> Outcome {
     let survey = await survey()
+    if let target = survey.electedTarget {
+      throw FailoverError(.refused, "the voters are already moving namespace \(namespace) to \(target)")
+    }
     if let target = survey.home.transition?.to {
-      try survey.require(target)
+      try survey.require(survey.electedRegion ?? target)
       try await onEvent(.cancelling)
     }
     return try await conclude(survey.home.cancelling(), survey)
@@ -131,6 +197,7 @@ package struct FailoverCoordinator: Sendable {
   package func release() async throws -> Outcome {
     let survey = await survey()
     try survey.requireNoHold()
+    try survey.requireNoElections(of: namespace)
     let next = survey.home.releasing(unreachable: Set(survey.unreachable.keys), nowMs: WallClock.nowMs())
     return try await conclude(next, survey)
   }
@@ -221,7 +288,8 @@ package struct FailoverCoordinator: Sendable {
   /// Stores and announces a decision that needs no draining.
   private func conclude(_ next: NamespaceHome, _ survey: FailoverSurvey) async throws -> Outcome {
     try next.validate()
-    let candidates = [survey.home.transition?.to, survey.home.region].compactMap { $0 } + survey.states.keys.sorted()
+    let preferred: [String?] = [survey.electedRegion, survey.home.transition?.to, survey.home.region]
+    let candidates: [String] = preferred.compactMap { $0 } + survey.states.keys.sorted()
     guard let region = candidates.first(where: { survey.states[$0] != nil }) else {
       throw FailoverError(.unreachable, "no region is reachable: \(Self.describe(survey.unreachable))")
     }

@@ -14,9 +14,15 @@ package protocol FailoverSite: Sendable {
   func discardHeld(of namespace: NamespaceName) async throws -> FailoverState
   /// Sends a page of schema histories to the target. Returns whether it was the last.
   func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool
+  /// Gives an order to the region as a voter of automatic failover.
+  func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer
 }
 
 extension FailoverSite {
+  package func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
+    throw FailoverError(.unreachable, "the region cannot be asked as a voter")
+  }
+
   /// A region that cannot be asked sends all its histories in the last step.
   package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool { true }
 }
@@ -25,6 +31,8 @@ extension FailoverSite {
 package struct FailoverDecision: Codable, Hashable, Sendable {
   package var home: NamespaceHome
   package var basedOn: NamespaceHome
+  /// True if the command will leave the activation to the voters of automatic failover.
+  package var asksVoters: Bool?
 
   package init(_ home: NamespaceHome, basedOn: NamespaceHome) { (self.home, self.basedOn) = (home, basedOn) }
 }

@@ -24,6 +24,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case orderTurn = 20
   case owedEntries = 21
   case election = 25
+  case failover = 26
 }
 
 /// A request that one region sends to another over a link.

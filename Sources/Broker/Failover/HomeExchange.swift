@@ -187,9 +187,17 @@ final class HomeExchange: Sendable {
   {
     try home.validate()
     let present: NamespaceHome = broker.resolver.home(of: namespace)
+    if let vote = broker.context.votes.vote(of: namespace),
+      HomeRules(of: namespace, in: broker.policies.localCluster, vote: vote)
+        .refusal(of: home, over: present, asksVoters: true) != nil
+    {
+      // Usually the record has only overtaken its mandate, which brings it again.
+      return broker.mandateFollower.noteRefused(home, of: namespace)
+    }
     guard let next = present.learning(home, in: broker.policies.localCluster, nowMs: WallClock.nowMs()) else { return }
     try await broker.failover.store(
-      next, of: namespace, basedOn: next == home ? nil : present, learnedFrom: region, isCopy: next == home)
+      next, of: namespace, basedOn: next == home ? nil : present, learnedFrom: region, isCopy: next == home,
+      asksVoters: true)
   }
 
   // MARK: Answering

@@ -1,5 +1,6 @@
 import Access
 import Catalog
+import Election
 import Failover
 import FoundationEssentials
 import Inputs
@@ -83,6 +84,12 @@ package struct Migration: Sendable {
     return staying
   }
 
+  /// The planned failover with which a namespace with automatic failover returns to its preferred region.
+  func failBack(_ namespace: NamespaceName, to target: String) async throws {
+    try await requireMovable(namespace, to: target)
+    try await run(namespace, to: target, FailoverCoordinator.Options())
+  }
+
   /// Clients may reach a cluster at other URLs than links do, so URLs that match no cluster stand for the only destination.
   private func target(at url: ClusterUrl?, among destinations: Set<String>) throws -> (String, BrokerAddress?) {
     func address(_ cluster: String) -> BrokerAddress { BrokerAddress(policies.cachedCluster(cluster) ?? ClusterData()) }
@@ -141,18 +148,26 @@ package struct Migration: Sendable {
   private func move(_ namespace: NamespaceName, to target: String, at address: BrokerAddress?) async throws {
     var options = FailoverCoordinator.Options()
     options.address = if let address { address } else { try await clientAddress(of: target, in: namespace) }
+    try await run(namespace, to: target, options)
+    try await setFlag(true, namespace)
+  }
+
+  private func run(_ namespace: NamespaceName, to target: String, _ options: FailoverCoordinator.Options) async throws {
     let coordinator = coordinator(namespace, target: target)
     do {
       _ = try await coordinator.run(to: target, options)
     } catch let error as FailoverError {
-      if error.kind == .timedOut {
+      if error.kind == .timedOut || error.kind == .unreachable && hasVoters(namespace) {
         await broker.context.logger.attempt("cancel the migration of \(namespace)") {
           _ = try await coordinator.cancel()
         }
       }
       throw BrokerError(.preconditionFailed, "Cannot migrate namespace \(namespace): \(error)")
     }
-    try await setFlag(true, namespace)
+  }
+
+  private func hasVoters(_ namespace: NamespaceName) -> Bool {
+    broker.context.votes.vote(of: namespace)?.mandate.needsLease == true
   }
 
   private func end(_ namespace: NamespaceName) async throws {
@@ -177,7 +192,10 @@ package struct Migration: Sendable {
   private func coordinator(_ namespace: NamespaceName, target: String) -> FailoverCoordinator {
     var sites: [String: any FailoverSite] = [policies.localCluster: broker.failover]
     for region in broker.resolver.destinations(of: namespace) {
-      sites[region] = LinkedSite(region: region, target: target, broker: broker)
+      sites[region] =
+        hasVoters(namespace)
+        ? LinkedRegion(region: region, replication: broker.replication)
+        : LinkedSite(region: region, target: target, broker: broker)
     }
     var coordinator = FailoverCoordinator(namespace, sites: sites)
     coordinator.stepTimeout = .seconds(10)

@@ -1,6 +1,8 @@
 import Access
 import Bytes
 import Catalog
+import Election
+import EventLoops
 import Failover
 import LinkWire
 import Ownership
@@ -9,13 +11,18 @@ import TopicLog
 import Topics
 
 /// A region's side of a failover. Any broker answers for the region, by asking all the others.
-package struct RegionFailover: FailoverSite {
+package struct RegionFailover: TakeoverSite {
   private static let reasonsShown: Int = 3
 
   let broker: Broker
 
   package var refill: (any RefillSite)? { broker.refill }
   private var local: String { broker.policies.localCluster }
+
+  /// Where clients reach this region.
+  var address: BrokerAddress {
+    broker.initialConfiguration.publicAddress ?? BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData())
+  }
 
   /// The namespaces that are replicated or have failed over.
   package var states: [FailoverState] {
@@ -25,14 +32,24 @@ package struct RegionFailover: FailoverSite {
 
   package func state(of namespace: NamespaceName) async throws -> FailoverState {
     try await broker.clientGate.refresh()
-    return state(of: namespace, try await storedHome(of: namespace))
+    // The vote first: a record that is older than the vote would look like an unfinished failover.
+    var auto: AutoFailoverState?
+    if let vote = broker.context.votes.vote(of: namespace) {
+      auto =
+        (try? await broker.elector.state(of: namespace))
+        ?? AutoFailoverState(namespace: namespace.description, voter: local, vote: vote)
+    }
+    var state: FailoverState = state(of: namespace, try await storedHome(of: namespace))
+    state.auto = auto
+    return state
   }
 
   package func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
     state(
       of: namespace,
       try await store(
-        decision.home, of: namespace, basedOn: decision.basedOn, isCopy: decision.home == decision.basedOn))
+        decision.home, of: namespace, basedOn: decision.basedOn, isCopy: decision.home == decision.basedOn,
+        asksVoters: decision.asksVoters == true))
   }
 
   package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
@@ -98,6 +115,54 @@ package struct RegionFailover: FailoverSite {
       problems: part.pending)
   }
 
+  // MARK: Automatic failover
+
+  package func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
+    try await broker.autoFailover.obey(order, in: namespace)
+  }
+
+  package func fence(_ term: Term, in namespace: NamespaceName) async throws -> FailoverState {
+    // The winner's mandate may still be on its way to this region's leader.
+    let deadline: NIODeadline = .now() + .seconds(2)
+    while try await broker.context.votes.refresh(namespace)?.mandate.version.term ?? 0 < term {
+      guard .now() < deadline else { throw BrokerError.notReady("Region \(local) has not heard of term \(term)") }
+      try await pause(for: .milliseconds(25))
+    }
+    guard broker.context.votes.vote(of: namespace)?.isLost == false else {
+      throw BrokerError(.preconditionFailed, "Region \(local) has lost its vote, and may have lost messages too")
+    }
+    try await refreshBrokers(namespace)
+    return state(of: namespace, try await storedHome(of: namespace))
+  }
+
+  package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
+    guard topics.count <= TakeoverRun.topicsPerCall, topics.allSatisfy({ $0.namespace == namespace }) else {
+      throw BrokerError.badRequest(
+        "Invalid topics: expected at most \(TakeoverRun.topicsPerCall) of namespace \(namespace)")
+    }
+    return await topics.concurrentMap(atOnce: 64) {
+      (try? await SavedWatermarks(of: $0, in: broker.context.metadata)) ?? .unknown
+    }
+  }
+
+  /// Returns when every broker with a session has applied the stored vote.
+  func refreshBrokers(_ namespace: NamespaceName) async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      group.addTask { try await broker.leases.refresh(namespace) }
+      for other in broker.ownership?.others ?? [] {
+        group.addTask { let _: Bool = try await broker.peers.ask(other, .refreshLease(namespace: namespace)) }
+      }
+    }
+    try broker.ownership?.requireSession()
+  }
+
+  /// Throws if this region could not tell clients where it is after an election.
+  func requireAddress() throws(PolicyError) {
+    do { try NamespaceHome().activating(local, at: address, nowMs: 0).validate() } catch {
+      throw PolicyError(.preconditionFailed, "Region \(local) has no address for clients: set publicServiceUrls")
+    }
+  }
+
   // MARK: Divergence
 
   /// In the region that took over. A topic without a cut had nothing from the lost region.
@@ -150,18 +215,45 @@ package struct RegionFailover: FailoverSite {
     try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
   }
 
-  /// Returns the record that holds afterwards.
+  /// Returns the record that holds afterwards. Throws if the voters of automatic failover do not allow the change.
   @discardableResult
   func store(
     _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil,
-    learnedFrom peer: String? = nil, isCopy: Bool = false
+    learnedFrom peer: String? = nil, isCopy: Bool = false, asksVoters: Bool = false
+  ) async throws -> NamespaceHome {
+    while let vote = broker.context.votes.vote(of: namespace), !vote.mandate.isDisabled {
+      try next.validate()
+      let present: NamespaceHome = try await storedHome(of: namespace)
+      guard next > present, present <= base ?? present else { return present }
+      let rules: HomeRules = HomeRules(of: namespace, in: local, vote: vote)
+      if let refusal = rules.refusal(of: next, over: present, asksVoters: asksVoters) {
+        throw PolicyError(.preconditionFailed, "Cannot change the failover state: \(refusal)")
+      }
+      // Based on the record that was judged.
+      let home: NamespaceHome = try await write(next, of: namespace, basedOn: present, from: peer, isCopy: isCopy)
+      if home >= next { return home }
+    }
+    return try await write(next, of: namespace, basedOn: base, from: peer, isCopy: isCopy)
+  }
+
+  /// For the changes that the voters have decided.
+  @discardableResult
+  func storeForVoters(
+    _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil, isCopy: Bool = false
+  ) async throws -> NamespaceHome {
+    try await write(next, of: namespace, basedOn: base, from: nil, isCopy: isCopy, source: "automatic failover")
+  }
+
+  private func write(
+    _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome?, from peer: String?, isCopy: Bool,
+    source: String = "admin API"
   ) async throws -> NamespaceHome {
     let (home, isChanged) = try await broker.policies.advanceHome(
       of: namespace, to: next, basedOn: base, isCopy: isCopy)
     guard isChanged else { return home }
     broker.context.logger.info(
       "failover state changed",
-      metadata: ["namespace": "\(namespace)", "state": home.summary, "source": peer ?? "admin API"])
+      metadata: ["namespace": "\(namespace)", "state": home.summary, "source": peer ?? source])
     if let peer {
       var link: Principal = Principal()
       link.peerRegion = peer
@@ -179,9 +271,7 @@ package struct RegionFailover: FailoverSite {
 
   private func state(of namespace: NamespaceName, _ home: NamespaceHome, pending: [String] = []) -> FailoverState {
     var state = FailoverState(
-      namespace: namespace.description, region: local, home: home,
-      address: broker.initialConfiguration.publicAddress
-        ?? BrokerAddress(broker.policies.cachedCluster(local) ?? ClusterData()),
+      namespace: namespace.description, region: local, home: home, address: address,
       destinations: broker.resolver.destinations(of: namespace).sorted())
     state.pulsarClusters = state.destinations.filter { broker.homeExchange.isPulsar($0, broker.replication.messenger) }
     state.pending = pending

@@ -64,6 +64,8 @@ package enum BrokerRequest: Codable, Sendable {
   case loan(request: LoanRequest)
   /// For the leader.
   case elector(request: ElectorRequest)
+  /// Applies the stored vote on a namespace to its own topics.
+  case refreshLease(namespace: NamespaceName)
 }
 
 /// How a broker reaches the others.

@@ -34,6 +34,9 @@ package struct PeerResponder: Sendable {
       return await ClientArrivals(of: broker).ownClients(of: namespace, minimumAgeMs: ageMs)
     case .refill(let namespace): return try await broker.refill.applyOrder(of: namespace)
     case .elector(let request): return try await broker.elector.answer(request)
+    case .refreshLease(let namespace):
+      try await broker.leases.refresh(namespace)
+      return true
     case .loan(let request): return try broker.leases.loans.lend(request)
     case .standbys(let question): return await StandbyInspector(broker: broker).answer(question)
     case .finish(let deletion):

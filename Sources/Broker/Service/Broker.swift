@@ -19,6 +19,8 @@ public final class Broker: Sendable {
   let idleTopics: IdleTopics
   package let linkInbox: LinkInbox = LinkInbox()
   let homeExchange: HomeExchange
+  let mandateFollower: MandateFollower = MandateFollower()
+  private let promotions: Promotions = Promotions()
   let limits: BrokerLimits
   package let counters: BrokerCounters = BrokerCounters()
   package let sessions: ClientSessions = ClientSessions()
@@ -191,6 +193,8 @@ public final class Broker: Sendable {
   /// The failover operations of this broker's region.
   package var failover: RegionFailover { RegionFailover(broker: self) }
 
+  package var autoFailover: AutoFailover { AutoFailover(broker: self) }
+
   /// The refill operations of this broker's region.
   package var refill: RegionRefill { RegionRefill(broker: self) }
 
@@ -213,6 +217,8 @@ public final class Broker: Sendable {
     let offset: Int64 = Int64(configuration.incarnation % 1_000_000) * 1000
     sessions.start(producerNamePrefix: "\(configuration.clusterName)-\(offset + life)")
     let standbys: StandbyWatch = StandbyWatch(of: self)
+    mandateFollower.prepare(self)
+    promotions.prepare(self)
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
     try await clientGate.load()
@@ -271,6 +277,7 @@ public final class Broker: Sendable {
     linkInbox.register(LinkSchemaClaim.self) { try await self.schemaExchange.receive($0, from: $1) }
     linkInbox.register(LinkClientQuery.self) { try await ClientQueryReceiver(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkTopicOwner.self) { try await self.router.receive($0, from: $1) }
+    linkInbox.register(LinkFailover.self) { try await FailoverCallReceiver(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkElection.self) { try await self.elector.receive($0, from: $1) }
     linkInbox.register(LinkGlobalPolicies.self) { try await self.globalPolicies.receive($0, from: $1) }
   }
@@ -290,7 +297,11 @@ public final class Broker: Sendable {
     let maintenance: Task<Void, Never> = Task(on: group.next()) { await jobs.keepIdleTopics() }
     let homes: Task<Void, Never> = Task(on: group.next()) { [weak self] in
       guard let self else { return }
-      await homeExchange.run(self)
+      await withDiscardingTaskGroup { tasks in
+        tasks.addTask { await self.mandateFollower.run(self) }
+        tasks.addTask { await self.promotions.run(self) }
+        await homeExchange.run(self)
+      }
     }
     let courier: SchemaCourier = SchemaCourier(context: context, replication: replication, exchange: schemaExchange)
     let schemaSync: Task<Void, Never> = Task(on: group.next()) { await courier.run() }

@@ -17,6 +17,9 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     package var to: String
     package var step: Step
     package var sinceMs: Int64
+    /// With automatic failover, the term in which the drained region has decided to hand over. From then on, only the
+    /// voters end the failover.
+    package var handoverTerm: Int64?
 
     package init(to: String, step: Step, sinceMs: Int64) { (self.to, self.step, self.sinceMs) = (to, step, sinceMs) }
   }
@@ -138,7 +141,7 @@ extension NamespaceHome: Comparable {
 
   /// The step, and then all other fields, so that regions agree even on records that were written concurrently.
   private var details: [String] {
-    let step = transition?.step == .movingSubscriptions ? "2" : "1"
+    let step = transition?.handoverTerm.map { "3.\($0)" } ?? (transition?.step == .movingSubscriptions ? "2" : "1")
     let fixed: [String] = [step, previous ?? "", takeover?.lateMessages.rawValue ?? ""]
     return fixed + (address?.urls ?? []) + (takeover?.regions ?? [])
   }

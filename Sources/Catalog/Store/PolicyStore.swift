@@ -17,6 +17,7 @@ public final class PolicyStore: Sendable {
   package let defaultBundles: ManagedAtomic<Int> = ManagedAtomic(PolicyStore.defaultNumberOfNamespaceBundles)
   /// Changes with ``cachedPauses``, so that senders can check for a change without the lock.
   package let pauseRevision: ManagedAtomic<Int> = ManagedAtomic(0)
+  package let voterGuards: VoterGuards = VoterGuards()
   private let logger: Logger
 
   private struct State: Sendable {
@@ -279,6 +280,7 @@ public final class PolicyStore: Sendable {
         before = present?.version
         let value = try present.map { try decoded(Value.self, from: $0) }
         result = try transform(value)
+        try voterGuards.check(result, insteadOf: value, at: key, in: localCluster)
         guard let changed = result else { return nil }
         let bytes: [UInt8] = try PolicyJSON.encode(changed)
         try RecordRoom.check(bytes, insteadOf: present?.value.count ?? 0, at: key, room: { room() })

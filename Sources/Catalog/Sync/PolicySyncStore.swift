@@ -132,9 +132,13 @@ package struct PolicySyncStore: Sendable {
   ) async throws -> Outcome {
     try requireEnabled(namespace, with: region)
     let nowMs: Int64 = WallClock.nowMs()
-    let valid: [PolicyEntry] = entries.filter { $0.stamp.isValid(nowMs: nowMs) }
-    let invalid: [(key: String, reason: String)] = entries.filter { !$0.stamp.isValid(nowMs: nowMs) }.map {
-      (key: $0.key, reason: "Policy sync entry \($0.key.shown) has an invalid timestamp")
+    var (valid, invalid): ([PolicyEntry], [(key: String, reason: String)]) = ([], [])
+    for entry in entries {
+      let reason: String? =
+        entry.stamp.isValid(nowMs: nowMs)
+        ? votersRefusal(of: entry, in: namespace, topic: topic)
+        : "Policy sync entry \(entry.key.shown) has an invalid timestamp"
+      if let reason { invalid.append((key: entry.key, reason: reason)) } else { valid.append(entry) }
     }
     var outcome: Outcome = ([], [], [])
     func merge<Policies>(into record: inout SyncedRecord<Policies>) {
@@ -160,6 +164,17 @@ package struct PolicySyncStore: Sendable {
   }
 
   // MARK: Inside
+
+  /// Judged one by one, so that an entry that would break automatic failover does not keep out the others.
+  private func votersRefusal(of entry: PolicyEntry, in namespace: NamespaceName, topic: TopicName?) -> String? {
+    guard topic == nil, let rules = store.voterGuards[namespace], let old = store.cachedPolicies(for: namespace),
+      entry.key == "replicationQuorum"
+    else { return nil }
+    var merged: SyncedRecord<NamespacePolicies> = old.synced(in: cluster)
+    _ = merged.merge([entry])
+    do { try rules.check(NamespacePolicies(merged), insteadOf: old) } catch { return error.reason }
+    return nil
+  }
 
   private func peers(of namespace: NamespaceName, _ policies: NamespacePolicies) -> [String] {
     guard let regions = policies.policySync?.regions, !regions.isEmpty else { return [] }

@@ -27,6 +27,13 @@ struct FailoverRunCommand: AsyncParsableCommand {
   @OptionGroup var target: FailoverTarget
   @Flag(help: "With --force: hold back the messages that were left behind, instead of delivering them late.")
   var hold: Bool = false
+  @Flag(help: "With --force and automatic failover: elect the region although it may lack acknowledged messages.")
+  var allowLoss: Bool = false
+  @Flag(
+    help: ArgumentHelp(
+      "With --force: turn automatic failover off instead of asking its voters.",
+      discussion: "Only if both other voters are lost. If they are merely cut off, two regions serve."))
+  var withoutMajority: Bool = false
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Flag(help: "Show the plan and the steps without changing anything.") var dryRun: Bool = false
   @Flag(help: "Continue even if the plan reports problems, such as consumers that would skip messages.")
@@ -42,6 +49,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard target.force || !hold else { throw ValidationError("--hold needs --force") }
+    guard target.force || !allowLoss else { throw ValidationError("--allow-loss needs --force") }
+    guard target.force || !withoutMajority else { throw ValidationError("--without-majority needs --force") }
   }
 
   func run() async throws {
@@ -54,6 +63,7 @@ struct FailoverRunCommand: AsyncParsableCommand {
     let operations: [FailoverOperation] = try target.operations(scope, in: mesh) {
       ($0.stepTimeout, $0.ignoresProblems) = (stepTimeout, ignoreProblems)
       ($0.holds, $0.toleratesMissedHold) = (hold, scope.all)
+      ($0.acceptsLoss, $0.overrules) = (allowLoss, withoutMajority)
     }
     let say: @Sendable ([String]) -> Void = { [isJSON = options.json] lines in
       for line in lines { isJSON ? Output.note(line + "\n") : print(line) }

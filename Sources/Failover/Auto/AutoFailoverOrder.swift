@@ -16,6 +16,8 @@ package struct AutoFailoverOrder: Codable, Hashable, Sendable {
     case overrule
     /// For each voter, once elections are off.
     case forget
+    /// For the target of a manual failover, before its election, with `holds`, `acceptsLoss` and `address`.
+    case prepare
   }
 
   package var action: Action
@@ -28,6 +30,10 @@ package struct AutoFailoverOrder: Codable, Hashable, Sendable {
   package var isDrained: Bool?
   /// For `takeOver`: the standby need not be eligible.
   package var acceptsLoss: Bool?
+  /// For `prepare`: whether to hold back the messages that are left behind.
+  package var holds: Bool?
+  /// For `prepare`: where clients reach the target.
+  package var address: BrokerAddress?
 
   package init(_ action: Action) { self.action = action }
 }

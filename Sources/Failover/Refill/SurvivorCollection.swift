@@ -13,6 +13,8 @@ struct SurvivorCollection: Sendable {
   /// How long to wait for a link, or at a barrier that another survivor may remove.
   private let patience: TimeAmount
   private let onEvent: @Sendable (FailoverCoordinator.Event) async throws -> Void
+  /// Those of a source's topics in which the target is known to lack nothing. They are not loaded.
+  var complete: @Sendable (_ topics: [TopicName], _ source: String) async -> Set<TopicName> = { _, _ in [] }
 
   init(
     namespace: NamespaceName, target: String, sites: [String: any RefillSite], deadline: NIODeadline,
@@ -44,7 +46,10 @@ struct SurvivorCollection: Sendable {
       return failures + ["\(target): \(error)"]
     }
     for (region, (topics, problem)) in await inEach(sources, { await start(order, in: $0) }) {
-      for topic in topics.stored + topics.loaded { holders[topic, default: [:]][region] = 0 }
+      let skipped: Set<TopicName> = await complete(Set(topics.stored).subtracting(topics.loaded).sorted(), region)
+      for topic in topics.stored + topics.loaded where !skipped.contains(topic) {
+        holders[topic, default: [:]][region] = 0
+      }
       loaded.formUnion(topics.loaded)
       if let problem { failures.append("\(region): \(problem)") }
     }

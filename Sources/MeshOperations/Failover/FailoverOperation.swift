@@ -20,6 +20,10 @@ package struct FailoverOperation: MeshOperation {
   package var isForced: Bool = false
   /// Whether to hold back the messages that those regions have not delivered.
   package var holds: Bool = false
+  /// With automatic failover: whether a target that may lack acknowledged messages can be elected.
+  package var acceptsLoss: Bool = false
+  /// With automatic failover: whether to turn elections off instead of asking the voters.
+  package var overrules: Bool = false
   /// Whether to run although the namespace has already failed over without a hold, as one of many can have.
   package var toleratesMissedHold: Bool = false
   package var ignoresProblems: Bool = false
@@ -76,6 +80,7 @@ package struct FailoverOperation: MeshOperation {
     let coordinator: FailoverCoordinator = coordinator(of: plan, progress: progress)
     var options: FailoverCoordinator.Options = FailoverCoordinator.Options()
     (options.isForced, options.holds, options.address) = (isForced, holds, plan.address)
+    (options.acceptsLoss, options.overrules) = (acceptsLoss, overrules)
     let clients: MovedClients = try await MovedClients(leavingIn: plan, mesh)
     let outcome: FailoverCoordinator.Outcome
     do {

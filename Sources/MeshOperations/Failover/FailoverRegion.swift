@@ -67,6 +67,10 @@ extension RegionClient: FailoverSite {
     try await post(AdminPath.failover(namespace, "discard"))
   }
 
+  package func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
+    try await post(AdminPath.failover(namespace, "auto"), order)
+  }
+
   package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool {
     let body: [UInt8] = try PolicyJSON.encode(request)
     let reply: [UInt8]

@@ -36,12 +36,21 @@ package struct HomeOperation: MeshOperation {
     switch change {
     case .cancel:
       steps = ["Cancel the failover in progress", "Serve clients in the regions that were active before"]
-      if let target = survey.home.transition?.to, survey.states[target] == nil {
+      if let target = survey.electedTarget {
+        refusals = ["The voters are already moving the namespace to \(target). See `meridian failover status`."]
+      } else if let active = survey.electedRegion {
+        if survey.home.transition != nil, survey.states[active] == nil {
+          refusals = ["The active region \(active) must be reachable. If it is lost, the voters elect a standby."]
+        }
+      } else if let target = survey.home.transition?.to, survey.states[target] == nil {
         refusals = ["The target \(target) must be reachable. Force a failover to a surviving region instead."]
       }
     case .release:
       steps = ["Accept producers and consumers in every region"]
-      do { try survey.requireNoHold() } catch { refusals = [FailoverPlan.explain(error, namespace)] }
+      do throws(FailoverError) {
+        try survey.requireNoHold()
+        try survey.requireNoElections(of: namespace)
+      } catch { refusals = [FailoverPlan.explain(error, namespace)] }
     case .resetEpochs: steps = ["Start message ids at the lowest epoch again"]
     case .endHold(let discarding): steps = ["\(discarding ? "Discard" : "Replicate") the held messages"]
     }

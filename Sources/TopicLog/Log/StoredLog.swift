@@ -19,9 +19,12 @@ public struct StoredLog: Sendable {
     public var properties: [String: Int64]
     /// Whether entries are kept for a relay.
     package var hasRelayBacklog: Bool
+    /// What was saved together with the position.
+    package var attachment: [UInt8]?
     var markDelete: Position
 
     init(_ state: CursorState, in chain: LedgerChain) {
+      attachment = state.attachment
       markDelete = state.markDelete
       hasRelayBacklog = state.relay.flatMap { chain.first(after: $0.pin) } != nil
       backlogEntries = state.backlog(in: chain)

@@ -1,0 +1,90 @@
+import Catalog
+import Election
+import Failover
+import FoundationEssentials
+import LinkWire
+
+/// The body of a ``LinkFailover``. The names are on the wire: keep them.
+enum FailoverCall: Codable, Sendable {
+  case state
+  case fence(term: Term)
+  case decide(decision: FailoverDecision)
+  case settle(home: NamespaceHome)
+  case prepare(address: BrokerAddress?)
+  case watermarks(topics: [TopicName])
+  /// The steps of a collection, whose target is the sender.
+  case collectionState
+  case collect(order: RefillOrder)
+  case topics(after: TopicName?)
+  case progress(order: Int64, topics: [TopicName])
+}
+
+/// Another region of a namespace with automatic failover, reached over the link. It needs no admin credentials.
+struct LinkedRegion: TakeoverSite, RefillSite {
+  let region: String
+  let replication: ReplicationAccess
+
+  var refill: (any RefillSite)? { self }
+
+  func state(of namespace: NamespaceName) async throws -> FailoverState { try await ask(.state, namespace) }
+
+  func fence(_ term: Term, in namespace: NamespaceName) async throws -> FailoverState {
+    try await ask(.fence(term: term), namespace)
+  }
+
+  func decide(_ decision: FailoverDecision, of namespace: NamespaceName) async throws -> FailoverState {
+    try await ask(.decide(decision: decision), namespace)
+  }
+
+  func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
+    try await ask(.settle(home: home), namespace)
+  }
+
+  func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
+    guard order.action == .prepare else { throw Self.unsupported("Orders to a voter") }
+    return try await ask(.prepare(address: order.address), namespace)
+  }
+
+  func discardHeld(of namespace: NamespaceName) async throws -> FailoverState { throw Self.unsupported("Discards") }
+
+  func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
+    try await ask(.watermarks(topics: topics), namespace)
+  }
+
+  func refillState(of namespace: NamespaceName, to target: String) async throws -> RefillState {
+    try await ask(.collectionState, namespace)
+  }
+
+  func store(_ order: RefillOrder, in namespace: NamespaceName) async throws -> RefillState {
+    try await ask(.collect(order: order), namespace)
+  }
+
+  func removeOrder(_ id: Int64, in namespace: NamespaceName, restored incarnation: String?) async throws -> RefillState
+  {
+    throw Self.unsupported("Refills")
+  }
+
+  func refillTopics(in namespace: NamespaceName, after: TopicName?) async throws -> RefillListing {
+    try await ask(.topics(after: after), namespace)
+  }
+
+  func perform(_ steps: [RefillStep], in namespace: NamespaceName) async throws -> [RefillAnswer] {
+    guard case .progress(let order, nil)? = steps.first?.action, steps.allSatisfy({ $0.action == steps[0].action })
+    else {
+      throw Self.unsupported("Refills")
+    }
+    return try await ask(.progress(order: order, topics: steps.map(\.topic)), namespace)
+  }
+
+  private static func unsupported(_ what: String) -> BrokerError {
+    BrokerError(.unsupported, "\(what) need the admin API, and cannot be sent over a link")
+  }
+
+  private func ask<Value: Decodable>(_ call: FailoverCall, _ namespace: NamespaceName) async throws -> Value {
+    guard let messenger = replication.messenger else { throw BrokerError.notReady("This broker has no links") }
+    var request: LinkFailover = LinkFailover()
+    (request.namespace, request.body) = (namespace.description, Data(try PolicyJSON.encode(call)))
+    let reply: LinkFailover = try await messenger.request(request, to: region)
+    return try PolicyJSON.decode(Value.self, from: Array(reply.body), what: "answer of \(region)")
+  }
+}

@@ -1,0 +1,114 @@
+import Catalog
+import Election
+import EventLoops
+import Failover
+import Telemetry
+
+/// Carries out the elector's tasks `promote` and `failBack` in the leader, one at a time for each namespace. Thread-safe.
+final class Promotions: Sendable {
+  private typealias Order = (term: Term, sources: [String])
+
+  private struct State {
+    /// The latest order for each namespace whose promotion is running.
+    var promoting: [NamespaceName: Order] = [:]
+    var failingBack: Set<NamespaceName> = []
+  }
+
+  private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+  private let tasks: AsyncStream<(NamespaceName, ElectionTask<NamespaceHome>)>
+  private let newTasks: AsyncStream<(NamespaceName, ElectionTask<NamespaceHome>)>.Continuation
+
+  init() { (tasks, newTasks) = AsyncStream.makeStream() }
+
+  /// Before the elector starts.
+  func prepare(_ broker: Broker) {
+    broker.elector.handleTasks { [newTasks] in newTasks.yield(($0, $1)) }
+  }
+
+  /// Runs until it is cancelled.
+  func run(_ broker: Broker) async {
+    await withDiscardingTaskGroup { group in
+      for await (namespace, task) in tasks {
+        switch task {
+        case .promote(_, let term, let sources):
+          guard state.withLockedValue({ $0.promoting.updateValue((term, sources), forKey: namespace) == nil }) else {
+            continue
+          }
+          group.addTask { await self.promote(namespace, broker) }
+        case .failBack(let region):
+          guard state.withLockedValue({ $0.failingBack.insert(namespace).inserted }) else { continue }
+          group.addTask { await self.failBack(namespace, to: region, broker) }
+        case .catchUp: continue
+        }
+      }
+    }
+  }
+
+  /// The elector asks again only every few seconds, so a failed attempt is repeated here.
+  private func promote(_ namespace: NamespaceName, _ broker: Broker) async {
+    var known: String?
+    while !Task.isCancelled, let order = state.withLockedValue({ $0.promoting[namespace] }),
+      let mandate = Self.mandate(of: namespace, in: order.term, broker)
+    {
+      do {
+        try await takeOver(namespace, mandate, sources: order.sources, broker)
+        break
+      } catch {
+        let problem: String = "\(error)"
+        broker.elector.noteTakeoverProblem(problem, in: namespace)
+        if problem != known {
+          broker.context.logger.warning(
+            "failed to take over", metadata: ["namespace": "\(namespace)", "reason": problem])
+        }
+        await pauseUnlessCancelled(for: .milliseconds(known == nil ? 200 : 1000))
+        known = problem
+      }
+    }
+    broker.elector.noteTakeoverProblem(nil, in: namespace)
+    state.withLockedValue { $0.promoting[namespace] = nil }
+  }
+
+  /// Nil unless this broker leads a region that still has to finish the takeover of that term.
+  private static func mandate(of namespace: NamespaceName, in term: Term, _ broker: Broker) -> NamespaceMandate? {
+    guard broker.elector.view != nil, let vote = broker.context.votes.vote(of: namespace), vote.promised == term,
+      vote.mandate.version.term == term, vote.mandate.takeover != nil, vote.mandate.successor == nil
+    else { return nil }
+    return vote.mandate
+  }
+
+  private func takeOver(_ namespace: NamespaceName, _ mandate: NamespaceMandate, sources: [String], _ broker: Broker)
+    async throws
+  {
+    let term: Term = mandate.version.term
+    var others: [String: any TakeoverSite] = [:]
+    for region in mandate.policy.regions where region != mandate.holder {
+      others[region] = LinkedRegion(region: region, replication: broker.replication)
+    }
+    // Without a lease, the voters only follow a command that has already moved the namespace.
+    guard mandate.needsLease, var run = TakeoverRun(namespace, mandate, own: broker.failover, others: others) else {
+      return await broker.elector.report(.promoted(term: term, broker.resolver.home(of: namespace)), in: namespace)
+    }
+    let options: TakeoverOptions? = try await TakeoverOptions.read(of: namespace, in: broker.context)
+    (run.holds, run.acceptsLoss, run.address) = (options?.holds == true, options?.acceptsLoss == true, options?.address)
+    let decision: FailoverDecision = try await run.run(
+      sources: sources, silent: broker.elector.view?.silentVoters ?? [])
+    guard Self.mandate(of: namespace, in: term, broker) != nil else { return }
+    let home: NamespaceHome = try await broker.failover.storeForVoters(
+      decision.home, of: namespace, basedOn: decision.basedOn)
+    guard home >= decision.home, home.region == mandate.holder else {
+      throw BrokerError.notReady("the failover record has changed meanwhile")
+    }
+    await broker.elector.report(.promoted(term: term, home), in: namespace)
+    guard options != nil else { return }
+    await broker.context.logger.attempt("remove the options of the failover of \(namespace)") {
+      try await TakeoverOptions.remove(of: namespace, in: broker.context)
+    }
+  }
+
+  private func failBack(_ namespace: NamespaceName, to region: String, _ broker: Broker) async {
+    await broker.context.logger.attempt("fail namespace \(namespace) back to \(region)") {
+      try await Migration(broker: broker).failBack(namespace, to: region)
+    }
+    state.withLockedValue { _ = $0.failingBack.remove(namespace) }
+  }
+}

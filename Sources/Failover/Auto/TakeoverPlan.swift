@@ -1,0 +1,75 @@
+import Catalog
+import Election
+
+/// The decisions of the failover that follows an election. A value without I/O.
+package struct TakeoverPlan: Sendable {
+  private let winner: String
+  private let policy: ElectionPolicy
+  private let known: NamespaceHome
+  private let takeover: NamespaceMandate.Takeover
+
+  /// Nil if the holder has finished its takeover.
+  package init?(_ mandate: NamespaceMandate) {
+    guard let takeover = mandate.takeover else { return nil }
+    (winner, policy, known, self.takeover) = (mandate.holder, mandate.policy, mandate.home, takeover)
+  }
+
+  /// The region that served last.
+  package var from: String { takeover.from }
+
+  /// Each winner that did not finish may have used an epoch.
+  private var lastUsedEpoch: Int { known.epoch + Int(min(takeover.abandoned, Int64(NamespaceHome.epochsPerCycle))) }
+
+  /// Whether the winner is known to have everything of the region that served last.
+  private var isDrained: Bool { takeover.cause == .planned || from == winner }
+
+  /// Whether `home` is the activation of an earlier attempt.
+  package func isDone(in home: NamespaceHome) -> Bool { home.region == winner && home.epoch > lastUsedEpoch }
+
+  /// The regions that are worth waiting for.
+  /// - Parameter sources: those that are known to have stored the winner's term.
+  package func contacts(sources: [String], silent: Set<String>) -> [String] {
+    policy.regions.filter { region in
+      guard region != winner, sources.contains(region) || !silent.contains(region) else { return false }
+      guard region == from else { return true }
+      // With a witness, a drained region has nothing more to give.
+      if isDrained { return policy.witness == nil }
+      return takeover.cause != .silence || sources.contains(region)
+    }
+  }
+
+  /// Whether the region that served last should first send its backlog and its acknowledgements.
+  package func drains(fenced: Set<String>) -> Bool { !isDrained && fenced.contains(from) }
+
+  /// The regions whose messages the winner may lack.
+  /// - Parameter fenced: the regions in which every broker has applied the winner's term.
+  package func lost(fenced: Set<String>, hasDrained: Bool) -> Set<String> {
+    Set(policy.regions.filter { $0 != winner && ($0 == from ? !isDrained && !hasDrained : !fenced.contains($0)) })
+  }
+
+  /// Whether an acknowledged message can be in another region and not in the winner.
+  package func needsCollection(lost: Set<String>) -> Bool { policy.witness == nil && !lost.isEmpty }
+
+  /// Throws if the activation would need an epoch that message IDs have no room for.
+  package func requireEpoch(after home: NamespaceHome, of namespace: NamespaceName) throws(FailoverError) {
+    guard home.epochsLeft <= max(0, lastUsedEpoch - home.epoch) else { return }
+    throw FailoverError(
+      .refused,
+      "namespace \(namespace) has used all of its failover epochs: run "
+        + "`meridian failover reset-epochs \(namespace) --force`")
+  }
+
+  /// - Parameter home: the greatest record that the winner knows.
+  package func activation(
+    after home: NamespaceHome, lost: Set<String>, holds: Bool, at address: BrokerAddress, nowMs: Int64
+  )
+    -> NamespaceHome
+  {
+    // The target of an interrupted failover cannot have activated itself without an election.
+    var base: NamespaceHome = home.cancelling()
+    base.epoch = max(base.epoch, lastUsedEpoch)
+    // Only an operator ends a hold.
+    let behind: Set<String> = lost.union(home.heldRegions).subtracting([winner])
+    return base.activating(winner, at: address, lost: behind, holds: holds, nowMs: nowMs)
+  }
+}
