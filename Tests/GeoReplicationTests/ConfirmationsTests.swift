@@ -5,7 +5,8 @@ import TopicLog
 @testable import GeoReplication
 
 @Suite(.oneCore) struct ConfirmationsTests {
-  private let (early, late) = (Position(ledgerID: 7, entryID: 1), Position(ledgerID: 7, entryID: 2))
+  private let early = Position(ledgerID: 7, entryID: 1)
+  private let late = Position(ledgerID: 7, entryID: 2)
 
   @Test func aTermHoldsOnlyForWhatTheRegionItselfHasConfirmed() {
     var confirmations = Confirmations()

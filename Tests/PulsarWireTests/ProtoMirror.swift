@@ -31,6 +31,7 @@ extension SendReceiptCommand {
     if let messageID { proto.messageID = messageID.proto }
     if highestSequenceID != 0 { proto.highestSequenceID = highestSequenceID }
     if let watermark { proto.meridianWatermark = watermark.proto }
+    if promised != 0 { proto.meridianPromised = promised }
     var base = ProtoBaseCommand()
     base.type = .sendReceipt
     base.sendReceipt = proto

@@ -64,9 +64,11 @@ struct RandomValues: RandomNumberGenerator {
   }
 
   mutating func receipt() -> SendReceiptCommand {
-    SendReceiptCommand(
+    var receipt = SendReceiptCommand(
       producerID: uint64(), sequenceID: uint64(), messageID: optional { $0.messageID() }, highestSequenceID: uint64(),
       watermark: optional { $0.origin() })
+    receipt.promised = optional { Int64(bitPattern: $0.uint64()) } ?? 0
+    return receipt
   }
 
   mutating func message() -> MessageCommand {

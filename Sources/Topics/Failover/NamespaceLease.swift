@@ -37,7 +37,7 @@ package final class NamespaceLease: Sendable {
   @discardableResult
   package func update(_ terms: Terms, until end: BootTime) -> Bool {
     let new: Int64 = terms.needsLease ? end.milliseconds : .max
-    if terms.needsLease { isAnyNeeded.store(true, ordering: .releasing) }
+    if terms.needsLease || terms.promised != 0 { isAnyNeeded.store(true, ordering: .releasing) }
     return current.withLockedValue { current in
       let isChanged: Bool = exchange(&current, with: terms) != terms
       let old: Int64 = endMs.exchange(new, ordering: .acquiringAndReleasing)
@@ -55,7 +55,7 @@ package final class NamespaceLeases: Sendable {
 
   package init() {}
 
-  /// Whether any namespace has needed a lease since the start.
+  /// Whether any namespace has had a vote or needed a lease since the start.
   package var isInUse: Bool { isAnyNeeded.load(ordering: .acquiring) }
 
   package func lease(of namespace: NamespaceName) -> NamespaceLease {

@@ -7,6 +7,7 @@ import TopicLog
 
 @testable import Broker
 @testable import Catalog
+@testable import Election
 @testable import Topics
 
 /// What a client sees on the wire. An answer that comes too early fails the next read, which expects another frame.
@@ -39,6 +40,20 @@ import TopicLog
       try await scene.replicate()
       await eventually { try await scene.stats()?.heldSeconds == 0 }
       #expect(try await scene.client.producer(Scene.topic, name: "p").lastSequenceID == 1)
+    }
+  }
+
+  @Test func aReceiptFollowsThePermit() async throws {
+    try await Scene.with { scene in
+      try await scene.grant(Permit(term: 3, awaited: ["us"], backers: []))
+      try await scene.send([0], held: 1)
+      try await scene.replicate(promised: 4)
+      #expect(try await scene.stats()?.heldReceipts == 1)
+      try await scene.grant(Permit(term: 6, awaited: ["us"], backers: []))
+      #expect(try await scene.client.receipt().sequenceID == 0)
+      try await scene.send([1], held: 1)
+      try await scene.grant(Permit(term: 6, awaited: [], excluded: ["us"], backers: []))
+      #expect(try await scene.client.receipt().sequenceID == 1)
     }
   }
 
@@ -141,11 +156,19 @@ private struct Scene {
     try await client.send(ProtoBaseCommand(close))
   }
 
-  func replicate() async throws {
+  func grant(_ permit: Permit) async throws {
+    try await loaded().onLoop { topic in
+      topic.lease.update(NamespaceLease.Terms(needsLease: true, permit: permit), until: .distantFuture)
+      topic.leaseChanged()
+    }
+  }
+
+  func replicate(promised: Term? = nil) async throws {
     try await loaded().onLoop { topic in
       let head = topic.log.lastConfirmed
       let replicator = topic.runningReplicators["us"] as? ManualReplicator
       replicator?.progress = ReplicatorProgress(region: "us", passed: head, watermark: head)
+      replicator?.progress?.promised = promised
       topic.replicatorAdvanced()
     }
   }

@@ -16,7 +16,7 @@ struct StandbyRoster: Sendable {
   struct Review: Equatable, Sendable {
     /// Not eligible, but they answer and have accepted the mandate.
     var candidates: [Standby] = []
-    /// Eligible, but they answer without accepting the mandate, as a rebuilt region does.
+    /// They answer without accepting the mandate, as a rebuilt region does.
     var voteless: [Standby] = []
   }
 
@@ -62,7 +62,7 @@ struct StandbyRoster: Sendable {
         let standby: Standby = Standby(namespace: namespace, region: region)
         switch (entry.eligible.contains(region), accepted?.contains(region) == true) {
         case (false, true): review.candidates.append(standby)
-        case (true, false):
+        case (_, false):
           // A voter that has only restarted accepts the mandate again within a few round trips.
           let first: BootTime = entry.votelessSince[region] ?? now
           since[region] = first

@@ -89,6 +89,9 @@ final class StandbyWatch: Sendable {
     for standby in findings.incomplete.union(review.voteless).filter(roster.isEligible).sorted() {
       await broker.elector.report(.incomplete(standby: standby.region), in: standby.namespace)
     }
+    for standby in review.voteless {
+      explain(standby, "it has no vote: disable automatic failover and enable it again")
+    }
     for standby in findings.stalled.filter(roster.contains).sorted() {
       await broker.elector.report(.stalled(standby: standby.region), in: standby.namespace)
     }
@@ -157,21 +160,22 @@ final class StandbyWatch: Sendable {
     return parts.reduce(into: StandbyFindings()) { $0.add($1) }
   }
 
-  /// Logs now and then why the others are not eligible.
   private func unopposed(_ standbys: [Standby], _ findings: StandbyFindings) -> [Standby] {
-    let now: NIODeadline = .now()
-    for standby in standbys {
-      guard let reason = findings.obstacles[standby] else { continue }
-      let isDue: Bool = state.withLockedValue { state in
-        if let last = state.explainedAt[standby], now - last < Self.explanationInterval { return false }
-        state.explainedAt[standby] = now
-        return true
-      }
-      guard isDue else { continue }
-      broker.context.logger.info(
-        "standby has not caught up",
-        metadata: ["namespace": "\(standby.namespace)", "region": standby.region, "reason": reason])
-    }
+    for standby in standbys { if let reason = findings.obstacles[standby] { explain(standby, reason) } }
     return standbys.filter { findings.obstacles[$0] == nil }
+  }
+
+  /// Logs now and then why a standby is not eligible.
+  private func explain(_ standby: Standby, _ reason: String) {
+    let now: NIODeadline = .now()
+    let isDue: Bool = state.withLockedValue { state in
+      if let last = state.explainedAt[standby], now - last < Self.explanationInterval { return false }
+      state.explainedAt[standby] = now
+      return true
+    }
+    guard isDue else { return }
+    broker.context.logger.info(
+      "standby has not caught up",
+      metadata: ["namespace": "\(standby.namespace)", "region": standby.region, "reason": reason])
   }
 }
