@@ -47,7 +47,10 @@ package struct AutoFailover: Sendable {
       command = .handOver(to: target, isDrained: false)
     case .takeOver: command = .takeOver(acceptsLoss: order.acceptsLoss == true)
     case .overrule: command = .overrule
-    case .forget: command = .forget
+    case .forget:
+      // First, so that the vote remains if this fails, and the command can be repeated.
+      try await LeaseMarks(broker: broker).remove(in: namespace)
+      command = .forget
     case .prepare:
       guard try await broker.context.votes.refresh(namespace) != nil else { return .notEnabled }
       guard !isWitness else { return .notStandby }
