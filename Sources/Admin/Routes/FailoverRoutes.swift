@@ -19,7 +19,9 @@ struct FailoverRoutes {
 
   func register(_ routes: inout RouteBuilder) {
     let one = "/meridian/v1/namespaces/:tenant/:namespace/failover"
-    routes.get("/meridian/v1/failover", needs: .observe) { _ in try .json(broker.failover.states) }
+    routes.get("/meridian/v1/failover", needs: .observe) { _ in
+      try .json(await broker.elector.completing(broker.failover.states))
+    }
     routes.get(one, needs: .observe) { try .json(await broker.failover.state(of: $0.namespace)) }
     routes.post("\(one)/decide", needs: .operate) { request in
       let decision = try request.json(FailoverDecision.self, "failover decision")
@@ -99,9 +101,8 @@ struct FailoverRoutes {
 
   /// What Java's `ControlledClusterFailover` polls: the active region, or this one if all are active.
   private func serviceURL(_ request: AdminRequest) async throws -> String {
-    let (active, isTLS) = (
-      try await activeRegion(of: request.namespace), try request.flag("tls", default: request.isTLS)
-    )
+    let active: (name: String, address: BrokerAddress) = try await activeRegion(of: request.namespace)
+    let isTLS: Bool = try request.flag("tls", default: request.isTLS)
     let url = isTLS ? active.address.serviceURLTLS : active.address.serviceURL
     guard !url.isEmpty else {
       throw PolicyError(
