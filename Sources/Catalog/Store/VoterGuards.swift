@@ -40,10 +40,22 @@ package final class VoterGuards: Sendable {
 }
 
 extension PolicyStore {
+  /// Only such a region can be elected: a relay cannot tell how the region has voted.
+  package func sendsDirectly(_ namespace: NamespaceName, to region: String) -> Bool {
+    guard let plan = replicationPlan(in: namespace) else { return false }
+    return plan.remoteClusters.contains(region) && !plan.indirectClusters.contains(region)
+  }
+
   /// Throws unless the namespace and its topics have the policies that these elections need.
   package func requireFit(_ namespace: NamespaceName, for policy: ElectionPolicy) async throws {
     let rules: VoterGuard = VoterGuard(namespace, policy)
     try rules.requireFit(await policies(for: namespace))
+    if let region = policy.regions.first(where: { $0 != localCluster && !sendsDirectly(namespace, to: $0) }) {
+      throw PolicyError(
+        .preconditionFailed,
+        "Automatic failover needs \(localCluster) to replicate \(namespace) to \(region) directly, without relays: run "
+          + "`meridian join \(localCluster) \(region)` and repeat `meridian replication enable`")
+    }
     for (topic, record) in allTopicPolicies().filter({ $0.key.namespace == namespace }).sorted(by: { $0.key < $1.key })
     {
       try rules.requireFit(record.effective(in: localCluster).replicationClusters, of: topic)

@@ -19,7 +19,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
   package enum Absence: String, Codable, Sendable {
     case silent = "it does not answer"
     case stalled = "it does not confirm messages"
-    case incomplete = "it has lost messages or its vote, or has a replication gap"
+    case incomplete = "it lacks messages, or has lost its vote"
   }
 
   case enabled(holder: String)

@@ -38,9 +38,6 @@ package struct StandbyCopy: Sendable {
   /// Why producers cannot be made to wait for the standby yet; nil if they can.
   package var obstacle: String? {
     guard isDestination else { return nil }
-    guard !topic.sharedPolicies.value.plan.indirectClusters.contains(region) else {
-      return "it is reached only through relays, whose confirmations do not count"
-    }
     guard let replicator = topic.runningReplicators[region], let progress = replicator.progress,
       let drainable = replicator as? any DrainableReplicator
     else { return "replication has not started" }

@@ -66,6 +66,9 @@ struct StandbyInspector: Sendable {
       (broker.replication.replicatorFactory as? any UnloadedReplicaAccount)?.remoteIncarnations ?? [:]
     for standby in standbys {
       let (namespace, region): (NamespaceName, String) = (standby.namespace, standby.region)
+      if !broker.policies.sendsDirectly(namespace, to: region) {
+        findings.object(to: standby, "the namespace is not replicated to it directly")
+      }
       if broker.policies.pausedDestinations(of: namespace)[region] != nil {
         findings.object(to: standby, "replication is paused")
       }

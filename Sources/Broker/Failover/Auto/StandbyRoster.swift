@@ -34,6 +34,8 @@ struct StandbyRoster: Sendable {
 
   var isEmpty: Bool { entries.isEmpty }
 
+  var all: [Standby] { entries.flatMap { name, entry in entry.standbys.map { Standby(namespace: name, region: $0) } } }
+
   func contains(_ standby: Standby) -> Bool { entries[standby.namespace]?.standbys.contains(standby.region) == true }
 
   func isEligible(_ standby: Standby) -> Bool { entries[standby.namespace]?.eligible.contains(standby.region) == true }

@@ -11,6 +11,8 @@ final class StandbyWatch: Sendable {
   private struct State {
     var roster: StandbyRoster
     var permitVersion: ElectionTicket?
+    /// The standbys to which the policies of this revision send nothing, or only through relays.
+    var cutOff: (revision: UInt64, standbys: Set<Standby>)?
     /// The catch-ups that are waiting to start. The elector repeats one until it has succeeded.
     var tickets: [Standby: ElectionTicket] = [:]
     var explainedAt: [Standby: NIODeadline] = [:]
@@ -78,6 +80,7 @@ final class StandbyWatch: Sendable {
     let review: StandbyRoster.Review = state.withLockedValue { state in
       if exchange(&state.permitVersion, with: view.leases.version) != view.leases.version {
         state.roster.permitsChanged()
+        state.cutOff = nil
       }
       return state.roster.review(silent: view.silentVoters, now: now) {
         view.leases.permit(for: $0.description, at: now)?.backers
@@ -86,7 +89,9 @@ final class StandbyWatch: Sendable {
     let findings: StandbyFindings = await askAll(
       .survey(candidates: review.candidates), about: review.candidates, within: Self.surveyTimeout)
     let roster: StandbyRoster = state.withLockedValue { $0.roster }
-    for standby in findings.incomplete.union(review.voteless).filter(roster.isEligible).sorted() {
+    for standby in findings.incomplete.union(review.voteless).union(cutOff(in: roster)).filter(roster.isEligible)
+      .sorted()
+    {
       await broker.elector.report(.incomplete(standby: standby.region), in: standby.namespace)
     }
     for standby in review.voteless {
@@ -98,6 +103,14 @@ final class StandbyWatch: Sendable {
     for standby in unopposed(review.candidates, findings) {
       await broker.elector.report(.close(standby: standby.region), in: standby.namespace)
     }
+  }
+
+  private func cutOff(in roster: StandbyRoster) -> Set<Standby> {
+    let revision: UInt64 = broker.policies.revision
+    if let known = state.withLockedValue({ $0.cutOff }), known.revision == revision { return known.standbys }
+    let standbys: Set<Standby> = Set(roster.all.filter { !broker.policies.sendsDirectly($0.namespace, to: $0.region) })
+    state.withLockedValue { $0.cutOff = (revision, standbys) }
+    return standbys
   }
 
   // MARK: Catching up
