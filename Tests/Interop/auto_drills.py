@@ -39,12 +39,12 @@ class Voter(KeyedSite):
 
     def __init__(self, directory, name):
         super().__init__(directory, name)
-        (self.public_port,) = free_ports(1)
+        self.public_port, self.public_https_port = free_ports(2)
         self.public_url = f"pulsar+ssl://127.0.0.1:{self.public_port}"
         if name == WITNESS:
             self.command = "witness"
         else:
-            self.settings["publicServiceUrls"] = f"{self.public_url},{self.https_url}"
+            self.settings["publicServiceUrls"] = f"{self.public_url},https://127.0.0.1:{self.public_https_port}"
 
 
 class Voters(Sites):
@@ -58,7 +58,9 @@ class Voters(Sites):
         for (a, b), port in self._link_ports.items():
             self.network.forward(a, b, port, self[b].tls_port, ROUND_TRIP)
         for name in self.regions:
-            self.network.forward(CLIENTS, name, self[name].public_port, self[name].tls_port, 0)
+            site = self[name]
+            self.network.forward(CLIENTS, name, site.public_port, site.tls_port, 0)
+            self.network.forward(CLIENTS, name, site.public_https_port, site.settings["webServicePortTls"], 0)
 
     def __getitem__(self, name):
         return getattr(self, name)

@@ -26,41 +26,34 @@ struct PythonRegionWatch: Sendable {
       "        \(ClientLanguage.quoted($0.url)):\n            \(ClientLanguage.quoted($0.serviceURL)),"
     }
     return """
-      import ssl, threading, time, urllib.error, urllib.request
-      # Leaves a silent region as soon as another one is active. It needs pulsar-client 3.13 or later.
+      import contextlib, ssl, threading, urllib.request
+      # Moves the client as soon as another region is active. It needs pulsar-client 3.13 or later.
       class ActiveRegion(pulsar.ServiceInfoProvider):
           regions = {
       \(regions.joined(separator: "\n"))
           }
-          closed = False
+          url = \(url)
+          kept = []  # Client.close() crashes the interpreter if it drops the last reference to a provider.
+          def find(self):
+              for probe, url in self.regions.items():
+                  with contextlib.suppress(Exception), urllib.request.urlopen(probe, timeout=1, context=self.tls):
+                      return url
+              return self.url
           def service(self, url):
-              authentication = \(authentication)
+              self.url, authentication = url, \(authentication)
               return pulsar.ServiceInfo(url, authentication, \(trust))
           def initial_service_info(self):
-              return self.service(\(url))
+              self.tls, self.closed = ssl.create_default_context(cafile=\(trust)), threading.Event()
+              return self.service(self.find())
           def initialize(self, update):
+              self.kept.append(self)
               threading.Thread(target=self.watch, args=[update], daemon=True).start()
-          def close(self):
-              self.closed = True
-          def status(self, probe, tls):
-              try:
-                  with urllib.request.urlopen(probe, timeout=1, context=tls) as answer:
-                      return answer.status
-              except urllib.error.HTTPError as error:
-                  return error.code
-              except Exception:
-                  return None
           def watch(self, update):
-              tls, used = ssl.create_default_context(cafile=\(trust)), set()
-              while not self.closed:
-                  answers = {probe: self.status(probe, tls) for probe in self.regions}
-                  active = next((probe for probe in answers if answers[probe] == 200), None)
-                  if active and not self.closed:
-                      if any(answers[probe] is None for probe in used):
-                          update(self.service(self.regions[active]))
-                          used.clear()
-                      used.add(active)
-                  time.sleep(0.5)
+              while not self.closed.wait(1):
+                  if (url := self.find()) != self.url and not self.closed.is_set():
+                      update(self.service(url))
+          def close(self):
+              self.closed.set()
       """
   }
 }
