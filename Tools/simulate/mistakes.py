@@ -6,7 +6,7 @@ whether the mistake is switched on.
 
 from collections.abc import Sequence
 
-from simulate import STORIES
+from simulate import ELECTIONS, STORIES
 
 Mistake = tuple[str, str, str, str]
 
@@ -385,6 +385,76 @@ APPLICATIONS: dict[int, list[Mistake]] = {
 }
 STORY_PLOTS: int = 22
 
+
+def without_dismissal(name: str) -> Mistake:
+    """Clients are sent away soon after a lease has ended, which hides a missing check."""
+    return (name, "LeaseHold", "func dismissClients(of namespaces: Set<NamespaceName>) {", "@ if ON { return };")
+
+
+# What the rules in Elector.swift ask of its caller, by the index of the ElectionPlot that shows it.
+AUTO_FAILOVER: dict[int, list[Mistake]] = {
+    1: [
+        ("auto: a lease does not end with time", "NamespaceLease", "BootClock.nowMs() < end", "@ || ON && end > 0"),
+        (
+            "auto: a lease does not end with time",
+            "LeaseStanding",
+            "guard end <= now else",
+            "guard end <= now, !ON else",
+        ),
+        without_dismissal("auto: a lease does not end with time"),
+        ("auto: receipts need no lease", "LeaseHold", "guard mustWait(topic)", "@, !ON"),
+        without_dismissal("auto: receipts need no lease"),
+        ("auto: dispatch needs no lease", "LeaseHold", "[sink.consumerID], mustWait(topic)", "@, !ON"),
+        without_dismissal("auto: dispatch needs no lease"),
+    ],
+    2: [
+        ("auto: a standby is eligible before it has caught up", "StandbyCopy", "guard isDestination", "@, !ON"),
+        (
+            "auto: a standby is eligible before it has caught up",
+            "StandbyInspector",
+            "func survey(_ candidates: [Standby]) async -> StandbyFindings {",
+            "@ if ON, !candidates.isEmpty { return StandbyFindings() }",
+        ),
+    ],
+    4: [
+        (
+            "auto: a voter's brokers do not apply its promise",
+            "LeaseStanding",
+            "promised: vote.promised",
+            "promised: ON ? 0 : vote.promised",
+        ),
+        (
+            "auto: confirmations after a vote count",
+            "QuorumFence",
+            "permit.counts(region, promised: promised ?? .max)",
+            "(@ || ON)",
+        ),
+    ],
+    7: [("auto: a former leader keeps its elector", "ElectorRunner", "if !leads()", "@, !ON")],
+    13: [
+        (
+            "auto: a restarted voter loses its votes",
+            "ElectorRunner",
+            "entries.map {",
+            "entries.filter { _ in !ON }.map {",
+        ),
+        ("auto: a handover needs no drain", "AutoFailover", "guard order.isDrained != true", "@ || ON"),
+        (
+            "auto: a handover needs no drain",
+            "AutoFailover",
+            "to: target, isDrained: false",
+            "to: target, isDrained: ON",
+        ),
+        (
+            "auto: a command activates a region without the voters",
+            "HomeRules",
+            "guard next.region == present.region",
+            "@ || ON",
+        ),
+    ],
+}
+ELECTION_PLOTS: int = 20
+
 # Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
@@ -395,6 +465,7 @@ GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),
     *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
     *((group, STORIES[plot::STORY_PLOTS][:32]) for plot, group in APPLICATIONS.items()),
+    *((group, ELECTIONS[plot::ELECTION_PLOTS][:48]) for plot, group in AUTO_FAILOVER.items()),
 ]
 MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]
 SEEDS: dict[str, Sequence[int]] = {mistake[0]: seeds for group, seeds in GROUPS for mistake in group}

@@ -8,6 +8,8 @@ struct ElectionPlot {
     /// These must not move the namespace.
     case cutLink, cutEachLink, loseStandby, loseWitness, wipeWitness, restart, changeLeader, addNamespaces
     case plannedFailover, forcedFailover, disable
+    /// Commands skip the election, or the drain before it. They must be refused.
+    case bypassVoters
     /// Several faults at once, anywhere.
     case storm
     /// It ends the run.
@@ -43,7 +45,7 @@ struct ElectionPlot {
     ([.storm], false, nil),
     ([.loseStandby, .loseForGood], nil, nil),
     ([.sicken], nil, nil),
-    ([.restart, .disable], nil, nil),
+    ([.restart, .bypassVoters, .disable], nil, nil),
     ([.addNamespaces, .loseWitness], true, nil),
     ([.killBesideIdleTopics], nil, nil),
     ([.isolate], nil, nil),

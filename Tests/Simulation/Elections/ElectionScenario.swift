@@ -175,6 +175,10 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       try disable()
       try expectReceipt(within: .seconds(3))
       try enable()
+    case .bypassVoters:
+      try electorate.bypass(activating: standby)
+      try electorate.claimDrained(active, to: standby)
+      try stage.wait(.seconds(2))
     case .storm: try storm()
     }
   }
@@ -192,14 +196,19 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     isPublishing = true
     votes.trustsClocks = outage != .stopClock
     var ends: [() -> Void] = [begin(outage, in: old)]
-    if outage == .stopClock, dice.percent(50) { ends.append(begin(.isolate, in: old)) }
+    if outage == .stopClock, let heir = votes.latest?.eligibleStandbys.first, dice.percent(75) {
+      // The old region does not hear of the election, and a third region may go on confirming its messages.
+      votes.note("FAULT \(old.name) is cut from \(heir)")
+      ends += [Outage.cut(from: old.name, to: heir, in: mesh), Outage.cut(from: heir, to: old.name, in: mesh)]
+    }
     try stage.run(atMost: limit) {
       votes.latest?.holder == old.name || votes.latest?.takeover != nil ? "no region takes over from \(old.name)" : nil
     }
     stage.tally.note("automatic failovers")
     // Clients have no reason to leave a region whose clock has stopped.
     if plot.survivesLoss, outage != .stopClock { try expectReceipt(within: Self.reconnection) }
-    try stage.wait(.seconds(1))
+    try stage.wait(.seconds(outage == .stopClock ? 3 : 1))
+    votes.checkNoLoss()
     return { for end in ends { end() } }
   }
 

@@ -44,6 +44,35 @@ final class Electorate: @unchecked Sendable {
 
   func disable() throws { try run(.disable, for: [Witness.topic.namespace], as: "disable automatic failover") }
 
+  /// Asks a standby to store its own activation, as a forced failover without voters does. It must have no effect.
+  func bypass(activating region: RegionLife) throws {
+    let present: NamespaceHome = region.home(of: .moving)
+    var next: NamespaceHome = NamespaceHome()
+    (next.epoch, next.sinceMs, next.region) = (present.epoch + 1, present.sinceMs + 1, region.name)
+    (next.previous, next.address) = (present.region, BrokerAddress(mesh.shape.ownRecord(of: region.name)))
+    next.takeover = present.region.map { NamespaceHome.Takeover(regions: [$0], lateMessages: .deliver) }
+    let decision: FailoverDecision = FailoverDecision(next, basedOn: present)
+    let result: Result<FailoverState, any Error> = try admin.attempt("activate \(region.name) without the voters") {
+      var regions: RegionSet = $0
+      return try await regions.region(region.name).decide(decision, of: Witness.topic.namespace)
+    }
+    if case .failure(let error) = result, !"\(error)".contains("automatic failover") {
+      throw Violation("\(region.name) does not say why it refuses its activation: \(error)")
+    }
+  }
+
+  /// Orders a planned handover although the region still serves its clients. It must have no effect.
+  func claimDrained(_ region: RegionLife, to target: RegionLife) throws {
+    let result: Result<AutoFailoverAnswer, any Error> = try admin.attempt("hand over without a drain") {
+      var (regions, order): (RegionSet, AutoFailoverOrder) = ($0, AutoFailoverOrder(.handOver))
+      (order.region, order.isDrained) = (target.name, true)
+      return try await regions.region(region.name).obey(order, in: Witness.topic.namespace)
+    }
+    guard case .failure(let error) = result, "\(error)".contains("drained") else {
+      throw Violation("\(region.name) answers a handover without a drain with \(result)")
+    }
+  }
+
   private func run(_ change: AutoFailoverOperation.Change, for namespaces: [NamespaceName], as name: String) throws {
     try admin.complete(name) { [stage] regions in
       _ = try await namespaces.concurrentMap { namespace -> AutoFailoverStatus in

@@ -2,6 +2,7 @@ import Bytes
 import Catalog
 import Election
 import EventLoops
+import Ownership
 
 /// The rules of automatic failover. It believes only the metadata stores, the bookies and the bytes that brokers send to
 /// clients.
@@ -18,6 +19,8 @@ final class VoteHistory {
   private(set) var journal: [String] = []
   private var votes: [String: (life: RegionLife, vote: NamespaceVote)] = [:]
   private var epoch: Int = 0
+  /// By region.
+  private var leaderChangedAt: [String: NIODeadline] = [:]
   /// The regions that have won an election since a move was last allowed.
   private var winners: Set<String> = []
   private let mesh: TopicSimulation
@@ -29,6 +32,7 @@ final class VoteHistory {
     let others: (String, RegionLife) -> Void = mesh.history.onMetadataChange
     mesh.history.onMetadataChange = { [self] key, voter in
       others(key, voter)
+      if key == RegionKeys.leader { leaderChangedAt[voter.name] = mesh.stage.now }
       if key.hasPrefix(VoteKeys.prefix) { writes += 1 }
       if key == VoteKeys.key(of: Witness.topic.namespace) { stored(voter.vote, in: voter) }
       if key == PolicyKey.namespaces + "\(Witness.topic.namespace)" { stored(voter.home(of: .moving), in: voter) }
@@ -52,6 +56,7 @@ final class VoteHistory {
       if before?.mandate.isDisabled == false { witness.report("votes", "\(voter.name) deletes a vote that is in use") }
       return
     }
+    checkWriter(in: voter)
     if let before, vote.promised < before.promised || vote.mandate.version < before.mandate.version {
       witness.report("votes", "the vote of \(voter.name) goes back from \(before.summary) to \(vote.summary)")
     }
@@ -67,6 +72,16 @@ final class VoteHistory {
       witness.report("no cause", "\(vote.mandate.holder) is elected instead of \(latest.holder)")
     }
     latest = vote.mandate
+    checkNoLoss()
+  }
+
+  /// A leader whose session the store has ended early needs a moment to find out.
+  private func checkWriter(in voter: RegionLife) {
+    guard !voter.isWitness, let writer = voter.metadata.lastWriter,
+      writer !== voter.metadata.holder(of: RegionKeys.leader),
+      mesh.stage.now > leaderChangedAt[voter.name, default: .distantPast] + .seconds(2)
+    else { return }
+    witness.report("votes", "\(writer.name) writes a vote, although it does not lead")
   }
 
   private func stored(_ home: NamespaceHome, in region: RegionLife) {
@@ -74,7 +89,8 @@ final class VoteHistory {
     epoch = home.epoch
     note("HOME in \(region.name): \(home.region ?? "all") in epoch \(epoch)")
     if !allowsMove { witness.report("no cause", "\(region.name) begins epoch \(epoch)") }
-    if let latest, latest.needsLease, home.region != region.name || !winners.contains(region.name) {
+    let hasWon: Bool = latest?.holder == region.name || winners.contains(region.name)
+    if let latest, latest.needsLease, home.region != region.name || !hasWon {
       witness.report("R17, epochs", "\(region.name) begins epoch \(epoch), although \(latest.holder) is elected")
     }
   }
@@ -107,12 +123,16 @@ final class VoteHistory {
     if latest.takeover != nil, trustsClocks {
       witness.report("R17, takeovers", "\(broker.name) sends \(what) during its takeover")
     }
-    guard !plot.durability.allowsLoss else { return }
+    checkNoLoss()
+  }
+
+  func checkNoLoss() {
+    guard let latest, latest.needsLease, latest.takeover == nil, !plot.durability.allowsLoss else { return }
     // Of three regions, a standby is completed when it is elected.
     let complete: [String] = plot.hasWitness ? latest.eligible : [latest.holder]
     for region in mesh.regions where complete.contains(region.name) {
       guard let lacking = witness.events.first(where: { $0.mustSurvive && !$0.isStored(in: region) }) else { continue }
-      let role: String = region.name == latest.holder ? "serves" : "is eligible"
+      let role: String = region.name == latest.holder ? "is active" : "is eligible"
       witness.report("R17, no loss", "\(region.name) \(role) without the acknowledged \(lacking)")
     }
   }

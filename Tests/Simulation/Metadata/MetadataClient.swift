@@ -51,6 +51,7 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   {
     try await call {
       guard !self.refusesWrites else { throw MetadataError.storage("no answer") }
+      $0.lastWriter = self.machine
       return try $0.change(key, to: value, expected: expected, lease: lease?.id)
     }
   }

@@ -10,6 +10,8 @@ final class MetadataServer {
   var clients: [MetadataClient] = []
   /// Is told the key of each change.
   var onChange: (String) -> Void = { _ in }
+  /// Who has made the latest `put`.
+  var lastWriter: Machine?
   private var revision: Int64 = 0
   private var holders: [Int64: MetadataClient] = [:]
   private var leaseOfKey: [String: Int64] = [:]
