@@ -1,4 +1,5 @@
 import Failover
+import FoundationEssentials
 import JSONCoding
 import LinkWire
 import Protobuf
@@ -24,7 +25,7 @@ enum LinkFuzzing {
       LinkCredentials.self, LinkTopicUse.self, LinkTopicDeletion.self, LinkSubscriptions.self, LinkHomes.self,
       LinkHome.self, LinkStreamBarrier.self, LinkReadPosition.self, LinkTopicOwner.self, LinkRelay.self,
       LinkRouted.self, LinkSchemas.self, LinkSchemaClaim.self, LinkClientQuery.self, LinkOrderTurn.self,
-      LinkOwedEntries.self,
+      LinkOwedEntries.self, LinkElection.self,
     ]
     return Dictionary(uniqueKeysWithValues: types.map { ($0.kind, $0) })
   }()
@@ -35,7 +36,7 @@ enum LinkFuzzing {
   }
 
   private static func carried(_ choice: UInt8, _ bytes: [UInt8]) throws {
-    switch choice % 6 {
+    switch choice % 7 {
     case 0: try roundTrip(bytes, { try SubscriptionReport(decoding: $0) }, { $0.encoded })
     case 1:
       // A long reason is shortened, perhaps within a character.
@@ -44,6 +45,10 @@ enum LinkFuzzing {
     case 2: try roundTrip(bytes, { try RelayExchange(decoding: $0) }, { try $0.encoded() })
     case 3: try roundTrip(bytes, { try TurnRequest(decoding: $0) }, { try JSON.encode($0) })
     case 4: try roundTrip(bytes, { try OwedEntries(decoding: $0) }, { try JSON.encode($0) })
+    case 6:
+      try roundTrip(
+        bytes, { bytes in try ElectionCoding.decode(LinkElection.with { $0.body = Data(bytes) }, nowMs: 0) },
+        { Array(try ElectionCoding.encode($0).body) })
     default:
       let record = try SchemaRecord(LinkSchemaRecord(serializedBytes: bytes))
       let sent = LinkSchemaRecord(record)

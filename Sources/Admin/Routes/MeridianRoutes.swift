@@ -17,6 +17,7 @@ struct MeridianRoutes {
     }
     MeshRoutes(services: services).register(&routes)
     FailoverRoutes(services: services).register(&routes)
+    AutoFailoverRoutes(services: services).register(&routes)
     ClosureRoutes(services: services).register(&routes)
     RefillRoutes(services: services).register(&routes)
     let sources = services.sources

@@ -132,7 +132,8 @@ package struct RegionFailover: TakeoverSite {
       throw BrokerError(.preconditionFailed, "Region \(local) has lost its vote, and may have lost messages too")
     }
     try await refreshBrokers(namespace)
-    return state(of: namespace, try await storedHome(of: namespace))
+    let own: FailoverState = state(of: namespace, try await storedHome(of: namespace))
+    return await broker.elector.completing([own]).first ?? own
   }
 
   package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {

@@ -3,7 +3,7 @@ public struct RegionLimits: Hashable, Sendable {
   /// The tenant's allowed clusters. If empty, all regions are allowed.
   var allowed: Set<String> = []
   /// The regions that an enforced residency rule denies.
-  var denied: Set<String> = []
+  package internal(set) var denied: Set<String> = []
 
   /// No limits.
   public static let unlimited: RegionLimits = RegionLimits()

@@ -38,6 +38,9 @@ package struct LeaseTable: Sendable {
     return entry.permit.backers.reduce(entry.remainder) { max($0, sessionEnds[$1] ?? .distantPast) }
   }
 
+  /// Whether a lease has changed or was renewed. It compares no namespace.
+  package func differs(from other: LeaseTable) -> Bool { version != other.version || sessionEnds != other.sessionEnds }
+
   mutating func set(_ entry: Entry?, for namespace: String) {
     guard entries[namespace] != entry else { return }
     entries[namespace] = entry

@@ -53,6 +53,14 @@ package struct Mandate<Home: ElectedHome>: Codable, Equatable, Sendable {
 
   package var isDisabled: Bool { policy.mode == .off && !needsLease }
 
+  /// The mandate with which `region` turns elections off without a vote.
+  package func overruled(by region: String, after term: Term) -> Mandate {
+    var policy: ElectionPolicy = policy
+    policy.mode = .off
+    // It skips many terms, so that it also beats the elections that the region has missed.
+    return Mandate(holder: region, policy: policy, home: home, after: term + (1 << 20))
+  }
+
   func admits(_ candidate: String, for cause: ElectionCause) -> Bool {
     eligible.contains(candidate) || cause == .operatorAcceptsLoss && policy.regions.contains(candidate)
   }

@@ -1,8 +1,5 @@
 /// The roles of one voter in one namespace.
 struct Seat<Home: ElectedHome>: Sendable {
-  /// A forced term skips this many, so that it also beats the elections that the cut-off region has missed.
-  private static var overrulingLead: Term { 1 << 20 }
-
   var voter: Voter<Home>
   var holder: Holder<Home>?
   private var candidate: Candidate<Home> = Candidate()
@@ -63,10 +60,7 @@ struct Seat<Home: ElectedHome>: Sendable {
 
   mutating func overrule(_ site: inout Site<Home>) -> ElectionDecision.Refusal? {
     guard voter.mandate.policy.witness != site.name else { return .notStandby }
-    var policy: ElectionPolicy = voter.mandate.policy
-    policy.mode = .off
-    let next: Mandate<Home> = Mandate(
-      holder: site.name, policy: policy, home: voter.mandate.home, after: voter.stored.promised + Self.overrulingLead)
+    let next: Mandate<Home> = voter.mandate.overruled(by: site.name, after: voter.stored.promised)
     guard next.isWellFormed else { return .invalid }
     voter.learn(next, &site)
     site.audit(.overruled(term: next.version.term))

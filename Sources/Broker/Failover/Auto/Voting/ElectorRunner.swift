@@ -27,6 +27,8 @@ final class ElectorRunner: @unchecked Sendable {
   private var writes: [Write] = []
   /// The votes that changed during a write, perhaps by somebody else.
   private var changedVotes: Set<NamespaceName> = []
+  /// The terms in which lost votes are being replaced. The elector takes that for an `enable`.
+  private var overruling: [NamespaceName: Term] = [:]
   private(set) var isStopped: Bool = false
 
   /// Reads the votes. The broker must lead already.
@@ -153,8 +155,11 @@ final class ElectorRunner: @unchecked Sendable {
       enqueue((changes, { $0.handle(.stored) }))
     case .perform(let text, let task):
       if let namespace = try? NamespaceName(text) { parts.board.assign(task, in: namespace) }
-    case .audit(let text, let decision):
+    case .audit(let text, var decision):
       guard let namespace = try? NamespaceName(text) else { return }
+      if let term = overruling.removeValue(forKey: namespace), case .enabled = decision {
+        decision = .overruled(term: term)
+      }
       if case .enrolled = decision { admission.enrolled(in: text) }
       record(decision, in: namespace)
       commands.take(answeredBy: decision, in: namespace)?.succeed(decision)
@@ -206,18 +211,25 @@ final class ElectorRunner: @unchecked Sendable {
       ))
   }
 
-  /// The elector does not know the namespace, and would take any mandate for it.
+  /// The elector does not know the namespace, and would take any mandate for it. The only ways out turn elections off.
   private func obey(
     _ command: ElectionCommand<NamespaceHome>, in namespace: NamespaceName, withLost mandate: NamespaceMandate,
     _ answer: EventLoopPromise<ElectionDecision>
   ) {
-    let text: String = namespace.description
+    let (text, local): (String, String) = (namespace.description, parts.context.policies.localCluster)
     switch command {
     case .enable where mandate.isDisabled:
       commands.add(command, in: namespace, answer)
       handle(.command(namespace: text, command))
-    case .forget:
+    case .configure(let policy) where policy.mode == .off && mandate.holder == local:
+      obey(.overrule, in: namespace, withLost: mandate, answer)
+    case .overrule where mandate.isWellFormed:
+      let next: NamespaceMandate = mandate.overruled(by: local, after: max(mandate.version.term, WallClock.nowMs()))
       commands.add(command, in: namespace, answer)
+      overruling[namespace] = next.version.term
+      handle(.command(namespace: text, .enable(next)))
+    case .forget, .overrule:
+      commands.add(.forget, in: namespace, answer)
       enqueue(([namespace: nil], { $0.perform(.audit(namespace: text, .forgotten)) }))
     default:
       record(.refused(.voteLost), in: namespace)
