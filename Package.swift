@@ -187,7 +187,8 @@ let targets: [Target] = [
     "Region",
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
-      "Credentials", "DataDirectories", "Election", "GeoReplication", "HTTP", "Inputs", "Ledgers", "LinkWire",
+      "Credentials", "DataDirectories", "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "Ledgers",
+      "LinkWire",
       "MeshHealth", "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics",
       "Transport", "YAML",
     ] + ground, cold),
@@ -278,16 +279,16 @@ let targets: [Target] = [
   tests(
     "Admin",
     [
-      "Access", "AdminClient", "Bookie", "Broker", "Catalog", "Credentials", "HTTP", "Ledgers", "MetadataStore",
-      "GeoReplication", "JSONCoding", "MeshHealth", "PulsarWire",
-      "Schemas", "Statistics", "TopicLog", "Transport",
+      "Access", "AdminClient", "Bookie", "Broker", "Catalog", "Credentials", "Election", "Failover", "GeoReplication",
+      "HTTP", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "TopicLog",
+      "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Transport"] + ground),
-  tests("MeshHealth", ["Catalog", "LinkWire", "Statistics", "Transport"] + ground),
+  tests("MeshHealth", ["Catalog", "Election", "Failover", "LinkWire", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Credentials", "Failover", "Inputs", "JSONCoding", "MeshHealth",
+      "AdminAPI", "AdminClient", "Catalog", "Credentials", "Election", "Failover", "Inputs", "JSONCoding", "MeshHealth",
       "Statistics", "Verification",
     ] + ground),
   tests(
