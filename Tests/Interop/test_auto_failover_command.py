@@ -33,6 +33,13 @@ def audit(site, namespace):
     return "\n".join(line for line in (site.directory / "audit").read_text().splitlines() if namespace in line)
 
 
+def check_elected(drill, region, reason):
+    drill.await_settled(region)
+    drill.flows()
+    assert polled_url(drill) == drill.voters[region].public_url
+    assert f"won term {drill.state(WITNESS)['term']}: {reason}" in audit(drill.voters[region], drill.namespace)
+
+
 def test_enable_refuses_what_is_unsafe_and_asks_about_warnings(voters):
     with AutoDrill(voters, "refusals", options=None) as drill:
         command = "failover auto enable"
@@ -60,11 +67,13 @@ def test_enable_refuses_what_is_unsafe_and_asks_about_warnings(voters):
 def test_observing_reports_a_failover_and_makes_none(voters):
     with AutoDrill(voters, "observed", "--observe --continue-alone") as drill:
         assert status(drill)["mode"] == "observing"
+        drill.start_applications("python-local")
         with drill.isolated("us"):
             eventually(lambda: "observed" in drill.decisions("eu"), TIMEOUT, what="eu would have been elected")
             assert (drill.is_active("us"), drill.is_active("eu")) == (True, False)
             assert "only observed" in drill.cli("failover status")
             assert "only observed" in audit(voters.eu, drill.namespace)
+        drill.finish("observed", "us")
         drill.check_recovery("us")
         drill.disable()
 
@@ -79,23 +88,24 @@ def test_manual_failovers_go_through_the_voters(voters):
         assert polled_url(drill) == voters.us.public_url
         voters.run("lag", "--until-ok", "--max-wait=2m")
 
+        # `us` continues alone and is then lost, which no election may resolve.
         with drill.dropping(("us", "eu")):
             drill.flows()
-            eventually(lambda: "eligible" in voters.run("lag", code=None), TIMEOUT, 1, "lag warns")
-            refused = drill.cli("failover run", "--to=eu --force --yes --ignore-problems", code=1)
-            assert "--allow-loss" in refused
-        drill.await_settled("us")
+            eventually(lambda: "no standby is eligible" in " ".join(voters.run("lag", code=None).split()), TIMEOUT, 1)
+            with drill.killed("us"):
+                eventually(lambda: "withheld" in drill.decisions("eu"), TIMEOUT, what="eu knows that it is behind")
+                force = "--to=eu --force --yes --ignore-problems"
+                assert "add --allow-loss" in drill.cli("failover run", force, code=1)
+                assert not drill.is_active("eu")
+                drill.cli("failover run", f"{force} --allow-loss")
+                drill.flows()
+        check_elected(drill, "eu", "an operator ordered it and accepted the loss")
+        verify(drill.namespace, **voters.environment)
 
-        term = drill.state(WITNESS)["term"]
-        for target, options, reason in (("eu", "", "a planned failover"), ("us", "--force", "an operator ordered it")):
-            eventually(lambda: drill.cli("failover plan", f"--to={target}"), TIMEOUT, 1, "the plan finds no problem")
-            drill.cli("failover run", f"--to={target} --yes {options}")
-            drill.await_settled(target)
-            drill.flows()
-            assert polled_url(drill) == voters[target].public_url
-            earlier, term = term, drill.state(WITNESS)["term"]
-            assert term > earlier
-            assert f"won term {term}: {reason}" in audit(voters[target], drill.namespace)
+        eventually(lambda: drill.cli("failover plan", "--to=us"), TIMEOUT, 1, "the plan finds no problem")
+        drill.cli("failover run", "--to=us --yes")
+        check_elected(drill, "us", "a planned failover")
+        assert "failover auto disable" in drill.cli("failover release", "--yes", code=1)
 
         drill.disable()
         assert status(drill) is None
