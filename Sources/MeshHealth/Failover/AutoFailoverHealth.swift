@@ -117,7 +117,12 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
       finding(
         .unknown, "the leader broker of \($0.voter) did not report its vote", remedy: "Run `meridian health` there.")
     }
-    return silent + empty + unknown
+    let lost: [Finding] = reports.filter { $0.isVoteLost == true }.map {
+      finding(
+        .critical, "\($0.voter) has lost its vote, so it can neither serve nor be elected",
+        remedy: "Run `meridian failover auto disable \(namespace)`, and enable it again.")
+    }
+    return lost + silent + empty + unknown
   }
 
   private var readiness: [Finding] {

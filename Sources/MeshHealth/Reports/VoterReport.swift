@@ -36,6 +36,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
   /// Whether the region's leader broker answered. If not, only the stored vote is known.
   let isLive: Bool
   let isDisabled: Bool
+  let isVoteLost: Bool?
 
   package init(_ state: AutoFailoverState, isLive: Bool = true, nowMs: Int64) {
     func age(_ atMs: Int64) -> Double { max(0, Double(nowMs) - Double(atMs)) / 1000 }
@@ -43,6 +44,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     (term, revision, eligibleStandbys) = (state.term, state.revision, state.eligibleStandbys)
     (silentVoters, lacksLease) = (state.silentVoters, isLive && state.lacksLease)
     (self.isLive, isDisabled, dampedSeconds) = (isLive, state.isDisabled, Double(state.dampedForMs / 1000))
+    isVoteLost = state.isVoteLost
     takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }
     decisions = state.decisions.suffix(Self.keptDecisions)
       .map { Decision(atMs: $0.atMs, ageSeconds: age($0.atMs), kind: $0.kind, text: $0.text) }
@@ -52,7 +54,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
   /// Decides which reports are kept when not all of them fit.
   var urgency: Int {
     if isDisabled { return 0 }
-    if lacksLease || takeover != nil { return 4 }
+    if lacksLease || takeover != nil || isVoteLost == true { return 4 }
     if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 { return 3 }
     return decisions.contains { ["observed", "withheld"].contains($0.kind) } ? 2 : 1
   }

@@ -35,10 +35,10 @@ package struct AdminPeers: BrokerPeers {
     let timeout: Duration =
       switch request {
       case .replicationBacklogs, .clients: .seconds(2)
-      case .names, .stats: .seconds(5)
+      case .names, .stats, .loan: .seconds(5)
       case .topic: .seconds(30)
       case .elector(let request): request.timeout
-      case .failover(_, .settle), .failover(_, .facts), .refill: .seconds(15)
+      case .failover(_, .settle), .failover(_, .facts), .refill, .standbys, .refreshLease: .seconds(15)
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }
     return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }
