@@ -248,6 +248,38 @@ tests:
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="FailoverEpochsLow", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_without_standby{cluster="eu"}', values: "0+0x10 1+0x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverNoStandby", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_voter_silent{cluster="eu", voter="ap"}', values: "0+0x10 1+0x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverVoterSilent", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_without_lease{cluster="eu"}', values: "0+0x10 1+0x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverNoLease", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_takeover_seconds{cluster="eu"}', values: "0+0x9 12 72+60x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverTakeoverStuck", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_last_timestamp_seconds{cluster="eu"}', values: "0+0x10 650+0x80" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverHappened", cluster="eu"}', value: 1 }] }
+      - { expr: count(ALERTS), eval_time: 75m, exp_samples: [] }
+  - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_last_observed_timestamp_seconds{cluster="eu"}', values: "0+0x10 650+0x80" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="AutoFailoverObserved", cluster="eu"}', value: 1 }] }
+      - { expr: count(ALERTS), eval_time: 75m, exp_samples: [] }
   # One failed read causes no alert. One failed sweep does.
   - interval: 1m
     input_series:

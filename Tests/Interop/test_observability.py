@@ -25,6 +25,10 @@ ABSENT = re.compile(
 )
 # No namespace fails over here. test_client_ids.py and test_failover_plan.py check these metrics.
 AFTER_A_FAILOVER = {"meridian_failover_epochs_left", "meridian_failover_missing_clients"}
+# No region votes here either. AutoFailoverMetricsTests checks these.
+AFTER_A_FAILOVER |= set(
+    re.findall(r"meridian_auto_failover_\w+", (ROOT / "Sources/Admin/Metrics/AutoFailoverMetrics.swift").read_text())
+)
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
 

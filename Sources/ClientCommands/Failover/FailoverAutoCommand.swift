@@ -114,8 +114,8 @@ struct FailoverAutoCommand: ParsableCommand {
       guard !common.json else {
         return try JSONOutput.print(Outcome(namespace: namespace, findings: plan.findings, auto: status))
       }
-      print(status.headline)
-      if case .enable = change { print("For the applications' settings: meridian failover client-config \(namespace)") }
+      guard case .enable = change else { return print(status.lines(.standard)) }
+      print([status.headline, "For the applications' settings: meridian failover client-config \(namespace)"])
     }
   }
 }

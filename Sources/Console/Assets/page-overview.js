@@ -52,8 +52,10 @@ export function overviewPage() {
 
 function automaticFailover({ count, namespaces }) {
   const rest = count - namespaces.length;
-  return card("Automatic failover", table(ELECTION_COLUMNS, namespaces),
-    rest > 0 && detail(`Run meridian failover status to see ${format.counted(rest, "more namespace")}.`));
+  return card("Automatic failover", [
+    table(ELECTION_COLUMNS, namespaces),
+    rest > 0 && notice(STATES.notice, `Run meridian failover status to see ${format.counted(rest, "more namespace")}.`),
+  ]);
 }
 
 function activeRegions(groups) {

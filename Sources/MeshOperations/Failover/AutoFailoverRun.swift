@@ -33,11 +33,8 @@ struct AutoFailoverRun: Sendable {
       try await wait { status in
         for voter in policy.voters {
           guard let state = status.voters[voter], state.term > term else { return status.absence(of: voter) }
-          if let other = state.silentVoters.first {
-            return "\(other) does not answer \(voter): check that they are joined, with `meridian links`"
-          }
         }
-        return nil
+        return status.brokenLink(among: policy.voters)
       }
     } catch {
       let isUndone: Bool = await undo()
@@ -52,7 +49,12 @@ struct AutoFailoverRun: Sendable {
       guard let latest = status.latest, latest.policy.hasVoters(of: policy) else {
         throw MeshError("another command has changed the voters: repeat this one")
       }
-      guard latest.policy == policy else { return try await send(policy, to: latest.activeRegion) }
+      guard latest.policy == policy else {
+        // A region that cannot get a lease must not be made to need one.
+        let beginsLease: Bool = policy.mode == .enforcing && !latest.needsLease
+        if beginsLease, let problem = status.brokenLink(among: policy.voters) { return problem }
+        return try await send(policy, to: latest.activeRegion)
+      }
       guard status.voters.values.count(where: { $0.policy == policy && $0.term == latest.term }) > 1 else {
         return "no other voter has stored the change"
       }
@@ -86,8 +88,9 @@ struct AutoFailoverRun: Sendable {
     }
   }
 
-  /// Returns when every voter that answers knows that elections are off.
+  /// Returns when elections are off, and every voter that hears the active region knows it.
   func turnOff() async throws {
+    let silenceCounts: NIODeadline = .now() + .seconds(5)
     try await wait { status in
       // A witness from an earlier set of voters hears from nobody, and decides nothing.
       let regions: [AutoFailoverState] = status.newestFirst.filter { $0.voter != $0.policy.witness }
@@ -104,7 +107,10 @@ struct AutoFailoverRun: Sendable {
         policy.mode = .off
         return try await send(policy, to: holder.voter)
       }
-      if holder != nil, behind.policy.hasVoters(of: latest.policy) { return "\(behind.voter) has not heard of it" }
+      if let holder, behind.policy.hasVoters(of: latest.policy) {
+        let isCutOff: Bool = .now() > silenceCounts && holder.silentVoters.contains(behind.voter)
+        return isCutOff ? nil : "\(behind.voter) has not heard of it"
+      }
       // An active region that is merely out of reach may be serving under its lease.
       if latest.needsLease, status.unreachable[latest.activeRegion] != nil {
         return status.absence(of: latest.activeRegion)
@@ -117,24 +123,25 @@ struct AutoFailoverRun: Sendable {
   }
 
   /// A voter that has missed the change could not learn it from voters without votes, so then they are kept.
-  func forget() async throws {
+  /// - Returns: whether the votes were deleted.
+  @discardableResult
+  func forget() async throws -> Bool {
     let status: AutoFailoverStatus = await voters.status()
-    guard let latest = status.latest else { return }
-    if let absent = latest.policy.voters.first(where: { status.unreachable[$0] != nil }) {
-      throw MeshError("elections are off, but the votes were kept: \(status.absence(of: absent))")
-    }
+    guard let latest = status.latest else { return true }
+    guard latest.policy.voters.allSatisfy({ status.unreachable[$0] == nil && status.voters[$0]?.isDisabled != false })
+    else { return false }
     for state in status.newestFirst.reversed() where state.isDisabled {
       let answer: AutoFailoverAnswer = try await voters.send(AutoFailoverOrder(.forget), to: state.voter)
       if let refusal = answer.refusal, answer.state != nil { throw MeshError("\(state.voter): \(refusal)") }
     }
+    return true
   }
 
   private func undo() async -> Bool {
     do {
       let brief: AutoFailoverRun = AutoFailoverRun(voters: voters, stepTimeout: min(stepTimeout, .seconds(10)))
       try await brief.turnOff()
-      try await forget()
-      return true
+      return try await forget()
     } catch { return false }
   }
 
@@ -162,6 +169,15 @@ struct AutoFailoverRun: Sendable {
 }
 
 extension AutoFailoverStatus {
+  fileprivate func brokenLink(among names: [String]) -> String? {
+    for name in names {
+      guard let state = voters[name] else { return absence(of: name) }
+      guard let other = state.silentVoters.first else { continue }
+      return "\(other) does not answer \(name): check their network, and run `meridian join \(name) \(other)`"
+    }
+    return nil
+  }
+
   fileprivate func absence(of voter: String) -> String {
     unreachable[voter].map { "\(voter) is unreachable: \($0)" } ?? "\(voter) has not stored its vote"
   }

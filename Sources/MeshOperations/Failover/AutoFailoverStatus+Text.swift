@@ -22,7 +22,9 @@ extension AutoFailoverStatus {
   package func lines(_ layout: TableLayout) -> [String] {
     guard let latest else { return [headline] }
     guard !voters.values.allSatisfy(\.isDisabled) else {
-      return [headline, "To delete the remaining votes: meridian failover auto disable \(latest.namespace)"]
+      return [
+        headline, "When all voters answer, delete their votes: meridian failover auto disable \(latest.namespace)",
+      ]
     }
     var table: FittingTable = FittingTable(
       columns: ["VOTER", "MODE", "TERM", "ACTIVE", "ELIGIBLE", "SILENT", "LEASE"].map { FittingTable.Column(title: $0) }

@@ -158,6 +158,7 @@ package final class MeshReporter: MeshReporting {
     let parts = others.compactMap(\.mesh)
     book.withLockedValue { book in for part in parts { book.adopt(part.book, now: .now) } }
     unreachable.withLockedValue { $0 = Set(report.links.filter { $0.state == .down }.map(\.to)) }
+    let votes: [VoterReport]? = await VoteReports(broker: broker).reports()
     let own = await part()
     let surveys = [own.survey] + parts.map(\.survey)
 
@@ -177,6 +178,7 @@ package final class MeshReporter: MeshReporting {
     status.unservedCursors = surveys.flatMap(\.unservedCursors)
     status.stalledConsumers = StalledConsumer.longest(of: surveys.flatMap { $0.stalledConsumers ?? [] })
     status.addSafeguards(of: surveys)
+    status.votes = votes
     status.missingClients = arrivals.observe(surveys)
     if parts.count == others.count, surveys.allSatisfy({ $0.blockedRelays != nil }) {
       status.blockedRelays = BlockedRelay.uniting(surveys.flatMap { $0.blockedRelays ?? [] })

@@ -218,6 +218,45 @@ groups:
         annotations:
           action: "Without epochs, the namespace cannot fail over. Stop its consumers, and run `meridian failover reset-epochs`."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#failoverepochslow'
+      - alert: AutoFailoverNoStandby
+        expr: max by (cluster) (meridian_auto_failover_without_standby) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          action: "No standby is eligible, so the loss of the active region would cause no failover. Run `meridian lag`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovernostandby'
+      - alert: AutoFailoverVoterSilent
+        expr: max by (cluster, voter) (meridian_auto_failover_voter_silent) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          action: "A voter does not answer, and the loss of another would stop its namespaces. Run `meridian failover status`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovervotersilent'
+      - alert: AutoFailoverNoLease
+        expr: max by (cluster) (meridian_auto_failover_without_lease) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          action: "The active region has no lease, and serves no clients. Run `meridian failover status`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovernolease'
+      - alert: AutoFailoverTakeoverStuck
+        expr: max by (cluster) (meridian_auto_failover_takeover_seconds) > 30
+        labels: { severity: critical }
+        annotations:
+          action: "An elected region has not finished its takeover, and clients wait. Run `meridian failover status`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovertakeoverstuck'
+      - alert: AutoFailoverHappened
+        expr: time() - max by (cluster) (meridian_auto_failover_last_timestamp_seconds > 0) < 3600
+        labels: { severity: warning }
+        annotations:
+          action: "This region has taken over without an operator. `meridian failover status` shows the reason."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailoverhappened'
+      - alert: AutoFailoverObserved
+        expr: time() - max by (cluster) (meridian_auto_failover_last_observed_timestamp_seconds > 0) < 3600
+        labels: { severity: warning }
+        annotations:
+          action: "A namespace that only observes would have failed over. `meridian failover status` shows the reason."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailoverobserved'
       # Other operations are retried within minutes, but a sweep only after hours.
       - alert: OffloadFails
         expr: >-

@@ -1,0 +1,114 @@
+import Catalog
+import Failover
+import TestSupport
+import Testing
+
+@testable import Election
+@testable import MeshHealth
+
+@Suite(.oneCore) struct AutoFailoverHealthTests {
+  private static let nowMs: Int64 = 10_000_000
+
+  /// A healthy `a/b` that is active in us.
+  private func state(of voter: String) -> AutoFailoverState {
+    let policy = ElectionPolicy(regions: ["us", "eu"], witness: "w")
+    let mandate = NamespaceMandate(holder: "us", policy: policy, home: NamespaceHome())
+    var state = AutoFailoverState(
+      namespace: "a/b", voter: voter, vote: NamespaceVote(promised: mandate.version.term, mandate: mandate))
+    (state.eligibleStandbys, state.leaseLeftMs) = (["eu"], voter == "us" ? 7000 : 0)
+    return state
+  }
+
+  private func statuses(_ change: (inout AutoFailoverState) -> Void = { _ in }) -> [RegionStatus] {
+    [("us", "eu"), ("eu", "us")].map { name, other in
+      var (status, own) = (Fixture.status(name, to: [other]), state(of: name))
+      change(&own)
+      status.votes = [VoterReport(own, nowMs: Self.nowMs)]
+      return status
+    }
+  }
+
+  private func lag(_ statuses: [RegionStatus]) -> MeshLag {
+    MeshView(statuses.map { Fixture.answer($0) }).lag(asOfMs: 100_000)
+  }
+
+  /// Checks that `lag`, `doctor` and the console agree.
+  private func expect(_ verdict: MeshLag.Verdict, _ text: String, _ statuses: [RegionStatus]) {
+    let lag = lag(statuses)
+    let screen = LagScreen(lag: lag, verdict: verdict, style: .init(color: false, unicode: false)).lines.joined()
+    #expect(lag.verdict() == verdict && screen.contains(text), "\(screen)")
+    let rows = DoctorRow.all(in: HealthFacts(lag)).filter { $0.check == "automatic failover" }
+    #expect(rows.contains { $0.found.contains(text) && $0.status == (verdict == .ok ? .ok : .fail) }, "\(rows)")
+    var reports = MeshReports(local: statuses[0])
+    reports.others = [RelayedStatus(status: statuses[1], ageMs: 100, via: "eu")]
+    for tenants: Set<String>? in [nil, ["a"]] {
+      let overview = MeshOverview(reports, tenants: tenants)
+      #expect(overview.verdict == verdict.name && overview.autoFailover?.count == 1)
+      #expect(verdict == .ok || overview.problems.contains { $0.text.contains(text) })
+    }
+    #expect(MeshOverview(reports, tenants: ["other"]).autoFailover == nil)
+  }
+
+  private func decision(_ kind: String, _ decision: ElectionDecision, secondsAgo: Int64) -> AutoFailoverState.Decision {
+    .init(atMs: Self.nowMs - secondsAgo * 1000, kind: kind, text: decision.description)
+  }
+
+  @Test func aHealthyNamespaceIsOK() { expect(.ok, "enforcing, us is active, eu is eligible", statuses()) }
+
+  @Test func aLostVoterIsNeverOK() {
+    expect(.warning, "the voter w does not answer eu", statuses { if $0.voter == "eu" { $0.silentVoters = ["w"] } })
+    var wiped = statuses()
+    wiped[1].votes = nil
+    expect(.warning, "eu has no vote", wiped)
+    wiped[1].votes = [VoterReport(state(of: "eu"), isLive: false, nowMs: Self.nowMs)]
+    expect(.unknown, "leader broker of eu", wiped)
+  }
+
+  @Test func aNamespaceThatCannotFailOverIsAWarning() {
+    expect(.warning, "would cause no failover", statuses { $0.eligibleStandbys = [] })
+    expect(.warning, "will not move by itself for 5m00s", statuses { $0.dampedForMs = 300_000 })
+  }
+
+  @Test func aNamespaceThatIsNotServedIsCritical() {
+    expect(.critical, "us has no lease", statuses { $0.leaseLeftMs = 0 })
+    for (seconds, verdict) in [(Int64(5), MeshLag.Verdict.warning), (31, .critical)] {
+      let json = #"{"from":"eu","cause":"silence","sinceMs":\#(Self.nowMs - seconds * 1000),"problem":"no source"}"#
+      let takeover = try? PolicyJSON.decode(AutoFailoverState.Takeover.self, from: Array(json.utf8), what: "takeover")
+      expect(verdict, "no source", statuses { ($0.leaseLeftMs, $0.takeover) = (0, takeover) })
+    }
+  }
+
+  @Test func anObservedDecisionWarnsForTenMinutes() {
+    func observing(secondsAgo: Int64) -> [RegionStatus] {
+      statuses {
+        ($0.policy.mode, $0.needsLease, $0.leaseLeftMs) = (.observing, false, 0)
+        $0.decisions = [decision("observed", .observed(.elected(term: 4, .silence)), secondsAgo: secondsAgo)]
+      }
+    }
+    expect(.warning, "only observed: won term 4: the active region stopped", observing(secondsAgo: 599))
+    expect(.ok, "observing, us is active", observing(secondsAgo: 601))
+  }
+
+  @Test func aWithheldFailoverWarnsWhileItsCauseMayLast() {
+    let sick = decision("withheld", .withheld(.sickness, .noStandby), secondsAgo: 20)
+    expect(.warning, "cannot write to its storage", statuses { $0.decisions = [sick] })
+    let silent = decision("withheld", .withheld(.silence, .notEligible), secondsAgo: 20)
+    expect(.ok, "eu is eligible", statuses { $0.decisions = [silent] })
+  }
+
+  @Test func aDisabledNamespaceIsNotShown() {
+    let lag = lag(statuses { ($0.policy.mode, $0.needsLease, $0.silentVoters) = (.off, false, ["w"]) })
+    #expect(lag.verdict() == .ok && lag.autoFailover.isEmpty)
+  }
+
+  @Test func aRelayedReportKeepsTheNamespaceInTrouble() throws {
+    var status = statuses()[0]
+    status.votes = (0..<1000).map { index in
+      var own = state(of: "us")
+      (own.namespace, own.leaseLeftMs) = ("a/n\(index)", index == 999 ? 0 : 7000)
+      return VoterReport(own, nowMs: Self.nowMs)
+    }
+    let relayed = try RegionStatus(decoding: status.encoded())
+    #expect(relayed.isTruncated && relayed.votes?.first?.namespace == "a/n999")
+  }
+}
