@@ -143,10 +143,15 @@ package struct FailoverCoordinator: Sendable {
     if let elected, !isUnderWay, !options.isForced {
       throw FailoverError(.refused, "the voters are moving namespace \(namespace) to \(elected): try again afterwards")
     }
-    try await move.prepare()
     let own: AutoFailoverState? = survey.states[holder]?.auto
+    // The active region would cancel a failover to a silent target.
+    let isCutOff: Bool = own?.silentVoters.contains(target) == true
+    if isCutOff, !isUnderWay, !options.isForced {
+      throw FailoverError(.refused, "the backlog cannot drain: region \(holder) gets no answers from \(target)")
+    }
+    try await move.prepare()
     let drains: Bool = !isUnderWay && elected == nil && (!options.isForced || own?.leaseLeftMs ?? 0 > 0)
-    let isDrained: Bool = drains ? try await drain(holder, to: target, survey, options) : false
+    let isDrained: Bool = drains && !isCutOff ? try await drain(holder, to: target, survey, options) : false
     try await onEvent(.activating)
     if drains || !isUnderWay && own?.takeover != nil && own?.successor == nil {
       try await move.handOver(from: holder, isDrained: isDrained)
@@ -155,6 +160,9 @@ package struct FailoverCoordinator: Sendable {
     }
     let home: NamespaceHome = try await move.awaitActivation(
       within: stepTimeout, failingAs: drains ? .timedOut : .refused)
+    guard !options.holds || home.takeover?.lateMessages != .deliver else {
+      throw FailoverError(.refused, "the voters have already made \(target) active, so late messages are not held")
+    }
     try await onEvent(.redirecting)
     return try await announce(home, survey)
   }

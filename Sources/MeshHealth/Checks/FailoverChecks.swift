@@ -1,5 +1,6 @@
 import Bytes
 import Catalog
+import Election
 import Failover
 import Statistics
 
@@ -30,7 +31,7 @@ struct FailoverChecks {
     let available: Int = destinations.count {
       known.survey.unreachable[$0] == nil && outage(from: target, to: $0) == nil
     }
-    checkTarget(known.facts, known.policies, available: available + 1)
+    checkTarget(known.facts, known.policies, available: available + 1, elections: known.survey.auto?.policy)
     if known.survey.states[target]?.isClosed == true {
       add(
         isForced ? .warning : .critical, .closed, "\(target) is closed to clients until its refill ends",
@@ -117,7 +118,9 @@ struct FailoverChecks {
   }
 
   /// - Parameter available: the regions that the target can replicate to, and itself.
-  private mutating func checkTarget(_ facts: FailoverFacts, _ policies: NamespacePolicies, available: Int) {
+  private mutating func checkTarget(
+    _ facts: FailoverFacts, _ policies: NamespacePolicies, available: Int, elections: ElectionPolicy?
+  ) {
     add(
       .warning, .incomplete, "\(target) failed to inspect all topics", items: facts.problems,
       remedy: "Check the region: meridian doctor --context \(target)")
@@ -127,11 +130,16 @@ struct FailoverChecks {
       remedy: "For readers and rewinds: meridian namespaces set-retention \(namespace) --time 1d --size 10G "
         + "--context \(target)")
     guard let quorum = policies.replicationQuorum, quorum.regions > available else { return }
+    guard elections?.continuesAlone != true || elections?.mode != .enforcing else { return }
+    let remedy: String =
+      elections == nil
+      ? "meridian namespaces remove-replication-quorum \(namespace) --context \(target)"
+      : "meridian failover auto enable \(namespace) --active \(target) --continue-alone"
     add(
       .warning, .quorum,
       "producers in \(target) will get no receipts: the replication quorum needs \(quorum.regions) regions, "
         + "and has \(available)",
-      remedy: "To continue without it: meridian namespaces remove-replication-quorum \(namespace) --context \(target)")
+      remedy: "To continue without it: \(remedy)")
   }
 
   /// - Parameter destinations: the regions that the target replicates the namespace to.

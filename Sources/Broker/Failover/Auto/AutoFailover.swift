@@ -94,7 +94,7 @@ package struct AutoFailover: Sendable {
     try await broker.policies.requireFit(namespace, for: policy)
     let own: NamespaceHome = try await storedHome(of: namespace)
     if own > home { try requireSettled(own, in: mandate.holder, namespace) }
-    try await broker.failover.requireAddress()
+    try broker.failover.requireAddress()
     do { try await broker.failover.refreshBrokers(namespace) } catch {
       throw PolicyError(.preconditionFailed, "Every broker of \(local) must answer, and run this release: \(error)")
     }

@@ -1,0 +1,97 @@
+import Catalog
+import Election
+import EventLoops
+import Failover
+import TestSupport
+import Testing
+
+@testable import Broker
+
+/// Three regions that vote, with `us` active and a quorum of two.
+@Suite(.oneCore, .virtualTime) struct PromotionTests {
+  private let topic: TopicName
+
+  init() throws { topic = try GeoMesh.topic("t") }
+
+  private func address(of region: GeoRegion) -> String { "pulsar://127.0.0.1:\(region.port)" }
+
+  private func coordinator(_ mesh: GeoMesh) -> FailoverCoordinator {
+    var sites: [String: any FailoverSite] = [:]
+    for region in mesh.regions { sites[region.name] = region.broker.failover }
+    return FailoverCoordinator(mesh.namespace, sites: sites)
+  }
+
+  private func withVoters(_ body: (GeoMesh) async throws -> Void) async throws {
+    try await GeoMesh.with(GeoMesh.triangle, relays: false, namespace: { $0.replicationQuorum = .init(regions: 2) }) {
+      mesh in
+      for region in mesh.regions {
+        try await region.policies.updateCluster(region.name) { $0.brokerServiceUrl = address(of: region) }
+      }
+      var order = AutoFailoverOrder(.enable)
+      (order.region, order.policy) = ("us", MandateSketch.trio)
+      order.home = try await coordinator(mesh).run(to: "us").home
+      for name in ["ap", "eu", "us"] {
+        #expect(try await mesh[name].broker.autoFailover.obey(order, in: mesh.namespace).refusal == nil)
+      }
+      await eventually(within: .seconds(60)) {
+        mesh.regions.allSatisfy { $0.broker.votes.vote(of: mesh.namespace)?.mandate.eligibleStandbys == ["eu", "ap"] }
+      }
+      try await body(mesh)
+    }
+  }
+
+  private func waitUntilServing(_ name: String, in mesh: GeoMesh) async {
+    await eventually(within: .seconds(60)) { mesh[name].broker.leases.lease(of: mesh.namespace).isHeld }
+  }
+
+  @Test func theWinnerCollectsFromAnUnloadedTopicAndTheOldHolderBecomesAStandby() async throws {
+    try await withVoters { mesh in
+      let producer = TestProducer("p", to: topic, in: mesh["us"])
+      try await producer.send(5)
+      await eventually { try await mesh["eu"].stored(topic).count == 5 }
+      try await mesh.cut("us", "eu")
+      try await producer.send(7)
+      try await mesh.kill("us")
+      await mesh["ap"].broker.operations.unloadNamespace(mesh.namespace)
+      await waitUntilServing("eu", in: mesh)
+      #expect(try await mesh["eu"].stored(topic).count == 12)
+      let home = mesh["eu"].broker.resolver.home(of: mesh.namespace)
+      #expect(home.takeover?.regions == ["us"] && home.address?.serviceURL == address(of: mesh["eu"]))
+      try await mesh.heal("us", "eu")
+      try await mesh.restart("us")
+      await eventually { mesh["us"].broker.resolver.home(of: mesh.namespace) == home }
+    }
+  }
+
+  @Test func plannedFailoversGoThroughTheVotersAlsoOverLinks() async throws {
+    try await withVoters { mesh in
+      let home = try await coordinator(mesh).run(to: "eu").home
+      #expect(home.region == "eu" && home.epoch == 2 && home.takeover == nil)
+      await waitUntilServing("eu", in: mesh)
+      #expect(!mesh["us"].broker.leases.lease(of: mesh.namespace).isHeld)
+      try await Migration(broker: mesh["eu"].broker).failBack(mesh.namespace, to: "us")
+      await waitUntilServing("us", in: mesh)
+      #expect(mesh["us"].broker.resolver.home(of: mesh.namespace).epoch == 3)
+    }
+  }
+
+  @Test func changesThatBypassTheVotersAreRefused() async throws {
+    try await withVoters { mesh in
+      let (region, namespace) = (mesh["eu"], mesh.namespace)
+      let home = region.broker.resolver.home(of: namespace)
+      let draining = home.beginning(to: "eu", nowMs: 1)
+      await #expect(throws: PolicyError.self) {
+        try await region.broker.failover.decide(FailoverDecision(draining, basedOn: home), of: namespace)
+      }
+      await #expect(throws: PolicyError.self) { try await region.broker.failover.settle(draining, of: namespace) }
+      await #expect(throws: PolicyError.self) {
+        try await region.policies.setReplicationClusters(namespace, ["us", "eu"])
+      }
+      await #expect(throws: PolicyError.self) {
+        try await region.policies.updateNamespace(namespace) { $0.replicationQuorum = nil }
+      }
+      await #expect(throws: PolicyError.self) { try await region.policies.mark(.namespace(namespace)) }
+      #expect(region.broker.resolver.home(of: namespace) == home)
+    }
+  }
+}
