@@ -10,7 +10,7 @@ struct AutoFailoverCourse: Sendable {
     case turnOff, forget
     case move(to: String)
     case enrol(ElectionPolicy, active: String)
-    case configure(ElectionPolicy)
+    case configure(ElectionPolicy, active: String)
     case awaitStandby
 
     var text: String {
@@ -20,7 +20,7 @@ struct AutoFailoverCourse: Sendable {
       case .forget: "Delete the votes"
       case .move(let region): "Make \(region) the active region with a planned failover"
       case .enrol(let policy, _): "Enrol the voters \(policy.voters.joined(separator: ", ")), and test their links"
-      case .configure(let policy):
+      case .configure(let policy, _):
         policy.mode == .enforcing ? "Enforce elections, and wait for the lease" : "Observe without failing over"
       case .awaitStandby: "Wait until a standby is eligible"
       }
@@ -39,6 +39,16 @@ struct AutoFailoverCourse: Sendable {
   mutating func include(_ others: [Finding], refusal: String?) {
     if let refusal { add(.critical, String(refusal.dropLast(refusal.hasSuffix(".") ? 1 : 0))) }
     for finding in others where !findings.contains(where: { $0.lines == finding.lines }) { findings.append(finding) }
+  }
+
+  /// An elected region announces its own address, whereas `failover run` prefers that of the operator's context.
+  mutating func compareAddresses(of region: String, own: BrokerAddress, planned: BrokerAddress) {
+    guard own.serviceURLs != planned.serviceURLs else { return }
+    add(
+      .warning,
+      "an automatic failover sends clients to \(own.serviceURLs.joined(separator: " or ")), "
+        + "but this machine reaches \(region) at \(planned.serviceURLs.joined(separator: " or "))",
+      remedy: "If clients cannot reach the first address, set publicServiceUrls in \(region).")
   }
 
   // MARK: Disabling
@@ -106,7 +116,7 @@ struct AutoFailoverCourse: Sendable {
     let absent: [String] = status.reasons(for: policy.voters)
     if isIntact, !moves, absent.count == 1, current?.policy.mode == .enforcing || policy.mode == .observing {
       course.add(.warning, "a voter is unreachable, so the failover plan was not checked", items: absent)
-      course.steps = [.configure(policy)]
+      course.steps = [.configure(policy, active: settings.active)]
       return course
     }
     if !absent.isEmpty { course.add(.critical, "all three voters must be reachable", items: absent) }
@@ -124,7 +134,7 @@ struct AutoFailoverCourse: Sendable {
     if !isIntact, mustClear { course.steps.append(.turnOff) }
     if moves { course.steps.append(.move(to: settings.active)) }
     if !isIntact { course.steps.append(.enrol(policy, active: settings.active)) }
-    course.steps += [.configure(policy), .awaitStandby]
+    course.steps += [.configure(policy, active: settings.active), .awaitStandby]
     if absent.isEmpty { course.targetsToCheck = policy.regions.filter { moves || $0 != settings.active } }
     return course
   }

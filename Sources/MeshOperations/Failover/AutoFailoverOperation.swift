@@ -62,6 +62,9 @@ package struct AutoFailoverOperation: MeshOperation {
     for target in course.targetsToCheck {
       let failover: FailoverPlan = try await FailoverOperation(namespace, to: target, in: mesh).plan()
       course.include(failover.findings, refusal: failover.refusal)
+      if let own = survey.states[target]?.address {
+        course.compareAddresses(of: target, own: own, planned: failover.address)
+      }
     }
     return AutoFailoverPlan(namespace, course, voters: voters, mesh: mesh)
   }
@@ -85,7 +88,7 @@ package struct AutoFailoverOperation: MeshOperation {
         move.stepTimeout = stepTimeout
         _ = try await move.run { $0.lines.forEach(progress) }
       case .enrol(let policy, let active): try await run.enrol(policy, active: active)
-      case .configure(let policy): try await run.configure(policy)
+      case .configure(let policy, let active): try await run.configure(policy, active: active)
       case .awaitStandby: try await run.awaitStandby()
       }
     }

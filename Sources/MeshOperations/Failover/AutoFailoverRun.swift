@@ -44,10 +44,14 @@ struct AutoFailoverRun: Sendable {
     }
   }
 
-  func configure(_ policy: ElectionPolicy) async throws {
+  func configure(_ policy: ElectionPolicy, active: String) async throws {
     try await wait { status in
       guard let latest = status.latest, latest.policy.hasVoters(of: policy) else {
         throw MeshError("another command has changed the voters: repeat this one")
+      }
+      // Observing voters follow a planned failover a moment later.
+      guard latest.activeRegion == active else {
+        return "the voters have elected \(latest.activeRegion), not \(active)"
       }
       guard latest.policy == policy else {
         // A region that cannot get a lease must not be made to need one.
