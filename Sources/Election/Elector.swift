@@ -1,10 +1,10 @@
-/// One voter's part in the elections of all its namespaces: that of a region's leader broker, or of a witness.
+/// One voter's part in the elections of all its namespaces: that of one broker of a region, or of a witness.
 ///
 /// Of three voters, the holder of a namespace serves only while another one has promised not to vote for a rival. The
 /// value has no clock or I/O: it takes events and returns actions.
 ///
 /// Safety also depends on rules that only the caller can keep:
-/// 1. A voter has one elector at a time. It leads no longer than its metadata lease, and writes only under the leader key.
+/// 1. A voter has one elector at a time. It leads no longer than its metadata lease, and acts on a write only if it still leads.
 /// 2. The time is `CLOCK_BOOTTIME`, read at each check. A cached time would be stale after a pause.
 /// 3. Votes never go back, so they are not restored from a backup.
 /// 4. A namespace that needs a lease gives no receipt and dispatches nothing without a permit.

@@ -1,6 +1,6 @@
 extension LinkElection: LinkMessage {
-  /// A voter answers with a message of its own.
-  public typealias Reply = LinkDone
+  /// Its body is an array of the messages that the voter has for the sender.
+  public typealias Reply = LinkElection
   /// Identifies the message on the wire.
   public static var kind: LinkMessageKind { .election }
 }

@@ -530,7 +530,7 @@ public struct LinkTrust: Message {
   }
 }
 
-/// From one voter of automatic failover to another. Reply: Done.
+/// From one voter of automatic failover to another. Reply: Election, with an array of messages.
 public struct LinkElection: Message {
   /// An ElectionMessage, as JSON.
   public var body: Data { get { _body ?? Data() } set { _body = newValue } }

@@ -277,15 +277,20 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   private func changeLeader() throws {
     let region: RegionLife = dice.percent(75) ? active : standby
     guard let leader = electorate.leader(of: region), let machine = leader.machine, let metadata = leader.metadata
-    else { throw Violation("\(region.name) has no leader") }
+    else { throw Violation("\(region.name) has no elector") }
     let kind: String = dice.pick(["crashes", "freezes", "loses its metadata"])
-    votes.note("FAULT the leader \(leader.name) \(kind)")
-    if kind == "crashes" { leader.crash(for: .seconds(4), losesPower: dice.percent(50)) }
+    votes.note("FAULT the elector \(leader.name) \(kind)")
+    // It stays away for longer than the promises last, and the history reports any election.
+    let absence: TimeAmount = .seconds(13)
+    if kind == "crashes" { leader.crash(for: absence, losesPower: dice.percent(50)) }
     if kind == "freezes" { machine.process.isStopped = true }
     metadata.isCut = kind == "loses its metadata"
-    try stage.wait(.seconds(4))
+    try stage.wait(absence)
+    guard let next = electorate.leader(of: region), next.machine !== machine else {
+      throw Violation("no other broker of \(region.name) runs the elector")
+    }
     (machine.process.isStopped, metadata.isCut) = (machine.isDead, false)
-    // The leases of the old leader would have ended by then.
+    // Whatever the old elector still does on its return has happened by then.
     try stage.wait(.seconds(5))
     try expectReceipt(within: .seconds(5))
   }

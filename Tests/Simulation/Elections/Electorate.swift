@@ -84,7 +84,7 @@ final class Electorate: @unchecked Sendable {
   }
 
   func leader(of voter: RegionLife) -> BrokerHost? {
-    let machine: Machine? = voter.metadata.holder(of: RegionKeys.leader)
+    let machine: Machine? = voter.metadata.holder(of: ElectorSeat.key)
     return voter === witness ? voter.brokers[0] : voter.brokers.first { $0.machine === machine }
   }
 

@@ -1,8 +1,8 @@
+import Broker
 import Bytes
 import Catalog
 import Election
 import EventLoops
-import Ownership
 
 /// The rules of automatic failover. It believes only the metadata stores, the bookies and the bytes that brokers send to
 /// clients.
@@ -32,7 +32,7 @@ final class VoteHistory {
     let others: (String, RegionLife) -> Void = mesh.history.onMetadataChange
     mesh.history.onMetadataChange = { [self] key, voter in
       others(key, voter)
-      if key == RegionKeys.leader { leaderChangedAt[voter.name] = mesh.stage.now }
+      if key == ElectorSeat.key { leaderChangedAt[voter.name] = mesh.stage.now }
       if key.hasPrefix(VoteKeys.prefix) { writes += 1 }
       if key == VoteKeys.key(of: Witness.topic.namespace) { stored(voter.vote, in: voter) }
       if key == PolicyKey.namespaces + "\(Witness.topic.namespace)" { stored(voter.home(of: .moving), in: voter) }
@@ -75,13 +75,13 @@ final class VoteHistory {
     checkNoLoss()
   }
 
-  /// A leader whose session the store has ended early needs a moment to find out.
+  /// An elector whose lease the store has ended early needs a moment to find out.
   private func checkWriter(in voter: RegionLife) {
     guard !voter.isWitness, let writer = voter.metadata.lastWriter,
-      writer !== voter.metadata.holder(of: RegionKeys.leader),
+      writer !== voter.metadata.holder(of: ElectorSeat.key),
       mesh.stage.now > leaderChangedAt[voter.name, default: .distantPast] + .seconds(2)
     else { return }
-    witness.report("votes", "\(writer.name) writes a vote, although it does not lead")
+    witness.report("votes", "\(writer.name) writes a vote, although it does not hold the elector's seat")
   }
 
   private func stored(_ home: NamespaceHome, in region: RegionLife) {

@@ -66,7 +66,7 @@ package final class BrokerLeases: Sendable {
       let wanted: Int = state.withLockedValue { $0.rounds.begun + 1 }
       renewalWanted.signal()
       guard await renewed.wait(atMost: Self.refreshLimit, for: { state.withLockedValue { $0.rounds.done >= wanted } })
-      else { throw BrokerError.notReady("The region's leader did not report the lease of namespace \(namespace)") }
+      else { throw BrokerError.notReady("The region's elector did not report the lease of namespace \(namespace)") }
     }
     // The notices were queued under the lock, so these are behind them.
     state.withLockedValue { _ in }

@@ -5,7 +5,7 @@ import Failover
 import MetadataStore
 import Telemetry
 
-/// The latest decisions about each namespace. They are saved in the background, for the next leader. Thread-safe.
+/// The latest decisions about each namespace. They are saved in the background, for the next elector. Thread-safe.
 package final class DecisionJournal: Sendable {
   package static let prefix: String = "/failover-decisions/"
   static let length: Int = 20

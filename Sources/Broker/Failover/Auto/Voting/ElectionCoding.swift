@@ -18,16 +18,42 @@ package enum ElectionCoding {
     return link
   }
 
+  /// A JSON array of the latest messages that fit.
+  static func encodeReply(_ messages: [VoterMessage]) throws -> LinkElection {
+    var (parts, room): ([[UInt8]], Int) = ([], maximumBytes - 2)
+    for message in messages.reversed() {
+      let part: [UInt8] = try PolicyJSON.encode(message)
+      guard part.count < room else { continue }
+      room -= part.count + 1
+      parts.append(part)
+    }
+    let list: [UInt8] = Array(parts.reversed().joined(separator: [UInt8(ascii: ",")]))
+    var link: LinkElection = LinkElection()
+    link.body = Data([UInt8(ascii: "[")] + list + [UInt8(ascii: "]")])
+    return link
+  }
+
   /// Leaves out the items with an invalid name or mandate. Throws if the rest is invalid.
   package static func decode(_ link: LinkElection, nowMs: Int64) throws(PolicyError) -> VoterMessage {
+    try checked(parse(link), nowMs: nowMs)
+  }
+
+  /// Checks each message as ``decode(_:nowMs:)`` does.
+  static func decodeReply(_ link: LinkElection, nowMs: Int64) throws -> [VoterMessage] {
+    let messages: [VoterMessage] = try parse(link)
+    return try messages.suffix(ElectionMailbox<VoterMessage>.capacity).map { try checked($0, nowMs: nowMs) }
+  }
+
+  private static func parse<Value: Decodable>(_ link: LinkElection) throws(PolicyError) -> Value {
     guard link.body.count <= maximumBytes else {
       throw PolicyError(
         .badRequest, "Invalid election message of \(link.body.count) bytes: expected at most \(maximumBytes)")
     }
-    let message: VoterMessage = try PolicyJSON.decode(
-      VoterMessage.self, from: Array(link.body), what: "election message"
-    )
-    .keeping { namespace, mandate in
+    return try PolicyJSON.decode(Value.self, from: Array(link.body), what: "election message")
+  }
+
+  private static func checked(_ received: VoterMessage, nowMs: Int64) throws(PolicyError) -> VoterMessage {
+    let message: VoterMessage = received.keeping { namespace, mandate in
       (try? NamespaceName(namespace)) != nil && mandate.map { isValid($0, nowMs: nowMs) } ?? true
     }
     guard message.isWellFormed else {

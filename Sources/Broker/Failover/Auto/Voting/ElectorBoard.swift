@@ -5,7 +5,7 @@ import EventLoops
 import Failover
 import Telemetry
 
-/// What the elector of the leading broker knows at one moment.
+/// What the region's elector knows at one moment.
 package struct ElectorView: Sendable {
   package var leases: LeaseTable
   /// The other voters that do not answer.
@@ -18,6 +18,7 @@ final class ElectorBoard: Sendable {
 
   private struct State {
     var view: ElectorView?
+    var isCurrent: @Sendable () -> Bool = { false }
     var observers: [@Sendable () -> Void] = []
     var handlers: [TaskHandler] = []
     var counts: [String: Int] = [:]
@@ -29,7 +30,12 @@ final class ElectorBoard: Sendable {
 
   init(context: BrokerContext) { self.context = context }
 
-  var view: ElectorView? { state.withLockedValue { $0.view } }
+  /// Nil as soon as the elector's tenure has ended, which the elector itself notices only at its next event.
+  var view: ElectorView? {
+    let (view, isCurrent) = state.withLockedValue { ($0.view, $0.isCurrent) }
+    return isCurrent() ? view : nil
+  }
+
   var decisionCounts: [String: Int] { state.withLockedValue { $0.counts } }
 
   func observeView(_ observer: @escaping @Sendable () -> Void) {
@@ -41,8 +47,9 @@ final class ElectorBoard: Sendable {
   func close() { state.withLockedValue { ($0.observers, $0.handlers) = ([], []) } }
 
   /// Tells the observers if the view has changed.
-  func show(_ view: ElectorView?) {
+  func show(_ view: ElectorView?, while isCurrent: @escaping @Sendable () -> Bool) {
     let observers: [@Sendable () -> Void] = state.withLockedValue { state in
+      state.isCurrent = isCurrent
       guard let old = exchange(&state.view, with: view) else { return view == nil ? [] : state.observers }
       guard let view else { return state.observers }
       return view.leases.differs(from: old.leases) || view.silentVoters != old.silentVoters ? state.observers : []

@@ -1,10 +1,9 @@
 import Catalog
 import Election
 import EventLoops
-import Ownership
 import Telemetry
 
-/// Runs an elector while this broker leads its region. Confined to the parts' loop.
+/// Runs an elector while this broker holds the ``ElectorSeat``. Confined to the parts' loop.
 ///
 /// Without votes, it has no timer, and starts an elector only for a command or another voter's message.
 final class ElectorHost: @unchecked Sendable {
@@ -12,6 +11,8 @@ final class ElectorHost: @unchecked Sendable {
   private static let restartInterval: TimeAmount = .seconds(1)
 
   private let parts: ElectorRunner.Parts
+  /// Nil for a broker that is alone in its region.
+  private let seat: ElectorSeat?
   private var runner: ElectorRunner?
   private var starting: EventLoopFuture<ElectorRunner>?
   private var nextStart: NIODeadline = .distantPast
@@ -19,10 +20,11 @@ final class ElectorHost: @unchecked Sendable {
   private var writeCheck: Task<Void, Never>?
   private var isClosed: Bool = false
 
-  init(_ parts: ElectorRunner.Parts) { self.parts = parts }
+  init(_ parts: ElectorRunner.Parts, seat: ElectorSeat?) { (self.parts, self.seat) = (parts, seat) }
 
   func voteChanged(in namespace: NamespaceName) {
     runner?.voteChanged(in: namespace)
+    seat?.compete(!parts.context.votes.isEmpty)
     guard !parts.context.votes.isEmpty, !isClosed else { return rest() }
     guard ticks == nil else { return }
     ticks = parts.loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(ElectionTiming.tick)) {
@@ -30,7 +32,7 @@ final class ElectorHost: @unchecked Sendable {
     }
   }
 
-  /// Fails unless this broker leads.
+  /// Fails unless this broker holds the seat.
   func leadingRunner() -> EventLoopFuture<ElectorRunner> {
     runner?.handle(.tick)
     if let runner, !runner.isStopped { return parts.loop.makeSucceededFuture(runner) }
@@ -38,7 +40,8 @@ final class ElectorHost: @unchecked Sendable {
     writeCheck.take()?.cancel()
     if let starting { return starting }
     guard !isClosed, let leads = leadership() else {
-      return parts.loop.makeFailedFuture(BrokerError.notReady("This broker does not lead its region at the moment"))
+      return parts.loop.makeFailedFuture(
+        BrokerError.notReady("This broker does not run its region's elector at the moment"))
     }
     let started: EventLoopPromise<ElectorRunner> = parts.loop.makePromise(of: ElectorRunner.self)
     let delay: TimeAmount = nextStart > .now() ? nextStart - .now() : .zero
@@ -86,10 +89,8 @@ final class ElectorHost: @unchecked Sendable {
     }
   }
 
-  /// Tells whether the present leadership still lasts; nil if this broker does not lead.
   private func leadership() -> (@Sendable () -> Bool)? {
-    guard let ownership = parts.context.ownership else { return { true } }
-    guard let session = ownership.session, ownership.isLeader else { return nil }
-    return { ownership.isLeader && ownership.session == session }
+    guard let seat else { return { true } }
+    return seat.tenure
   }
 }

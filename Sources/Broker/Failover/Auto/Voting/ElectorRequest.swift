@@ -2,11 +2,13 @@ import Catalog
 import Election
 import Failover
 
-/// What a broker passes to the elector of its region's leader. The names are on the wire: keep them.
+/// What a broker passes to the broker that runs its region's elector. The names are on the wire: keep them.
 package enum ElectorRequest: Codable, Sendable {
   package struct Answer: Codable, Sendable {
     var decision: ElectionDecision?
     var states: [AutoFailoverState] = []
+    /// For the sender of a message.
+    var messages: [VoterMessage] = []
   }
 
   /// - Parameter sender: the region that the link has proven.

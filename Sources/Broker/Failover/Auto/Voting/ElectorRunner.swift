@@ -4,7 +4,7 @@ import EventLoops
 import Failover
 import Telemetry
 
-/// Owns one ``Elector`` and performs its actions, until the broker no longer leads or a write fails. Confined to `loop`.
+/// Owns one ``Elector`` and performs its actions, until the broker loses the seat or a write fails. Confined to `loop`.
 final class ElectorRunner: @unchecked Sendable {
   /// What outlasts a runner.
   struct Parts: Sendable {
@@ -31,7 +31,7 @@ final class ElectorRunner: @unchecked Sendable {
   private var overruling: [NamespaceName: Term] = [:]
   private(set) var isStopped: Bool = false
 
-  /// Reads the votes. The broker must lead already.
+  /// Reads and fences the votes. The broker must lead already.
   /// - Parameter leads: whether the broker has led without a break since before this call.
   init(_ parts: Parts, leads: @escaping @Sendable () -> Bool) async throws {
     let context: BrokerContext = parts.context
@@ -39,6 +39,8 @@ final class ElectorRunner: @unchecked Sendable {
     (self.parts, self.leads) = (parts, leads)
     journal = try await DecisionJournal(loadedFrom: context.metadata, on: parts.loop, logger: context.logger)
     writer = VoteWriter(over: entries, metadata: context.metadata, votes: context.votes)
+    guard leads() else { throw Self.interruption }
+    try await writer.fence(entries)
     admission = ElectionAdmission(local: context.policies.localCluster, isWitness: context.configuration.isWitness)
     // The leadership is checked at each event instead.
     elector = Elector(
@@ -55,7 +57,7 @@ final class ElectorRunner: @unchecked Sendable {
     let now: BootTime = .now()
     guard isCurrent() else { return }
     let actions: [ElectionAction<NamespaceHome>] = elector.handle(event, at: now)
-    parts.board.show(ElectorView(leases: elector.leases, silentVoters: elector.silentVoters))
+    parts.board.show(ElectorView(leases: elector.leases, silentVoters: elector.silentVoters), while: leads)
     for action in actions { perform(action) }
   }
 
@@ -95,7 +97,7 @@ final class ElectorRunner: @unchecked Sendable {
 
   func stop() {
     guard !exchange(&isStopped, with: true) else { return }
-    parts.board.show(nil)
+    parts.board.show(nil) { false }
     for answer in commands.takeAll() { answer.fail(Self.interruption) }
   }
 
@@ -146,7 +148,8 @@ final class ElectorRunner: @unchecked Sendable {
 
   private func perform(_ action: ElectionAction<NamespaceHome>) {
     switch action {
-    case .send(let message, let voter): parts.links.send(message, to: voter, on: parts.loop)
+    case .send(let message, let voter):
+      parts.links.send(message, to: voter, on: parts.loop) { [self] in receive($0, from: voter) }
     case .store(let votes):
       var changes: [NamespaceName: NamespaceVote?] = [:]
       for (text, vote) in votes {

@@ -6,19 +6,26 @@ import LinkWire
 import Ownership
 import Telemetry
 
-/// The region's voice in automatic failover. Any broker takes calls, and passes them to the leader. Thread-safe.
+/// The region's voice in automatic failover. Any broker takes calls, and passes them to the holder of the seat. Thread-safe.
 package final class RegionElector: Sendable {
   private let context: BrokerContext
   private let peers: PeerClient
   private let board: ElectorBoard
   private let host: ElectorHost
+  private let links: VoterLinks
+  private let seat: ElectorSeat?
   private let loop: any EventLoop
 
   init(context: BrokerContext, peers: PeerClient, replication: ReplicationAccess, on loop: any EventLoop) {
     (self.context, self.peers, self.loop) = (context, peers, loop)
-    let links: VoterLinks = VoterLinks(context: context, replication: replication)
+    links = VoterLinks(context: context, replication: replication)
     board = ElectorBoard(context: context)
-    host = ElectorHost(ElectorRunner.Parts(context: context, board: board, links: links, loop: loop))
+    seat = context.ownership.map { ownership in
+      ElectorSeat(in: context.metadata, on: loop, logger: context.logger) {
+        ownership.session.flatMap { id in ownership.watch.map.brokers.first { $0.id == id } }
+      }
+    }
+    host = ElectorHost(ElectorRunner.Parts(context: context, board: board, links: links, loop: loop), seat: seat)
     // Weak, because they hold the context.
     context.votes.observe { [weak links, weak board, weak host] namespace, vote in
       links?.voteChanged(vote, in: namespace)
@@ -28,8 +35,10 @@ package final class RegionElector: Sendable {
   }
 
   func shutdown() async {
-    // A check that waits for a bookie must not hold up the shutdown. The next leader recovers its log.
-    if let check = await loop.perform({ [host] in host.close() }) {
+    let check: Task<Void, Never>? = await loop.perform { [host] in host.close() }
+    await seat?.close()
+    // A check that waits for a bookie must not hold up the shutdown. The next elector recovers its log.
+    if let check {
       // Only the timeout throws.
       try? await withTimeout(.seconds(1), on: loop) { await check.value }
     }
@@ -38,8 +47,8 @@ package final class RegionElector: Sendable {
 
   // MARK: This broker
 
-  /// Nil unless this broker leads, and has started its elector.
-  package var view: ElectorView? { context.ownership?.isLeader == false ? nil : board.view }
+  /// Nil unless this broker holds the seat, and has started its elector.
+  package var view: ElectorView? { board.view }
 
   /// The decisions since this broker started, by ``ElectionDecision/kind``.
   package var decisionCounts: [String: Int] { board.decisionCounts }
@@ -67,8 +76,8 @@ package final class RegionElector: Sendable {
     if case .enable(let mandate) = command, !ElectionCoding.isValid(mandate, nowMs: WallClock.nowMs()) {
       return .refused(.invalid)
     }
-    guard let decision = try await askLeader(.command(command, namespace: namespace)).decision else {
-      throw BrokerError(.internalError, "The leading broker returned no decision")
+    guard let decision = try await ask(.command(command, namespace: namespace)).decision else {
+      throw BrokerError(.internalError, "The elector returned no decision")
     }
     return decision
   }
@@ -76,19 +85,19 @@ package final class RegionElector: Sendable {
   /// A report can be lost, so its sender repeats it while it matters.
   package func report(_ report: ElectionReport<NamespaceHome>, in namespace: NamespaceName) async {
     await context.logger.attempt("report to the elector", level: .debug) {
-      _ = try await askLeader(.report(report, namespace: namespace))
+      _ = try await ask(.report(report, namespace: namespace))
     }
   }
 
   /// Nil if the region has no vote on the namespace.
   package func state(of namespace: NamespaceName) async throws -> AutoFailoverState? {
     guard try await context.votes.refresh(namespace) != nil else { return nil }
-    return try await askLeader(.states(namespace: namespace)).states.first
+    return try await ask(.states(namespace: namespace)).states.first
   }
 
   /// Ordered by namespace.
   package func states() async throws -> [AutoFailoverState] {
-    context.votes.isEmpty ? [] : try await askLeader(.states(namespace: nil)).states
+    context.votes.isEmpty ? [] : try await ask(.states(namespace: nil)).states
   }
 
   /// Fills in ``FailoverState/auto``, at no cost for namespaces without a vote.
@@ -99,8 +108,8 @@ package final class RegionElector: Sendable {
     }
     guard !voted.isEmpty else { return states }
     let known: [AutoFailoverState]
-    do { known = try await askLeader(.states(namespace: voted.count == 1 ? voted.first : nil)).states } catch {
-      known = voted.compactMap(leaderlessState)
+    do { known = try await ask(.states(namespace: voted.count == 1 ? voted.first : nil)).states } catch {
+      known = voted.compactMap(unattendedState)
     }
     let byName: [String: AutoFailoverState] = Dictionary(known.map { ($0.namespace, $0) }) { $1 }
     return states.map { state in
@@ -110,8 +119,8 @@ package final class RegionElector: Sendable {
     }
   }
 
-  /// Without a leader, the region has no lease and hears nobody.
-  private func leaderlessState(of namespace: NamespaceName) -> AutoFailoverState? {
+  /// Without an elector, the region has no lease and hears nobody.
+  private func unattendedState(of namespace: NamespaceName) -> AutoFailoverState? {
     guard let vote = context.votes.vote(of: namespace) else { return nil }
     var state: AutoFailoverState = board.state(of: namespace, vote)
     state.silentVoters = vote.mandate.policy.voters.filter { $0 != context.policies.localCluster }
@@ -120,24 +129,31 @@ package final class RegionElector: Sendable {
 
   // MARK: Other voters and brokers
 
-  func receive(_ link: LinkElection, from sender: LinkSender) async throws -> LinkDone {
+  func receive(_ link: LinkElection, from sender: LinkSender) async throws -> LinkElection {
     guard context.policies.cachedCluster(sender.region) != nil, sender.region != context.policies.localCluster else {
       throw BrokerError(
         .notAllowed, "Region \(sender.region) is not joined with \(context.policies.localCluster): run `meridian join`")
     }
-    _ = try await askLeader(.message(ElectionCoding.decode(link, nowMs: WallClock.nowMs()), sender: sender.region))
-    return LinkDone()
+    let message: VoterMessage = try ElectionCoding.decode(link, nowMs: WallClock.nowMs())
+    return try await ElectionCoding.encodeReply(ask(.message(message, sender: sender.region)).messages)
   }
 
-  /// Fails unless this broker leads, so a request is never passed on twice.
+  /// The broker that runs the elector; nil for this one.
+  func otherHolder() async throws -> BrokerSession? { try await seat?.otherHolder() }
+
+  /// Fails unless this broker holds the seat, so a request is never passed on twice.
   func answer(_ request: ElectorRequest) async throws -> ElectorRequest.Answer {
-    try await loop.flatSubmit { [self] in
+    // The other broker may have read the key before this one has heard that it took it.
+    _ = try await otherHolder()
+    return try await loop.flatSubmit { [self] in
       host.leadingRunner().flatMap { [self] runner -> EventLoopFuture<ElectorRequest.Answer> in
         var answer: ElectorRequest.Answer = ElectorRequest.Answer()
         switch request {
         case .command(let command, let namespace):
           return runner.obey(command, in: namespace).map { ElectorRequest.Answer(decision: $0) }
-        case .message(let message, let sender): runner.receive(message, from: sender)
+        case .message(let message, let sender):
+          runner.receive(message, from: sender)
+          answer.messages = links.takeUnconfirmed(for: sender)
         case .report(let report, let namespace): runner.handle(.report(namespace: namespace.description, report))
         case .states(let namespace):
           answer.states = (namespace.map { [$0] } ?? context.votes.all.keys.sorted()).compactMap(runner.state)
@@ -147,13 +163,10 @@ package final class RegionElector: Sendable {
     }.get()
   }
 
-  private func askLeader(_ request: ElectorRequest) async throws -> ElectorRequest.Answer {
-    guard let ownership = context.ownership, !ownership.isLeader else { return try await answer(request) }
-    guard let leader = ownership.watch.map.leader, leader.broker != ownership.name else {
-      throw BrokerError.notReady("Region \(context.policies.localCluster) has no leading broker at the moment")
-    }
+  private func ask(_ request: ElectorRequest) async throws -> ElectorRequest.Answer {
+    guard let holder = try await otherHolder() else { return try await answer(request) }
     return try await withTimeout(TimeAmount(request.timeout), on: loop) { [peers] in
-      try await peers.ask(leader, .elector(request: request))
+      try await peers.ask(holder, .elector(request: request))
     }
   }
 }

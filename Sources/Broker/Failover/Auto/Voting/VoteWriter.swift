@@ -5,8 +5,8 @@ import MetadataStore
 
 /// Writes the votes of one elector, each on condition that nobody else has written it since the elector started. Thread-safe.
 ///
-/// A former leader therefore cannot overwrite a vote of its successor. Its write can still arrive first, but it acts on
-/// a write only if it leads afterwards, and the successor starts again from the store when it finds one.
+/// A former elector therefore cannot overwrite a vote of its successor. Its write can still arrive first, but it acts on
+/// a write only if it still has the seat, and the successor acts only after ``fence(_:)``.
 final class VoteWriter: Sendable {
   private typealias Key = (version: MetadataVersion, exists: Bool)
 
@@ -26,6 +26,14 @@ final class VoteWriter: Sendable {
     _ = try await changes.sorted { $0.key < $1.key }.concurrentMap(atOnce: Self.writesAtOnce) {
       try await self.write($0.value, of: $0.key)
     }
+  }
+
+  /// Writes the loaded votes again, so that a former elector's write that is still on its way fails.
+  ///
+  /// That write could store a win or a resignation after this elector has made a promise that should have delayed it. No
+  /// promise is made for a lost or absent vote.
+  func fence(_ entries: [NamespaceName: StoredVotes.Entry]) async throws {
+    try await write(entries.filter { !$0.value.vote.isLost }.mapValues { $0.vote })
   }
 
   /// Whether somebody else has written the vote. It is meaningless during a write.

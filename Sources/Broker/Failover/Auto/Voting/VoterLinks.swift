@@ -13,6 +13,7 @@ final class VoterLinks: Sendable {
     /// In how many namespaces each other voter takes part.
     var shares: [String: Int] = [:]
     var windows: [String: ElectionWindow] = [:]
+    var mailboxes: [String: ElectionMailbox<VoterMessage>] = [:]
   }
 
   private let context: BrokerContext
@@ -23,7 +24,7 @@ final class VoterLinks: Sendable {
     (self.context, self.replication) = (context, replication)
   }
 
-  /// In every broker, so that a new leader has its links already. Calls must not overlap.
+  /// In every broker, so that the next elector has its links already. Calls must not overlap.
   func voteChanged(_ vote: NamespaceVote?, in namespace: NamespaceName) {
     let others: [String]? = vote?.mandate.policy.voters.filter { $0 != context.policies.localCluster }
     let changed: Set<String>? = state.withLockedValue { state in
@@ -37,17 +38,33 @@ final class VoterLinks: Sendable {
     if let changed { (replication.replicatorFactory as? any LinkKeeper)?.keepLinks(to: changed) }
   }
 
+  /// What the voter has not confirmed, for the reply to its message.
+  func takeUnconfirmed(for voter: String) -> [VoterMessage] {
+    state.withLockedValue { $0.mailboxes[voter]?.take(at: .now()) ?? [] }
+  }
+
   /// Neither waits nor retries.
-  func send(_ message: VoterMessage, to voter: String, on loop: any EventLoop) {
+  /// - Parameter receive: gets each message of the voter's reply, on `loop`.
+  func send(
+    _ message: VoterMessage, to voter: String, on loop: any EventLoop,
+    receive: @escaping @Sendable (VoterMessage) -> Void
+  ) {
     // An elector greets former voters until it restarts.
     if case .renewal = message, state.withLockedValue({ $0.shares[voter] == nil }) { return }
+    guard context.policies.cachedCluster(voter) != nil else { return }
     let items: Int = message.itemCount
-    guard let messenger = replication.messenger, context.policies.cachedCluster(voter) != nil,
+    let number: Int = state.withLockedValue { $0.mailboxes[voter, default: ElectionMailbox()].add(message, at: .now()) }
+    guard let messenger = replication.messenger,
       case .meridian(let capabilities) = messenger.peer(voter), capabilities.supports(.election),
       state.withLockedValue({ $0.windows[voter, default: ElectionWindow()].begin(items: items) })
     else { return }
     Task(on: loop) { [self] in
-      do { _ = try await messenger.request(ElectionCoding.encode(message), to: voter) } catch {
+      do {
+        let reply: LinkElection = try await messenger.request(ElectionCoding.encode(message), to: voter)
+        state.withLockedValue { $0.mailboxes[voter]?.confirm(number) }
+        let messages: [VoterMessage] = try ElectionCoding.decodeReply(reply, nowMs: WallClock.nowMs())
+        if !messages.isEmpty { loop.execute { for message in messages { receive(message) } } }
+      } catch {
         context.logger.debug("failed to send an election message", metadata: ["voter": voter, "reason": "\(error)"])
       }
       state.withLockedValue { $0.windows[voter]?.finish(items: items) }

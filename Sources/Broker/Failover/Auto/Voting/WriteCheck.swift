@@ -11,7 +11,7 @@ struct WriteCheck: Sendable {
 
   /// Writes a message with the region's default quorums at each interval, until the task is cancelled.
   func run(_ report: @escaping @Sendable (_ passed: Bool) -> Void) async {
-    // A new leader takes the log over, as it would a topic.
+    // The next elector takes the log over, as it would a topic.
     let topic: HealthTopic = HealthTopic(of: "elector", loader: loader, on: loop)
     var hasPassed: Bool = true
     while !Task.isCancelled {
