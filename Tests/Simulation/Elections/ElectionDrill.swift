@@ -11,6 +11,7 @@ enum ElectionDrill: UInt64, CaseIterable {
     // Without a quorum, only the lease keeps the old region from acknowledging.
     if [.isolate, .freeze, .observe].contains(self) { plot.durability = .asynchronous }
     if self == .changeLeader || self == .plannedFailover { plot.brokers = 2 }
+    plot.hasLongSessions = self == .changeLeader
     return plot
   }
 

@@ -62,6 +62,8 @@ struct ElectionPlot {
   var hasWitness: Bool = true
   var durability: Durability = .continuingAlone
   var brokers: Int = 1
+  /// Whether a broker's session outlasts the voters' promises.
+  var hasLongSessions: Bool = false
   var isObserving: Bool = false
   /// Whether each broker's boot clock is up to 5 % fast or slow.
   var hasDrift: Bool = false

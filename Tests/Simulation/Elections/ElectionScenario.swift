@@ -275,10 +275,16 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   }
 
   private func changeLeader() throws {
-    let region: RegionLife = dice.percent(75) ? active : standby
+    let kinds: [String] = ["crashes", "freezes", "loses its metadata"]
+    guard plot.hasLongSessions else {
+      return try loseElector(of: dice.percent(75) ? active : standby, dice.pick(kinds))
+    }
+    for kind in kinds { try loseElector(of: active, kind) }
+  }
+
+  private func loseElector(of region: RegionLife, _ kind: String) throws {
     guard let leader = electorate.leader(of: region), let machine = leader.machine, let metadata = leader.metadata
     else { throw Violation("\(region.name) has no elector") }
-    let kind: String = dice.pick(["crashes", "freezes", "loses its metadata"])
     votes.note("FAULT the elector \(leader.name) \(kind)")
     // It stays away for longer than the promises last, and the history reports any election.
     let absence: TimeAmount = .seconds(13)

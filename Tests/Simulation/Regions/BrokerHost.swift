@@ -116,11 +116,12 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     var configuration: BrokerConfiguration = try configuration
     if let issuer = region.issuer { configuration.doorkeeper = try issuer.makeDoorkeeper() }
     if region.shape.hasAdmin { admin = try await AdminHost(&configuration, &links, metadata, logger: logger) }
+    let session: Duration = region.shape.story?.election?.hasLongSessions == true ? .seconds(12) : .milliseconds(1500)
     let core = try await BrokerCore(
       configuration, links: links, cluster: region.shape.ownRecord(of: region.name), namespaces: [], metadata: metadata,
       ledgers: ledgers,
       member: region.isWitness
-        ? nil : .init(name: name, sessionTimeout: .milliseconds(1500), balance: BalanceConfiguration(), peers: self),
+        ? nil : .init(name: name, sessionTimeout: session, balance: BalanceConfiguration(), peers: self),
       archives: region.shape.story?.has(.offload) == true ? MemoryArchives(of: region, on: machine) : nil,
       in: parts, group: machine.process, logger: logger)
     region.incarnation = core.replication.incarnation

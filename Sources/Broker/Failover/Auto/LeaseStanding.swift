@@ -16,7 +16,7 @@ struct LeaseStanding: Sendable {
 
   /// How long clients stay after the lease has run out. They have left before another region can be elected.
   static let lapseGrace: Milliseconds = 1500
-  /// How long clients wait for a permit that is a few round trips away, as after a start or a change of leader.
+  /// How long clients wait for a permit that is a few round trips away, as after a start or a change of elector.
   static let permitWait: Milliseconds = 3000
   /// How long clients wait for an election. After that, the holder probably serves with the third voter's support.
   static let electionWait: Milliseconds = 20_000

@@ -5,7 +5,7 @@ import Failover
 import Ownership
 import Telemetry
 
-/// In the leader, takes the steps of ``HomeRules`` for every namespace that has a vote. Thread-safe.
+/// Beside the elector, takes the steps of ``HomeRules`` for every namespace that has a vote. Thread-safe.
 final class MandateFollower: Sendable {
   private struct State {
     var changes: Int = 0

@@ -4,7 +4,7 @@ import EventLoops
 import Failover
 import Telemetry
 
-/// Carries out the elector's tasks `promote` and `failBack` in the leader, one at a time for each namespace. Thread-safe.
+/// Carries out the elector's tasks `promote` and `failBack` in its broker, one at a time for each namespace. Thread-safe.
 final class Promotions: Sendable {
   private typealias Order = (term: Term, sources: [String])
 

@@ -1,7 +1,7 @@
 import Catalog
 import Ownership
 
-/// What the leader asks every broker about its own topics. The names are on the wire: keep them.
+/// What the elector's broker asks every broker about its own topics. The names are on the wire: keep them.
 package enum StandbyQuestion: Codable, Sendable {
   /// Which standbys stall receipts or have lost messages, and which of these candidates are too far behind.
   case survey(candidates: [Standby])

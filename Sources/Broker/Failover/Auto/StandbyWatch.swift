@@ -5,8 +5,8 @@ import Ownership
 import Telemetry
 import Topics
 
-/// Tells the elector which standbys stall receipts, have lost messages, or have caught up. Only the leader of a region that
-/// holds a namespace does anything: once a second it asks each broker one question about all namespaces. Thread-safe.
+/// Tells the elector which standbys stall receipts, have lost messages, or have caught up. Only its broker, in a region that
+/// holds a namespace, does anything: once a second it asks each broker one question about all namespaces. Thread-safe.
 final class StandbyWatch: Sendable {
   private struct State {
     var roster: StandbyRoster
