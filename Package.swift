@@ -246,7 +246,7 @@ let targets: [Target] = [
   tests("MetadataStore", ["RocksDB", "HTTP", "Protobuf"] + ground),
   tests("PulsarWire", ["Checksums", "Compression", "Protobuf"] + ground),
   tests("BookieWire", ground),
-  tests("Catalog", ["JSONCoding", "MetadataStore", "Topics"] + ground),
+  tests("Catalog", ["Election", "JSONCoding", "MetadataStore", "Topics"] + ground),
   tests("Access", ["Catalog", "Credentials", "JSONCoding", "Transport"] + ground),
   tests("Ownership", ["Catalog", "MetadataStore"] + ground),
   tests("Console", ["Bytes", "HTTP"]),

@@ -28,6 +28,15 @@ package struct VoterGuard: Sendable {
     }
   }
 
+  /// Throws if residency rules deny a region that can be elected. A witness gets no messages, so they may deny it.
+  func requireFit(denied: Set<String>) throws(PolicyError) {
+    guard let region = policy.regions.first(where: denied.contains) else { return }
+    throw PolicyError(
+      .preconditionFailed,
+      "Automatic failover needs namespace \(namespace) to be replicated to \(region), but a residency rule denies "
+        + "that region: remove the rule")
+  }
+
   /// Throws if a topic's own list of clusters keeps its messages from a region that can be elected.
   package func requireFit(_ clusters: [String]?, of topic: TopicName) throws(PolicyError) {
     guard !policy.allowsLoss, !topic.isSystemTopic, let clusters, !clusters.isEmpty, Set(clusters) != regions else {
@@ -47,6 +56,7 @@ package struct VoterGuard: Sendable {
     guard clusters == Set(old.replicationClusters) || clusters == regions else {
       throw refusal("change its replication clusters")
     }
+    try checkDenial(of: Set(new.residencyDeny).subtracting(old.residencyDeny))
     guard policy.allowsLoss || old.replicationQuorum?.maxLagMs != 0 || new.replicationQuorum?.maxLagMs == 0 else {
       throw PolicyError(
         .preconditionFailed,
@@ -65,6 +75,14 @@ package struct VoterGuard: Sendable {
     if let region = policy.regions.first(where: { allows(old, $0) && !allows(new, $0) }) {
       throw refusal("remove \(region) from the clusters of its tenant")
     }
+  }
+
+  func check(_ new: EnforcedResidency, insteadOf old: EnforcedResidency) throws(PolicyError) {
+    try checkDenial(of: new.applied(to: namespace).subtracting(old.applied(to: namespace)))
+  }
+
+  private func checkDenial(of added: Set<String>) throws(PolicyError) {
+    if let region = policy.regions.first(where: added.contains) { throw refusal("keep its messages out of \(region)") }
   }
 
   package func checkDeletion(ofCluster name: String) throws(PolicyError) {

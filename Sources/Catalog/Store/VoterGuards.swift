@@ -32,6 +32,11 @@ package final class VoterGuards: Sendable {
     case .tenant(let name):
       guard let old = old as? TenantInfo else { return }
       for rules in guards(where: { $0.tenant == name }) { try rules.check(new as? TenantInfo, insteadOf: old) }
+    case .enforcedResidency(let tenant):
+      guard let new = new as? EnforcedResidency else { return }
+      for rules in guards(where: { $0.tenant == tenant }) {
+        try rules.check(new, insteadOf: old as? EnforcedResidency ?? EnforcedResidency())
+      }
     case .cluster(let name) where new == nil && old != nil:
       for rules in guards(where: { _ in true }) { try rules.checkDeletion(ofCluster: name) }
     default: break
@@ -49,7 +54,10 @@ extension PolicyStore {
   /// Throws unless the namespace and its topics have the policies that these elections need.
   package func requireFit(_ namespace: NamespaceName, for policy: ElectionPolicy) async throws {
     let rules: VoterGuard = VoterGuard(namespace, policy)
-    try rules.requireFit(await policies(for: namespace))
+    let own: NamespacePolicies = try await policies(for: namespace)
+    try rules.requireFit(own)
+    let enforced: EnforcedResidency = try await enforcedResidency(of: namespace.tenant)
+    try rules.requireFit(denied: enforced.applied(to: namespace).union(own.residencyDeny))
     if let region = policy.regions.first(where: { $0 != localCluster && !sendsDirectly(namespace, to: $0) }) {
       throw PolicyError(
         .preconditionFailed,

@@ -168,7 +168,7 @@ package struct PolicySyncStore: Sendable {
   /// Judged one by one, so that an entry that would break automatic failover does not keep out the others.
   private func votersRefusal(of entry: PolicyEntry, in namespace: NamespaceName, topic: TopicName?) -> String? {
     guard topic == nil, let rules = store.voterGuards[namespace], let old = store.cachedPolicies(for: namespace),
-      entry.key == "replicationQuorum"
+      entry.key == "replicationQuorum" || entry.key == "residencyDeny"
     else { return nil }
     var merged: SyncedRecord<NamespacePolicies> = old.synced(in: cluster)
     _ = merged.merge([entry])
