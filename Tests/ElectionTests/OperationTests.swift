@@ -127,6 +127,23 @@ import Testing
     #expect(world.permits(world.a).isEmpty && world.a.disk == world.b.disk)
   }
 
+  @Test(arguments: [false, true]) func aStricterPolicyMakesStandbysCatchUpAgain(wasObserving: Bool) {
+    let world = World { ($0.allowsLoss, $0.continuesAlone) = (true, false) }
+    var policy = world.policy
+    policy.mode = wasObserving ? .observing : .enforcing
+    world.command(world.a, .configure(policy))
+    world.run(seconds: 2)
+    #expect(world.mandate(at: world.a)?.eligible == ["a", "b"])
+    world.isolate("b")
+    (policy.mode, policy.allowsLoss) = (.enforcing, false)
+    world.command(world.a, .configure(policy))
+    world.run(seconds: 2)
+    #expect(world.mandate(at: world.c)?.eligible == ["a"])
+    world.heal()
+    world.run(seconds: 15)
+    #expect(world.mandate(at: world.c)?.eligible == ["a", "b"])
+  }
+
   @Test func disablingTakesAMajority() {
     let world = World()
     var off = world.policy

@@ -7,6 +7,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case oldTerm = "this voter has promised a later term"
     case notLeader = "this broker does not lead its region"
     case notHolder = "this region is not the active one"
+    case takingOver = "this region has not finished its failover"
     case notStandby = "this voter is not a standby"
     case notEligible = "the standby may lack acknowledged messages"
     case noStandby = "no healthy standby is eligible"
@@ -37,6 +38,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
   case steppedDown(term: Term)
   case handingOver(to: String, ElectionCause)
   case failingBack(to: String)
+  case failbackFailed(to: String, reason: String)
   case excluded(standby: String, Absence)
   case restored(standby: String)
   case overruled(term: Term)
@@ -61,6 +63,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case .steppedDown: "steppedDown"
     case .handingOver: "handingOver"
     case .failingBack: "failingBack"
+    case .failbackFailed: "failbackFailed"
     case .excluded: "excluded"
     case .restored: "restored"
     case .overruled: "overruled"
@@ -87,6 +90,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case .steppedDown(let term): "stopped serving: the election has moved on to term \(term)"
     case .handingOver(let region, let cause): "hands over to \(region): \(cause.explanation)"
     case .failingBack(let region): "fails back to \(region): it has been healthy for ten minutes"
+    case .failbackFailed(let region, let reason): "could not fail back to \(region): \(reason)"
     case .excluded(let standby, .incomplete): "made \(standby) ineligible: \(Absence.incomplete.rawValue)"
     case .excluded(let standby, let absence): "continues without \(standby): \(absence.rawValue)"
     case .restored(let standby): "made \(standby) eligible: it has every acknowledged message"

@@ -26,6 +26,8 @@ package enum ElectionReport<Home: ElectedHome>: Codable, Sendable {
   /// Answers ``ElectionTask/promote(_:term:sources:)``.
   case promoted(term: Term, Home)
   case homeChanged(Home)
+  /// Answers ``ElectionTask/failBack(to:)``.
+  case failbackFailed(to: String, reason: String)
 }
 
 package enum ElectionCommand<Home: ElectedHome>: Codable, Sendable {

@@ -11,7 +11,7 @@ package struct ElectionPolicy: Codable, Hashable, Sendable {
   package var mode: Mode
   package var continuesAlone: Bool
   package var failsBack: Bool
-  /// The operator has accepted a policy other than a synchronous quorum. Elections do not depend on it.
+  /// The operator has accepted a policy other than a synchronous quorum. Standbys may then be eligible without every message.
   package var allowsLoss: Bool = false
 
   package init(
@@ -22,6 +22,11 @@ package struct ElectionPolicy: Codable, Hashable, Sendable {
   }
 
   package var voters: [String] { witness.map { regions + [$0] } ?? regions }
+
+  /// Whether a standby that was eligible under `old` may lack messages that this policy protects.
+  func promisesMore(than old: ElectionPolicy) -> Bool {
+    mode != .off && old.allowsLoss && !allowsLoss || mode == .enforcing && old.mode != .enforcing
+  }
 
   /// The next term above `term` that belongs to `region`. No two regions ever stand in the same term.
   func term(after term: Term, for region: String) -> Term {

@@ -52,6 +52,9 @@ struct Eligibility<Home: ElectedHome>: Sendable {
     site.perform(.catchUp(standby: standby, ticket))
   }
 
+  /// Those that have begun prove nothing under a stricter policy.
+  mutating func forgetCatchUps() { rejoining = [:] }
+
   mutating func restore(
     _ standby: String, _ ticket: ElectionTicket, _ voter: inout Voter<Home>, _ site: inout Site<Home>
   ) {

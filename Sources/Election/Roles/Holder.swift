@@ -40,12 +40,15 @@ struct Holder<Home: ElectedHome>: Sendable {
     case .close(let standby): eligibility.invite(standby, voter.mandate, &site)
     case .caughtUp(let standby, let ticket): eligibility.restore(standby, ticket, &voter, &site)
     case .homeChanged(let home): if home > voter.mandate.home { voter.revise(&site) { $0.home = home } }
+    case .failbackFailed(let region, let reason): site.audit(.failbackFailed(to: region, reason: reason))
     case .promoted(let term, let home):
       guard term == voter.mandate.version.term, let takeover = voter.mandate.takeover else { return }
       voter.revise(&site) { ($0.takeover, $0.home) = (nil, max($0.home, home)) }
       site.audit(.promoted(from: takeover.from, takeover.cause))
     }
   }
+
+  mutating func forgetCatchUps() { eligibility.forgetCatchUps() }
 
   mutating func handOver(
     to region: String, isDrained: Bool, _ voter: Voter<Home>, _ site: inout Site<Home>

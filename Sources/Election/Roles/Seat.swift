@@ -45,7 +45,14 @@ struct Seat<Home: ElectedHome>: Sendable {
     guard policy.regions == voter.mandate.policy.regions, policy.witness == voter.mandate.policy.witness else {
       return .invalid
     }
-    voter.revise(&site) { ($0.policy, $0.needsLease) = (policy, $0.needsLease || policy.mode == .enforcing) }
+    let isStricter: Bool = policy.promisesMore(than: voter.mandate.policy)
+    // The region may still need the messages of the eligible standbys.
+    guard !isStricter || voter.mandate.takeover == nil else { return .takingOver }
+    if isStricter { holder?.forgetCatchUps() }
+    voter.revise(&site) {
+      ($0.policy, $0.needsLease) = (policy, $0.needsLease || policy.mode == .enforcing)
+      if isStricter { $0.eligible = [$0.holder] }
+    }
     site.audit(.configured(policy))
     return nil
   }

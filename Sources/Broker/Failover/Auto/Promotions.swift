@@ -105,9 +105,12 @@ final class Promotions: Sendable {
     }
   }
 
-  private func failBack(_ namespace: NamespaceName, to region: String, _ broker: Broker) async {
-    await broker.context.logger.attempt("fail namespace \(namespace) back to \(region)") {
-      try await Migration(broker: broker).failBack(namespace, to: region)
+  func failBack(_ namespace: NamespaceName, to region: String, _ broker: Broker) async {
+    do { try await Migration(broker: broker).failBack(namespace, to: region) } catch {
+      let reason: String = "\(error)"
+      broker.context.logger.warning("failed to fail back", metadata: ["namespace": "\(namespace)", "reason": reason])
+      // The reason can list many topics, and decisions are stored.
+      await broker.elector.report(.failbackFailed(to: region, reason: String(reason.prefix(300))), in: namespace)
     }
     state.withLockedValue { _ = $0.failingBack.remove(namespace) }
   }

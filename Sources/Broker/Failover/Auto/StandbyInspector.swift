@@ -89,7 +89,12 @@ struct StandbyInspector: Sendable {
 
   private func hold(for standbys: [Standby]) async -> StandbyFindings {
     let reasons: [String?] = await standbys.concurrentMap(atOnce: 64) { [broker] standby in
-      do { try await broker.leases.refresh(standby.namespace) } catch { return "\(error)" }
+      do {
+        // The quorum may just have become synchronous.
+        _ = try await broker.policies.policies(for: standby.namespace)
+        await broker.policyUpdater.policiesChanged(standby.namespace)
+        try await broker.leases.refresh(standby.namespace)
+      } catch { return "\(error)" }
       let terms: NamespaceLease.Terms = broker.leases.lease(of: standby.namespace).terms
       let isAwaited: Bool = !terms.needsLease || terms.permit?.awaited.contains(standby.region) == true
       return isAwaited ? nil : "receipts do not wait for it yet"

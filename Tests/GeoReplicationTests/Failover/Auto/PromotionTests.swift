@@ -75,6 +75,20 @@ import Testing
     }
   }
 
+  @Test func aFailedFailbackIsAmongTheDecisions() async throws {
+    try await withVoters { mesh in
+      let broker = mesh["us"].broker
+      try await broker.subscriptions.createSubscription("unreplicated", on: topic, at: .earliest)
+      await Promotions().failBack(mesh.namespace, to: "eu", broker)
+      await eventually {
+        try await broker.elector.state(of: mesh.namespace)?.decisions.contains {
+          $0.kind == "failbackFailed" && $0.text.hasPrefix("could not fail back to eu: ")
+        } == true
+      }
+      #expect(broker.resolver.home(of: mesh.namespace).region == "us")
+    }
+  }
+
   @Test func changesThatBypassTheVotersAreRefused() async throws {
     try await withVoters { mesh in
       let (region, namespace) = (mesh["eu"], mesh.namespace)
