@@ -105,6 +105,9 @@ public final class PolicyTable: Sendable {
   package let home: Policy<NamespaceHome> = Policy<NamespaceHome>("the active region and failover state (internal)")
     .namespace("meridian_home", path: nil)
 
+  package let epochTrail: Policy<EpochTrail> = Policy<EpochTrail>("the failover epochs seen here (internal)")
+    .namespace("meridian_epoch_trail", path: nil)
+
   package let clientMove: Policy<ClientMove> = Policy<ClientMove>("the clients that a failover moves here (internal)")
     .namespace("meridian_client_move", path: nil)
 

@@ -80,6 +80,10 @@ extension PolicyStore {
         (policies.home, policies.migrated) = (home, false)
         if policies.refill?.purpose == .failover { policies.refill = nil }
       }
+      if let home = policies.home, home != present.home {
+        policies.epochTrail = EpochTrail.extending(
+          present.epochTrail, from: present.home ?? NamespaceHome(), to: home, in: localCluster)
+      }
       try policies.check(insteadOf: present)
       if policies.relay != present.relay { try requireNoWitness(in: policies.relay) }
       try policies.requireRegionsForQuorum(insteadOf: present, in: localCluster)

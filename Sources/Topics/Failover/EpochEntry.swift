@@ -10,11 +10,28 @@ enum EpochEntry {
 
   /// Whether the topic missed an epoch, which may have been a takeover from its region.
   static func hasMissedEpoch(before home: NamespaceHome, local: String, in properties: [String: Int64]) -> Bool {
-    // A reset skips to the next cycle without moving any producer.
-    guard home.idEpoch > 0 else { return false }
-    // A region that stays active after losing the target of a failover skips one epoch on purpose.
-    let step: Int64 = home.region == local && home.previous ?? local == local ? 2 : 1
-    return (properties[.homeEpoch] ?? 0) < Int64(home.epoch) - step
+    home.skipsEpoch(after: properties[.homeEpoch] ?? 0, in: local)
+  }
+
+  /// Whether the topic has stored nothing of a later epoch than the one that it entered last.
+  static func hasSlept(_ properties: [String: Int64]) -> Bool {
+    properties[.logEpoch] ?? 0 <= properties[.homeEpoch] ?? 0
+  }
+
+  /// Whether a topic that enters the epoch of `home` must forget its producers.
+  /// - Parameter isSnapshotComplete: no entry follows the snapshot. Nothing says which region such entries were mirrored from.
+  static func forgetsProducers(
+    entering home: NamespaceHome, _ trail: EpochTrail?, local: String, _ properties: [String: Int64],
+    isSnapshotComplete: Bool
+  ) -> Bool {
+    if home.takeover?.regions.contains(local) == true { return true }
+    if let trail = trail?.leading(to: home) {
+      let entered: EpochTrail.Start = EpochTrail.Start(
+        epoch: properties[.homeEpoch] ?? 0, sinceMs: properties[.homeSinceMs] ?? 0)
+      guard trail.isUnbroken(since: entered) else { return true }
+      if isSnapshotComplete, hasSlept(properties) { return false }
+    }
+    return hasMissedEpoch(before: home, local: local, in: properties)
   }
 
   /// Replaces the entry of an earlier epoch.
@@ -36,6 +53,7 @@ enum EpochEntry {
   /// The region whose entries after the last snapshot were mirrored. Entering an epoch takes a snapshot.
   static func mirroredRegion(_ policies: EffectivePolicies, local: String, _ properties: [String: Int64]) -> String? {
     guard let home = policies.applied[PolicyTable.shared.home] else { return nil }
+    guard !hasMissedEpoch(before: home, local: local, in: properties) else { return nil }
     guard home.region == local else { return home.region }
     return isSaved(for: home, in: properties) ? nil : home.previous
   }

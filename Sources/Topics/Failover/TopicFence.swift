@@ -8,6 +8,8 @@ import TopicLog
 /// Enforces a namespace's failover record in one topic. Confined to the topic's loop.
 final class TopicFence: @unchecked Sendable {
   private(set) var home: NamespaceHome = NamespaceHome()
+  /// From the same policies as ``home``.
+  private var trail: EpochTrail?
   /// Whether the ``EpochEntry`` of the current epoch is durable.
   private var hasEntered: Bool = false
   private var entering: Task<Void, any Error>?
@@ -22,6 +24,7 @@ final class TopicFence: @unchecked Sendable {
     }
     let isNew = next != home
     home = next
+    trail = topic.sharedPolicies.value.applied[PolicyTable.shared.epochTrail]
     let local = topic.localCluster
     topic.writer.mirrorSequenceIDs(of: home.region == local ? nil : home.region)
     updateRejected(local)
@@ -89,8 +92,10 @@ final class TopicFence: @unchecked Sendable {
     guard entered == home else { return }
     let lost = home.takeover?.regions ?? []
     topic.writer.forgetEarlierMirrors()
-    let wasAway = EpochEntry.hasMissedEpoch(before: home, local: local, in: topic.progressCursor.properties)
-    if wasAway || lost.contains(local) {
+    if EpochEntry.forgetsProducers(
+      entering: home, trail, local: local, topic.progressCursor.properties,
+      isSnapshotComplete: topic.writer.entriesSinceSnapshot == 0)
+    {
       // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
       topic.writer.forgetSequenceIDs()
     }

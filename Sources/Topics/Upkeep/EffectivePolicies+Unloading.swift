@@ -5,8 +5,11 @@ import TopicLog
 extension EffectivePolicies {
   var failoverEpoch: Int64 { Int64(applied[PolicyTable.shared.home]?.epoch ?? 0) }
 
+  /// The bits of a settled mark that do not depend on the epoch.
+  static let settledFlags: Int64 = 3
+
   /// The value of `CursorKey.settled`. It changes when a settled topic has new work. A failover counts only with
-  /// deduplication, where ``TopicFence`` must see every epoch to know whether the sequence IDs are still valid.
+  /// deduplication, for the topics that cannot enter the epoch later.
   func settledMark(hasReplicatedSubscriptions: Bool) -> Int64 {
     (isDeduplicationEnabled ? failoverEpoch : 0) &* 4 &+ (hasReplicatedSubscriptions ? 2 : 0)
       &+ (applied.replicateSubscriptions ? 1 : 0)

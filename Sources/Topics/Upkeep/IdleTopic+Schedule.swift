@@ -37,10 +37,11 @@ extension IdleTopic {
       return nil
     }
     let mark: Int64 = policies.settledMark(hasReplicatedSubscriptions: replicatedSubscriptions(policies) > 0)
+    let compared: Int64 = canEnterEpochLater(policies) ? EffectivePolicies.settledFlags : ~0
     var replicas: [String: UInt64] = [:]
     for region in policies.plan.remoteClusters {
       guard let cursor = log.cursors[Topic.replicatorCursorName(region)], cursor.backlogEntries == 0,
-        cursor.properties[.settled] == mark,
+        let settled = cursor.properties[.settled], settled & compared == mark & compared,
         let incarnation = cursor.properties[.incarnation]
       else { return nil }
       replicas[region] = UInt64(bitPattern: incarnation)
@@ -61,7 +62,15 @@ extension IdleTopic {
     guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home], home.epoch > 0 else {
       return false
     }
-    return log.needsOpening || !EpochEntry.isSaved(for: home, in: progress)
+    return log.needsOpening || !EpochEntry.isSaved(for: home, in: progress) && !canEnterEpochLater(policies)
+  }
+
+  /// Whether its snapshot and the region's ``EpochTrail`` will give it the same sequence IDs as entering each epoch would.
+  private func canEnterEpochLater(_ policies: EffectivePolicies) -> Bool {
+    guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home],
+      policies.applied[PolicyTable.shared.epochTrail]?.leading(to: home) != nil
+    else { return false }
+    return log.cursors[Topic.progressCursorName]?.backlogEntries == 0 && EpochEntry.hasSlept(progress)
   }
 
   private var progress: [String: Int64] { log.cursors[Topic.progressCursorName]?.properties ?? [:] }

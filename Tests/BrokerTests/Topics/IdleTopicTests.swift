@@ -189,4 +189,45 @@ import TopicLog
     #expect(!forgets(at: 3, active: "us", previous: "us"))
     #expect(!forgets(at: 3, active: "us", previous: nil))
   }
+
+  /// Whether a topic in us that entered the first of these records forgets its producers at the last.
+  private func forgets(
+    through homes: [NamespaceHome], logEpoch: Int64 = 1, isSnapshotComplete: Bool = true, trailMisses: Int = 0
+  ) -> Bool {
+    var (trail, properties) = (EpochTrail?.none, [String: Int64]())
+    EpochEntry.write(homes[0], cuts: [:], into: &properties)
+    properties[.logEpoch] = logEpoch
+    for (old, new) in zip([NamespaceHome()] + homes, homes.dropLast(trailMisses)) {
+      trail = EpochTrail.extending(trail, from: old, to: new, in: "us")
+    }
+    return EpochEntry.forgetsProducers(
+      entering: homes[homes.count - 1], trail, local: "us", properties, isSnapshotComplete: isSnapshotComplete)
+  }
+
+  /// Odd epochs are active in us.
+  private func home(_ epoch: Int, isForced: Bool = false) -> NamespaceHome {
+    var home = NamespaceHome()
+    let (active, other) = epoch % 2 == 1 ? ("us", "eu") : ("eu", "us")
+    (home.epoch, home.sinceMs, home.region, home.previous) = (epoch, Int64(epoch), active, other)
+    if isForced { home.takeover = .init(regions: [other], lateMessages: .deliver) }
+    return home
+  }
+
+  @Test func theTrailTellsASleepingTopicWhetherItsRegionWasAway() {
+    #expect(!forgets(through: [home(1), home(2), home(3), home(4)]))
+    #expect(!forgets(through: [home(1), home(2), home(3, isForced: true), home(4), home(5)]))
+    #expect(!forgets(through: [home(2, isForced: true), home(3), home(4)]))
+    #expect(forgets(through: [home(1), home(2, isForced: true), home(3), home(4)]))
+    #expect(forgets(through: [home(1), home(3), home(4)]))
+    var rival = home(2, isForced: true)
+    rival.sinceMs += 1
+    #expect(forgets(through: [home(2), rival, home(3)]))
+  }
+
+  @Test func theTrailDoesNotAnswerForWhatItHasNotSeen() {
+    let homes = [home(1), home(2), home(3)]
+    #expect(forgets(through: homes, isSnapshotComplete: false))
+    #expect(forgets(through: homes, logEpoch: 2))
+    #expect(forgets(through: homes, trailMisses: 1))
+  }
 }

@@ -279,9 +279,10 @@ import Transport
     }
   }
 
-  @Test(arguments: [false, true]) func aFailoverLoadsNoSettledTopic(isForced: Bool) async throws {
+  @Test(arguments: [false, true], [false, true])
+  func aFailoverLoadsNoSettledTopic(isForced: Bool, deduplicates: Bool) async throws {
     try await withUnloadedTopic { pair in
-      try await change(pair.us, pair.eu) { $0.deduplicationEnabled = false }
+      try await change(pair.us, pair.eu) { $0.deduplicationEnabled = deduplicates }
       try await replicateSubscription(pair)
     } body: { pair, producer in
       let regions: [GeoRegion] = [pair.us, pair.eu]
@@ -310,12 +311,17 @@ import Transport
     }
   }
 
-  @Test func aTopicWithDeduplicationEntersEveryEpoch() async throws {
+  /// Only a region that was left behind stores the two repeated sequence IDs.
+  @Test(arguments: [false, true]) func aTopicWithDeduplicationSleepsThroughEpochs(isForced: Bool) async throws {
     try await withUnloadedTopic { pair, _ in
-      try await failOver(to: pair.eu, from: [])
-      try await failOver(to: pair.us, from: [pair.eu])
+      let regions: [GeoRegion] = [pair.us, pair.eu]
+      for (index, target) in [pair.eu, pair.us, pair.eu, pair.us].enumerated() {
+        try await failOver(to: target, from: isForced && index == 0 ? [] : regions.filter { $0 !== target })
+        try await always(seconds: 5) { !regions.contains { $0.broker.directory.isPresent(topic) } }
+        for region in regions { await eventually { await isCaughtUp(region) } }
+      }
       try await TestProducer("us", to: topic, in: pair.us).send(2)
-      #expect(try await pair.us.stored(topic).count == 12)
+      #expect(try await pair.us.stored(topic).count == (isForced ? 12 : 10))
     }
   }
 

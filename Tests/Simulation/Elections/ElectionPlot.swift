@@ -96,10 +96,7 @@ struct ElectionPlot {
       .schemas, .deduplication, .partitions, .batches, .namespaceSubscriptions, .compaction, .verify,
     ]
     features = Set(possible.filter { _ in dice.percent(40) })
-    // With deduplication, every topic is loaded to enter the new epoch.
-    if steps.contains(.killBesideIdleTopics) {
-      features = features.subtracting([.deduplication]).union([.idleUnloading])
-    }
+    if steps.contains(.killBesideIdleTopics) { features.formUnion([.deduplication, .idleUnloading]) }
   }
 
   /// Whether producers get receipts while one region is missing.
