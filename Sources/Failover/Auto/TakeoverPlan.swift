@@ -41,6 +41,14 @@ package struct TakeoverPlan: Sendable {
   /// Whether the region that served last should first send its backlog and its acknowledgements.
   package func drains(fenced: Set<String>) -> Bool { !isDrained && fenced.contains(from) }
 
+  /// The survivor whose own backlog must arrive first. It may have been active before the region that served last, and a
+  /// quorum of two let it acknowledge messages without the winner. A collection fetches only those of lost regions.
+  /// - Parameter held: the regions whose messages the winner rejects.
+  package func debtor(fenced: Set<String>, held: [String]) -> String? {
+    guard !isDrained, !policy.allowsLoss, let previous = known.previous, previous != winner else { return nil }
+    return policy.regions.first { $0 != winner && $0 != from && fenced.contains($0) && !held.contains($0) }
+  }
+
   /// The regions whose messages the winner may lack.
   /// - Parameter fenced: the regions in which every broker has applied the winner's term.
   package func lost(fenced: Set<String>, hasDrained: Bool) -> Set<String> {

@@ -59,10 +59,14 @@ package struct TakeoverRun: Sendable {
     if drains || plan.needsCollection(lost: lost) && !fenced.isEmpty { home = try await begin(home, in: fenced) }
     // The drain comes second, because its entries may have to follow those of a lost region.
     var missing: [String] = try await collect(lost, from: fenced, home)
-    if drains, await !drain(home) {
+    // Both steps at once, so that each topic that can still drain also sends its acknowledgements.
+    if drains, await !drain(plan.from, home.movingSubscriptions()) {
       lost = plan.lost(fenced: fenced, hasDrained: false)
       problems.append("\(plan.from) has not sent its backlog")
       missing = try await collect(lost, from: fenced, home)
+    }
+    if let debtor = plan.debtor(fenced: fenced, held: home.heldRegions), await !drain(debtor, home) {
+      missing.append("\(debtor) has not sent its backlog")
     }
     guard missing.isEmpty || acceptsLoss || mandate.takeover?.cause == .operatorAcceptsLoss else {
       throw FailoverError(
@@ -104,15 +108,19 @@ package struct TakeoverRun: Sendable {
     return next
   }
 
-  /// Both steps at once, so that each topic that can still drain also sends its acknowledgements.
-  private func drain(_ home: NamespaceHome) async -> Bool {
-    guard let site = others[plan.from] else { return false }
-    let (step, deadline): (NamespaceHome, NIODeadline) = (home.movingSubscriptions(), .now() + patience)
+  private func drain(_ region: String, _ step: NamespaceHome) async -> Bool {
+    guard let site = others[region] else { return false }
+    let deadline: NIODeadline = .now() + patience
     while .now() < deadline, !Task.isCancelled {
       let state: FailoverState? = try? await withTimeout(deadline - .now()) {
         try await site.settle(step, of: namespace)
       }
-      if state?.home == step, state?.pending == [] { return true }
+      // The region may have learned the second step from another.
+      if let state, state.home.movingSubscriptions() == step.movingSubscriptions(), state.home >= step,
+        state.pending.isEmpty
+      {
+        return true
+      }
       await pauseUnlessCancelled(for: .milliseconds(100))
     }
     return false

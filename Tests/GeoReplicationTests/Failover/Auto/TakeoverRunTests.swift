@@ -148,6 +148,19 @@ import TopicLog
     #expect(try await run(.won(MandateSketch.trio), acceptsLoss: true).region == "eu")
   }
 
+  @Test func aSurvivorThatWasActiveEarlierSendsItsOwnBacklogFirst() async throws {
+    var sketch = MandateSketch.won(MandateSketch.trio)
+    sketch.home.previous = "ap"
+    world.withLockedValue { [home = sketch.home] in
+      ($0.homes, $0.stuck) = (["us": home, "eu": home, "ap": home], ["ap"])
+    }
+    let error = await #expect(throws: FailoverError.self) { try await run(sketch) }
+    #expect(error?.description.contains("ap has not sent its backlog") == true)
+    #expect(try await run(sketch, acceptsLoss: true).region == "eu")
+    world.withLockedValue { $0.stuck = [] }
+    #expect(try await run(sketch).takeover?.regions == ["us"])
+  }
+
   @Test func aHoldOutlastsTheNextTakeover() async throws {
     var sketch = MandateSketch.won(MandateSketch.trio)
     sketch.home.takeover = .init(regions: ["ap"], lateMessages: .hold)
