@@ -103,6 +103,18 @@ import Testing
     #expect(!stops { $0.vote = NamespaceVote(lost: .first(after: 9)) })
   }
 
+  @Test func aDrainedHandoverNeedsTheDrainOfThePresentTerm() {
+    func isOutdated(to: String? = "eu", termsAgo: Term? = 0, mode: ElectionPolicy.Mode = .enforcing) -> Bool {
+      let mandate = NamespaceMandate.first(mode: mode, after: 9)
+      var home = to.map { mandate.home.beginning(to: $0, nowMs: 1) } ?? mandate.home
+      home.transition?.handoverTerm = termsAgo.map { mandate.version.term - $0 }
+      let vote = NamespaceVote(promised: mandate.version.term, mandate: mandate)
+      return ElectionAdmission.isOutdated(.handOver(to: "eu", isDrained: true), .init(vote: vote, home: home))
+    }
+    #expect(!isOutdated() && !isOutdated(to: nil, mode: .observing))
+    #expect(isOutdated(to: nil) && isOutdated(to: "sa") && isOutdated(termsAgo: nil) && isOutdated(termsAgo: 3))
+  }
+
   @Test func aSilentLinkTakesFewMessagesAndClaimsLeaveRoomForRenewals() {
     var window = ElectionWindow()
     let pages = (0..<100).count { _ in window.begin(items: 256) }

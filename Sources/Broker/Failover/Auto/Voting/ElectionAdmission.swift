@@ -40,6 +40,15 @@ struct ElectionAdmission: Sendable {
     return offers[sender]?.contains(namespace) == true
   }
 
+  /// Whether a command relies on a drain that has ended. It may come from a former elector's broker that was paused, and
+  /// the target would be elected at once, while this region serves.
+  static func isOutdated(_ command: ElectionCommand<NamespaceHome>, _ facts: Facts) -> Bool {
+    guard case .handOver(let target, true) = command, let vote = facts.vote, vote.mandate.needsLease else {
+      return false
+    }
+    return facts.home.transition?.to != target || facts.home.transition?.handoverTerm != vote.mandate.version.term
+  }
+
   mutating func enrolled(in namespace: String) {
     for sender in Array(offers.keys) { offers[sender]?.remove(namespace) }
   }
