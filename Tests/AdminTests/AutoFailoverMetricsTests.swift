@@ -13,7 +13,8 @@ import Testing
     var state = AutoFailoverState(
       namespace: name, voter: "eu", vote: NamespaceVote(promised: mandate.version.term, mandate: mandate))
     state.silentVoters = ["us"]
-    state.decisions = [.init(atMs: atMs, kind: "promoted", text: "\(ElectionDecision.promoted(from: "us", cause))")]
+    state.decisions = [.init(.promoted(from: "us", cause), atMs: atMs)]
+    state.decisions[0].text = "the wording of another release"
     return state
   }
 

@@ -49,8 +49,8 @@ import Testing
     #expect(MeshOverview(reports, tenants: ["other"]).autoFailover == nil)
   }
 
-  private func decision(_ kind: String, _ decision: ElectionDecision, secondsAgo: Int64) -> AutoFailoverState.Decision {
-    .init(atMs: Self.nowMs - secondsAgo * 1000, kind: kind, text: decision.description)
+  private func decision(_ decision: ElectionDecision, secondsAgo: Int64) -> AutoFailoverState.Decision {
+    .init(decision, atMs: Self.nowMs - secondsAgo * 1000)
   }
 
   @Test func aHealthyNamespaceIsOK() { expect(.ok, "enforcing, us is active, eu is eligible", statuses()) }
@@ -82,7 +82,7 @@ import Testing
     func observing(secondsAgo: Int64) -> [RegionStatus] {
       statuses {
         ($0.policy.mode, $0.needsLease, $0.leaseLeftMs) = (.observing, false, 0)
-        $0.decisions = [decision("observed", .observed(.elected(term: 4, .silence)), secondsAgo: secondsAgo)]
+        $0.decisions = [decision(.observed(.elected(term: 4, .silence)), secondsAgo: secondsAgo)]
       }
     }
     expect(.warning, "only observed: won term 4: the active region stopped", observing(secondsAgo: 599))
@@ -90,9 +90,9 @@ import Testing
   }
 
   @Test func aWithheldFailoverWarnsWhileItsCauseMayLast() {
-    let sick = decision("withheld", .withheld(.sickness, .noStandby), secondsAgo: 20)
+    let sick = decision(.withheld(.sickness, .noStandby), secondsAgo: 20)
     expect(.warning, "cannot write to its storage", statuses { $0.decisions = [sick] })
-    let silent = decision("withheld", .withheld(.silence, .notEligible), secondsAgo: 20)
+    let silent = decision(.withheld(.silence, .notEligible), secondsAgo: 20)
     expect(.ok, "eu is eligible", statuses { $0.decisions = [silent] })
   }
 

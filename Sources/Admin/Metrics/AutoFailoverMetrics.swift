@@ -15,13 +15,10 @@ package enum AutoFailoverMetrics {
       MetricSample(name, value, labels: [MetricSample.Label("cluster", cluster)] + more)
     }
     func count(_ condition: (AutoFailoverState) -> Bool) -> Double { Double(states.count(where: condition)) }
-    // An operator's failover is decided by the voters too, and differs only in its reason.
+    // An operator's failover is decided by the voters too, and differs only in its cause.
     func lastAutomatic(_ kind: String) -> Double {
-      let reasons: [String] = [ElectionCause.silence, .sickness].map(\.explanation)
-      let times: [Int64] = states.flatMap(\.decisions).filter {
-        $0.kind == kind && reasons.contains(where: $0.text.hasSuffix)
-      }
-      .map(\.atMs)
+      let times: [Int64] = states.flatMap(\.decisions).filter { $0.kind == kind && $0.cause?.isAutomatic == true }
+        .map(\.atMs)
       return Double(times.max() ?? 0) / 1000
     }
     let takeoverMs: Int64 = states.compactMap(\.takeover?.sinceMs).map { max(0, nowMs - $0) }.max() ?? 0

@@ -11,7 +11,7 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case notStandby = "this voter is not a standby"
     case notEligible = "the standby may lack acknowledged messages"
     case noStandby = "no healthy standby is eligible"
-    case sick = "this region cannot write to its storage"
+    case sick = "this region cannot write to its storage, or is closed to clients"
     case damped = "the namespace has moved too recently"
     case noMajority = "no other voter agreed in time"
     case voteLost = "this voter has lost its vote: disable automatic failover, and enable it again"
@@ -70,6 +70,17 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case .refused: "refused"
     case .withheld: "withheld"
     case .observed: "observed"
+    }
+  }
+
+  /// Why the namespace moves, or would have moved.
+  package var cause: ElectionCause? {
+    switch self {
+    case .ordered(let cause), .voted(_, _, let cause), .elected(_, let cause), .promoted(_, let cause),
+      .handingOver(_, let cause), .withheld(let cause, _):
+      cause
+    case .observed(let decision): decision.cause
+    default: nil
     }
   }
 

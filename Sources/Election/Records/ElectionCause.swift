@@ -2,7 +2,7 @@
 package enum ElectionCause: String, Codable, Sendable {
   case silence, sickness, reelection, planned, operatorOrder, operatorAcceptsLoss
 
-  var isAutomatic: Bool { self == .silence || self == .sickness }
+  package var isAutomatic: Bool { self == .silence || self == .sickness }
 
   package var explanation: String {
     switch self {

@@ -10,8 +10,12 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
     package var kind: String
     /// What was decided, and why.
     package var text: String
+    /// Nil unless the decision is about a move.
+    package var cause: ElectionCause?
 
-    package init(atMs: Int64, kind: String, text: String) { (self.atMs, self.kind, self.text) = (atMs, kind, text) }
+    package init(_ decision: ElectionDecision, atMs: Int64) {
+      (self.atMs, kind, text, cause) = (atMs, decision.kind, decision.description, decision.cause)
+    }
   }
 
   /// The active region has been elected, and has not finished its failover.

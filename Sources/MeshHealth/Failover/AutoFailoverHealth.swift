@@ -9,6 +9,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     let ageSeconds: Double
     let kind: String
     let text: String
+    let cause: ElectionCause?
 
     var line: String { "\(Humanize.seconds(ageSeconds)) ago, \(voter): \(text)" }
   }
@@ -64,7 +65,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     }
     decisions = reports.flatMap { report in
       report.decisions.reversed().map {
-        Decision(voter: report.voter, atMs: $0.atMs, ageSeconds: $0.ageSeconds, kind: $0.kind, text: $0.text)
+        Decision(
+          voter: report.voter, atMs: $0.atMs, ageSeconds: $0.ageSeconds, kind: $0.kind, text: $0.text, cause: $0.cause)
       }
     }.sorted { $0.ageSeconds < $1.ageSeconds }
   }
@@ -148,7 +150,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     let withheld: Decision? = recent.first { decision in
       // A later decision of that voter supersedes it, and so does the return of a silent region.
       decision.kind == "withheld" && recent.first { $0.voter == decision.voter } == decision
-        && (silentVoters.contains(activeRegion) || !decision.text.contains(ElectionCause.silence.explanation))
+        && (silentVoters.contains(activeRegion) || decision.cause != .silence)
     }
     return [observed, withheld].compactMap { $0 }.map { finding(.warning, $0.line, remedy: "See \(status).") }
   }

@@ -9,6 +9,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     let ageSeconds: Double
     let kind: String
     let text: String
+    let cause: ElectionCause?
   }
 
   struct Takeover: Codable, Sendable, Equatable {
@@ -47,7 +48,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     isVoteLost = state.isVoteLost
     takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }
     decisions = state.decisions.suffix(Self.keptDecisions)
-      .map { Decision(atMs: $0.atMs, ageSeconds: age($0.atMs), kind: $0.kind, text: $0.text) }
+      .map { Decision(atMs: $0.atMs, ageSeconds: age($0.atMs), kind: $0.kind, text: $0.text, cause: $0.cause) }
       .filter { $0.ageSeconds < Self.keptDecisionSeconds }
   }
 

@@ -2,6 +2,7 @@ import Catalog
 import Election
 import EventLoops
 import Failover
+import Ownership
 import TestSupport
 import Testing
 
@@ -60,6 +61,18 @@ import Testing
       try await mesh.heal("us", "eu")
       try await mesh.restart("us")
       await eventually { mesh["us"].broker.resolver.home(of: mesh.namespace) == home }
+    }
+  }
+
+  @Test func aRegionThatIsClosedToClientsIsNotElected() async throws {
+    try await withVoters { mesh in
+      let closed = mesh["eu"].broker
+      try await closed.context.metadata.put(RegionKeys.closure, PolicyJSON.encode(RegionClosure(isClosed: true)))
+      try await closed.clientGate.load()
+      // The next write check comes before the promises end.
+      try await mesh.kill("us")
+      await eventually(within: .seconds(60)) { closed.votes.vote(of: mesh.namespace)?.mandate.holder != "us" }
+      #expect(closed.votes.vote(of: mesh.namespace)?.mandate.holder == "ap")
     }
   }
 

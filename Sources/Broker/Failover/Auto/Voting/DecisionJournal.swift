@@ -39,8 +39,7 @@ package final class DecisionJournal: Sendable {
   }
 
   func add(_ decision: ElectionDecision, in namespace: NamespaceName) {
-    let entry: AutoFailoverState.Decision = AutoFailoverState.Decision(
-      atMs: WallClock.nowMs(), kind: decision.kind, text: decision.description)
+    let entry: AutoFailoverState.Decision = AutoFailoverState.Decision(decision, atMs: WallClock.nowMs())
     change(namespace) { Array((($0 ?? []) + [entry]).suffix(Self.length)) }
   }
 

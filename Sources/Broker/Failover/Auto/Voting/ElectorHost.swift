@@ -83,9 +83,10 @@ final class ElectorHost: @unchecked Sendable {
     // The next tick tries again.
     _ = leadingRunner()
     guard let runner, writeCheck == nil, !parts.context.configuration.isWitness else { return }
-    let loop: any EventLoop = parts.loop
+    let (loop, gate): (any EventLoop, ClientGate) = (parts.loop, parts.context.clientGate)
     writeCheck = Task(on: loop) { [check = WriteCheck(loader: parts.context.loader, loop: loop)] in
-      await check.run { passed in loop.execute { runner.handle(.writeCheck(passed: passed)) } }
+      // A region that is closed to clients would win, and then serve nobody.
+      await check.run { passed in loop.execute { runner.handle(.writeCheck(passed: passed && !gate.isClosed)) } }
     }
   }
 
