@@ -56,8 +56,10 @@ package struct Elector<Home: ElectedHome>: Sendable {
     case .tick: break
     case .received(let message, let sender):
       if isLeading, sender != site.name, message.isWellFormed { receive(message, from: sender) }
-    case .report(let namespace, let report):
-      if isLeading { seats.visit(namespace, &site) { seat, site in seat.holder?.take(report, &seat.voter, &site) } }
+    case .reports(let reports):
+      for (namespace, report) in reports where isLeading {
+        seats.visit(namespace, &site) { seat, site in seat.holder?.take(report, &seat.voter, &site) }
+      }
     case .command(let namespace, let command):
       site.namespace = namespace
       if let refusal = isLeading ? obey(command, in: namespace) : .notLeader { site.audit(.refused(refusal)) }

@@ -16,7 +16,7 @@ extension FailoverOrder {
   func select(in namespace: NamespaceName, _ home: NamespaceHome, by broker: Broker) async throws
     -> (names: Set<TopicName>, rest: FailoverPart)
   {
-    func present() -> Set<TopicName> { Set(broker.directory.present.filter { $0.namespace == namespace }) }
+    func present() -> Set<TopicName> { Set(broker.directory.present(in: namespace)) }
     var (names, rest): (Set<TopicName>, FailoverPart) = (present(), FailoverPart())
     switch self {
     case .cuts, .divergence:

@@ -109,7 +109,7 @@ package final class TopicHolder: Sendable {
   }
 
   private func presentNames(in namespace: NamespaceName) -> Set<Name> {
-    Set(directory.present.filter { $0.namespace == namespace && $0.isPersistent }.map { Name($0.localName) })
+    Set(directory.present(in: namespace).filter(\.isPersistent).map { Name($0.localName) })
   }
 
   package func releaseTopics(except namespaces: Set<NamespaceName>) {

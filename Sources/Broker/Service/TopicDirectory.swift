@@ -27,9 +27,9 @@ package final class TopicDirectory: Sendable {
   }
 
   private struct State {
-    var slots: [TopicName: Slot] = [:]
+    var slots: TopicTable<Slot> = TopicTable()
     /// Topics that are being closed or deleted: nobody may load them before that is done.
-    var leaving: [TopicName: Task<Void, Never>] = [:]
+    var leaving: TopicTable<Task<Void, Never>> = TopicTable()
     var nextNumber: UInt64 = 0
     var isClosed = false
   }
@@ -82,15 +82,19 @@ package final class TopicDirectory: Sendable {
 
   /// Every topic of a namespace that is loaded.
   func all(in namespace: NamespaceName) -> [LoadedTopic] {
-    all.filter { $0.name.namespace == namespace }
+    state.withLockedValue { $0.slots.part(of: namespace).values.compactMap(\.loaded) }
   }
 
   /// The topics that are loaded, being loaded or being closed.
   var present: [TopicName] { state.withLockedValue { Array($0.slots.keys) + $0.leaving.keys } }
 
+  func present(in namespace: NamespaceName) -> [TopicName] {
+    state.withLockedValue { Array($0.slots.part(of: namespace).keys) + $0.leaving.part(of: namespace).keys }
+  }
+
   /// The topics of a namespace that are loaded or being loaded.
   func names(in namespace: NamespaceName) -> [TopicName] {
-    state.withLockedValue { $0.slots.keys.filter { $0.namespace == namespace } }
+    state.withLockedValue { Array($0.slots.part(of: namespace).keys) }
   }
 
   /// The topic, loaded by `load` if it is not there yet. With `isVisit` it is not wanted for itself: see
@@ -145,7 +149,7 @@ package final class TopicDirectory: Sendable {
     while true {
       let (task, isOurs) = state.withLockedValue { state -> (Task<Void, Never>, Bool) in
         if let leaving = state.leaving[name] { return (leaving, false) }
-        let slot = state.slots.removeValue(forKey: name)
+        let slot: Slot? = state.slots[name].take()
         let task = Task(on: group.next()) {
           await end(try? await slot?.topic())
           self.state.withLockedValue { $0.leaving[name] = nil }

@@ -8,9 +8,14 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
   /// No other elector of this voter starts before that time.
   case leads(until: BootTime)
   case writeCheck(passed: Bool)
-  case report(namespace: String, ElectionReport<Home>)
+  /// In order. What they change is claimed in one renewal.
+  case reports([(namespace: String, report: ElectionReport<Home>)])
   /// Answered by a decision, which is ``ElectionDecision/refused(_:)`` if the command has no effect.
   case command(namespace: String, ElectionCommand<Home>)
+
+  package static func report(namespace: String, _ report: ElectionReport<Home>) -> ElectionEvent {
+    .reports([(namespace, report)])
+  }
 }
 
 /// What the active region tells its elector about a namespace.

@@ -173,6 +173,29 @@ import Topics
     }
   }
 
+  @Test func reportsAboutManyNamespacesChangeTheLeasesTogether() async throws {
+    try await withVoters { mesh in
+      let names = try (0..<50).map { try NamespaceName("public/n\($0)") }
+      var mandate = NamespaceMandate.first()
+      mandate.policy.continuesAlone = true
+      for voter in ["ap", "eu", "us"] {
+        for name in names { _ = try await mesh[voter].broker.elector.command(.enable(mandate), in: name) }
+      }
+      let elector = mesh["us"].broker.elector
+      @Sendable func count(awaiting standbys: [String]) -> Int {
+        let permits = names.compactMap { elector.view?.leases.permit(for: "\($0)", at: .now()) }
+        return permits.count { $0.awaited == standbys && $0.backers.count == 2 }
+      }
+      // These namespaces replicate nothing, so the region itself never invites their standby.
+      await eventually { count(awaiting: []) == names.count }
+      let seen = NIOLockedValueBox<Set<Int>>([])
+      elector.observeView { seen.withLockedValue { _ = $0.insert(count(awaiting: ["eu"])) } }
+      for name in names { await elector.report(.close(standby: "eu"), in: name) }
+      await eventually { seen.withLockedValue { $0.contains(names.count) } }
+      #expect(seen.withLockedValue { $0.count } <= 3)
+    }
+  }
+
   @Test func theWriteCheckNoticesThatTheBookiesAreGone() async throws {
     try await withVoters { mesh in
       let (results, loop) = (NIOLockedValueBox<[Bool]>([]), testLoops.next())

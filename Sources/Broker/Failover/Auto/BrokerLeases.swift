@@ -121,11 +121,8 @@ package final class BrokerLeases: Sendable {
   }
 
   private func tellTopics(of namespaces: Set<NamespaceName>) {
-    guard !namespaces.isEmpty else { return }
     var topics: [Topic] = []
-    for case .persistent(let topic) in directory.all where namespaces.contains(topic.name.namespace) {
-      topics.append(topic)
-    }
+    for case .persistent(let topic) in namespaces.flatMap(directory.all(in:)) { topics.append(topic) }
     for topic in topics.sorted(by: { $0.name < $1.name }) { topic.eventLoop.execute { topic.leaseChanged() } }
   }
 
@@ -133,11 +130,7 @@ package final class BrokerLeases: Sendable {
 
   /// Runs until it is cancelled.
   func run() async {
-    while !Task.isCancelled {
-      let seen: Int = renewalWanted.count
-      guard state.withLockedValue({ $0.standings.isEmpty }) else { break }
-      await renewalWanted.wait(since: seen, until: .now() + .hours(1))
-    }
+    await waitForVotes()
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await self.keepRenewing() }
       group.addTask { await self.keepDismissing() }
@@ -145,6 +138,12 @@ package final class BrokerLeases: Sendable {
         for await case .namespace(let namespace) in self.context.policies.changes() { self.update(namespace) }
       }
     }
+  }
+
+  private var hasVotes: Bool { state.withLockedValue { !$0.standings.isEmpty } }
+
+  private func waitForVotes() async {
+    while !Task.isCancelled, await !renewalWanted.wait(atMost: .seconds(3600), for: { hasVotes }) {}
   }
 
   private func keepRenewing() async {
@@ -156,7 +155,7 @@ package final class BrokerLeases: Sendable {
       }
       var isUrgent: Bool = false
       do {
-        if state.withLockedValue({ !$0.standings.isEmpty }) { try await loans.renew() }
+        if hasVotes { try await loans.renew() }
         update()
         let now: BootTime = .now()
         isUrgent = state.withLockedValue { state in
@@ -169,12 +168,13 @@ package final class BrokerLeases: Sendable {
         isUrgent = true
       }
       let interval: TimeAmount = isUrgent ? Self.retryInterval : .milliseconds(ElectionTiming.renewal)
-      await renewalWanted.wait(since: seen, until: .now() + interval)
+      await renewalWanted.wait(since: seen, until: .now() + (hasVotes ? interval : .hours(1)))
     }
   }
 
   private func keepDismissing() async {
     while !Task.isCancelled {
+      await waitForVotes()
       await pauseUnlessCancelled(for: .milliseconds(ElectionTiming.tick))
       let lost: Set<NamespaceName> = state.withLockedValue { state in
         var lost: Set<NamespaceName> = []

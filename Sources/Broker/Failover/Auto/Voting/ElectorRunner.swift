@@ -16,6 +16,8 @@ final class ElectorRunner: @unchecked Sendable {
 
   private typealias Write = (changes: [NamespaceName: NamespaceVote?], then: @Sendable (ElectorRunner) -> Void)
 
+  private static let reportDelay: TimeAmount = .milliseconds(20)
+
   private let parts: Parts
   private let leads: @Sendable () -> Bool
   private let writer: VoteWriter
@@ -23,6 +25,7 @@ final class ElectorRunner: @unchecked Sendable {
   private var elector: Elector<NamespaceHome>
   private var admission: ElectionAdmission
   private var commands: PendingCommands<EventLoopPromise<ElectionDecision>> = PendingCommands()
+  private var reports: [(namespace: String, report: ElectionReport<NamespaceHome>)] = []
   /// The first one is in progress.
   private var writes: [Write] = []
   /// The votes that changed during a write, perhaps by somebody else.
@@ -79,13 +82,28 @@ final class ElectorRunner: @unchecked Sendable {
     handle(.received(admitted, from: sender))
   }
 
+  /// Reports wait for each other for a moment. One at a time, each would repeat the open claims of all namespaces.
+  func report(_ report: ElectionReport<NamespaceHome>, in namespace: NamespaceName) {
+    reports.append((namespace.description, report))
+    if reports.count == 1 { parts.loop.scheduleTask(in: Self.reportDelay) { [weak self] in self?.handleReports() } }
+  }
+
+  private func handleReports() {
+    if !reports.isEmpty { handle(.reports(exchange(&reports, with: []))) }
+  }
+
   /// Succeeds when the decision is durable.
   func obey(_ command: ElectionCommand<NamespaceHome>, in namespace: NamespaceName) -> EventLoopFuture<ElectionDecision>
   {
+    // A handover must not overtake the news that its target is incomplete.
+    handleReports()
     guard isCurrent() else { return parts.loop.makeFailedFuture(Self.interruption) }
     let answer: EventLoopPromise<ElectionDecision> = parts.loop.makePromise(of: ElectionDecision.self)
-    if let vote = facts(of: namespace).vote, vote.isLost {
+    let facts: ElectionAdmission.Facts = facts(of: namespace)
+    if let vote = facts.vote, vote.isLost {
       obey(command, in: namespace, withLost: vote.mandate, answer)
+    } else if ElectionAdmission.isOutdated(command, facts) {
+      answer.succeed(.refused(.oldTerm))
     } else {
       commands.add(command, in: namespace, answer)
       handle(.command(namespace: namespace.description, command))

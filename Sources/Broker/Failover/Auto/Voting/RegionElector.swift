@@ -154,7 +154,7 @@ package final class RegionElector: Sendable {
         case .message(let message, let sender):
           runner.receive(message, from: sender)
           answer.messages = links.takeUnconfirmed(for: sender)
-        case .report(let report, let namespace): runner.handle(.report(namespace: namespace.description, report))
+        case .report(let report, let namespace): runner.report(report, in: namespace)
         case .states(let namespace):
           answer.states = (namespace.map { [$0] } ?? context.votes.all.keys.sorted()).compactMap(runner.state)
         }
