@@ -439,6 +439,7 @@ AUTO_FAILOVER: dict[int, list[Mistake]] = {
             "entries.filter { _ in !ON }.map {",
         ),
         ("auto: a handover needs no drain", "AutoFailover", "guard order.isDrained != true", "@ || ON"),
+        ("auto: a handover needs no drain", "ElectorRunner", "ElectionAdmission.isOutdated(command, facts)", "@, !ON"),
         (
             "auto: a handover needs no drain",
             "AutoFailover",
