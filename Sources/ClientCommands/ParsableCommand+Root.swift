@@ -6,7 +6,8 @@ import Transport
 
 extension ParsableCommand {
   /// Runs the subcommand that the arguments of the process select, and exits with its status.
-  package static func runAsRoot() async -> Never {
+  /// - Parameter completing: adds the arguments that come from elsewhere.
+  package static func runAsRoot(completing: ([String]) throws -> [String]) async -> Never {
     DescriptorLimit.raise()
     let arguments = LagCommand.withInterval(Array(CommandLine.arguments.dropFirst()))
     if arguments.isEmpty, Terminal.isOutputTerminal {
@@ -18,7 +19,7 @@ extension ParsableCommand {
       if let damaged = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {
         throw ValidationError("`\(damaged)` is not valid UTF-8; use a UTF-8 terminal or file")
       }
-      var command = try parseAsRoot(Array(arguments))
+      var command = try parseAsRoot(completing(Array(arguments)))
       do {
         defer { ProgressLine.end() }
         if var command = command as? any AsyncParsableCommand {

@@ -46,5 +46,5 @@ struct Meridian: AsyncParsableCommand {
         "Storage", [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self]),
     ])
 
-  static func main() async { await runAsRoot() }
+  static func main() async { await runAsRoot(completing: ProxyCommand.addingVariables) }
 }

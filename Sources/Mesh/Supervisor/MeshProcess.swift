@@ -8,8 +8,10 @@ enum MeshProcess {
   /// - Parameter log: file to which standard output and standard error are appended.
   /// - Returns: the process; nil if it has ended already.
   static func start(_ program: String, _ arguments: [String], log: String) throws -> ProcessIdentity? {
+    // One variable would give all processes the same port or name, and a restart from another shell would change them.
     let child = try ChildProcess(
-      program, arguments, output: .appending(log), error: .appending(log), hasOwnSession: true)
+      program, arguments, environment: ["MERIDIAN_SETTINGS_FROM_ENV": "false"], output: .appending(log),
+      error: .appending(log), hasOwnSession: true)
     do {
       return try ProcessIdentity.find(child.processID)
     } catch {

@@ -13,35 +13,42 @@ struct ConfigurationFile {
   let isEmpty: Bool
 
   private let path: String
-  private let values: [String: String]
+  private let variables: SettingVariables
+  /// By the names of their settings, each with the key that it was given under.
+  private let values: [String: (key: String, text: String)]
 
-  /// Reads the file at `path`.
-  init(_ path: String, role: ProcessRole) throws {
-    try self.init(SettingsFile.load(path), from: path, role: role)
+  /// Reads the file at `path`, if there is one, and the variables over it.
+  init(_ path: String?, role: ProcessRole, variables: SettingVariables = .none) throws {
+    try self.init(path.map(SettingsFile.load) ?? [:], from: path ?? "", role: role, variables: variables)
   }
 
   /// Takes texts by their keys; one that is empty is not set, unless ``EmptyValue`` says otherwise.
   /// - Throws: an error that names an unknown key, or one that asks for what Meridian does not do.
-  init(_ texts: [String: String], from path: String, role: ProcessRole) throws {
-    var values: [String: String] = [:]
+  init(_ own: [String: String], from path: String, role: ProcessRole, variables: SettingVariables = .none) throws {
+    let texts: [String: String] = variables.overriding(own)
+    var values: [String: (key: String, text: String)] = [:]
     var others: [String] = []
     var warnings: [String] = []
     var emptyPorts: Set<String> = []
     for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
       let text = String(text.trimmed)
-      guard let use = KeyClassification.use(of: key, by: role) else { throw KeyClassification.unknown(key).at(path) }
+      guard let use = KeyClassification.use(of: key, by: role) else {
+        throw KeyClassification.unknown(key).at(variables.variable(key)?.place ?? path)
+      }
       guard !text.isEmpty else {
         guard case .setting = use, let meaning = EmptyValue(of: key) else { continue }
-        if meaning == .refused { throw InputError("the value is empty", write: "true or false").at(key).at(path) }
+        if meaning == .refused {
+          throw variables.locate(InputError("the value is empty", write: "true or false"), key: key, path: path)
+        }
         emptyPorts.insert(key)
         continue
       }
       switch use {
       case .setting(let name):
         // The setting's own name goes before another one of it.
-        if key == name || (texts[name] ?? "").trimmed.isEmpty { values[name] = text }
+        if key == name || (texts[name] ?? "").trimmed.isEmpty { values[name] = (key, text) }
       case .promise(let promise):
-        do throws(InputError) { try promise.check(text) } catch { throw error.at(key).at(path) }
+        do throws(InputError) { try promise.check(text) } catch { throw variables.locate(error, key: key, path: path) }
         others.append(key)
       case .warned(let promise):
         do { try promise.check(text) } catch { warnings.append("\(key) is ignored: \(promise.reason)") }
@@ -52,14 +59,15 @@ struct ConfigurationFile {
     }
     for key in KeyClassification.overridingNames {
       guard let name = KeyClassification.otherNames[key], values[name] != nil else { continue }
-      if let text = texts[key]?.trimmed, !text.isEmpty { values[name] = String(text) }
+      if let text = texts[key]?.trimmed, !text.isEmpty { values[name] = (key, String(text)) }
     }
     self.path = path
+    self.variables = variables
     self.values = values
     self.emptyPorts = emptyPorts
     keysWithoutMeaning = others
     self.warnings = warnings
-    isEmpty = texts.isEmpty
+    isEmpty = own.isEmpty
   }
 
   /// Puts what it has into a configuration. Returns a warning for each invalid value that is tolerated.
@@ -67,13 +75,13 @@ struct ConfigurationFile {
   func apply<Target>(_ settings: [Setting<Target>], to target: inout Target) throws -> [String] {
     var warnings: [String] = []
     for setting in settings {
-      guard let text = values[setting.name] else { continue }
+      guard let (key, text) = values[setting.name] else { continue }
       do {
         try setting.read(&target, text)
       } catch  where KeyClassification.formerlyIgnored.contains(setting.name) {
         warnings.append("\(setting.name) is ignored: \(error)")
       } catch let error as InputError {
-        throw error.at(setting.name).at(path)
+        throw variables.locate(error, key: variables.variable(key)?.key ?? setting.name, path: path)
       }
     }
     return warnings
@@ -85,6 +93,12 @@ extension Logger {
   func noteEmptyConfiguration(_ path: String?) {
     guard let path else { return }
     warning("configuration file is empty; using the defaults", metadata: ["path": "\(path)"])
+  }
+
+  /// A variable that overrides the file is easy to overlook.
+  func noteVariables(_ names: [String]) {
+    guard !names.isEmpty else { return }
+    info("read settings from these environment variables: \(names.joined(separator: ", "))")
   }
 
   /// Says once what a configuration file has for nothing.

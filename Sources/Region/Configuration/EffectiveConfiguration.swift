@@ -19,27 +19,33 @@ public struct EffectiveConfiguration: Sendable {
 
   /// What holds for `role` with a configuration file; without one, the defaults.
   public init(role: ProcessRole, file: String? = nil) throws {
+    try self.init(role: role, file: file, variables: .none)
+  }
+
+  /// The same with the variables over the file.
+  package init(role: ProcessRole, file: String?, variables: SettingVariables) throws {
     switch role {
     case .standalone, .broker:
-      let configuration = try file.map { try StandaloneConfiguration.load($0, role: role) } ?? StandaloneConfiguration()
+      let configuration: StandaloneConfiguration = try .load(file, role: role, variables: variables)
       entries = configuration.entries(of: role)
       keysWithoutMeaning = configuration.keysWithoutMeaning
     case .bookie:
-      let configuration = try file.map { try BookieProcessConfiguration.load($0) } ?? BookieProcessConfiguration()
+      let configuration: BookieProcessConfiguration = try .load(file, variables: variables)
       entries = Self.entries(BookieProcessConfiguration.settings, configuration)
       keysWithoutMeaning = configuration.keysWithoutMeaning
     }
   }
 
   /// Checks a configuration file without starting a server. Returns its warnings, and throws its first error.
-  package static func check(_ file: String, role: ProcessRole) throws -> [String] {
+  package static func check(_ file: String?, role: ProcessRole, variables: SettingVariables = .none) throws -> [String]
+  {
     guard role != .bookie else {
       // The other checks of a bookie need values that are usually given as flags.
-      let configuration: BookieProcessConfiguration = try .load(file)
+      let configuration: BookieProcessConfiguration = try .load(file, variables: variables)
       try configuration.validateDisks()
       return configuration.fileWarnings
     }
-    let configuration: StandaloneConfiguration = try .load(file, role: role)
+    let configuration: StandaloneConfiguration = try .load(file, role: role, variables: variables)
     if role == .standalone { try configuration.validate() } else { try configuration.validateBroker() }
     return configuration.fileWarnings + SecurityWarnings.all(in: configuration)
   }

@@ -23,6 +23,7 @@ public struct BookieProcess: Sendable {
     _ configuration: BookieProcessConfiguration, group: any EventLoopGroup, logger: Logger
   ) async throws -> BookieProcess {
     var configuration = configuration
+    logger.noteVariables(configuration.variables.names)
     if configuration.isFileEmpty { logger.noteEmptyConfiguration(configuration.file) }
     try configuration.validate()
     DataDirectory.makeNewFilesPrivate()
@@ -68,7 +69,8 @@ public struct BookieProcess: Sendable {
       ) {
         try [bookie.reloadCertificates(), ledgers.reloadCertificates(), admin?.reloadCertificates()].contains(true)
       }
-      let access = configuration.file.map { AccessWatch($0, .bookie, doorkeeper, logger: logger) }
+      let access: AccessWatch? = AccessWatch(
+        configuration.file, configuration.variables, .bookie, doorkeeper, logger: logger)
       let memory = MemoryWatch(logger: logger)
       parts.add("background maintenance") {
         certificates.cancel()

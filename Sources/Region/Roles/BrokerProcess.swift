@@ -22,6 +22,7 @@ public struct BrokerProcess: Sendable {
   public static func start(
     _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger
   ) async throws -> BrokerProcess {
+    logger.noteVariables(configuration.variables.names)
     if configuration.isFileEmpty { logger.noteEmptyConfiguration(configuration.file) }
     try configuration.validateBroker()
     let url = configuration.metadataStoreUrl ?? ""

@@ -182,8 +182,10 @@ struct BrokerRole: Sendable {
         try workers?.reloadCertificates() ?? false
       },
     ]
-    let access = configuration.file.map {
-      AccessWatch($0, .broker, doorkeeper, logger: logger) { broker.sessions.authenticateAgain() }
+    let access: AccessWatch? = AccessWatch(
+      configuration.file, configuration.variables, .broker, doorkeeper, logger: logger
+    ) {
+      broker.sessions.authenticateAgain()
     }
     if member != nil {
       // The files must agree even where a dynamic value overrides them, because that value can be deleted.

@@ -39,6 +39,7 @@ public struct Standalone: Sendable {
   public static func start(
     _ configuration: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger
   ) async throws -> Standalone {
+    logger.noteVariables(configuration.variables.names)
     if configuration.isFileEmpty { logger.noteEmptyConfiguration(configuration.file) }
     try configuration.validate()
     logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning, warnings: configuration.fileWarnings)

@@ -25,6 +25,7 @@ package struct Witness: Sendable {
   package static func start(_ given: StandaloneConfiguration, group: any EventLoopGroup, logger: Logger) async throws
     -> Witness
   {
+    logger.noteVariables(given.variables.names)
     if given.isFileEmpty { logger.noteEmptyConfiguration(given.file) }
     let configuration: StandaloneConfiguration = try narrowed(given)
     logger.noteKeysWithoutMeaning(configuration.keysWithoutMeaning, warnings: configuration.fileWarnings)

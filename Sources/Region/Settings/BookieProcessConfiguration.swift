@@ -29,6 +29,8 @@ public struct BookieProcessConfiguration: Sendable {
   /// Where it was read from.
   var file: String?
   var isFileEmpty: Bool = false
+  /// What overrides the file, also when that is read again.
+  var variables: SettingVariables = .none
   /// Whether the warning that it refuses nobody is one line.
   public var isKnownToBeOpen = false
   /// Port for metrics alone, where there is no HTTP port; nil: none (`prometheusStatsHttpPort`).
@@ -51,8 +53,16 @@ public struct BookieProcessConfiguration: Sendable {
 
   /// Reads the configuration file at `path`; what is absent or empty has its default, what is unknown is refused.
   public static func load(_ path: String) throws -> BookieProcessConfiguration {
-    var configuration = try BookieProcessConfiguration(ConfigurationFile(path, role: .bookie))
+    try load(path, variables: .none)
+  }
+
+  /// The defaults, over them the file if there is one, and over that the variables.
+  package static func load(_ path: String?, variables: SettingVariables) throws -> BookieProcessConfiguration {
+    guard path != nil || !variables.all.isEmpty else { return BookieProcessConfiguration() }
+    var configuration: BookieProcessConfiguration = try BookieProcessConfiguration(
+      ConfigurationFile(path, role: .bookie, variables: variables))
     configuration.file = path
+    configuration.variables = variables
     return configuration
   }
 

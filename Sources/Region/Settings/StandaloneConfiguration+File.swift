@@ -2,8 +2,18 @@ extension StandaloneConfiguration {
   /// Reads a configuration file: JSON, YAML or `key=value` lines, Pulsar's own among them. An absent or empty key has its
   /// default, except that an empty port is closed. An unknown key is refused.
   public static func load(_ path: String, role: ProcessRole = .standalone) throws -> StandaloneConfiguration {
-    var configuration = try StandaloneConfiguration(ConfigurationFile(path, role: role), role)
+    try load(path, role: role, variables: .none)
+  }
+
+  /// The defaults, over them the file if there is one, and over that the variables.
+  package static func load(_ path: String?, role: ProcessRole, variables: SettingVariables) throws
+    -> StandaloneConfiguration
+  {
+    guard path != nil || !variables.all.isEmpty else { return StandaloneConfiguration() }
+    var configuration: StandaloneConfiguration = try StandaloneConfiguration(
+      ConfigurationFile(path, role: role, variables: variables), role)
     configuration.file = path
+    configuration.variables = variables
     return configuration
   }
 

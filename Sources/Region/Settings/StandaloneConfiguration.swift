@@ -94,6 +94,8 @@ public struct StandaloneConfiguration: Sendable {
   /// The configuration file.
   var file: String?
   var isFileEmpty: Bool = false
+  /// What overrides the file, also when that is read again.
+  var variables: SettingVariables = .none
   /// The keys of the plaintext ports that the file closes.
   var closedPorts: [String] = []
   /// When bundles are split and moved.

@@ -8,14 +8,16 @@ import Telemetry
 struct AccessWatch: Sendable {
   private let task: Task<Void, Never>
 
-  init(
-    _ path: String, _ role: ProcessRole, _ doorkeeper: Doorkeeper, logger: Logger,
+  /// Nil if there are no settings that could name a file.
+  init?(
+    _ path: String?, _ variables: SettingVariables, _ role: ProcessRole, _ doorkeeper: Doorkeeper, logger: Logger,
     changed: @escaping @Sendable () -> Void = {}
   ) {
+    guard path != nil || !variables.all.isEmpty else { return nil }
     task = Task(on: MultiThreadedEventLoopGroup.singleton.next()) {
       // A pipe gives its text once.
       var status = stat()
-      guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return }
+      if let path, stat(path, &status) != 0 || status.st_mode & S_IFMT != S_IFREG { return }
       var (last, lastFailure) = (Reading?.none, "")
       // A problem at startup has been logged already.
       var credentialProblem = try? await NIOThreadPool.singleton.runIfActive {
@@ -23,7 +25,9 @@ struct AccessWatch: Sendable {
       }
       while (try? await pause(for: .seconds(2))) != nil {
         do {
-          let now = try await NIOThreadPool.singleton.runIfActive { [last] in try Reading(path, role, after: last) }
+          let now = try await NIOThreadPool.singleton.runIfActive { [last] in
+            try Reading(path, variables, role, after: last)
+          }
           // The same twice: a file that is being written does not count.
           guard exchange(&last, with: now)?.authenticator.isSame(as: now.authenticator) == true else { continue }
           if try doorkeeper.use(now.authenticator) {
@@ -51,13 +55,15 @@ struct AccessWatch: Sendable {
     let authenticator: Authenticator
     let credentialProblem: String?
 
-    init(_ path: String, _ role: ProcessRole, after last: Reading?) throws {
-      text = try TextFile.read(path)
+    init(_ path: String?, _ variables: SettingVariables, _ role: ProcessRole, after last: Reading?) throws {
+      let text: String = try path.map { try TextFile.read($0) } ?? ""
+      self.text = text
       if let last, last.text.utf8.elementsEqual(text.utf8) {
         settings = last.settings
       } else {
         var read = AccessSettings()
-        try ConfigurationFile(SettingsFile.read(text, path), from: path, role: role).apply(
+        let texts: [String: String] = try path.map { try SettingsFile.read(text, $0) } ?? [:]
+        try ConfigurationFile(texts, from: path ?? "", role: role, variables: variables).apply(
           AccessSettings.ofBroker, to: &read)
         settings = read.access
       }

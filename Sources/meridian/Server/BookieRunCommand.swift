@@ -87,7 +87,7 @@ struct BookieRunCommand: AsyncParsableCommand {
   }
 
   private func settings() throws -> BookieProcessConfiguration {
-    var settings = try config.map { try BookieProcessConfiguration.load($0) } ?? BookieProcessConfiguration()
+    var settings: BookieProcessConfiguration = try .load(config, variables: .ofProcess())
     if let metadataStoreURL { settings.metadataStoreURL = metadataStoreURL }
     if let bookieID { settings.bookie.bookieID = String(bookieID.trimmed) }
     if let host, !host.isEmpty { settings.bookie.host = try Arguments.read("--host", host, HostText.readName) }

@@ -43,9 +43,9 @@ struct BrokerOptions: ParsableArguments {
 
   @Flag(help: "Acknowledge that authentication is off, and shorten the startup warning.") var insecure = false
 
-  /// The configuration file, and over it the flags.
+  /// The configuration file, over it the environment variables, and over those the flags.
   func settings(_ role: ProcessRole) throws -> StandaloneConfiguration {
-    var settings = try config.map { try StandaloneConfiguration.load($0, role: role) } ?? StandaloneConfiguration()
+    var settings: StandaloneConfiguration = try .load(config, role: role, variables: .ofProcess())
     if let data { settings.dataDirectory = try Arguments.read("--data", data, PathText.read) }
     if let cluster { settings.clusterName = String(cluster.trimmed) }
     if let pulsarPort { settings.brokerServicePort = pulsarPort.number }

@@ -31,8 +31,8 @@ struct ConfigCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "show", abstract: "Show the effective settings that result from a configuration file.",
       discussion: """
-        Command-line flags of the server are not included. If you specify a single key, only its value is printed, \
-        for use in scripts.
+        Settings in environment variables are included, and command-line flags of the server are not. If you specify \
+        a single key, only its value is printed, for use in scripts.
 
         Example: meridian config show --role bookie --config bookkeeper.conf bookiePort
         """)
@@ -47,7 +47,7 @@ struct ConfigCommand: AsyncParsableCommand {
     private static let table: Table = Table("KEY", "VALUE")
 
     func run() throws {
-      let configuration = try EffectiveConfiguration(role: role.role, file: config)
+      let configuration = try EffectiveConfiguration(role: role.role, file: config, variables: .ofProcess())
       let entries = try keys.isEmpty ? configuration.entries : keys.map { try configuration.entry($0) }
       if json {
         return try JSONOutput.print(JSONValue.object(NameMap(entries.map { ($0.key, JSONValue.string($0.value)) })))
@@ -67,17 +67,24 @@ struct ConfigCommand: AsyncParsableCommand {
       commandName: "check",
       abstract: "Check a configuration file, and warn about requested behavior that Meridian lacks.",
       discussion: """
-        Command-line flags of the server and dynamic settings are not included. Exits 0 if the file is valid.
+        Settings in environment variables are checked too. Command-line flags of the server and dynamic settings are \
+        not included. Exits 0 if the file is valid.
 
         Example: meridian config check --role broker --config broker.conf
         """)
 
     @Option(help: "Process role: standalone, broker or bookie.") var role: Role = .standalone
-    @Option(help: ArgumentHelp("Configuration file.", valueName: "file")) var config: String
+    @Option(help: ArgumentHelp("Configuration file.", valueName: "file")) var config: String?
     @Flag(help: "Treat warnings as errors.") var strict: Bool = false
 
     func run() throws {
-      let warnings: [String] = try EffectiveConfiguration.check(config, role: role.role)
+      let variables: SettingVariables = try .ofProcess()
+      guard config != nil || !variables.names.isEmpty else {
+        throw ValidationError("specify --config <file>; no environment variable contains a setting")
+      }
+      let warnings: [String] = try EffectiveConfiguration.check(config, role: role.role, variables: variables)
+      let config: String = config ?? "the environment"
+      if !variables.names.isEmpty { Output.note("environment variables: \(variables.names.joined(separator: ", "))\n") }
       for warning in warnings { print("warning: \(warning)") }
       let count: String = warnings.count == 1 ? "1 warning" : "\(warnings.count) warnings"
       if strict, !warnings.isEmpty { throw CommandFailure("\(config) has \(count)") }

@@ -63,6 +63,14 @@ struct ProxyCommand: AsyncParsableCommand {
   @Option(help: "Log level: trace, debug, info, notice, warning or error.") var logLevel = "info"
   @OptionGroup var metadata: MetadataTLSOptions
 
+  /// The arguments of the process, with the flags that environment variables stand for if they start a proxy.
+  static func addingVariables(to words: [String]) throws -> [String] {
+    guard words.first == configuration.commandName, !words.contains(where: ["-h", "--help"].contains) else {
+      return words
+    }
+    return try [words[0]] + ProxyVariables.ofProcess().flags + words.dropFirst()
+  }
+
   func validate() throws {
     guard metadataStoreUrl.lowercased().contains("etcd:") else {
       throw ValidationError("--metadata-store-url must be etcd://host:port[,host:port]")
@@ -91,6 +99,7 @@ struct ProxyCommand: AsyncParsableCommand {
   func run() async throws {
     let interrupt = Interrupt.installForServer()
     let logger = try ServerLog.start("proxy", level: Arguments.read("--log-level", logLevel, LogLevelText.read))
+    try ProxyVariables.ofProcess().note(to: logger)
     var proxy = ProxyProcess()
     proxy.bindAddress = try Arguments.read("--bind-address", bindAddress, HostText.readName)
     (proxy.port, proxy.tlsPort, proxy.adminPort, proxy.adminTLSPort) = (
