@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -47,6 +47,12 @@ test-tsan: setup ## Run the client and replication tests, or the pytest files in
 
 test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client, or run the pytest files in TESTS
 	@scripts/test-compose.sh $(TESTS)
+
+test-chart: ## Lint and render the Helm chart
+	@scripts/test-kubernetes.sh chart
+
+test-kubernetes: $(if $(MERIDIAN_BIN),,build) ## Run two regions on a real Kubernetes node through faults, an upgrade and a failover (as root)
+	@scripts/test-kubernetes.sh node
 
 fuzz: setup ## Run libFuzzer on each parser, or on those in TARGETS, for SECONDS_TO_FUZZ seconds
 	Tools/fuzz/fuzz.py --seconds $(SECONDS_TO_FUZZ) $(TARGETS)

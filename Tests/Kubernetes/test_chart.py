@@ -1,0 +1,185 @@
+"""Lints and renders the Helm chart. This needs Helm, but no cluster and no binary."""
+
+import json
+import pathlib
+import re
+import subprocess
+
+import pytest
+import yaml
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CHART = ROOT / "charts/meridian"
+DEFAULTS = yaml.safe_load((CHART / "values.yaml").read_text())
+MONITORING = {name: {"enabled": True} for name in DEFAULTS["monitoring"]}
+VARIANTS = {
+    "cluster": {},
+    "standalone": {"mode": "standalone", "monitoring": MONITORING},
+    "witness": {"mode": "witness", "monitoring": MONITORING},
+    "external etcd": {"etcd": {"external": {"url": "etcd:https://etcd-1:2379/us", "tlsSecret": "etcd"}}},
+    "existing secrets": {"existingSecrets": {name: f"own-{name.lower()}" for name in DEFAULTS["existingSecrets"]}},
+    "all options": {"bookie": {"journal": {"enabled": True}}, "publicAddress": "192.0.2.1", "monitoring": MONITORING},
+}
+SERVERS = {"etcd", "bookie", "broker", "proxy"}
+each_variant = pytest.mark.parametrize("values", VARIANTS.values(), ids=VARIANTS)
+
+
+def helm(*arguments, values):
+    text = json.dumps({"region": "us", "publicAddress": "us.example.com"} | values)
+    return subprocess.run(["helm", *arguments, CHART, "--values", "-"], input=text, capture_output=True, text=True)
+
+
+def template(values):
+    return helm("template", "meridian", "--namespace", "us", "--kube-version", "1.30.0", values=values)
+
+
+def render(values):
+    result = template(values)
+    assert result.returncode == 0, result.stderr
+    return [item for item in yaml.load_all(result.stdout, yaml.CSafeLoader) if item]
+
+
+def servers(objects):
+    """The pod template of each component. Kubernetes replaces the pods when it changes."""
+    return {
+        item["metadata"]["labels"]["app.kubernetes.io/component"]: item["spec"]["template"]
+        for item in objects
+        if item["kind"] in ("StatefulSet", "Deployment")
+    }
+
+
+def pod_specs(node):
+    if isinstance(node, dict) and "containers" in node:
+        yield node
+    elif isinstance(node, dict | list):
+        for child in node.values() if isinstance(node, dict) else node:
+            yield from pod_specs(child)
+
+
+@each_variant
+def test_lint_finds_nothing(values):
+    result = helm("lint", "--strict", "--kube-version", "1.30.0", values=values)
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
+@each_variant
+def test_rendering_is_repeatable_and_has_no_secrets(values):
+    first = render(values)
+    assert first == render(values)
+    assert "Secret" not in {item["kind"] for item in first}
+
+
+def test_no_template_depends_on_the_cluster_the_time_or_chance():
+    """`helm template` would hide a lookup, and two runs can agree on the time."""
+    unstable = re.compile(
+        r"\{\{(?!-? ?/\*)[^}]*\b(lookup|now|rand[A-Z]\w*|gen[A-Z]\w*|uuidv4|Release\.(Revision|Is\w+))\b"
+    )
+    files = [file for file in (CHART / "templates").rglob("*.*") if file.name != "NOTES.txt"]
+    assert files and not [file.name for file in files if unstable.search(file.read_text())]
+
+
+@pytest.mark.parametrize(
+    ("variant", "components"),
+    [
+        ("cluster", SERVERS),
+        ("external etcd", SERVERS - {"etcd"}),
+        ("standalone", {"standalone"}),
+        ("witness", {"witness"}),
+    ],
+)
+def test_a_mode_has_its_servers_and_one_load_balancer(variant, components):
+    objects = render(VARIANTS[variant])
+    assert servers(objects).keys() == components
+    public = [item for item in objects if item["kind"] == "Service" and item["spec"].get("type") == "LoadBalancer"]
+    assert [service["metadata"]["name"] for service in public] == ["meridian"]
+
+
+@each_variant
+def test_every_container_is_confined_and_has_requests(values):
+    specs = list(pod_specs(render(values)))
+    assert specs
+    for spec in specs:
+        assert spec["securityContext"]["runAsNonRoot"]
+        for container in spec["containers"] + spec.get("initContainers", []):
+            context = container["securityContext"]
+            assert context["readOnlyRootFilesystem"] and not context["allowPrivilegeEscalation"], container["name"]
+            assert container["resources"]["requests"].keys() >= {"cpu", "memory"}, container["name"]
+
+
+@pytest.mark.parametrize(
+    ("mode", "change", "rolled"),
+    [
+        ("cluster", {"broker": {"settings": {"maxProducersPerTopic": 5}}}, {"broker"}),
+        ("cluster", {"bookie": {"settings": {"diskUsageWarnThreshold": 0.8}}}, {"bookie"}),
+        ("cluster", {"etcd": {"settings": {"snapshot-count": 5000}}}, {"etcd"}),
+        ("cluster", {"proxy": {"extraArgs": ["--proxy-protocol"]}}, {"proxy"}),
+        ("cluster", {"bookie": {"replicas": 3}}, set()),
+        ("cluster", {"proxy": {"replicas": 3}}, set()),
+        ("cluster", {"monitoring": {"dashboards": {"enabled": True}}}, set()),
+        ("cluster", {"image": {"tag": "next"}}, SERVERS),
+        ("standalone", {"standalone": {"settings": {"maxProducersPerTopic": 5}}}, {"standalone"}),
+        ("witness", {"witness": {"settings": {"logLevel": "debug"}}}, {"witness"}),
+    ],
+    ids=str,
+)
+def test_a_change_rolls_only_the_pods_that_it_concerns(mode, change, rolled):
+    before, after = servers(render({"mode": mode})), servers(render({"mode": mode} | change))
+    assert {component for component in before if before[component] != after[component]} == rolled
+
+
+def test_settings_keep_their_spelling():
+    settings = {"maxMessageSize": 104857600, "brokerDeduplicationEnabled": False, "superUserRoles": ["admin", "broker"]}
+    (text,) = [
+        item["data"]["broker.conf"]
+        for item in render({"broker": {"settings": settings}})
+        if "broker.conf" in item.get("data", {})
+    ]
+    expected = {"maxMessageSize=104857600", "brokerDeduplicationEnabled=false", "superUserRoles=admin,broker"}
+    assert expected <= set(text.splitlines())
+
+
+def test_existing_secrets_are_mounted():
+    values = VARIANTS["existing secrets"] | {"monitoring": MONITORING}
+    text = json.dumps(render(values))
+    assert not [name for name in values["existingSecrets"].values() if f'"{name}"' not in text]
+
+
+def test_monitoring_has_the_alerts_and_dashboards_of_compose():
+    objects, source = render({"monitoring": MONITORING}), ROOT / "docker/observability"
+    rules = [rule for item in objects if item["kind"] == "PrometheusRule" for rule in item["spec"]["groups"]]
+    alerts = {rule["alert"] for group in rules for rule in group["rules"] if "alert" in rule}
+    expected = {name for file in source.rglob("*.y*ml") for name in re.findall(r"- alert: (\w+)", file.read_text())}
+    assert alerts and alerts == expected
+    dashboards = [json.loads(text) for item in objects for key, text in item.get("data", {}).items() if ".json" in key]
+    assert dashboards and all(json.loads(file.read_text()) in dashboards for file in source.rglob("*.json"))
+    assert "ServiceMonitor" in {item["kind"] for item in objects}
+    assert not {"ServiceMonitor", "PrometheusRule"} & {item["kind"] for item in render({})}
+
+
+@pytest.mark.parametrize(
+    ("values", "named"),
+    [
+        ({"region": ""}, "region"),
+        ({"region": "us east"}, "region"),
+        ({"mode": "replica"}, "mode"),
+        ({"bookies": {"replicas": 4}}, "bookies"),
+        ({"broker": {"replica": 3}}, "replica"),
+        ({"broker": {"replicas": "two"}}, "replicas"),
+        ({"bookie": {"replicas": 2}}, "replicas"),
+        ({"etcd": {"replicas": 2}}, "replicas"),
+        ({"publicAddress": "https://us.example.com"}, "publicAddress"),
+        ({"broker": {"settings": {"clusterName": "eu"}}}, "clusterName"),
+        ({"existingSecrets": {"brokerTLS": "own"}}, "proxyTLS"),
+        ({"service": {"ports": {"pulsar": 8443}}}, "service.ports"),
+    ],
+    ids=str,
+)
+def test_wrong_values_are_refused_by_name(values, named):
+    result = template(values)
+    assert result.returncode != 0 and named in result.stderr, result.stderr
+
+
+def test_the_node_test_runs_every_block_of_the_page():
+    blocks = re.findall(r"```sh (\w+)\n", (ROOT / "docs/guides/kubernetes.md").read_text())
+    followed = re.findall(r'follow\("(\w+)"', (ROOT / "Tests/Kubernetes/test_node.py").read_text())
+    assert blocks and set(blocks) == set(followed)
