@@ -207,7 +207,7 @@ let targets: [Target] = [
     "ClientCommands",
     [
       "AdminAPI", "AdminClient", "CBuildInfo", "Catalog", "Commands", "Compression", "Console", "Credentials",
-      "Election", "Failover", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient",
+      "Election", "Failover", "HTTP", "Inputs", "JSONCoding", "Mesh", "MeshHealth", "MeshOperations", "PulsarClient",
       "PulsarWire", "Statistics", "Transport", "Verification",
     ] + ground, cold),
 

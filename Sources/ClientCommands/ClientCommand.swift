@@ -17,6 +17,7 @@ package enum ClientCommand {
   package static let failover: Command = FailoverCommand.self
   package static let health: Command = HealthCommand.self
   package static let join: Command = JoinCommand.self
+  package static let kubernetes: Command = KubernetesCommand.self
   package static let lag: Command = LagCommand.self
   package static let leave: Command = LeaveCommand.self
   package static let ledgers: Command = LedgersCommand.self

@@ -39,7 +39,7 @@ struct Meridian: AsyncParsableCommand {
         "Server",
         [
           StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, WitnessCommand.self, ClientCommand.brokers,
-          ClientCommand.bundles,
+          ClientCommand.bundles, ClientCommand.kubernetes,
           DumpReferenceCommand.self,
         ]),
       CommandGroup(

@@ -29,7 +29,12 @@ struct StorageHealth: Equatable {
       bookies[index].problem = bookie.refusal
       bookies[index].isReadOnly = bookie.refusal != nil
     }
-    let away = try await LedgerOperator(client: ledgers).unavailableBookies()
+    var away: [String] = try await LedgerOperator(client: ledgers).unavailableBookies()
+    if !away.isEmpty {
+      // A decommissioned bookie is meant to stop. Ledgers that still need it are reported as under-replicated.
+      let expected: Set<String> = try await ledgers.knownBookies()
+      away.removeAll { !expected.contains($0) }
+    }
     self.init(bookies, away: away, needed: needed)
   }
 

@@ -25,7 +25,11 @@ extension CertsCommand {
 
     func validate() throws {
       guard days >= 1 else { throw ValidationError("--days must be 1 or more") }
-      for name in regions where !NamespaceName.isValidPart(name) || name.hasPrefix(".") || name.count > 45 {
+      for name in regions { try Self.check(region: name) }
+    }
+
+    static func check(region name: String) throws {
+      guard NamespaceName.isValidPart(name), !name.hasPrefix("."), name.count <= 45 else {
         throw ValidationError("invalid region name \(name.shown): expected up to 45 letters, digits and -=:._")
       }
     }

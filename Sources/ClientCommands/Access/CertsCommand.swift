@@ -75,7 +75,7 @@ struct CertsCommand: AsyncParsableCommand {
 
     func validate() throws {
       guard days ?? 1 >= 1 else { throw ValidationError("--days must be 1 or more") }
-      _ = try (dnsNames(), ipAddresses())
+      _ = try (Self.dnsNames(dns), Self.ipAddresses(ip))
       // The name becomes that of two files beside the authority's, which are `ca`.
       let parts = name.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
       guard parts.allSatisfy({ NamespaceName.isValidPart(String($0)) }), name != "ca" else {
@@ -83,7 +83,7 @@ struct CertsCommand: AsyncParsableCommand {
       }
     }
 
-    private func dnsNames() throws -> [String] {
+    static func dnsNames(_ dns: [String]) throws -> [String] {
       try Arguments.items(dns).map { name in
         let host = try Arguments.read("--dns", name, HostText.readName)
         guard !IPAddressText.isVersion4(host), !host.contains(":") else {
@@ -96,7 +96,7 @@ struct CertsCommand: AsyncParsableCommand {
       }
     }
 
-    private func ipAddresses() throws -> [String] {
+    static func ipAddresses(_ ip: [String]) throws -> [String] {
       try Arguments.items(ip).map { address in
         let host = try Arguments.read("--ip", address, HostText.readName)
         guard IPAddressText.isVersion4(host) || IPAddressText.isVersion6(host) else {
@@ -107,7 +107,7 @@ struct CertsCommand: AsyncParsableCommand {
     }
 
     func run() throws {
-      let (dns, ip) = try (dnsNames(), ipAddresses())
+      let (dns, ip) = try (Self.dnsNames(dns), Self.ipAddresses(ip))
       let mesh = MeshAuthority(directory: dir.path)
       let (authority, days) = try (mesh.issuer(of: name), days ?? (mesh.hasIntermediate(for: name) ? 90 : 825))
       let directory = (output ?? dir).path

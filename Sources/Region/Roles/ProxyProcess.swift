@@ -22,8 +22,20 @@ package struct ProxyProcess: Sendable {
   package var options = ProxyService.Options()
   /// Nil: optional if the Pulsar ports expect the header, and otherwise off.
   package var adminProxyProtocol: ProxyProtocolMode?
+  /// They stay open while the region is closed to clients, because links use them.
+  private var forwards: [ForwardedPort] = []
 
   package init() {}
+
+  /// Adds a port that passes its connections on unchanged, from `PORT=HOST:PORT`.
+  package mutating func forward(_ text: String) throws(InputError) {
+    let new: ForwardedPort = try ForwardedPort(text)
+    let own: [Int?] = [port, adminPort] + (tls.certificateChainFile == nil ? [] : [tlsPort, adminTLSPort])
+    guard !own.contains(new.port), !forwards.contains(where: { $0.port == new.port }) else {
+      throw InputError("the proxy already uses port \(new.port)")
+    }
+    forwards.append(new)
+  }
 
   /// Reads a value for `adminProxyProtocol`.
   package static func readMode(_ text: String) throws(InputError) -> ProxyProtocolMode {
@@ -69,6 +81,12 @@ package struct ProxyProcess: Sendable {
           await service.respond(to: $0, on: group.any())
         }
         parts.add("port \(port)") { await server.stop() }
+      }
+      for forward in forwards {
+        try await open(forward.port, nil, nil) { port, _ in
+          let listener: Listener = try await forward.listen(host: bindAddress, for: service, group: group)
+          parts.add("port \(port)") { try await listener.close().get() }
+        }
       }
       let probe = Task(on: group.next()) { [warnings = StartNotice.warnings(self)] in
         guard !warnings.isEmpty, await service.isRegionOpen(on: group.any()) else { return }

@@ -21,6 +21,11 @@ struct ProxyCommand: AsyncParsableCommand {
   @Option(help: "TLS port for Pulsar clients; requires --tls-cert.") var pulsarTlsPort = ProxyProcess().tlsPort
   @Option(help: "Port of the admin API, or off.") var adminPort = PortArgument(ProxyProcess().adminPort)
   @Option(help: "Port of the admin API over TLS.") var adminTlsPort: Int?
+  @Option(
+    help: ArgumentHelp(
+      "Pass the connections to a port on to one address, without ending TLS, as links need; can be repeated.",
+      valueName: "port=host:port"))
+  var forward: [String] = []
   @Option(help: "Serve the web console and its API on the admin ports: true or false.")
   var consoleEnabled: String = "true"
   @Option(help: "Certificate chain of the proxy (PEM).") var tlsCert: PathArgument?
@@ -124,6 +129,9 @@ struct ProxyCommand: AsyncParsableCommand {
     }
     proxy.options.maximumConnections = maxConnections
     proxy.options.maximumConnectionsPerAddress = maxConnectionsPerIp
+    for text in forward {
+      try Arguments.read("--forward", text) { text throws(InputError) in try proxy.forward(text) }
+    }
     let parts: Assembly
     do {
       parts = try await proxy.start(

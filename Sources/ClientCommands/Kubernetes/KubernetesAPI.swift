@@ -1,0 +1,98 @@
+import Bytes
+import Commands
+import Credentials
+import EventLoops
+import HTTP
+import Inputs
+import JSONCoding
+import Transport
+
+/// The API server of the cluster that this process runs in, as its pod's service account.
+struct KubernetesAPI {
+  struct Options: ParsableArguments {
+    @Option(help: ArgumentHelp("Directory with the service account's token, ca.crt and namespace.", valueName: "dir"))
+    var serviceAccount: PathArgument = PathArgument("/var/run/secrets/kubernetes.io/serviceaccount")
+  }
+
+  private static let attempts: Int = 6
+  private static let patience: TimeAmount = .seconds(15)
+
+  let namespace: String
+  private let host: String
+  private let port: Int
+  private let directory: String
+  private let tls: TLSContext
+
+  init(_ options: Options) throws {
+    guard let host = Arguments.environment("KUBERNETES_SERVICE_HOST"),
+      let port = Arguments.environment("KUBERNETES_SERVICE_PORT").flatMap({ Int($0) }), (1...65_535).contains(port)
+    else {
+      throw CommandFailure("this command runs in a pod: it needs KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT")
+    }
+    (self.host, self.port, directory) = (host, port, options.serviceAccount.path)
+    namespace = String(try TextFile.read(directory + "/namespace").trimmed)
+    tls = try TLSContext(TLSConfiguration(trustRootsFile: directory + "/ca.crt"), role: .client)
+  }
+
+  /// The object at a path below `/api/v1/`; nil if there is none.
+  func get(_ path: String) async throws -> JSONValue? {
+    let (status, body) = try await send("GET", path, nil)
+    if status == 404, body["reason"] == .string("NotFound") { return nil }
+    guard status == 200, body["metadata"] != .null else { throw Self.failure("GET", path, status, body) }
+    return body
+  }
+
+  /// Creates or replaces an object. False if somebody else was first.
+  func write(_ method: String, _ path: String, _ object: JSONValue) async throws -> Bool {
+    let (status, body) = try await send(method, path, JSON.encode(object))
+    guard status == 409 || (200..<300).contains(status) else { throw Self.failure(method, path, status, body) }
+    return status != 409
+  }
+
+  private static func failure(_ method: String, _ path: String, _ status: Int, _ body: JSONValue) -> CommandFailure {
+    let message: String = body["message"] == .null ? "" : ": \(body["message"].text)"
+    return CommandFailure("Kubernetes answered \(method) \(path) with status \(status)\(message)")
+  }
+
+  /// Every request may be repeated: a write that did arrive the first time is a conflict the second time.
+  private func send(_ method: String, _ path: String, _ body: [UInt8]?) async throws -> (Int, JSONValue) {
+    var attempt: Int = 1
+    while true {
+      // The kubelet replaces the token while a long command runs.
+      let token: String = String(try TextFile.read(directory + "/token").trimmed)
+      do {
+        let answer: HTTPAnswer = try await exchange(method, path, body, token: token)
+        let status: Int = answer.head.status
+        if status != 429 && status < 500 || attempt == Self.attempts {
+          return (status, (try? JSON.decode(JSONValue.self, from: Array(answer.body.readableBytesView))) ?? .null)
+        }
+      } catch {
+        guard attempt < Self.attempts, !(error is TLSError) else {
+          throw CommandFailure(
+            "cannot reach the Kubernetes API at \(HostText(host: host, port: port)): \(ErrorText.describe(error))")
+        }
+      }
+      try await pause(for: .milliseconds(250 << attempt))
+      attempt += 1
+    }
+  }
+
+  private func exchange(_ method: String, _ path: String, _ body: [UInt8]?, token: String) async throws -> HTTPAnswer {
+    let connection: HTTPClientConnection = try await .connect(
+      host: host, port: port, tls: tls, on: MultiThreadedEventLoopGroup.singleton.next(), timeout: Self.patience,
+      maximumAnswer: 8 << 20)
+    let alarm: Scheduled<Void> = connection.eventLoop.scheduleTask(in: Self.patience) { connection.close() }
+    defer {
+      alarm.cancel()
+      connection.close()
+    }
+    var fields: [(String, String)] = [
+      ("Host", "\(HostText(host: host, port: port))"), ("Accept", "application/json"), ("User-Agent", "meridian"),
+      ("Authorization", "Bearer \(token)"),
+    ]
+    if let body { fields += [("Content-Type", "application/json"), ("Content-Length", "\(body.count)")] }
+    return try await connection.send(
+      HTTPRequestHead(method: method, target: "/api/v1/" + path, headers: HTTPHeaders(fields)),
+      body: body.map { ByteBuffer(bytes: $0) })
+  }
+}
