@@ -1,0 +1,147 @@
+{{- /*
+Before anything changes, the hooks run in this order: NAME-secrets refuses changes that the volumes would not survive and creates
+the Secrets, NAME-check-COMPONENT checks the settings, and NAME-prepare decommissions bookies. NAME-finish runs after the change.
+The Secrets and the ConfigMap NAME-state are not part of the release, so they are kept with the volumes when it is uninstalled.
+*/ -}}
+{{- $name := include "meridian.name" . }}
+{{- $isCluster := eq .Values.mode "cluster" }}
+{{- $generates := include "meridian.generatedSecrets" . }}
+{{- $before := "pre-install,pre-upgrade,pre-rollback" }}
+{{- $after := "post-install,post-upgrade,post-rollback" }}
+{{- $stateRule := printf `- { apiGroups: [""], resources: [configmaps], verbs: [get, update], resourceNames: [%s-state] }` $name }}
+{{- $rules := list $stateRule `- { apiGroups: [""], resources: [configmaps], verbs: [create] }` }}
+{{- if $generates }}
+  {{- $rules = concat $rules (list (include "meridian.secretsRule" .) `- { apiGroups: [""], resources: [secrets], verbs: [create] }`) }}
+{{- end }}
+{{- include "meridian.account" (list . "prepare" (join "\n" $rules) (include "meridian.hook" (list $before "0"))) }}
+---
+{{- $this := list . "secrets" }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "meridian.metadata" $this | nindent 2 }}
+  {{- include "meridian.hook" (list $before "1") | nindent 2 }}
+spec:
+  backoffLimit: 1
+  activeDeadlineSeconds: 900
+  template:
+    metadata:
+      {{- include "meridian.podMetadata" $this | nindent 6 }}
+    spec:
+      {{- include "meridian.jobPod" (append $this "prepare") | nindent 6 }}
+      {{ ternary "initContainers" "containers" (not (empty $generates)) }}:
+        - name: pin
+          {{- include "meridian.container" $this | nindent 10 }}
+          args:
+            - kubernetes
+            - pin
+            - --config-map={{ $name }}-state
+            - region={{ .Values.region }}
+            - mode={{ .Values.mode }}
+            {{- if $isCluster }}
+            - etcd.replicas={{ ternary (int .Values.etcd.replicas) "external" (empty .Values.etcd.external.url) }}
+            - bookie.journal.enabled={{ .Values.bookie.journal.enabled }}
+            {{- end }}
+      {{- if $generates }}
+      containers:
+        - name: secrets
+          {{- include "meridian.container" $this | nindent 10 }}
+          args:
+            {{- include "meridian.secretsArguments" . | nindent 12 }}
+          volumeMounts: [{ name: tmp, mountPath: /tmp }]
+      volumes: [{ name: tmp, emptyDir: { medium: Memory } }]
+      {{- end }}
+
+{{- range without (splitList " " (include "meridian.components" .)) "proxy" }}
+{{- $this := list $ (printf "check-%s" .) }}
+{{- $server := list $ . }}
+{{- $metadata := include "meridian.podMetadata" $this | fromYaml }}
+{{- if ne . "etcd" }}
+  {{- /* The component's ConfigMap still has the old settings. */}}
+  {{- $_ := set $metadata "annotations" (merge (dict "meridian.io/settings" (include "meridian.configuration" $server)) ($metadata.annotations | default dict)) }}
+{{- end }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "meridian.metadata" $this | nindent 2 }}
+  {{- include "meridian.hook" (list $before "2") | nindent 2 }}
+spec:
+  backoffLimit: 0
+  activeDeadlineSeconds: 900
+  template:
+    metadata:
+      {{- toYaml $metadata | nindent 6 }}
+    spec:
+      {{- include "meridian.jobPod" (append $this "") | nindent 6 }}
+      containers:
+        - name: check
+          {{- set (include "meridian.container" $server | fromYaml) "resources" $.Values.jobs.resources | toYaml | nindent 10 }}
+          {{- if eq . "etcd" }}
+          # etcd parses its flags before it prints its version.
+          args:
+            {{- range $key, $value := $.Values.etcd.settings }}
+            {{- if not (kindIs "invalid" $value) }}
+            - {{ printf "--%s=%s" $key (include "meridian.settingValue" $value) | quote }}
+            {{- end }}
+            {{- end }}
+            - --version
+          {{- else }}
+          args: [config, check, --role={{ ternary "standalone" . (eq . "witness") }}, --config=/etc/meridian/{{ . }}.conf]
+          {{- include "meridian.environment" $server | nindent 10 }}
+          volumeMounts:
+            {{- include "meridian.mounts" $server | nindent 12 }}
+      volumes:
+        - name: settings
+          downwardAPI:
+            items:
+              - path: {{ . }}.conf
+                fieldRef: { fieldPath: "metadata.annotations['meridian.io/settings']" }
+        {{- range include "meridian.volumes" $server | fromYamlArray }}
+        {{- if ne .name "settings" }}
+        {{- list . | toYaml | nindent 8 }}
+        {{- end }}
+        {{- end }}
+          {{- end }}
+{{- end }}
+
+{{- if $isCluster }}
+---
+{{ include "meridian.account" (list . "finish" $stateRule (include "meridian.hook" (list $after "0"))) }}
+{{- range $step, $events := dict "prepare" $before "finish" $after }}
+{{- $this := list $ $step }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "meridian.metadata" $this | nindent 2 }}
+  {{- include "meridian.hook" (list $events "3") | nindent 2 }}
+spec:
+  # A refusal before the change is final. Afterwards, the region may still be starting.
+  backoffLimit: {{ ternary 6 0 (eq $step "finish") }}
+  activeDeadlineSeconds: {{ int $.Values.jobs.decommissionTimeoutSeconds }}
+  template:
+    metadata:
+      {{- include "meridian.podMetadata" $this | nindent 6 }}
+    spec:
+      {{- include "meridian.jobPod" (append $this $step) | nindent 6 }}
+      containers:
+        - name: bookies
+          {{- include "meridian.container" $this | nindent 10 }}
+          args:
+            - kubernetes
+            - bookies
+            - --config-map={{ $name }}-state
+            - --prefix={{ $name }}-bookie
+            - --replicas={{ int $.Values.bookie.replicas }}
+            {{- if eq $step "finish" }}
+            - --finish
+            {{- end }}
+          env:
+            {{- include "meridian.clientEnvironment" $ | nindent 12 }}
+          volumeMounts: [{ name: certs, mountPath: /certs, readOnly: true }]
+      volumes:
+        - name: certs
+          {{- include "meridian.certificates" (list $ "client") | nindent 10 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,51 @@
+{{- /* The rules that values.schema.json cannot express. This file renders no object. */ -}}
+{{- $name := include "meridian.name" . }}
+{{- $ports := .Values.service.ports }}
+
+{{- if not .Values.region }}
+  {{- fail "region is required: set it to the region's name, e.g. --set region=us" }}
+{{- end }}
+{{- if has .Values.region (list "admin" "broker" "monitor") }}
+  {{- fail (printf "invalid region %q: a link's role is the name of its region, and this role has other permissions; choose another name" .Values.region) }}
+{{- end }}
+{{- if not (regexMatch "^[a-z]([a-z0-9-]{0,39}[a-z0-9])?$" $name) }}
+  {{- fail (printf "invalid object name %q: expected up to 41 lowercase letters, digits and '-', starting with a letter; change the release's name or set fullnameOverride" $name) }}
+{{- end }}
+{{- if regexMatch "^(localhost|127\\.[0-9.]+|0\\.0\\.0\\.0)$" .Values.publicAddress }}
+  {{- fail (printf "invalid publicAddress %q: other regions cannot connect to it; use the load balancer's DNS name or IP address" .Values.publicAddress) }}
+{{- end }}
+
+{{- range include "meridian.secretGroups" . | fromJson }}
+  {{- $missing := list }}
+  {{- range . }}{{ if not (get $.Values.existingSecrets .) }}{{ $missing = append $missing . }}{{ end }}{{ end }}
+  {{- if and $missing (ne (len $missing) (len .)) }}
+    {{- fail (printf "existingSecrets lacks %s: %s must trust each other, so set all or none of them" (join ", " $missing) (join ", " .)) }}
+  {{- end }}
+{{- end }}
+
+{{- $used := list (int $ports.pulsar) (int $ports.admin) }}
+{{- if eq .Values.mode "cluster" }}
+  {{- range until (int .Values.broker.replicas) }}
+    {{- $used = concat $used (list (int (add $ports.firstLink .)) (int (add $ports.firstBrokerAdmin .))) }}
+  {{- end }}
+
+  {{- $ensemble := (include "meridian.configuration" (list . "broker") | regexFind "(?m)^managedLedgerDefaultEnsembleSize=.*" | splitList "=" | last | trim | default "3" | atoi) }}
+  {{- if le (int .Values.bookie.replicas) $ensemble }}
+    {{- fail (printf "bookie.replicas is %d, but an ensemble of %d (managedLedgerDefaultEnsembleSize) needs at least %d bookies to keep writing while one restarts" (int .Values.bookie.replicas) $ensemble (add1 $ensemble)) }}
+  {{- end }}
+
+  {{- with .Values.etcd }}
+    {{- if and (contains "https://" .external.url) (not .external.tlsSecret) }}
+      {{- fail "etcd.external.url uses https: set etcd.external.tlsSecret to a Secret with etcd's ca.crt" }}
+    {{- end }}
+    {{- if and .external.tlsSecret (not .external.url) }}
+      {{- fail "etcd.external.tlsSecret is set without etcd.external.url; set both or neither" }}
+    {{- end }}
+    {{- if ne (empty .image.repository) (empty (or .image.tag .image.digest)) }}
+      {{- fail "etcd.image needs both a repository and a tag or digest" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if or (ne (len $used) (len (uniq $used))) (gt (max 0 (last $used) (last (initial $used))) 65535) }}
+  {{- fail (printf "invalid service.ports: the Service would have the ports %s; expected distinct ports up to 65535" (join ", " $used)) }}
+{{- end }}
