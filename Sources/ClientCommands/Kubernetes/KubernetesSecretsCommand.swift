@@ -14,7 +14,7 @@ struct KubernetesSecretsCommand: AsyncParsableCommand {
       """)
 
   enum Part: String, CaseIterable, ExpressibleByArgument {
-    case trust, admin
+    case trust, admin, monitor
     case brokerToken = "broker-token"
     case brokerTLS = "broker-tls"
     case proxyTLS = "proxy-tls"
@@ -92,6 +92,7 @@ struct KubernetesSecretsCommand: AsyncParsableCommand {
     case .admin:
       try authority.authorize("admin", by: .outside, in: &secret)
       try authority.trust(.outside, in: &secret)
+    case .monitor: try authority.authorize("monitor", by: .outside, in: &secret)
     case .brokerToken: try authority.authorize("broker", by: .inside, in: &secret)
     case .brokerTLS: try certify(region, by: .outside)
     case .proxyTLS: try certify("proxy@\(region)", by: .outside)

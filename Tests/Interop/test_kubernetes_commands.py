@@ -1,0 +1,203 @@
+"""`meridian kubernetes`, against an API server that the test runs itself."""
+
+import base64
+import copy
+import http.server
+import json
+import signal
+import ssl
+import threading
+
+import pytest
+
+from load import connect
+from meridian import eventually, free_ports
+from processes import Cluster, run
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def handle_any(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        status, answer = 401, {}
+        if self.headers["Authorization"] == "Bearer pod":
+            status, answer = self.server.answer(self.command, self.path, json.loads(body or "{}"))
+        text = json.dumps(answer).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text)
+
+    do_GET = do_POST = do_PUT = handle_any
+
+    def log_message(self, *_):
+        pass
+
+
+class API(http.server.ThreadingHTTPServer):
+    def __init__(self, directory):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.directory, self.objects, self.failures = directory, {}, []
+        run("certs", "create-ca", "--dir", directory)
+        run("certs", "issue", "api", "--dir", directory)
+        (directory / "token").write_text("pod")
+        (directory / "namespace").write_text("ns")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(directory / "api.crt", directory / "api.key")
+        self.socket = context.wrap_socket(self.socket, server_side=True)
+
+    def answer(self, method, path, body):
+        key = path.removeprefix("/api/v1/").removeprefix("namespaces/ns/")
+        if method == "GET":
+            return (200, self.objects[key]) if key in self.objects else (404, {"reason": "NotFound"})
+        if self.failures:
+            return self.failures.pop(0), {"message": "not now"}
+        if method == "POST":
+            key += "/" + body["metadata"]["name"]
+        version = self.objects.get(key, {"metadata": {}})["metadata"].get("resourceVersion")
+        if version != body["metadata"].get("resourceVersion"):
+            return 409, {}
+        body["metadata"]["resourceVersion"] = str(int(version or 0) + 1)
+        self.objects[key] = body
+        return 200, body
+
+    def cli(self, *arguments, code=0):
+        place = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(self.server_port)}
+        return run("kubernetes", *arguments, "--service-account", self.directory, code=code, **place)
+
+    def secrets(self, *arguments, code=0):
+        return self.cli("secrets", "--prefix=p", "--region=us", "--dns=*.p-broker.svc", *arguments, code=code)
+
+    def get(self, name, key):
+        return base64.b64decode(self.objects[f"secrets/p-{name}"]["data"][key])
+
+    def put(self, name, key, value):
+        self.objects[f"secrets/p-{name}"]["data"][key] = base64.b64encode(value).decode()
+
+    def changed(self, action):
+        before = copy.deepcopy(self.objects)
+        action()
+        return {key.removeprefix("secrets/p-") for key in self.objects if self.objects[key] != before.get(key)}
+
+    state = property(lambda self: self.objects["configmaps/p-state"]["data"])
+
+
+@pytest.fixture
+def api(tmp_path):
+    with API(tmp_path / "account") as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def test_secrets_are_created_once(api, tmp_path):
+    api.failures = [503, 409]
+    assert len(api.changed(lambda: api.secrets("--skip=proxy-tls"))) == 10
+    assert api.changed(api.secrets) == {"proxy-tls"}
+    assert api.changed(api.secrets) == set()
+    assert api.get("admin", "ca.crt") == api.get("broker-tls", "ca.crt") != api.get("inside-etcd", "ca.crt")
+    for name, token, key in [
+        ("admin", "admin", "mesh"),
+        ("monitor", "monitor", "mesh"),
+        ("broker-token", "broker", "region"),
+    ]:
+        (tmp_path / "key").write_bytes(api.get("trust", f"{key}.public"))
+        (tmp_path / "token").write_bytes(api.get(name, f"{token}.token"))
+        claims = run("tokens", "validate", "--public-key", tmp_path / "key", "-f", tmp_path / "token")
+        assert json.loads(claims)["sub"] == token
+
+
+def test_only_what_is_due_is_renewed(api, tmp_path):
+    api.secrets()
+    for name in ("ca.crt", "ca.key"):
+        (tmp_path / name).write_bytes(api.get("authority", f"inside-{name}"))
+    run("certs", "issue", "etcd", "--dir", tmp_path, "--dns=localhost,*.p-broker.svc", "--days=40")
+    for kind in ("crt", "key"):
+        api.put("inside-etcd", f"tls.{kind}", (tmp_path / f"etcd.{kind}").read_bytes())
+    (tmp_path / "private").write_bytes(api.get("authority", "tokens.private"))
+    old = run("tokens", "create", "--private-key", tmp_path / "private", "--subject=admin", "--expiry-time=40d")
+    api.put("admin", "admin.token", old.encode())
+    assert api.changed(api.secrets) == {"inside-etcd", "admin"}
+
+    trusted = api.get("broker-tls", "ca.crt") + (api.directory / "ca.crt").read_bytes()
+    api.put("broker-tls", "ca.crt", trusted)
+    assert len(api.changed(lambda: api.secrets("--ip=192.0.2.1"))) == 6
+    assert api.get("broker-tls", "ca.crt") == trusted
+
+
+def test_keys_are_never_replaced(api):
+    api.secrets()
+    foreign = (api.directory / "api.crt").read_bytes()
+    api.put("proxy-tls", "tls.crt", foreign)
+    assert "Secret p-proxy-tls: tls.crt was not issued by" in api.secrets(code=1)
+    assert api.get("proxy-tls", "tls.crt") == foreign
+    assert "cannot be renamed" in api.secrets("--region=eu", code=1)
+    del api.objects["secrets/p-authority"]
+    assert "restore it from a backup" in api.secrets(code=1)
+    assert "secrets/p-authority" not in api.objects
+
+
+def test_pinned_values_cannot_change(api):
+    api.failures = [403]
+    assert "status 403: not now" in api.cli("pin", "--config-map=p-state", "region=us", code=1)
+    api.cli("pin", "--config-map=p-state", "region=us")
+    assert "region cannot change" in api.cli("pin", "--config-map=p-state", "region=eu", "mode=cluster", code=1)
+    assert api.state == {"region": "us"}
+
+
+def test_a_zone_becomes_the_rack(api, tmp_path):
+    api.objects["nodes/a"] = {"metadata": {"labels": {"topology.kubernetes.io/zone": "east-1"}}}
+    api.objects["nodes/b"] = {"metadata": {}}
+    source, output = tmp_path / "in.conf", tmp_path / "out.conf"
+    source.write_text("bookiePort=3182")
+    for node, rack in [("a", "/east-1"), ("b", "")]:
+        api.cli("rack", "--node", node, "--config", source, "--output", output)
+        shown = json.loads(run("config", "show", "--role=bookie", "--config", output, "--json"))
+        assert (shown["bookiePort"], shown["networkLocation"]) == ("3182", rack)
+    assert "not found" in api.cli("rack", "--node=c", "--config", source, "--output", output, code=1)
+
+
+def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):
+    def scale(replicas, *flags, address, code=0):
+        own = ["--config-map=p-state", "--prefix=bookie", f"--replicas={replicas}", f"--admin-url=http://{address}"]
+        return api.cli("bookies", *own, *flags, code=code)
+
+    # The StatefulSet counts from 0 and the cluster from 1, so bookie-0 is like a pod that has never started.
+    nobody = f"127.0.0.1:{free_ports(1)[0]}"
+    scale(4, address=nobody)
+    scale(3, address=nobody, code=1)
+    assert api.state == {"bookies": "4"}
+
+    with Cluster(tmp_path, brokers=1, managedLedgerDefaultEnsembleSize=2) as cluster:
+        address = cluster.names[0]
+
+        def states():
+            return {one["bookieId"]: one["state"] for one in cluster.admin("GET", "/api/v1/bookie/list_all")}
+
+        def is_used():
+            ledgers = cluster.admin("GET", "/api/v1/ledger/page")["ledgers"]
+            return any("bookie-3" in part["ensemble"] for ledger in ledgers for part in ledger["segments"])
+
+        client = connect(cluster.url)
+        for number in range(100):
+            client.create_producer(f"topic-{number}").send(b"kept")
+            if is_used():
+                break
+        client.close()
+        cluster.admin("PUT", "namespaces/public/default/unload")
+        assert is_used()
+
+        assert "1 would remain" in scale(2, address=address, code=1)
+        assert set(states().values()) == {"writable"}
+        scale(3, address=address)
+        assert api.state["bookies"] == "3" and not is_used()
+        cluster.end("bookie-3", signal.SIGTERM)
+        eventually(lambda: states()["bookie-3"] == "unavailable", within=60)
+        assert "is down" not in cluster.cli("health")
+
+        scale(4, address=nobody)
+        cluster.start("bookie-3")
+        scale(4, "--finish", address=address)
+        eventually(lambda: states()["bookie-3"] == "writable", within=60)
+        assert api.state == {"bookies": "4"}
