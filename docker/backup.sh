@@ -2,6 +2,7 @@
 #
 #   site.env, prometheus/      the settings
 #   broker.conf, bookie.conf   the configuration files in use
+#   ROLE.env                   the variables of the brokers, the bookies and the proxy, if the site has any
 #   keys.tar                   the CAs, the token keys and the certificates
 #   metadata.dump              the output of `meridian metadata dump`
 # shellcheck shell=bash
@@ -101,6 +102,13 @@ configuration_file() { # variable
   echo "$file"
 }
 
+copy_variables() { # from, to
+  local role
+  for role in broker bookie proxy; do
+    if [ -f "$1/$role.env" ]; then cp -p "$1/$role.env" "$2"; fi
+  done
+}
+
 back_up() { # file
   local pair file
   make_staging
@@ -108,6 +116,7 @@ back_up() { # file
   # The lock keeps a renewal from replacing a certificate but not yet its key.
   with_keys flock /authority/.lock tar -cC / authority secrets >"$staging/keys.tar" </dev/null
   cp "$settings" "$staging"
+  copy_variables "$site_dir" "$staging"
   if [ -d "$site_dir/prometheus" ]; then cp -Rp "$site_dir/prometheus" "$staging"; fi
   for pair in broker:BROKER_CONFIG bookie:BOOKIE_CONFIG; do
     file=$(configuration_file "${pair#*:}")
@@ -123,6 +132,7 @@ restore_settings() {
   chmod go-rwx "$site_dir"
   if [ -d "$staging/prometheus" ]; then cp -Rp "$staging/prometheus/." "$site_dir/prometheus"; fi
   cp "$staging/site.env" "$settings"
+  copy_variables "$staging" "$site_dir"
   for pair in broker:BROKER_CONFIG bookie:BOOKIE_CONFIG; do
     role=${pair%:*} file=$(configuration_file "${pair#*:}")
     if cmp -s "${file:-$docker_dir/$role.conf}" "$staging/$role.conf"; then continue; fi

@@ -23,6 +23,7 @@
 #   MERIDIAN_IMAGE       image to run (meridian); built from this repository if the host does not have it
 #   SWIFT_IMAGE, RUNTIME_IMAGE   base images for that build
 #   LOG_LEVEL            log level (info)
+#   STANDALONE_ENV       file with further settings as environment variables, such as maxProducersPerTopic=100 (none)
 services:
   # Issues the region's certificate and renews it a month before it expires. The region reloads it without a restart.
   certificates:
@@ -60,6 +61,7 @@ services:
       - certificates
     container_name: meridian-${REGION:-us}
     hostname: meridian-${REGION:-us}
+    env_file: ${STANDALONE_ENV:-./none.env}
     environment:
       REGION: ${REGION:-us}
       ADVERTISED_ADDRESS: ${ADVERTISED_ADDRESS:-localhost}

@@ -42,9 +42,9 @@ case ${START_CLOSED:-false} in
     ;;
 esac
 
-# Prints the value of the setting $1 in the configuration file.
+# Prints the value of the setting $1 in the configuration file, or in a variable that is named after it.
 configured() {
-  meridian config show --config "$MERIDIAN_CONFIG" "$1"
+  meridian config show ${MERIDIAN_CONFIG:+--config "$MERIDIAN_CONFIG"} "$1"
 }
 
 # Issues the region's certificate from the CA in directory $1, unless the current one is valid for another month.
@@ -99,7 +99,7 @@ for argument in "$@"; do
 done
 
 if [ -n "${MESH_CERTS:-}" ] && [ -z "${TLS_CERT:-}" ]; then
-  if [ -n "${MERIDIAN_CONFIG:-}" ]; then
+  if [ -n "${MERIDIAN_CONFIG:-}${clusterName:-}${PULSAR_PREFIX_clusterName:-}${advertisedAddress:-}${PULSAR_PREFIX_advertisedAddress:-}" ]; then
     region=${REGION:-$(configured clusterName)}
     advertised=${ADVERTISED_ADDRESS:-$(configured advertisedAddress)}
   fi
@@ -124,7 +124,7 @@ fi
 
 # The image itself sets MERIDIAN_DATA, so the file decides unless that is another directory, or has a region's data.
 data=${MERIDIAN_DATA:-/data}
-if [ -n "${MERIDIAN_CONFIG:-}" ] && [ "$data" = /data ] && [ ! -d /data/metadata ]; then
+if [ -n "${MERIDIAN_CONFIG:-}${dataDirectory:-}${PULSAR_PREFIX_dataDirectory:-}" ] && [ "$data" = /data ] && [ ! -d /data/metadata ]; then
   directory=$(configured dataDirectory)
   if [ "$directory" != data ]; then data=$directory; fi
 fi

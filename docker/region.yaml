@@ -56,6 +56,7 @@ x-bookie-config: &bookie-config ${BOOKIE_CONFIG:-./bookie.conf}:/etc/meridian/bo
 x-bookie: &bookie
   <<: *service
   mem_limit: ${BOOKIE_MEMORY:-2g}
+  env_file: ${BOOKIE_ENV:-./none.env}
   depends_on:
     etcd-1: { condition: service_healthy }
     etcd-2: { condition: service_healthy }
@@ -69,6 +70,7 @@ x-broker-config: &broker-config ${BROKER_CONFIG:-./broker.conf}:/etc/meridian/br
 x-broker: &broker
   <<: *service
   mem_limit: ${BROKER_MEMORY:-2g}
+  env_file: ${BROKER_ENV:-./none.env}
   environment:
     MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
     PUBLIC_URLS: ${PUBLIC_URLS:-}
@@ -210,6 +212,7 @@ services:
     <<: *service
     extends: { file: "ports/${PORT_SET:-all}.yaml", service: proxy }
     mem_limit: 1g
+    env_file: ${PROXY_ENV:-./none.env}
     command: >-
       proxy --metadata-store-url etcd:https://etcd-1:2379,etcd-2:2379,etcd-3:2379
       --tls-cert /certs/proxy@${REGION}.crt --tls-key /certs/proxy@${REGION}.key --tls-trust /certs/ca.crt

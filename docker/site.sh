@@ -30,15 +30,23 @@ site_dir=${SITE_DIR:-$(dirname "$docker_dir")/site}
 settings=$site_dir/site.env
 # These follow from the region and the address, so the environment must not override them.
 unset REGION ADVERTISED_ADDRESS WAN_1 WAN_2 AUTHORITY_VOLUME PORT_SET PROMETHEUS_PEERS
+# A site keeps these files in its directory, where a backup finds them.
+unset BROKER_ENV BOOKIE_ENV PROXY_ENV WITNESS_ENV
 
 project() { echo "meridian-site-$(project_suffix "$1")"; }
 
 is_witness() { [ "$(env_value "$settings" SITE_KIND)" = witness ]; }
 
+variables_file() { # role
+  if [ -f "$site_dir/$1.env" ]; then echo "$site_dir/$1.env"; fi
+}
+
 compose() {
   local file=region.yaml
   if is_witness; then file=witness.yaml; fi
-  PROMETHEUS_PEERS=$site_dir/prometheus PROMETHEUS_CONFIG=$(setting PROMETHEUS_CONFIG peers/config.yaml) \
+  BROKER_ENV=$(variables_file broker) BOOKIE_ENV=$(variables_file bookie) PROXY_ENV=$(variables_file proxy) \
+    WITNESS_ENV=$(variables_file witness) \
+    PROMETHEUS_PEERS=$site_dir/prometheus PROMETHEUS_CONFIG=$(setting PROMETHEUS_CONFIG peers/config.yaml) \
     "${program[@]}" -p "$(project "$1")" -f "$docker_dir/$file" --env-file "$settings" "${@:2}"
 }
 

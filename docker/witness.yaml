@@ -49,6 +49,7 @@ services:
       --advertised-address ${ADVERTISED_ADDRESS:-localhost} --pulsar-port off --admin-port off
       --pulsar-tls-port ${PORTS:-}${PULSAR_TLS_PORT:-6651} --admin-tls-port ${PORTS:-}${ADMIN_TLS_PORT:-8443}
       --tls-cert /certs/${REGION}.crt --tls-key /certs/${REGION}.key --tls-trust /certs/ca.crt"
+    env_file: ${WITNESS_ENV:-./none.env}
     environment:
       MERIDIAN_LOG_FORMAT: ${LOG_FORMAT:-text}
       MERIDIAN_TLS_TRUST: /certs/ca.crt
