@@ -95,7 +95,7 @@ bookie:
     storageClass: ""
   # Use the zone of each bookie's node as its rack. This creates a ClusterRole that can read nodes.
   rackFromZone: true
-  # Refuse `kubectl scale` to fewer bookies, which would skip decommissioning. This creates a ValidatingAdmissionPolicy.
+  # Refuse changes to the number of bookies that bypass the hooks, such as `kubectl scale`. This creates a ValidatingAdmissionPolicy.
   scaleGuard: true
   resources:
     requests: { cpu: 500m, memory: 1Gi }

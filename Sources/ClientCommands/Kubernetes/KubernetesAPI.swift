@@ -49,6 +49,17 @@ struct KubernetesAPI {
     return status != 409
   }
 
+  /// Sets an annotation of a StatefulSet in the pod's namespace, if the StatefulSet exists.
+  func annotate(statefulSet name: String, _ key: String, _ value: String) async throws {
+    let path: String =
+      "/apis/apps/v1/namespaces/\(AdminSession.escape(namespace))/statefulsets/\(AdminSession.escape(name))"
+    let patch: JSONValue = .object(["metadata": .object(["annotations": .object([key: .string(value)])])])
+    let (status, body) = try await send("PATCH", path, JSON.encode(patch))
+    guard status == 200 || status == 404 && body["reason"] == .string("NotFound") else {
+      throw Self.failure("PATCH", path, status, body)
+    }
+  }
+
   private static func failure(_ method: String, _ path: String, _ status: Int, _ body: JSONValue) -> CommandFailure {
     let message: String = body["message"] == .null ? "" : ": \(body["message"].text)"
     return CommandFailure("Kubernetes answered \(method) \(path) with status \(status)\(message)")
@@ -90,9 +101,11 @@ struct KubernetesAPI {
       ("Host", "\(HostText(host: host, port: port))"), ("Accept", "application/json"), ("User-Agent", "meridian"),
       ("Authorization", "Bearer \(token)"),
     ]
-    if let body { fields += [("Content-Type", "application/json"), ("Content-Length", "\(body.count)")] }
+    let type: String = method == "PATCH" ? "application/merge-patch+json" : "application/json"
+    let target: String = path.hasPrefix("/") ? path : "/api/v1/" + path
+    if let body { fields += [("Content-Type", type), ("Content-Length", "\(body.count)")] }
     return try await connection.send(
-      HTTPRequestHead(method: method, target: "/api/v1/" + path, headers: HTTPHeaders(fields)),
+      HTTPRequestHead(method: method, target: target, headers: HTTPHeaders(fields)),
       body: body.map { ByteBuffer(bytes: $0) })
   }
 }

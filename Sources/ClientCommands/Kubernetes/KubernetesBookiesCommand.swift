@@ -25,6 +25,8 @@ struct KubernetesBookiesCommand: AsyncParsableCommand {
   @Option(help: "Number of bookies that the StatefulSet will have.") var replicas: Int
   @Flag(help: "Return bookies to service that an earlier run decommissioned and the StatefulSet has again.")
   var finish: Bool = false
+  @Flag(help: "Write the approved number to the StatefulSet's annotation meridian.io/bookies, for an admission policy.")
+  var annotate: Bool = false
   @Option(help: "Give up after this time without progress (default 10m).") var patience: RelativeTime?
   @OptionGroup var options: AdminOptions
 
@@ -35,7 +37,12 @@ struct KubernetesBookiesCommand: AsyncParsableCommand {
 
   func run() async throws {
     let record: KubernetesRecord = try state.record()
-    if finish { return try await bringBack(record) }
+    if finish { try await bringBack(record) } else { try await prepare(record) }
+    guard annotate, try Self.count(in: try await record.read() ?? [:], record) == replicas else { return }
+    try await record.api.annotate(statefulSet: prefix, "meridian.io/bookies", "\(replicas)")
+  }
+
+  private func prepare(_ record: KubernetesRecord) async throws {
     let stored: KubernetesRecord.Values = try await record.update { values in
       values[text: Self.countKey] = "\(max(replicas, try Self.count(in: values, record) ?? 0))"
     }

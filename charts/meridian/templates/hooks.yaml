@@ -9,6 +9,9 @@ The Secrets and the ConfigMap NAME-state are not part of the release, so they ar
 {{- $before := "pre-install,pre-upgrade,pre-rollback" }}
 {{- $after := "post-install,post-upgrade,post-rollback" }}
 {{- $stateRule := printf `- { apiGroups: [""], resources: [configmaps], verbs: [get, update], resourceNames: [%s-state] }` $name }}
+{{- if $isCluster }}
+  {{- $stateRule = printf "%s\n- { apiGroups: [apps], resources: [statefulsets], verbs: [patch], resourceNames: [%s-bookie] }" $stateRule $name }}
+{{- end }}
 {{- $rules := list $stateRule `- { apiGroups: [""], resources: [configmaps], verbs: [create] }` }}
 {{- if $generates }}
   {{- $rules = concat $rules (list (include "meridian.secretsRule" .) `- { apiGroups: [""], resources: [secrets], verbs: [create] }`) }}
@@ -134,6 +137,7 @@ spec:
             - --config-map={{ $name }}-state
             - --prefix={{ $name }}-bookie
             - --replicas={{ int $.Values.bookie.replicas }}
+            - --annotate
             {{- if eq $step "finish" }}
             - --finish
             {{- end }}

@@ -1,7 +1,8 @@
 {{- if and (eq .Values.mode "cluster") .Values.bookie.scaleGuard }}
 {{- $name := include "meridian.name" . }}
 {{- $policy := printf "%s-bookie.%s" $name .Release.Namespace }}
-# The key `bookies` of NAME-state is the number of bookies that may store data. Only decommissioning lowers it.
+# The number of bookies may change only to what the hook has approved. More are refused too, because the hook would not know that
+# they store data. The number is not a policy parameter: the API server stops watching those once a policy has been deleted.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -10,7 +11,6 @@ metadata:
     {{- include "meridian.labels" (list . "bookie") | nindent 4 }}
 spec:
   failurePolicy: Fail
-  paramKind: { apiVersion: v1, kind: ConfigMap }
   matchConstraints:
     namespaceSelector:
       matchLabels: { kubernetes.io/metadata.name: {{ .Release.Namespace | quote }} }
@@ -21,13 +21,16 @@ spec:
         resources: [statefulsets, statefulsets/scale]
         resourceNames: [{{ $name }}-bookie]
   variables:
-    - { name: wanted, expression: "object.spec.?replicas.orValue(0)" }
-    - { name: needed, expression: "int(params.?data.?bookies.orValue('0'))" }
+    - name: wanted
+      expression: object.spec.?replicas.orValue(0)
+    - name: approved
+      expression: >-
+        request.?subResource.orValue('') == 'scale' ? '{{ int .Values.bookie.replicas }}' :
+        oldObject.metadata.?annotations[?'meridian.io/bookies'].orValue('')
   validations:
     # Stopping all bookies is maintenance, and abandons no ledger.
-    - expression: variables.wanted == 0 || variables.wanted >= variables.needed || variables.wanted == oldObject.spec.?replicas.orValue(0)
-      message: >-
-        this would stop bookies that store data; lower bookie.replicas with `helm upgrade`, whose hook decommissions them first
+    - expression: variables.wanted in [0, oldObject.spec.?replicas.orValue(0)] || string(variables.wanted) == variables.approved
+      message: change bookie.replicas with `helm upgrade`, whose hook decommissions bookies before they are removed
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -38,5 +41,4 @@ metadata:
 spec:
   policyName: {{ $policy }}
   validationActions: [Deny]
-  paramRef: { name: {{ $name }}-state, namespace: {{ .Release.Namespace | quote }}, parameterNotFoundAction: Allow }
 {{- end }}
