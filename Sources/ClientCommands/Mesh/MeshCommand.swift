@@ -3,20 +3,21 @@ import EventLoops
 import FoundationEssentials
 import Mesh
 
-/// `meridian mesh`: several regions on this machine, with an emulated WAN between them.
+/// `meridian mesh`: several regions on this machine, with an emulated WAN between them, and meshes in files.
 struct MeshCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "mesh", abstract: "Run a whole mesh on this machine.",
+    commandName: "mesh", abstract: "Run a whole mesh on this machine, or declare one in a file.",
     discussion: """
       Example:
 
         meridian mesh up topologies/two-region.yaml --detach
         meridian mesh wan us eu --rtt 150ms
         meridian mesh down
+        meridian mesh apply mesh.yaml --dry-run
       """,
     subcommands: [
       MeshUpCommand.self, Status.self, Down.self, MeshWANCommand.self, MeshDescribeCommand.self,
-      MeshSuperviseCommand.self,
+      MeshApplyCommand.self, MeshExportCommand.self, MeshSuperviseCommand.self,
     ])
 
   struct Status: AsyncParsableCommand {

@@ -27,7 +27,22 @@ struct MeshProvisioner {
   func provision() async throws {
     try await inEachRegion { try await provision($0, $1) }
     // Sync starts only when every region has the namespace.
+    guard !topology.hasDeclarations else { return try await applyDeclarations() }
     try await inEachRegion { try await setSync($0, $1) }
+  }
+
+  /// Sets grants, policies, limits and sync as `meridian mesh apply` does. Elections wait until the links are up.
+  private func applyDeclarations() async throws {
+    let identity: AdminIdentity = MeshTokens(in: directory).identity
+    let members: MeshMembers = try await MeshMembers(
+      connecting: topology.members.map { ($0.name, $0.endpoint(as: identity)) }, group: group)
+    var spec: MeshSpec = try topology.local.spec()
+    for index in spec.namespaces.indices { spec.namespaces[index].elections = nil }
+    var operation: ApplyOperation = ApplyOperation(spec, in: members)
+    operation.joins = false
+    let plan: ApplyPlan = try await operation.plan()
+    guard plan.unreachable.isEmpty else { throw MeshError(lines: plan.unreachable) }
+    try await operation.run(plan) { _ in }
   }
 
   private func inEachRegion(_ step: (Topology.Region, AdminClient) async throws -> Void) async throws {
@@ -80,9 +95,9 @@ struct MeshProvisioner {
       try await put(client, "tenants/\(tenant.name)", body, updatable: true)
     }
     for namespace in topology.namespaces where namespace.regions.contains(region.name) {
-      let clusters = topology.regions(of: namespace, reachedFrom: region.name).filter {
-        $0 == region.name || namespace.flows(from: region.name, to: $0)
-      }
+      let destinations: [String] = topology.destinations(of: namespace, from: region.name)
+      let clusters: [String] = namespace.regions.filter { $0 == region.name || destinations.contains($0) }
+      let declared: [String] = namespace.settings.keys + (namespace.overrides[region.name]?.settings.keys ?? [])
       let body = NewNamespace(
         replication_clusters: clusters, deduplicationEnabled: namespace.deduplication,
         replicationStartAt: namespace.replicationStartAt, relay: topology.relayTopology(of: namespace))
@@ -94,7 +109,9 @@ struct MeshProvisioner {
       if let isOn = namespace.replicateSubscriptions {
         try await send(client, "POST", "namespaces/\(namespace.name)/replicateSubscriptions", isOn)
       }
-      try await send(client, "POST", "namespaces/\(namespace.name)/deduplication", namespace.deduplication)
+      if !declared.contains("deduplication") {
+        try await send(client, "POST", "namespaces/\(namespace.name)/deduplication", namespace.deduplication)
+      }
       // Relay neighbors report their progress to each other, even if messages flow in one direction only.
       for peer in topology.peers(of: region.name)
       where topology.authenticates
@@ -102,7 +119,7 @@ struct MeshProvisioner {
       {
         try await send(client, "POST", "namespaces/\(namespace.name)/permissions/\(peer)", ["produce"])
       }
-      if let retention = namespace.retention {
+      if let retention = namespace.retention, !declared.contains(NamespaceSetting.retention) {
         try await send(client, "POST", "namespaces/\(namespace.name)/retention", retention)
       }
     }

@@ -1,5 +1,7 @@
+import Bytes
 import Catalog
 import EventLoops
+import JSONCoding
 import MeshOperations
 
 /// A mesh as its topology file declares it.
@@ -20,6 +22,12 @@ public struct Topology: Sendable, Equatable {
     public var bookies = 3
     /// Whether it is the witness, which is one process and has no namespaces.
     public internal(set) var isWitness: Bool = false
+    /// The context that leads to it, if that is not its name. A local mesh ignores this and the next two.
+    package var context: String?
+    /// As `meridian join --link-url`.
+    var linkURL: String?
+    /// As `meridian join --listener`.
+    var listener: String?
 
     /// A region with its ports.
     public init(name: String, pulsarPort: Int, pulsarTLSPort: Int, adminPort: Int) {
@@ -40,6 +48,8 @@ public struct Topology: Sendable, Equatable {
     public var jitter: TimeAmount
     /// Bytes a second in each direction; `nil` is no limit.
     public var bandwidth: Int64?
+    /// What each end lets itself send, in bytes a second. Unlike ``bandwidth``, it is not emulated.
+    var replicationBandwidth: [String: Int64] = [:]
 
     /// A link between two regions.
     public init(ends: [String], roundTrip: TimeAmount = .zero, jitter: TimeAmount = .zero, bandwidth: Int64? = nil) {
@@ -61,6 +71,9 @@ public struct Topology: Sendable, Equatable {
     public var name: String
     /// Allowed regions.
     public var regions: [String]
+    var adminRoles: [String] = []
+    /// By region, the allowed regions and the admin roles that it has instead.
+    var overrides: [String: TenantInfo] = [:]
   }
 
   /// A namespace and the regions between which it is replicated.
@@ -91,11 +104,25 @@ public struct Topology: Sendable, Equatable {
     public var replicationBacklogLimit: BacklogLimit?
     /// Automatic failover; nil leaves the setting as it is.
     public var autoFailover: AutoFailover?
+    /// Whether the regions accept each other's application credentials; nil leaves the setting as it is.
+    var shareCredentials: Bool?
+    /// Whether the file has the key `deduplication`.
+    var declaresDeduplication: Bool = false
+    /// Its `policies` and `grants`, by the keys of `NamespaceSetting`.
+    var settings: NameMap<JSONValue> = [:]
+    /// By region.
+    var overrides: [String: Override] = [:]
 
     /// Whether what is published in one region is sent to another.
     func flows(from source: String, to target: String) -> Bool {
-      regions.contains(source) && (sendTo ?? regions).contains(target)
+      regions.contains(source) && (overrides[source]?.sendTo ?? sendTo ?? regions).contains(target)
     }
+  }
+
+  /// What one region has instead of the namespace's values.
+  struct Override: Sendable, Equatable {
+    var sendTo: [String]?
+    var settings: NameMap<JSONValue> = [:]
   }
 
   /// The value of a namespace's `replicationBacklogLimit`.
@@ -180,6 +207,11 @@ public struct Topology: Sendable, Equatable {
   /// The regions of a namespace that a region reaches, directly or through relays, including itself.
   func regions(of namespace: Namespace, reachedFrom name: String) -> [String] {
     namespace.regions.filter { $0 == name || namespace.relay == true || link(name, $0) != nil }
+  }
+
+  /// The other regions that a region sends a namespace to.
+  func destinations(of namespace: Namespace, from name: String) -> [String] {
+    regions(of: namespace, reachedFrom: name).filter { $0 != name && namespace.flows(from: name, to: $0) }
   }
 
   /// The regions that a region reaches only through relays.

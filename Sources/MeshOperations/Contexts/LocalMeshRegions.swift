@@ -16,7 +16,7 @@ package struct LocalMeshRegions: Sendable {
   }
 
   /// The region or the witness of this name.
-  func member(named name: String) -> RegionEndpoint? {
+  package func member(named name: String) -> RegionEndpoint? {
     regions.first { $0.name == name } ?? witness.flatMap { $0.name == name ? $0 : nil }
   }
 

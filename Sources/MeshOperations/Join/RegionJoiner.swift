@@ -8,10 +8,18 @@ import Transport
 
 /// Reads the regions that are to be joined, and tests their links, through their admin APIs.
 struct RegionJoiner: Sendable {
+  struct Direction: Hashable, Sendable {
+    let from: String
+    let to: String
+  }
+
   /// Time for a change to reach all brokers of a region.
   private static let propagationTime: Duration = .seconds(3)
   /// Time for a link to connect once nothing prevents it.
   private static let connectionTime: Duration = .seconds(10)
+
+  /// The links to test; nil for all.
+  var directions: Set<Direction>?
 
   private let regions: [RegionClient]
   private let namespaces: [NamespaceName]
@@ -84,8 +92,7 @@ struct RegionJoiner: Sendable {
     }
   }
 
-  private static func faults(from region: RegionClient, to other: String, namespaces: [String]) async throws -> [String]
-  {
+  static func faults(from region: RegionClient, to other: String, namespaces: [String]) async throws -> [String] {
     let peers: [String: PeerRegion]? = try await region.find(AdminPath.meridian(["peers"]))
     guard peers != nil else { return [] }
     let answer = try await region.send(
@@ -139,6 +146,7 @@ struct RegionJoiner: Sendable {
     return try await withThrowingTaskGroup(of: [String].self) { group in
       for region in regions {
         for other in regions.map(\.name) where other != region.name && relay?.separates(region.name, other) != true {
+          guard directions?.contains(Direction(from: region.name, to: other)) != false else { continue }
           group.addTask {
             var found = try await faults(region, other)
             while !found.isEmpty, .now() < deadline {
@@ -153,7 +161,7 @@ struct RegionJoiner: Sendable {
     }
   }
 
-  private func read(_ region: RegionClient, listener: String?) async throws -> JoiningRegion {
+  func read(_ region: RegionClient, listener: String?) async throws -> JoiningRegion {
     let settings: [String: String] = try await region.settings()
     var found = JoiningRegion(
       name: region.name,

@@ -1,0 +1,73 @@
+import Commands
+import MeshHealth
+import MeshOperations
+
+/// What `meridian mesh apply` prints, as text or as JSON.
+struct ApplyReport: Encodable {
+  enum Status: String, Encodable {
+    case matches, differs, applied
+    /// A region or a link is unreachable, so nobody knows whether the mesh is as the file says.
+    case incomplete
+    /// The plan has problems, and was not started.
+    case refused
+    case failed
+
+    var exitCode: ExitCode {
+      switch self {
+      case .matches, .applied: .success
+      case .differs: ExitCode(2)
+      case .incomplete, .refused, .failed: .failure
+      }
+    }
+  }
+
+  private(set) var status: Status
+  private let steps: [String]
+  private var done: [String] = []
+  private let prunable: [String]
+  private let unmanaged: [String]
+  private let unreachable: [String]
+  private let findings: [Finding]
+  private var errors: [String] = []
+
+  init(_ plan: ApplyPlan) {
+    (steps, prunable, unmanaged) = (plan.steps, plan.prunable, plan.unmanaged)
+    (unreachable, findings) = (plan.unreachable, plan.findings)
+    status = plan.hasProblems ? .refused : !unreachable.isEmpty ? .incomplete : steps.isEmpty ? .matches : .differs
+  }
+
+  mutating func finish(_ lines: [String]) { (done, status) = (lines, unreachable.isEmpty ? .applied : .incomplete) }
+
+  mutating func fail(_ error: any Error, after lines: [String]) {
+    (done, status, errors) = (lines, .failed, (error as? any MultilineError)?.lines ?? ["\(error)"])
+  }
+
+  var planLines: [String] {
+    let sections: [(title: String, lines: [String])] = [
+      ("Plan:", steps), ("Not in the file; --prune would do this:", prunable),
+      ("Not in the file, and never removed:", unmanaged), ("Unreachable:", unreachable),
+    ]
+    return sections.filter { !$0.lines.isEmpty }.flatMap { [$0.title] + $0.lines.map { "  \($0)" } }
+      + findings.flatMap(\.lines)
+  }
+
+  var conclusion: [String] {
+    let made: String = done.isEmpty ? "Nothing was changed." : "Made \(Self.changes(done))."
+    let extras: String = prunable.isEmpty ? "" : ", apart from what only --prune removes"
+    switch status {
+    case .matches: return ["The regions match the file\(extras). \(made)"]
+    case .differs: return ["The regions differ from the file: \(Self.changes(steps)) to make. \(made)"]
+    case .applied: return ["\(made) The regions match the file\(extras)."]
+    case .incomplete: return ["not everything is reachable. \(made) Repeat the command when it is."]
+    case .refused: return ["the plan has problems. \(made)"]
+    case .failed:
+      return errors + [done.isEmpty ? "No step was completed." : "\(made) Repeat the command to make the rest."]
+    }
+  }
+
+  /// Indented lines are details of the step above them.
+  private static func changes(_ lines: [String]) -> String {
+    let count: Int = lines.count { !$0.hasPrefix(" ") }
+    return "\(count) change\(count == 1 ? "" : "s")"
+  }
+}

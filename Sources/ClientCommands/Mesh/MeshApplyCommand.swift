@@ -1,0 +1,140 @@
+import AdminClient
+import Commands
+import EventLoops
+import Glibc
+import Inputs
+import Mesh
+import MeshOperations
+
+/// `meridian mesh apply`.
+struct MeshApplyCommand: AsyncParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "apply", abstract: "Make running regions match a mesh file.",
+    discussion: """
+      The file has the syntax of a topology file, and names each region by its
+      context. The command prints a plan, and asks before it changes anything. It
+      never deletes a tenant, a namespace or a topic, and never undoes a failover.
+      An interrupted run can be repeated. See docs/guides/mesh-file.md.
+
+      Exit codes: 0 if the regions match, 2 if --dry-run finds changes to make, and
+      1 after an error or if a region or a link is unreachable.
+
+      Keys under a namespace's `policies`:
+      \(policyList)
+
+      Examples:
+        meridian mesh apply mesh.yaml --dry-run
+        meridian mesh apply mesh.yaml --yes --prune
+      """)
+
+  @Argument(help: ArgumentHelp("The mesh file, or - for standard input.", valueName: "file")) var file: PathArgument
+  @Flag(help: "Show the plan without changing anything.") var dryRun: Bool = false
+  @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
+  @Flag(help: "Also remove the links, replication, policies and grants that the file lacks.") var prune: Bool = false
+  @Flag(help: "Print the result as JSON.") var json: Bool = false
+  @OptionGroup var localMesh: MeshDataOption
+
+  private static var policyList: String {
+    var lines: [String] = []
+    for key in SettingsReader.policyKeys {
+      if let last = lines.last, last.count + key.count < 78 {
+        lines[lines.count - 1] += " \(key)"
+      } else {
+        lines.append("  \(key)")
+      }
+    }
+    return lines.joined(separator: "\n")
+  }
+
+  func run() async throws {
+    let isPiped: Bool = file.path == "-"
+    let text: String = try isPiped ? standardInput() : TextFile.read(file.path)
+    let topology: Topology = try TopologyFile.parse(applying: text, file: isPiped ? "standard input" : file.path)
+    let endpoints: [(name: String, endpoint: RegionEndpoint)] = try endpoints(of: topology)
+    for warning in warnings(of: topology) { Output.note("Warning: \(warning).\n") }
+
+    ProgressLine.begin("Reading the regions", json: json)
+    let members: MeshMembers = try await MeshMembers(
+      connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
+    let wanted: Topology = localMesh.data == nil ? topology : topology.local
+    var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
+    operation.prunes = prune
+    let plan: ApplyPlan = try await operation.plan()
+    var report: ApplyReport = ApplyReport(plan)
+    say(report.planLines)
+    if !dryRun, !plan.hasProblems, !plan.steps.isEmpty {
+      let done: NIOLockedValueBox<[String]> = NIOLockedValueBox([])
+      do {
+        if !yes { try Confirmation.ask(for: "yes", "The plan changes the regions", or: "--yes") }
+        try await carryOut(plan, with: operation, done)
+        report.finish(done.withLockedValue { $0 })
+      } catch {
+        report.fail(error, after: done.withLockedValue { $0 })
+      }
+    }
+    if json { try JSONOutput.print(report) }
+    guard report.status.exitCode != .failure else { throw CommandFailure(lines: report.conclusion) }
+    say(report.conclusion)
+    if report.status.exitCode != .success { throw report.status.exitCode }
+  }
+
+  private func carryOut(_ plan: ApplyPlan, with operation: ApplyOperation, _ done: NIOLockedValueBox<[String]>)
+    async throws
+  {
+    let interrupt: LastWord = LastWord(grace: .zero) { "Interrupted. Repeat the command to finish it." }
+    defer { interrupt.leaveToCommand() }
+    ProgressLine.begin("Applying the plan", json: json)
+    try await operation.run(plan) { progress in
+      guard case .applied(let line) = progress else { return progress.show() }
+      done.withLockedValue { $0.append(line) }
+    }
+  }
+
+  /// Contexts and a local mesh are never mixed: a file that is tried out locally must not change real regions.
+  private func endpoints(of topology: Topology) throws -> [(name: String, endpoint: RegionEndpoint)] {
+    guard let directory = localMesh.directory else {
+      let stored: ContextSet? = try RegionFinder.contextFile?.load()
+      return try topology.contexts.map { name, context in
+        guard stored?[context] != nil, let endpoint = try RegionFinder.region(named: context) else {
+          throw CommandFailure(
+            "region \(name) has no context \(context.shown); add it with `meridian context add`, or pass --data for a "
+              + "local mesh. Nothing was changed")
+        }
+        return (name, endpoint)
+      }
+    }
+    guard let local = try LocalMeshRegions(in: MeshDirectory(path: directory.absolute)) else {
+      throw CommandFailure("there is no mesh in \(directory.path); start one with `meridian mesh up`")
+    }
+    return try topology.contexts.map { name, _ in
+      guard let endpoint = local.member(named: name) else {
+        throw CommandFailure("the mesh in \(directory.path) has no region \(name); `meridian mesh up` starts regions")
+      }
+      return (name, endpoint)
+    }
+  }
+
+  private func warnings(of topology: Topology) -> [String] {
+    guard localMesh.data == nil, topology.links.contains(where: { $0.bandwidth != nil }) else {
+      return topology.warnings
+    }
+    return topology.warnings + ["`bandwidth` only shapes the WAN of a local mesh; `replicationBandwidth` limits a link"]
+  }
+
+  /// Reads the descriptor itself, because /dev/stdin cannot be opened if it is a socket or another user's pipe.
+  private func standardInput() throws -> String {
+    var (bytes, chunk): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 1 << 16))
+    while bytes.count <= 64 << 20 {
+      let count: Int = chunk.withUnsafeMutableBytes { read(STDIN_FILENO, $0.baseAddress, $0.count) }
+      if count == 0 { return TextFile.decode(bytes) }
+      guard count > 0 || errno == EINTR else { throw CommandFailure("cannot read standard input") }
+      bytes += chunk.prefix(max(0, count))
+    }
+    throw CommandFailure("standard input is larger than the limit of 64 MiB")
+  }
+
+  private func say(_ lines: [String]) {
+    for line in lines { json ? Output.note(line + "\n") : print(line) }
+    fflush(nil)
+  }
+}

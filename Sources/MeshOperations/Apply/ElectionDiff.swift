@@ -1,0 +1,85 @@
+import Catalog
+import Election
+import Failover
+import JSONCoding
+
+/// Plans the automatic failover of a namespace, around the changes that regions refuse while it is on.
+struct ElectionDiff {
+  private let view: NamespaceView
+  private var name: NamespaceName { view.name }
+
+  init(_ namespace: MeshSpec.Namespace, mesh: MeshDiff) { view = NamespaceView(wanted: namespace, mesh: mesh) }
+
+  func addSteps(to plan: inout ApplyPlan) {
+    let votes: [AutoFailoverState] = view.copies.compactMap { $0.region.vote(on: name) }
+    let live: ElectionPolicy? = votes.first { !$0.isDisabled }?.policy
+    let voters: [String] = (live?.voters ?? []) + (view.wanted.elections?.policy?.voters ?? [])
+    let absent: [String] = view.mesh.spec.members.map(\.name).filter { view.mesh.regions[$0] == nil }
+    guard view.isComplete, !voters.contains(where: absent.contains) else { return }
+    let turnOff: ApplyPlan.Action = .elections(name, regions: view.wanted.regions, .off)
+    let offLine: String = "turn off the automatic failover of \(name)"
+    guard let setup = view.wanted.elections else {
+      guard let live else { return }
+      plan.remove(.loosenElections, offLine, turnOff)
+      if !plan.prunes { requireFit(live, &plan, remedy: "Add `autoFailover` to the namespace, or use --prune.") }
+      return
+    }
+    guard let policy = setup.policy else {
+      if !setup.isMet(by: votes) { plan.add(.loosenElections, [offLine], turnOff) }
+      return
+    }
+    guard !setup.isMet(by: votes) else { return requireFit(policy, &plan, remedy: "") }
+    var phase: ApplyPlan.Phase = .elections
+    if let live, Set(live.regions) != Set(policy.regions) {
+      plan.add(.loosenElections, ["\(offLine) while its regions change"], turnOff)
+    } else if let live, setup.hasVoters(of: live), policy.allowsLoss, !live.allowsLoss {
+      phase = .loosenElections
+    } else if let live, !setup.hasVoters(of: live), plan.prunes || policy.allowsLoss {
+      // The former witness cannot be removed, nor the quorum weakened, while it votes.
+      plan.add(.loosenElections, ["\(offLine) while its witness changes"], turnOff)
+    }
+    plan.add(phase, [line(for: policy)], .elections(name, regions: view.wanted.regions, setup))
+    checkStart(policy, &plan)
+  }
+
+  private func line(for policy: ElectionPolicy) -> String {
+    let chosen: [String] = ElectionSetup.options(of: policy)
+    return "set up the automatic failover of \(name) with the voters \(policy.voters.joined(separator: ", "))"
+      + (chosen.isEmpty ? "" : " and \(chosen.joined(separator: ", "))")
+      + (view.home?.region.map { "; \($0) stays active" } ?? "; \(policy.regions.first ?? "") becomes active")
+  }
+
+  private func checkStart(_ policy: ElectionPolicy, _ plan: inout ApplyPlan) {
+    if view.home?.transition != nil {
+      plan.report(.critical, "a failover of \(name) is in progress", remedy: "See `meridian failover status \(name)`.")
+    }
+    if view.home?.region == nil, !view.holders.isEmpty, let first = policy.regions.first {
+      plan.report(
+        .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",
+        remedy: "To choose another, first run: meridian failover run \(name) --to REGION")
+    }
+    let extra: Set<String> = Set(view.copies.flatMap { view.extraDestinations($0, in: $1) })
+    guard !plan.prunes, !extra.isEmpty else { return }
+    plan.report(
+      .critical, "\(name) is also replicated to \(extra.sorted().joined(separator: ", ")), which would not vote",
+      remedy: "Add it to the namespace's regions, or use --prune.")
+  }
+
+  /// Finds now what a region would refuse in the middle of the run.
+  private func requireFit(_ policy: ElectionPolicy, _ plan: inout ApplyPlan, remedy: String) {
+    for (copy, region) in view.copies {
+      guard let old = region.namespaces[name]?.policies else { continue }
+      var new: NamespacePolicies = old
+      new.replicationClusters += view.missingDestinations(copy, in: region)
+      if let quorum = copy.settings[NamespaceSetting.quorum] {
+        new.replicationQuorum = try? DeclaredPolicy.decode(ReplicationQuorum.self, quorum)
+      }
+      if let denied = copy.settings["residencyDeny"] {
+        new.residencyDeny = (try? DeclaredPolicy.decode([String].self, denied)) ?? []
+      }
+      do { try VoterGuard(name, policy).check(new, insteadOf: old) } catch {
+        plan.report(.critical, error.reason, remedy: remedy)
+      }
+    }
+  }
+}

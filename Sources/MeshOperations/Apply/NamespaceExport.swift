@@ -1,0 +1,117 @@
+import Bytes
+import Catalog
+import Election
+import JSONCoding
+
+/// One namespace in an exported mesh file. A value that is not the same in all regions goes under `overrides`.
+struct NamespaceExport {
+  private let name: NamespaceName
+  private let holders: [RegionSnapshot]
+
+  init(_ name: NamespaceName, in regions: [RegionSnapshot]) {
+    (self.name, holders) = (name, regions.filter { $0.namespaces[name] != nil })
+  }
+
+  private var names: [String] { holders.map(\.name) }
+  private var hasRelays: Bool { holders.contains { $0.namespaces[name]?.policies.relay != nil } }
+
+  func lines() throws -> [String] {
+    var own: [NameMap<JSONValue>] = try holders.map { try $0.settings(of: name) }
+    var common: NameMap<JSONValue> = [:]
+    var body: [String] = ["regions: \(FlowText.of(names))"]
+    let targets: [String] = names.filter { target in holders.contains { destinations(of: $0).contains(target) } }
+    if names.count > 1, targets != names { body.append("sendTo: \(FlowText.of(targets))") }
+    if let quorum = commonQuorum() {
+      body.append("replicationQuorum: \(quorum)")
+      for index in own.indices { own[index][NamespaceSetting.quorum] = nil }
+    }
+    let stored: [NameMap<JSONValue>] = own
+    for key in Set(stored.flatMap(\.keys)).sorted() {
+      let isImplied: [Bool] = stored.map { NamespaceSetting(key).isImplied(among: $0) }
+      let isCommon: Bool = Set(stored.map { $0[key] }).count == 1 && !isImplied.contains(true)
+      if isCommon { common[key] = stored[0][key] }
+      for index in own.indices where isCommon || isImplied[index] { own[index][key] = nil }
+    }
+    body += try switches() + shortForms(&common) + Self.sections(common)
+    var overrides: [String] = []
+    for (region, values) in zip(holders, own) {
+      var lines: [String] = Self.sections(values)
+      let expected: [String] = targets.filter {
+        $0 != region.name && (hasRelays || region.clusters[$0]?.isJoined == true)
+      }
+      if destinations(of: region) != expected {
+        lines.insert("sendTo: \(FlowText.of(destinations(of: region)))", at: 0)
+      }
+      overrides += Self.block(region.name, lines)
+    }
+    return Self.block("\(name)", body + Self.block("overrides", overrides))
+  }
+
+  private func destinations(of region: RegionSnapshot) -> [String] {
+    names.filter(region.destinations(of: name).contains)
+  }
+
+  private func commonQuorum() -> String? {
+    let senders: [RegionSnapshot] = holders.filter { !destinations(of: $0).isEmpty }
+    let quorums: Set<ReplicationQuorum?> = Set(senders.map { $0.namespaces[name]?.policies.replicationQuorum })
+    guard quorums.count == 1, case let quorum?? = quorums.first,
+      senders.allSatisfy({ destinations(of: $0).count + 1 >= quorum.regions })
+    else { return nil }
+    return quorum.maxLagMs == 0 ? "\(quorum.regions)" : "{ regions: \(quorum.regions), maxLag: \(quorum.maxLagMs)ms }"
+  }
+
+  private func switches() -> [String] {
+    let copies: [RegionSnapshot.Namespace] = holders.compactMap { $0.namespaces[name] }
+    var lines: [String] = hasRelays ? ["relay: true"] : []
+    if copies.contains(where: { $0.sync?.regions.isEmpty == false }) { lines.append("syncPolicies: true") }
+    if copies.contains(where: { $0.issuers.keys.contains(where: names.contains) }) {
+      lines.append("shareCredentials: true")
+    }
+    guard let policy = holders.compactMap({ $0.vote(on: name) }).first(where: { !$0.isDisabled })?.policy else {
+      return lines
+    }
+    let chosen: [String] = ElectionSetup.options(of: policy).map { "\($0): true" }
+    return lines + ["autoFailover: \(chosen.isEmpty ? "true" : "{ \(chosen.joined(separator: ", ")) }")"]
+  }
+
+  /// Takes the values that a topology file has keys of its own for.
+  private func shortForms(_ values: inout NameMap<JSONValue>) throws -> [String] {
+    var lines: [String] = ["deduplication", "replicateSubscriptions"].compactMap { key in
+      values.removeValue(forKey: key).map { "\(key): \(FlowText.of($0))" }
+    }
+    guard let json = values[NamespaceSetting.retention] else { return lines }
+    let retention: RetentionPolicies = try DeclaredPolicy.decode(RetentionPolicies.self, json)
+    let (minutes, mebibytes): (Int, Int64) = (retention.retentionTimeInMinutes, retention.retentionSizeInMB)
+    // A century is well within what a duration can be.
+    guard minutes > 0 || mebibytes > 0, minutes < 100 * 365 * 1440 else { return lines }
+    values[NamespaceSetting.retention] = nil
+    if minutes > 0 {
+      let time: String =
+        minutes % 1440 == 0 ? "\(minutes / 1440)d" : minutes % 60 == 0 ? "\(minutes / 60)h" : "\(minutes)m"
+      lines.append("retentionTime: \(time)")
+    }
+    if mebibytes > 0 {
+      lines.append("retentionSize: \(mebibytes % 1024 == 0 ? "\(mebibytes / 1024)G" : "\(mebibytes)M")")
+    }
+    return lines
+  }
+
+  private static func sections(_ values: NameMap<JSONValue>) -> [String] {
+    var (grants, policies, quotas, properties): ([String], [String], [String], [String]) = ([], [], [], [])
+    for key in values.keys.sorted() {
+      let value: String = FlowText.of(values[key] ?? .null)
+      switch PolicySyncKey(key) {
+      case .grant(let role): grants.append("\(FlowText.of(role)): \(value)")
+      case .backlogQuota(let type): quotas.append("\(FlowText.of(type)): \(value)")
+      case .property(let name): properties.append("\(FlowText.of(name)): \(value)")
+      default: policies.append("\(key): \(value)")
+      }
+    }
+    return block("grants", grants)
+      + block("policies", policies + block("backlogQuota", quotas) + block("properties", properties))
+  }
+
+  private static func block(_ key: String, _ lines: [String]) -> [String] {
+    lines.isEmpty ? [] : ["\(FlowText.of(key)):"] + lines.map { "  \($0)" }
+  }
+}

@@ -1,0 +1,33 @@
+import Catalog
+
+/// A declared namespace, beside the regions that answered.
+struct NamespaceView {
+  let wanted: MeshSpec.Namespace
+  let mesh: MeshDiff
+
+  var name: NamespaceName { wanted.name }
+
+  /// The declared regions that answered.
+  var copies: [(copy: MeshSpec.Copy, region: RegionSnapshot)] {
+    wanted.copies.compactMap { copy in mesh.regions[copy.region].map { (copy, $0) } }
+  }
+
+  /// What ties regions to each other waits until all of them answer.
+  var isComplete: Bool { copies.count == wanted.copies.count }
+
+  /// Every region of the file that has the namespace, whether it should or not.
+  var holders: [RegionSnapshot] {
+    mesh.spec.members.compactMap { mesh.regions[$0.name] }.filter { $0.namespaces[name] != nil }
+  }
+
+  /// The newest failover state that a declared region has.
+  var home: NamespaceHome? { copies.compactMap { $0.region.namespaces[name]?.home }.max() }
+
+  func missingDestinations(_ copy: MeshSpec.Copy, in region: RegionSnapshot) -> [String] {
+    isComplete ? copy.destinations.filter { !region.destinations(of: name).contains($0) } : []
+  }
+
+  func extraDestinations(_ copy: MeshSpec.Copy, in region: RegionSnapshot) -> [String] {
+    region.destinations(of: name).filter { !copy.destinations.contains($0) }
+  }
+}
