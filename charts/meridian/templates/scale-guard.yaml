@@ -29,7 +29,9 @@ spec:
         oldObject.metadata.?annotations[?'meridian.io/bookies'].orValue('')
   validations:
     # Stopping all bookies is maintenance, and abandons no ledger.
-    - expression: variables.wanted in [0, oldObject.spec.?replicas.orValue(0)] || string(variables.wanted) == variables.approved
+    - expression: >-
+        variables.wanted == 0 || variables.wanted == oldObject.spec.?replicas.orValue(0) ||
+        string(variables.wanted) == variables.approved
       message: change bookie.replicas with `helm upgrade`, whose hook decommissions bookies before they are removed
 ---
 apiVersion: admissionregistration.k8s.io/v1
