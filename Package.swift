@@ -293,7 +293,7 @@ let targets: [Target] = [
     ] + ground),
   tests(
     "Mesh",
-    ["Catalog", "JSONCoding", "MeshOperations", "Transport"] + ground
+    ["AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "MeshOperations", "Transport"] + ground
   ),
   .testTarget(
     name: "FaultTests",
