@@ -130,9 +130,9 @@ def test_a_change_rolls_only_the_pods_that_it_concerns(mode, change, rolled):
 def test_settings_keep_their_spelling():
     settings = {"maxMessageSize": 104857600, "brokerDeduplicationEnabled": False, "superUserRoles": ["admin", "broker"]}
     (text,) = [
-        item["data"]["broker.conf"]
+        item["data"]["meridian-broker-0.conf"]
         for item in render({"broker": {"settings": settings}})
-        if "broker.conf" in item.get("data", {})
+        if "meridian-broker-0.conf" in item.get("data", {})
     ]
     expected = {"maxMessageSize=104857600", "brokerDeduplicationEnabled=false", "superUserRoles=admin,broker"}
     assert expected <= set(text.splitlines())
