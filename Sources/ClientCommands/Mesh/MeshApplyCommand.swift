@@ -14,7 +14,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
       The file has the syntax of a topology file, and names each region by its
       context. The command prints a plan, and asks before it changes anything. It
       never deletes a tenant, a namespace or a topic, and never undoes a failover.
-      An interrupted run can be repeated. See docs/guides/mesh-file.md.
+      An interrupted run can be repeated. See docs/guides/join-regions.md.
 
       Exit codes: 0 if the regions match, 2 if --dry-run finds changes to make, and
       1 after an error or if a region or a link is unreachable.

@@ -96,7 +96,9 @@ struct MeshDiff {
       for (other, record) in region.clusters.sorted(by: { $0.key < $1.key })
       where spec.link(region.name, other) == nil && seen.insert([region.name, other]).inserted {
         let what: String = "the link between \(region.name) and \(other)"
-        if spec.relaysBetween(region.name, other) {
+        if region.isWitness, regions[other] == nil {
+          plan.keep("\(what), because a witness can also vote for regions outside the file")
+        } else if spec.relaysBetween(region.name, other) {
           if record.isJoined { plan.keep("\(what), because the two regions share a namespace through relays") }
         } else if let user = user(of: region.name, other) ?? user(of: other, region.name) {
           plan.keep("\(what), because namespace \(user) uses it")
@@ -114,6 +116,8 @@ struct MeshDiff {
     guard let region = regions[name] else { return nil }
     return undeclaredNamespaces(in: region).first {
       region.destinations(of: $0).contains(other) || region.vote(on: $0)?.policy.voters.contains(other) == true
+        || region.peers[other]?.namespaces.contains("\($0)") == true
+        || region.namespaces[$0]?.policies.authPolicies?.namespaceAuth[other] != nil
     }
   }
 

@@ -27,10 +27,11 @@ struct NamespaceExport {
     }
     let stored: [NameMap<JSONValue>] = own
     for key in Set(stored.flatMap(\.keys)).sorted() {
-      let isImplied: [Bool] = stored.map { NamespaceSetting(key).isImplied(among: $0) }
-      let isCommon: Bool = Set(stored.map { $0[key] }).count == 1 && !isImplied.contains(true)
-      if isCommon { common[key] = stored[0][key] }
-      for index in own.indices where isCommon || isImplied[index] { own[index][key] = nil }
+      let values: [JSONValue?] = stored.map { NamespaceSetting(key).isImplied(among: $0) ? nil : $0[key] }
+      let shared: Set<JSONValue?> = Set(
+        zip(holders, values).filter { $0.0.namespaces[name]?.sync?.overrides.contains(key) != true }.map(\.1))
+      if shared.count == 1, !values.contains(nil) { common[key] = shared.first ?? nil }
+      for index in own.indices where values[index] == nil || values[index] == common[key] { own[index][key] = nil }
     }
     body += try switches() + shortForms(&common) + Self.sections(common)
     var overrides: [String] = []

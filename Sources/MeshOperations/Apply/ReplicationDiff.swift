@@ -25,7 +25,7 @@ struct ReplicationDiff {
     }
     if !started.isEmpty { plan.add(.awaitLinks, ["wait for the links of \(name)"], .awaitLinks(name, started)) }
     try compareCredentials(&plan)
-    separateFormerRegions(&plan)
+    try separateFormerRegions(&plan)
   }
 
   /// Returns the regions that it starts sending to.
@@ -131,7 +131,7 @@ struct ReplicationDiff {
     }
   }
 
-  private func separateFormerRegions(_ plan: inout ApplyPlan) {
+  private func separateFormerRegions(_ plan: inout ApplyPlan) throws {
     var others: [String: [String]] = [:]
     for region in view.holders {
       let present: RegionSnapshot.Namespace? = region.namespaces[name]
@@ -148,10 +148,23 @@ struct ReplicationDiff {
     }
     let former: [String] = Set(others.keys).union(others.values.joined()).subtracting(view.wanted.regions).sorted()
     guard !former.isEmpty else { return }
+    for region in view.holders where former.contains(region.name) {
+      try releaseQuorum(of: region, leaving: others[region.name] ?? [], &plan)
+    }
     plan.remove(
       .leaveNamespaces, "stop replicating \(name) with \(former.joined(separator: ", ")); every copy keeps its data",
       .leave(name, others))
     checkStop(toward: former, &plan)
+  }
+
+  /// A region that leaves cannot keep a quorum that needs the others. The removal is local, so that they keep theirs.
+  private func releaseQuorum(of region: RegionSnapshot, leaving others: [String], _ plan: inout ApplyPlan) throws {
+    guard let present = region.namespaces[name], let quorum = present.policies.replicationQuorum,
+      quorum.regions > 1 + region.destinations(of: name).count(where: { !others.contains($0) })
+    else { return }
+    let scope: String = present.sync?.regions.isEmpty == false ? "?local=true" : ""
+    let path: String = AdminPath.namespace(name, NamespaceSetting.quorum) + scope
+    plan.remove(.quorums, try RegionChange(region.name, "remove \(NamespaceSetting.quorum) of \(name)", "DELETE", path))
   }
 
   private func checkStop(toward targets: [String], _ plan: inout ApplyPlan) {

@@ -51,7 +51,8 @@ struct SettingsDiff {
     let change: RegionChange = try setting.change(to: body, of: name, in: region.name, summary + was)
     let phase: ApplyPlan.Phase = isQuorum ? .quorums : setting.isGrant ? .access : .policies
     guard declared != nil else {
-      guard !setting.isImplied(among: present) else { return }
+      // `mesh up` stores the default of deduplication.
+      guard !setting.isImplied(among: present), key != "deduplication" || old != .bool(false) else { return }
       guard !setting.holdsData else {
         return plan.keep("\(key) of \(name) in \(region.name), which messages depend on")
       }
@@ -66,7 +67,14 @@ struct SettingsDiff {
   private func markOverrides(_ copy: MeshSpec.Copy, in region: RegionSnapshot, _ plan: inout ApplyPlan) throws {
     let sync: PolicySyncReport? = region.namespaces[name]?.sync
     guard view.wanted.syncsPolicies ?? (sync?.regions.isEmpty == false) else { return }
+    let startsSync: Bool = copy.reached.contains { sync?.regions.contains($0) != true }
     for key in copy.overrides where NamespaceSetting(key).isSynced && sync?.overrides.contains(key) != true {
+      // A region that has its value needs protection only from a change that is about to spread.
+      let isChanging: Bool = try view.copies.contains { copy, region in
+        let present: JSONValue? = try region.settings(of: name)[key]
+        return copy.settings[key].map { $0 != present ?? .null } ?? (plan.prunes && present != nil)
+      }
+      guard isChanging || startsSync && view.wanted.syncsPolicies == true else { continue }
       let path: String = "\(AdminPath.sync(name))/overrides?key=\(AdminClient.escape(key))"
       plan.add(.isolation, try RegionChange(region.name, "keep its own \(key) of \(name)", "PUT", path))
     }

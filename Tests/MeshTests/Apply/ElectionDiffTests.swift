@@ -1,0 +1,54 @@
+import Catalog
+import Failover
+import Mesh
+import TestSupport
+import Testing
+
+@testable import Election
+@testable import MeshOperations
+
+@Suite(.oneCore) struct ElectionDiffTests {
+  /// us and eu replicate `a/b` with a quorum, and have failed over to eu.
+  private func plan(_ keys: String, isOn: Bool = true, prunes: Bool = false) throws -> ApplyPlan {
+    let name = try NamespaceName("a/b")
+    var (policies, home) = (NamespacePolicies(replicationClusters: ["us", "eu"]), NamespaceHome())
+    (policies.replicationQuorum, home.region) = (ReplicationQuorum(regions: 2), "eu")
+    let policy = ElectionPolicy(
+      regions: ["us", "eu"], witness: "ap", mode: .enforcing, continuesAlone: false, failsBack: false)
+    let vote = NamespaceVote(promised: 1, mandate: Mandate(holder: "eu", policy: policy, home: home, after: 0))
+    var regions = ["ap": RegionSnapshot(name: "ap", isWitness: true)]
+    for (own, other) in [("us", "eu"), ("eu", "us")] {
+      regions[own] = RegionSnapshot(
+        name: own, clusters: [other: ClusterData(), "ap": ClusterData()],
+        tenants: ["a": TenantInfo(allowedClusters: ["us", "eu"])],
+        namespaces: [name: .init(policies: policies, home: home)],
+        votes: isOn ? [AutoFailoverState(namespace: "a/b", voter: own, vote: vote)] : [])
+    }
+    let text =
+      "regions: { us: {}, eu: {} }\nwitness: ap\nlinks: [{ between: [us, eu] }]\ntenants: { a: {} }\nnamespaces: { a/b: { \(keys) } }"
+    var plan = ApplyPlan(prunes: prunes)
+    try MeshDiff(spec: TopologyFile.parse(applying: text, file: "f").spec(), regions: regions).addSteps(to: &plan)
+    return plan
+  }
+
+  @Test func aFailoverIsNoDrift() throws {
+    #expect(try plan("replicationQuorum: 2, autoFailover: true", prunes: true).steps == [])
+    let steps = try plan("replicationQuorum: 2, autoFailover: true", isOn: false).steps
+    #expect(steps.count == 1 && steps[0].hasSuffix("eu stays active"))
+  }
+
+  @Test func electionsAcceptLossBeforeTheQuorumGoes() throws {
+    let phases = try plan("replicationQuorum: off, autoFailover: { allowLoss: true }").work.map(\.phase)
+    #expect(phases == [.loosenElections, .quorums, .quorums])
+  }
+
+  @Test func whatTheVotersWouldRefuseIsAProblemOfThePlan() throws {
+    #expect(try plan("replicationQuorum: off").hasProblems)
+    let pruning = try plan("replicationQuorum: off", prunes: true)
+    #expect(!pruning.hasProblems && pruning.steps.first == "turn off the automatic failover of a/b")
+  }
+
+  @Test func theActiveRegionIsNotPruned() throws {
+    #expect(try plan("regions: [us]", prunes: true).findings.contains { $0.text.contains("its active region eu") })
+  }
+}
