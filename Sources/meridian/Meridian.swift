@@ -39,12 +39,12 @@ struct Meridian: AsyncParsableCommand {
         "Server",
         [
           StandaloneCommand.self, BrokerCommand.self, ProxyCommand.self, WitnessCommand.self, ClientCommand.brokers,
-          ClientCommand.bundles,
+          ClientCommand.bundles, ClientCommand.kubernetes,
           DumpReferenceCommand.self,
         ]),
       CommandGroup(
         "Storage", [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self]),
     ])
 
-  static func main() async { await runAsRoot() }
+  static func main() async { await runAsRoot(completing: ProxyCommand.addingVariables) }
 }

@@ -21,6 +21,11 @@ struct ProxyCommand: AsyncParsableCommand {
   @Option(help: "TLS port for Pulsar clients; requires --tls-cert.") var pulsarTlsPort = ProxyProcess().tlsPort
   @Option(help: "Port of the admin API, or off.") var adminPort = PortArgument(ProxyProcess().adminPort)
   @Option(help: "Port of the admin API over TLS.") var adminTlsPort: Int?
+  @Option(
+    help: ArgumentHelp(
+      "Pass the connections to a port on to one address, without ending TLS, as links need; can be repeated.",
+      valueName: "port=host:port"))
+  var forward: [String] = []
   @Option(help: "Serve the web console and its API on the admin ports: true or false.")
   var consoleEnabled: String = "true"
   @Option(help: "Certificate chain of the proxy (PEM).") var tlsCert: PathArgument?
@@ -63,6 +68,14 @@ struct ProxyCommand: AsyncParsableCommand {
   @Option(help: "Log level: trace, debug, info, notice, warning or error.") var logLevel = "info"
   @OptionGroup var metadata: MetadataTLSOptions
 
+  /// The arguments of the process, with the flags that environment variables stand for if they start a proxy.
+  static func addingVariables(to words: [String]) throws -> [String] {
+    guard words.first == configuration.commandName, !words.contains(where: ["-h", "--help"].contains) else {
+      return words
+    }
+    return try [words[0]] + ProxyVariables.ofProcess().flags + words.dropFirst()
+  }
+
   func validate() throws {
     guard metadataStoreUrl.lowercased().contains("etcd:") else {
       throw ValidationError("--metadata-store-url must be etcd://host:port[,host:port]")
@@ -91,6 +104,7 @@ struct ProxyCommand: AsyncParsableCommand {
   func run() async throws {
     let interrupt = Interrupt.installForServer()
     let logger = try ServerLog.start("proxy", level: Arguments.read("--log-level", logLevel, LogLevelText.read))
+    try ProxyVariables.ofProcess().note(to: logger)
     var proxy = ProxyProcess()
     proxy.bindAddress = try Arguments.read("--bind-address", bindAddress, HostText.readName)
     (proxy.port, proxy.tlsPort, proxy.adminPort, proxy.adminTLSPort) = (
@@ -115,6 +129,9 @@ struct ProxyCommand: AsyncParsableCommand {
     }
     proxy.options.maximumConnections = maxConnections
     proxy.options.maximumConnectionsPerAddress = maxConnectionsPerIp
+    for text in forward {
+      try Arguments.read("--forward", text) { text throws(InputError) in try proxy.forward(text) }
+    }
     let parts: Assembly
     do {
       parts = try await proxy.start(
