@@ -29,13 +29,21 @@ struct StorageHealth: Equatable {
       bookies[index].problem = bookie.refusal
       bookies[index].isReadOnly = bookie.refusal != nil
     }
-    var away: [String] = try await LedgerOperator(client: ledgers).unavailableBookies()
-    if !away.isEmpty {
-      // A decommissioned bookie is meant to stop. Ledgers that still need it are reported as under-replicated.
-      let expected: Set<String> = try await ledgers.knownBookies()
-      away.removeAll { !expected.contains($0) }
-    }
-    self.init(bookies, away: away, needed: needed)
+    self.init(bookies, away: try await Self.missedBookies(ledgers), needed: needed)
+  }
+
+  /// Those that are down, except decommissioned ones that no ledger needs: they are meant to stop.
+  private static func missedBookies(_ ledgers: LedgerClient) async throws -> [String] {
+    let operations: LedgerOperator = LedgerOperator(client: ledgers)
+    let away: [String] = try await operations.unavailableBookies()
+    guard !away.isEmpty else { return [] }
+    let expected: Set<String> = try await ledgers.knownBookies()
+    guard !expected.isSuperset(of: away) else { return away }
+    // Probes ask often, so one page is read. If there are more, any bookie may be needed.
+    let limit: Int = 1_000
+    let waiting: [UnderReplicatedLedger] = try await operations.underReplicated(limit: limit)
+    guard waiting.count < limit else { return away }
+    return away.filter(expected.union(waiting.flatMap(\.lostBookies)).contains)
   }
 
   var isWritable: Bool { writable >= needed }

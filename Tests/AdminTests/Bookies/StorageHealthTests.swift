@@ -25,6 +25,20 @@ struct StorageHealthTests {
         + "b2 is not accepting writes: \(full). b3 is down: start it.")
   }
 
+  @Test("names a decommissioned bookie that is down, as long as a ledger needs it", arguments: [false, true])
+  func decommissioned(isNeeded: Bool) async throws {
+    try await BookieAdminFixture.run(bookies: 2) { api in
+      if isNeeded { _ = try await api.ledger(["x"], copies: 2) }
+      let operations = LedgerOperator(client: api.ledgers)
+      #expect(try await operations.decommission("bookie-2").remainingLedgers == (isNeeded ? 1 : 0))
+      try await api.bookies[1].shutdown()
+      await eventually { try await operations.unavailableBookies() == ["bookie-2"] }
+      let health = try await StorageHealth(
+        BookieAdminSources(bookies: [], ledgers: api.ledgers), api.ledgers, needed: 1)
+      #expect(health.text == (isNeeded ? "ok, but bookie-2 is down: start it." : "ok"))
+    }
+  }
+
   @Test("is asked of the bookies themselves, and told to others by them")
   func bookies() async throws {
     try await BookieAdminFixture.run(bookies: 2) { api in
