@@ -127,6 +127,12 @@ def test_a_change_rolls_only_the_pods_that_it_concerns(mode, change, rolled):
     assert {component for component in before if before[component] != after[component]} == rolled
 
 
+def test_servers_wait_for_etcd():
+    wait = {"name": "MERIDIAN_WAIT_FOR_ETCD", "value": "true"}
+    waiting = {name for name, pod in servers(render({})).items() if wait in pod["spec"]["containers"][0]["env"]}
+    assert waiting == SERVERS - {"etcd"}
+
+
 def test_settings_keep_their_spelling():
     settings = {"maxMessageSize": 104857600, "brokerDeduplicationEnabled": False, "superUserRoles": ["admin", "broker"]}
     (text,) = [

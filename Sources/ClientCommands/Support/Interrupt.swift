@@ -33,7 +33,7 @@ package final class Interrupt: Sendable {
     return interrupt
   }
 
-  var isSet: Bool { state.withLockedValue { $0.isSet } }
+  package var isSet: Bool { state.withLockedValue { $0.isSet } }
 
   /// What tells a shell that a command was ended: 130 after Ctrl-C, 143 after SIGTERM; nil if there was no signal.
   var exitCode: ExitCode? { state.withLockedValue { $0.signal.map { ExitCode(128 + $0) } } }

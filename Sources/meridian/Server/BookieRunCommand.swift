@@ -64,7 +64,9 @@ struct BookieRunCommand: AsyncParsableCommand {
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let process: BookieProcess
     do {
-      process = try await BookieProcess.start(settings, group: group, logger: logger)
+      process = try await EtcdWait.repeating(logger: logger, isStopping: { interrupt.isSet }) {
+        try await BookieProcess.start(settings, group: group, logger: logger)
+      }
     } catch {
       throw CommandFailure("bookie \(name) failed to start: \(ErrorText.describe(error))")
     }

@@ -35,7 +35,9 @@ struct BrokerCommand: AsyncParsableCommand {
     let group = MultiThreadedEventLoopGroup.sized(settings.numIOThreads > 0 ? settings.numIOThreads : nil)
     let broker: BrokerProcess
     do {
-      broker = try await BrokerProcess.start(settings, group: group, logger: logger)
+      broker = try await EtcdWait.repeating(logger: logger, isStopping: { interrupt.isSet }) {
+        try await BrokerProcess.start(settings, group: group, logger: logger)
+      }
     } catch {
       throw CommandFailure(
         "failed to start the broker for region \(settings.clusterName): \(ErrorText.describe(error))")

@@ -135,7 +135,9 @@ struct ProxyCommand: AsyncParsableCommand {
     let parts: Assembly
     do {
       parts = try await proxy.start(
-        metadata: metadata.open(metadataStoreUrl, rules: proxy.tls.rules, logger: logger),
+        metadata: EtcdWait.repeating(logger: logger, isStopping: { interrupt.isSet }) {
+          try await metadata.open(metadataStoreUrl, rules: proxy.tls.rules, logger: logger)
+        },
         group: MultiThreadedEventLoopGroup.singleton,
         logger: logger)
     } catch {

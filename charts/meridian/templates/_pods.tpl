@@ -96,6 +96,9 @@ env:
   {{- if ne (last .) "etcd" }}
   - { name: MERIDIAN_LOG_FORMAT, value: {{ $.Values.logFormat }} }
   {{- end }}
+  {{- if has (last .) (list "bookie" "broker" "proxy") }}
+  - { name: MERIDIAN_WAIT_FOR_ETCD, value: "true" }
+  {{- end }}
   {{- with $values.env }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
