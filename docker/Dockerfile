@@ -26,7 +26,8 @@ RUN groupadd --gid 10650 meridian \
 # A crash prints the stack of every thread; the program that walks it is beside the binary. Registers are left out: what they
 # point at may be a secret.
 ENV SWIFT_BACKTRACE=enable=yes,interactive=no,color=no,threads=all,registers=none,images=mentioned,swift-backtrace=/opt/meridian/swift-backtrace-static \
-  MERIDIAN_DATA=/data
+  MERIDIAN_DATA=/data \
+  MERIDIAN_SETTINGS_FROM_ENV=true
 WORKDIR /data
 VOLUME /data
 EXPOSE 6650 6651 8080

@@ -4,16 +4,24 @@ import contextlib
 import os
 import socket
 
+import pytest
 import requests
 
 from meridian import BINARY, Mesh, Region, eventually, free_ports
 from processes import Processes, run
 
 
+@pytest.fixture(autouse=True)
+def as_in_the_image(monkeypatch):
+    monkeypatch.setenv("MERIDIAN_SETTINGS_FROM_ENV", "true")
+
+
 def test_config_commands_read_the_variables(tmp_path):
     file = tmp_path / "broker.conf"
     file.write_text("webServicePort=81\n")
     assert run("config", "show", "--config", file, "webServicePort", webServicePort="82") == "82\n"
+    on_a_host = {"MERIDIAN_SETTINGS_FROM_ENV": "", "webServicePort": "82"}
+    assert run("config", "show", "--config", file, "webServicePort", **on_a_host) == "81\n"
     assert "hunter2" not in run("config", "show", tokenSecretKey="data:;base64,hunter2")
     assert "environment variable PULSAR_PREFIX_webPort" in run("config", "check", code=1, PULSAR_PREFIX_webPort="1")
 

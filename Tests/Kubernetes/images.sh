@@ -61,7 +61,8 @@ system_layer
 meridian_layer
 pause=$(describe pause '"User": "65535:65535", "Entrypoint": ["/usr/bin/sleep", "infinity"]' system)
 meridian=$(describe meridian '"User": "'"$user"'", "WorkingDir": "/data", "Volumes": {"/data": {}},
-  "Env": ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "MERIDIAN_DATA=/data"],
+  "Env": ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "MERIDIAN_DATA=/data",
+    "MERIDIAN_SETTINGS_FROM_ENV=true"],
   "Entrypoint": ["/opt/meridian/entrypoint.sh"], "Cmd": ["standalone"]' system meridian)
 echo "[$pause, $meridian]" >manifest.json
 tar --create ./*.json ./*.tar --transform 's,^\./,,'

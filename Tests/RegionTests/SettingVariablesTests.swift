@@ -7,7 +7,18 @@ import Testing
   private func broker(_ file: [String: String] = [:], _ environment: [String: String]) throws -> StandaloneConfiguration
   {
     try StandaloneConfiguration(
-      ConfigurationFile(file, from: "broker.conf", role: .broker, variables: SettingVariables(environment)), .broker)
+      ConfigurationFile(file, from: "broker.conf", role: .broker, variables: SettingVariables(inImage(environment))),
+      .broker)
+  }
+
+  private func inImage(_ environment: [String: String]) -> [String: String] {
+    environment.merging(["MERIDIAN_SETTINGS_FROM_ENV": "true"]) { own, _ in own }
+  }
+
+  @Test func outsideTheImageANameNeedsThePrefix() throws {
+    let environment = ["dataDirectory": "/backup", "logLevel": "loud", "PULSAR_PREFIX_clusterName": "us"]
+    #expect(try SettingVariables(environment).names == ["PULSAR_PREFIX_clusterName"])
+    #expect(try ProxyVariables(environment).flags.isEmpty)
   }
 
   private func problem(_ body: () throws -> Any) -> String {
@@ -52,14 +63,14 @@ import Testing
       "http_proxy": "http://proxy:3128", "PULSAR_PORT": "tcp://10.0.0.1:6650", "PULSAR_MEM": "-Xmx1g",
       "BROKER_SERVICE_PORT": "6650", "myOwnVariable": "1", "brokerClient_own": "1",
     ]
-    #expect(try SettingVariables(environment).names.isEmpty)
+    #expect(try SettingVariables(inImage(environment)).names.isEmpty)
     #expect(try SettingVariables(["MERIDIAN_SETTINGS_FROM_ENV": "false", "PULSAR_PREFIX_no": "1"]).names.isEmpty)
   }
 
   @Test func theProxysVariablesBecomeFlags() throws {
     let variables = try ProxyVariables([
       "servicePort": "", "PULSAR_PREFIX_maxConcurrentInboundConnections": "7", "tlsEnabledWithBroker": "true",
-      "haProxyProtocolEnabled": "false", "clusterName": "us",
+      "haProxyProtocolEnabled": "false", "clusterName": "us", "MERIDIAN_SETTINGS_FROM_ENV": "true",
     ])
     #expect(variables.flags == ["--max-connections=7", "--pulsar-port=off", "--tls-with-brokers"])
     #expect(variables.ignored == ["clusterName"])
@@ -70,7 +81,7 @@ import Testing
     ("metadataStoreUrl", "zk://me:hunter2@host"),
   ])
   func theProxyRefusesABadVariable(name: String, value: String) {
-    let text = problem { try ProxyVariables([name: value]) }
+    let text = problem { try ProxyVariables(inImage([name: value])) }
     #expect(text.hasPrefix("environment variable \(name): ") && !text.contains("hunter2"))
   }
 }

@@ -2,6 +2,8 @@ import FoundationEssentials
 import Inputs
 
 /// The settings among environment variables, named as in Pulsar's images: `KEY` or `PULSAR_PREFIX_KEY`.
+///
+/// A plain `KEY` counts only where it is asked for, as the image does: on a host, `dataDirectory` or `logLevel` may belong to a script.
 package struct SettingVariables: Sendable {
   struct Variable: Sendable {
     let name: String
@@ -36,7 +38,9 @@ package struct SettingVariables: Sendable {
     for (name, text) in environment.sorted(by: { $0.key < $1.key }) {
       if name.hasPrefix(Self.prefix) {
         prefixed.append(Variable(name: name, key: String(name.dropFirst(Self.prefix.count)), text: text))
-      } else if Self.isCamelCase(name), otherKeys.contains(name) || KeyClassification.all.contains(name) {
+      } else if !choice.isEmpty, Self.isCamelCase(name),
+        otherKeys.contains(name) || KeyClassification.all.contains(name)
+      {
         plain.append(Variable(name: name, key: name, text: text))
       }
     }
