@@ -21,7 +21,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         status, answer = 401, {}
-        if self.headers["Authorization"] == "Bearer pod":
+        if self.command == "PATCH" and self.headers["Content-Type"] != "application/merge-patch+json":
+            status = 415
+        elif self.headers["Authorization"] == "Bearer pod":
             status, answer = self.server.answer(self.command, self.path, json.loads(body or "{}"))
         text = json.dumps(answer).encode()
         self.send_response(status)
@@ -29,7 +31,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text)
 
-    do_GET = do_POST = do_PUT = handle_any
+    do_GET = do_POST = do_PUT = do_PATCH = handle_any
 
     def log_message(self, *_):
         pass
@@ -48,11 +50,16 @@ class API(http.server.ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, server_side=True)
 
     def answer(self, method, path, body):
-        key = path.removeprefix("/api/v1/").removeprefix("namespaces/ns/")
+        key = path.removeprefix("/api/v1/").removeprefix("/apis/apps/v1/").removeprefix("namespaces/ns/")
         if method == "GET":
             return (200, self.objects[key]) if key in self.objects else (404, {"reason": "NotFound"})
         if self.failures:
             return self.failures.pop(0), {"message": "not now"}
+        if method == "PATCH":
+            if key not in self.objects:
+                return 404, {"reason": "NotFound"}
+            self.objects[key]["metadata"] |= body["metadata"]
+            return 200, self.objects[key]
         if method == "POST":
             key += "/" + body["metadata"]["name"]
         version = self.objects.get(key, {"metadata": {}})["metadata"].get("resourceVersion")
@@ -156,6 +163,34 @@ def test_a_zone_becomes_the_rack(api, tmp_path):
         shown = json.loads(run("config", "show", "--role=bookie", "--config", output, "--json"))
         assert (shown["bookiePort"], shown["networkLocation"]) == ("3182", rack)
     assert "not found" in api.cli("rack", "--node=c", "--config", source, "--output", output, code=1)
+
+
+def approve(api, replicas, *flags, code=0):
+    """Runs the hook while the region is down, and returns the number that the StatefulSet may have."""
+    own = ["--config-map=p-state", "--prefix=p-bookie", f"--replicas={replicas}", "--annotate"]
+    api.cli("bookies", *own, f"--admin-url=http://127.0.0.1:{free_ports(1)[0]}", *flags, code=code)
+    metadata = api.objects.get("statefulsets/p-bookie", {}).get("metadata", {})
+    return metadata.get("annotations", {}).get("meridian.io/bookies")
+
+
+def test_only_a_safe_number_of_bookies_is_approved(api):
+    assert approve(api, 4) is None
+    api.objects["statefulsets/p-bookie"] = {"metadata": {}, "spec": {"replicas": 4}}
+    assert approve(api, 4, "--finish") == "4"
+    assert approve(api, 5) == "5"
+    assert approve(api, 3, code=1) == "5"
+    assert approve(api, 3, "--finish") == "5"
+    api.failures = [403]
+    assert approve(api, 5, code=1) == "5"
+
+
+def test_running_bookies_count_without_a_record(api):
+    api.objects["statefulsets/p-bookie"] = {"metadata": {}, "spec": {"replicas": 5}}
+    assert approve(api, 4, code=1) is None
+    assert api.state == {"bookies": "5"}
+    # An upgrade that failed after it had emptied the last bookie can be repeated.
+    api.state.update(bookies="4", retiredBookies="4")
+    assert approve(api, 4) == "4"
 
 
 def test_bookies_are_emptied_before_they_leave_and_can_return(api, tmp_path):

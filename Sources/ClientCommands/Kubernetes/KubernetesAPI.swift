@@ -51,13 +51,21 @@ struct KubernetesAPI {
 
   /// Sets an annotation of a StatefulSet in the pod's namespace, if the StatefulSet exists.
   func annotate(statefulSet name: String, _ key: String, _ value: String) async throws {
-    let path: String =
-      "/apis/apps/v1/namespaces/\(AdminSession.escape(namespace))/statefulsets/\(AdminSession.escape(name))"
+    let path: String = path(ofStatefulSet: name)
     let patch: JSONValue = .object(["metadata": .object(["annotations": .object([key: .string(value)])])])
     let (status, body) = try await send("PATCH", path, JSON.encode(patch))
     guard status == 200 || status == 404 && body["reason"] == .string("NotFound") else {
       throw Self.failure("PATCH", path, status, body)
     }
+  }
+
+  /// The number of pods that a StatefulSet in the pod's namespace is set to; 0 if there is none.
+  func replicas(ofStatefulSet name: String) async throws -> Int {
+    Int(try await get(path(ofStatefulSet: name))?["spec"]["replicas"].integerValue ?? 0)
+  }
+
+  private func path(ofStatefulSet name: String) -> String {
+    "/apis/apps/v1/namespaces/\(AdminSession.escape(namespace))/statefulsets/\(AdminSession.escape(name))"
   }
 
   private static func failure(_ method: String, _ path: String, _ status: Int, _ body: JSONValue) -> CommandFailure {

@@ -43,10 +43,15 @@ struct KubernetesBookiesCommand: AsyncParsableCommand {
   }
 
   private func prepare(_ record: KubernetesRecord) async throws {
+    // The ConfigMap may have been deleted, or the StatefulSet scaled up without this command.
+    let running: Int = min(try await record.api.replicas(ofStatefulSet: prefix), Self.counts.upperBound)
     let stored: KubernetesRecord.Values = try await record.update { values in
-      values[text: Self.countKey] = "\(max(replicas, try Self.count(in: values, record) ?? 0))"
+      let retired: Set<Int> = Self.retired(in: values)
+      let serving: Int = (0..<max(0, running)).last { !retired.contains($0) }.map { $0 + 1 } ?? 0
+      values[text: Self.countKey] = "\(max(replicas, serving, try Self.count(in: values, record) ?? 0))"
     }
     guard let before = try Self.count(in: stored, record), before > replicas else { return }
+    print("going from \(before) to \(replicas) bookies requires a running region; otherwise keep \(before)")
     try await withRetirement { try await shrink(from: before, record, $0) }
     print("no ledger needs the bookies from \(id(replicas)) on")
   }

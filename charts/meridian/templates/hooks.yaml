@@ -10,7 +10,7 @@ The Secrets and the ConfigMap NAME-state are not part of the release, so they ar
 {{- $after := "post-install,post-upgrade,post-rollback" }}
 {{- $stateRule := printf `- { apiGroups: [""], resources: [configmaps], verbs: [get, update], resourceNames: [%s-state] }` $name }}
 {{- if $isCluster }}
-  {{- $stateRule = printf "%s\n- { apiGroups: [apps], resources: [statefulsets], verbs: [patch], resourceNames: [%s-bookie] }" $stateRule $name }}
+  {{- $stateRule = printf "%s\n- { apiGroups: [apps], resources: [statefulsets], verbs: [get, patch], resourceNames: [%s-bookie] }" $stateRule $name }}
 {{- end }}
 {{- $rules := list $stateRule `- { apiGroups: [""], resources: [configmaps], verbs: [create] }` }}
 {{- if $generates }}

@@ -23,9 +23,11 @@ spec:
   variables:
     - name: wanted
       expression: object.spec.?replicas.orValue(0)
+    # `kubectl scale` shows no annotations. It may only restart stopped bookies, because a refused upgrade still changes this policy.
     - name: approved
       expression: >-
-        request.?subResource.orValue('') == 'scale' ? '{{ int .Values.bookie.replicas }}' :
+        request.?subResource.orValue('') == 'scale' ?
+        (oldObject.spec.?replicas.orValue(0) == 0 ? '{{ int .Values.bookie.replicas }}' : '') :
         oldObject.metadata.?annotations[?'meridian.io/bookies'].orValue('')
   validations:
     # Stopping all bookies is maintenance, and abandons no ledger.
