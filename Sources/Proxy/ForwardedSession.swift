@@ -10,6 +10,8 @@ final class ForwardedSession: ConnectionOwner, @unchecked Sendable {
   private enum Phase { case greeting, connecting, passing, closed }
 
   private static let patience: TimeAmount = .seconds(5)
+  /// How long a slow reader may take for the last bytes.
+  private static let linger: TimeAmount = .seconds(30)
 
   private let service: ProxyService
   private let client: Connection
@@ -54,7 +56,7 @@ final class ForwardedSession: ConnectionOwner, @unchecked Sendable {
     // The last bytes are still on their way.
     other.closeOutput()
     other.resumeReading()
-    timer = client.eventLoop.scheduleTask(in: Self.patience) { other.close() }
+    timer = client.eventLoop.scheduleTask(in: Self.linger) { other.close() }
   }
 
   private func other(_ connection: Connection) -> Connection? { connection === client ? target : client }

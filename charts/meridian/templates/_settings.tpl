@@ -77,6 +77,8 @@ defaults:
   {{- include "meridian.metadataDefaults" . | nindent 2 }}
   publicServiceUrls: {{ include "meridian.publicURLs" . }}
   metadataStoreSessionTimeoutMillis: 10000
+  # All clients and links have a proxy's address here. The proxies limit each client.
+  maxTlsHandshakesPerSecondPerIp: 0
   # Below the smallest number of bookies, because recovering a ledger can need a spare one.
   managedLedgerDefaultEnsembleSize: 2
   bookkeeperTLSClientAuthentication: true
