@@ -36,6 +36,14 @@ mount_cgroups() {
   done </proc/self/cgroup
 }
 
+mount_unified_cgroup() {
+  local controller
+  # The kernel refuses to mount a file system directly over itself.
+  mount -t tmpfs tmpfs /sys/fs/cgroup
+  mount -t cgroup2 cgroup2 /sys/fs/cgroup
+  for controller in $(</sys/fs/cgroup/cgroup.controllers); do echo "+$controller" >/sys/fs/cgroup/cgroup.subtree_control; done
+}
+
 shadow() { # file: gives the node its own copy
   local copy=/run/node/${1//\//_}
   cat "$1" >"$copy"
@@ -43,7 +51,7 @@ shadow() { # file: gives the node its own copy
 }
 
 isolate() {
-  mount_cgroups
+  if [ -f /sys/fs/cgroup/cgroup.controllers ]; then mount_unified_cgroup; else mount_cgroups; fi
   for directory in /run /var/lib /var/log; do mount -t tmpfs tmpfs $directory; done
   mkdir /run/node
   # No namespace covers these settings, and the kubelet writes them when it starts.

@@ -51,6 +51,24 @@ create_cgroups() {
   done </proc/self/cgroup
 }
 
+# With cgroup v2, a cgroup that has processes cannot pass controllers on. The node's goes below the nearest one that does.
+create_unified_cgroup() {
+  local parent
+  parent=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
+  until passes_controllers "$parent"; do
+    [ "${parent%/}" != /sys/fs/cgroup ] ||
+      fail "no cgroup passes on the cpu, cpuset, memory and pids controllers: enable them in /sys/fs/cgroup/cgroup.subtree_control"
+    parent=$(dirname "$parent")
+  done
+  mkdir "$parent/meridian-node-$$"
+  cgroups+=("$parent/meridian-node-$$")
+}
+
+passes_controllers() { # cgroup
+  local controller
+  for controller in cpu cpuset memory pids; do grep -qw $controller "$1/cgroup.subtree_control" || return 1; done
+}
+
 # The process with ID 1 in the node. The kernel ends all the others with it.
 first_process() {
   local parent
@@ -73,7 +91,6 @@ clean_up() {
 run() {
   [ "$(id -u)" -eq 0 ] || fail "a node needs root"
   [ -x "$KUBERNETES_DIR/env/bin/kubelet" ] || fail "no programs in $KUBERNETES_DIR: run $here/programs.sh node"
-  [ ! -f /sys/fs/cgroup/cgroup.controllers ] || fail "this host has cgroup v2: the node needs cgroup v1"
   local binary
   binary=$(realpath -m "${MERIDIAN_BIN:-$here/../../.build/release/meridian}")
   [ -x "$binary" ] || fail "no binary at $binary: run make build, or set MERIDIAN_BIN"
@@ -88,11 +105,20 @@ run() {
   trap 'exit 130' INT TERM HUP
   link_programs "$binary"
   set_environment
-  create_cgroups
+  local enter=() own=(--cgroup)
+  if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
+    create_unified_cgroup
+    # The root of the cgroup namespace must be empty to pass controllers on, so its first process moves to a leaf.
+    mkdir "${cgroups[0]}/node"
+    # shellcheck disable=SC2016 # The inner shell expands these.
+    enter=(unshare --cgroup bash -c 'echo 0 >"$0" && exec "$@"' "${cgroups[0]}/node/cgroup.procs") own=()
+  else
+    create_cgroups
+  fi
   (
     echo $BASHPID >"$NODE_DIR/pid"
     for cgroup in "${cgroups[@]}"; do echo 0 >"$cgroup/cgroup.procs"; done
-    exec setpriv --pdeathsig KILL unshare --net --mount --propagation private --cgroup --uts --ipc \
+    exec setpriv --pdeathsig KILL "${enter[@]}" unshare --net --mount --propagation private "${own[@]}" --uts --ipc \
       --pid --fork --kill-child --mount-proc "$here/boot.sh" "$@"
   ) <&0 9>&- &
   wait $!
