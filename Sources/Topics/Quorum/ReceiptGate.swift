@@ -50,6 +50,9 @@ struct ReceiptGate: Sendable {
   /// Entries of an earlier owner that are not known to be safe, and the part of its log that is still to be read.
   private var inherited: Deque<Entry> = []
   private var unread: (after: Position, through: Position)?
+  /// The end of a log that had local entries and no record, until the standbys are known to have passed it. An earlier
+  /// owner may have held receipts for any of those entries.
+  private var unrecorded: Position?
   /// Acknowledged within the maximum lag, and not safe yet.
   private var atRisk: Deque<Entry> = []
   private var held: Deque<Entry> = []
@@ -73,6 +76,7 @@ struct ReceiptGate: Sendable {
     settled = hasLocalEntries ? saved?.settled ?? head : head
     createdAt = now
     if settled < head { unread = (settled, head) }
+    if hasLocalEntries, saved == nil { unrecorded = head }
   }
 
   var heldCount: Int { held.count }
@@ -80,10 +84,13 @@ struct ReceiptGate: Sendable {
   /// Since when receipts are held; nil if none are.
   var holdingSince: NIODeadline? { isInheriting ? createdAt : held.first?.since }
   private var isInheriting: Bool { unread != nil || !inherited.isEmpty }
+  /// Whether one inherited entry stands in for the whole unrecorded log.
+  private var awaitsUnrecorded: Bool { unrecorded != nil && !inherited.isEmpty }
 
   /// What to save; nil until a quorum is in force.
   var record: QuorumRecord? {
-    activation.established.map { QuorumRecord(quorum: $0, settled: settled, starts: copies.starts, failures: failures) }
+    guard !awaitsUnrecorded, let quorum = activation.established else { return nil }
+    return QuorumRecord(quorum: quorum, settled: settled, starts: copies.starts, failures: failures)
   }
 
   /// The regions that keep receipts held, or the quorum from taking effect.
@@ -119,6 +126,12 @@ struct ReceiptGate: Sendable {
     let before: [String] = copies.fence?.permit?.awaited ?? []
     if fence?.permit?.awaited.allSatisfy(before.contains) == false { awaitingSince = now }
     copies.fence = fence
+    guard let unrecorded else { return }
+    if fence?.permit == nil {
+      inherited = []
+    } else if inherited.isEmpty, activation.established == nil {
+      inherited.append(Entry(kind: .answer, position: unrecorded, sender: Sender("")))
+    }
   }
 
   /// - Parameter head: the end of the log. Every local entry up to it has been passed to ``hold(_:now:)``.
@@ -173,6 +186,8 @@ struct ReceiptGate: Sendable {
       settled = entry.position
       if inherited.popFirst() == nil {
         atRisk.removeFirst()
+      } else if unrecorded != nil {
+        unrecorded = nil
       } else {
         _ = conclude(entry, fate == .safe ? .release : .fail)
       }

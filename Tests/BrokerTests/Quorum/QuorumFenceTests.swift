@@ -165,4 +165,21 @@ private final class FencedGate {
     bench.gate.apply(QuorumFence(NamespaceLease.Terms(needsLease: false)), now: bench.now)
     #expect(bench.verdicts() == "+")
   }
+
+  @Test func aResendWaitsForALogThatHasNoRecord() {
+    let bench = FencedGate(head: 9)
+    bench.permit(["eu"])
+    #expect(bench.resend() + bench.confirm("eu", 8) + bench.confirm("eu", 9, promised: 4) == "")
+    #expect(bench.gate.holdsMessages(of: .init("q")) && bench.gate.record == nil)
+    #expect(bench.confirm("eu", 9) == "+")
+    #expect(!bench.gate.holdsMessages(of: .init("q")) && bench.gate.record?.settled == at(9))
+  }
+
+  @Test func aLogWithoutARecordHoldsNothingOutsideTheHolder() {
+    let bench = FencedGate(head: 9)
+    #expect(bench.gate.holdingSince == nil)
+    bench.permit(["eu"])
+    bench.gate.apply(QuorumFence(NamespaceLease.Terms(needsLease: false)), now: bench.now)
+    #expect(bench.resend() == "+" && bench.gate.holdingSince == nil)
+  }
 }
