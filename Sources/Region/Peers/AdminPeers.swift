@@ -38,7 +38,8 @@ package struct AdminPeers: BrokerPeers {
       case .names, .stats, .loan: .seconds(5)
       case .topic: .seconds(30)
       case .elector(let request): request.timeout
-      case .failover(_, .settle), .failover(_, .facts), .refill, .standbys, .refreshLease: .seconds(15)
+      case .failover(_, .settle), .failover(_, .facts), .refill, .refreshLease: .seconds(15)
+      case .standbys: StandbyQuestion.longestWait
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }
     return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }

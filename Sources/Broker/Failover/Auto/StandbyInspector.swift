@@ -109,11 +109,11 @@ struct StandbyInspector: Sendable {
     let holdings: [NamespaceName: BundleOwnership.Holding]? = broker.ownership?.holdings
     let listed: Set<NamespaceName> = Set(wanted.keys.filter { broker.indexer.currentListing(of: $0) != nil })
     // Before and after the index is read, because topics move between it and the directory.
-    var names: Set<TopicName> = Set(broker.directory.present)
+    var names: Set<TopicName> = Set(wanted.keys.flatMap(broker.directory.present(in:)))
     var findings: StandbyFindings = objections(to: standbys)
-    names.formUnion(broker.directory.present)
+    names.formUnion(wanted.keys.flatMap(broker.directory.present(in:)))
     var work: [(name: TopicName, standby: Standby)] = []
-    for name in names.filter({ $0.isPersistent && wanted[$0.namespace] != nil }).sorted() {
+    for name in names.filter({ $0.isPersistent }).sorted() {
       for standby in wanted[name.namespace] ?? [] where findings.obstacles[standby] == nil {
         work.append((name, standby))
       }

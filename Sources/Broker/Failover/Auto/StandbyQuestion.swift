@@ -9,6 +9,9 @@ package enum StandbyQuestion: Codable, Sendable {
   case hold(standbys: [Standby])
   /// Returns when these standbys have all that the broker's topics store now.
   case catchUp(standbys: [Standby])
+
+  /// How long a broker may take to answer.
+  package static let longestWait: Duration = .seconds(60)
 }
 
 /// The answer of one or more brokers to a ``StandbyQuestion``.

@@ -13,14 +13,14 @@ final class StandbyWatch: Sendable {
     var permitVersion: ElectionTicket?
     /// The standbys to which the policies of this revision send nothing, or only through relays.
     var cutOff: (revision: UInt64, standbys: Set<Standby>)?
-    /// The catch-ups that are waiting to start. The elector repeats one until it has succeeded.
-    var tickets: [Standby: ElectionTicket] = [:]
+    /// The elector repeats a catch-up until it has succeeded.
+    var catchUps: CatchUpQueue<ElectionTicket> = CatchUpQueue()
     var explainedAt: [Standby: NIODeadline] = [:]
   }
 
   private static let interval: Duration = .seconds(1)
   private static let surveyTimeout: TimeAmount = .seconds(2)
-  private static let catchUpTimeout: TimeAmount = .seconds(60)
+  private static let catchUpTimeout: TimeAmount = TimeAmount(StandbyQuestion.longestWait)
   private static let explanationInterval: TimeAmount = .seconds(60)
 
   private let broker: Broker
@@ -40,7 +40,7 @@ final class StandbyWatch: Sendable {
     }
     broker.elector.handleTasks { [weak self] namespace, task in
       guard let self, case .catchUp(let region, let ticket) = task else { return }
-      state.withLockedValue { $0.tickets[Standby(namespace: namespace, region: region)] = ticket }
+      state.withLockedValue { $0.catchUps.add(ticket, for: Standby(namespace: namespace, region: region)) }
       changes.signal()
     }
   }
@@ -55,8 +55,15 @@ final class StandbyWatch: Sendable {
     }
     // A slow catch-up must not delay the report of a stall.
     let catchUps: Task<Void, Never> = Task(on: loop) { [self] in
-      while await waitUntil({ !$0.tickets.isEmpty }) {
-        await catchUp(state.withLockedValue { exchange(&$0.tickets, with: [:]) })
+      await withDiscardingTaskGroup { group in
+        while await waitUntil({ $0.catchUps.hasNext }) {
+          guard let (standby, ticket) = state.withLockedValue({ $0.catchUps.next() }) else { continue }
+          group.addTask {
+            await self.catchUp(standby, ticket)
+            self.state.withLockedValue { $0.catchUps.finish(standby) }
+            self.changes.signal()
+          }
+        }
       }
     }
     return [surveys, catchUps]
@@ -115,26 +122,20 @@ final class StandbyWatch: Sendable {
 
   // MARK: Catching up
 
-  private func catchUp(_ tickets: [Standby: ElectionTicket]) async {
-    var standbys: [Standby] = tickets.keys.sorted()
+  private func catchUp(_ standby: Standby, _ ticket: ElectionTicket) async {
+    let one: [Standby] = [standby]
     // Topics move, so no broker takes its marks while another one may still send receipts without the standby.
-    let holds: StandbyFindings = await askAll(.hold(standbys: standbys), about: standbys, within: Self.catchUpTimeout)
-    standbys = unopposed(standbys, holds)
-    guard !standbys.isEmpty else { return }
-    var findings: StandbyFindings = await askAll(
-      .catchUp(standbys: standbys), about: standbys, within: Self.catchUpTimeout)
-    for standby in standbys where findings.obstacles[standby] == nil {
-      do {
-        try await requireCover(of: standby.namespace, by: findings.ranges[standby.namespace] ?? [])
-      } catch {
-        findings.object(to: standby, "\(error)")
-      }
+    let holds: StandbyFindings = await askAll(.hold(standbys: one), about: one, within: Self.catchUpTimeout)
+    guard !unopposed(one, holds).isEmpty else { return }
+    let findings: StandbyFindings = await askAll(.catchUp(standbys: one), about: one, within: Self.catchUpTimeout)
+    guard !unopposed(one, findings).isEmpty else { return }
+    do {
+      try await requireCover(of: standby.namespace, by: findings.ranges[standby.namespace] ?? [])
+    } catch {
+      return explain(standby, "\(error)")
     }
-    for standby in unopposed(standbys, findings) {
-      guard let ticket = tickets[standby] else { continue }
-      await broker.elector.report(.caughtUp(standby: standby.region, ticket), in: standby.namespace)
-      state.withLockedValue { $0.explainedAt[standby] = nil }
-    }
+    await broker.elector.report(.caughtUp(standby: standby.region, ticket), in: standby.namespace)
+    state.withLockedValue { $0.explainedAt[standby] = nil }
   }
 
   /// Throws if a stored topic lies outside the ranges.
