@@ -111,4 +111,22 @@ import Testing
     let relayed = try RegionStatus(decoding: status.encoded())
     #expect(relayed.isTruncated && relayed.votes?.first?.namespace == "a/n999")
   }
+
+  @Test func aHoldIsNeverOK() {
+    let address = BrokerAddress(ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://us:6650"))
+    let home = NamespaceHome().activating("us", at: address, lost: ["eu"], holds: true, nowMs: 1)
+    expect(.warning, "messages of eu are held", statuses { $0.home = home })
+  }
+
+  @Test func anEligibleStandbyIsNoPromiseWhileLossIsAllowed() {
+    expect(.ok, "eu is eligible, allows loss", statuses { $0.policy.allowsLoss = true })
+  }
+
+  @Test func theElectionOfAHeldRegionSaysThatTheHoldEnds() {
+    func endsHold(_ decision: ElectionDecision, isHeld: Bool) -> Bool {
+      AutoFailoverState.Decision(decision, atMs: 0, isHeld: isHeld).text.hasSuffix("ends the hold on its messages")
+    }
+    #expect(endsHold(.elected(term: 4, .silence), isHeld: true))
+    #expect(!endsHold(.elected(term: 4, .silence), isHeld: false) && !endsHold(.steppedDown(term: 4), isHeld: true))
+  }
 }

@@ -13,8 +13,10 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
     /// Nil unless the decision is about a move.
     package var cause: ElectionCause?
 
-    package init(_ decision: ElectionDecision, atMs: Int64) {
+    /// - Parameter isHeld: whether the other regions hold back this voter's late messages.
+    package init(_ decision: ElectionDecision, atMs: Int64, isHeld: Bool = false) {
       (self.atMs, kind, text, cause) = (atMs, decision.kind, decision.description, decision.cause)
+      if isHeld, case .elected = decision { text += "; this ends the hold on its messages" }
     }
   }
 

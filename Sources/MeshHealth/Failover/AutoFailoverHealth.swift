@@ -76,6 +76,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     let standbys: String = eligibleStandbys.isEmpty ? "no standby" : eligibleStandbys.joined(separator: " and ")
     return "\(mode == .off ? "turning off" : mode.rawValue), \(activeRegion) is active, "
       + "\(standbys) \(eligibleStandbys.count > 1 ? "are" : "is") eligible"
+      + (latest.policy.allowsLoss ? ", allows loss" : "")
   }
 
   var findings: [Finding] {
@@ -134,6 +135,12 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
         finding(
           .warning, "no standby is eligible, so the loss of \(activeRegion) would cause no failover",
           remedy: "A standby becomes eligible when it has caught up. Repair its link, or accept its gaps."))
+    }
+    if let held = latest.heldRegions?.joined(separator: " and ") {
+      all.append(
+        finding(
+          .warning, "messages of \(held) are held, and electing \(held) would end the hold",
+          remedy: "Deliver or discard them: `meridian failover divergence \(namespace)`."))
     }
     if let seconds = reports.map(\.dampedSeconds).max(), seconds > 0 {
       all.append(

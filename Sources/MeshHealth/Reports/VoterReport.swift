@@ -1,3 +1,4 @@
+import Catalog
 import Election
 import Failover
 
@@ -38,6 +39,8 @@ package struct VoterReport: Codable, Sendable, Equatable {
   let isLive: Bool
   let isDisabled: Bool
   let isVoteLost: Bool?
+  /// The regions whose late messages are held; nil for none.
+  let heldRegions: [String]?
 
   package init(_ state: AutoFailoverState, isLive: Bool = true, nowMs: Int64) {
     func age(_ atMs: Int64) -> Double { max(0, Double(nowMs) - Double(atMs)) / 1000 }
@@ -46,6 +49,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     (silentVoters, lacksLease) = (state.silentVoters, isLive && state.lacksLease)
     (self.isLive, isDisabled, dampedSeconds) = (isLive, state.isDisabled, Double(state.dampedForMs / 1000))
     isVoteLost = state.isVoteLost
+    heldRegions = state.home.heldRegions.isEmpty ? nil : state.home.heldRegions
     takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }
     decisions = state.decisions.suffix(Self.keptDecisions)
       .map { Decision(atMs: $0.atMs, ageSeconds: age($0.atMs), kind: $0.kind, text: $0.text, cause: $0.cause) }
@@ -56,7 +60,9 @@ package struct VoterReport: Codable, Sendable, Equatable {
   var urgency: Int {
     if isDisabled { return 0 }
     if lacksLease || takeover != nil || isVoteLost == true { return 4 }
-    if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 { return 3 }
+    if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 || heldRegions != nil {
+      return 3
+    }
     return decisions.contains { ["observed", "withheld"].contains($0.kind) } ? 2 : 1
   }
 }

@@ -1,3 +1,4 @@
+import Catalog
 import Election
 import Failover
 import MeshHealth
@@ -60,6 +61,9 @@ extension AutoFailoverStatus {
     if latest.lacksLease { notes.append("\(active) has no lease, so it serves no clients.") }
     if latest.eligibleStandbys.isEmpty {
       notes.append("No standby is eligible, so the loss of \(active) would cause no failover.")
+    }
+    for region in latest.home.heldRegions {
+      notes.append("Messages of \(region) are held. Electing \(region) would end the hold.")
     }
     if let damped = voters.values.map(\.dampedForMs).max(), damped > 0 {
       notes.append("The next automatic failover is possible in \(Humanize.seconds(Double(damped) / 1000)).")

@@ -38,8 +38,9 @@ package final class DecisionJournal: Sendable {
     state.withLockedValue { $0.decisions[namespace] ?? [] }
   }
 
-  func add(_ decision: ElectionDecision, in namespace: NamespaceName) {
-    let entry: AutoFailoverState.Decision = AutoFailoverState.Decision(decision, atMs: WallClock.nowMs())
+  func add(_ decision: ElectionDecision, in namespace: NamespaceName, isHeld: Bool = false) {
+    let entry: AutoFailoverState.Decision = AutoFailoverState.Decision(
+      decision, atMs: WallClock.nowMs(), isHeld: isHeld)
     change(namespace) { Array((($0 ?? []) + [entry]).suffix(Self.length)) }
   }
 

@@ -189,10 +189,12 @@ final class ElectorRunner: @unchecked Sendable {
 
   private func record(_ decision: ElectionDecision, in namespace: NamespaceName) {
     parts.board.announce(decision, in: namespace)
-    guard decision != .forgotten, parts.context.votes.vote(of: namespace) != nil else {
+    guard decision != .forgotten, let vote = parts.context.votes.vote(of: namespace) else {
       return journal.remove(namespace)
     }
-    journal.add(decision, in: namespace)
+    let isHeld: Bool =
+      vote.mandate.needsLease && vote.mandate.home.heldRegions.contains(parts.context.policies.localCluster)
+    journal.add(decision, in: namespace, isHeld: isHeld)
   }
 
   private func enqueue(_ write: Write) {
