@@ -140,6 +140,8 @@ package final class TopicProvider: Sendable {
     let revision = resolver.policyRevision
     let namespace = try await resolver.namespacePolicies(name.namespace)
     try context.ownership?.require(name)
+    // Topics do not outlive a session, so none confirms entries with a term from before it.
+    if let session = context.ownership?.session { try await context.votes.refresh(name.namespace, oncePer: session) }
     let record = try await catalog.requireExistence(
       name, namespace, createIfMissing: createIfMissing, isReplicator: isReplicator)
     let effective = try await resolver.effectivePolicies(name, namespace)

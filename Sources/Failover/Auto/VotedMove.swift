@@ -84,7 +84,7 @@ struct VotedMove: Sendable {
     return state.home.region == target && state.home.transition == nil ? nil : "a failover is still in progress"
   }
 
-  /// A later automatic failover must not use the options of a command that was refused.
+  /// A takeover that is under way must not use the options of a command that was refused.
   private func giveUp(_ error: FailoverError) async -> FailoverError {
     _ = try? await give(AutoFailoverOrder(.prepare), to: target)
     return error

@@ -52,9 +52,10 @@ package struct AutoFailover: Sendable {
       try await LeaseMarks(broker: broker).remove(in: namespace)
       command = .forget
     case .prepare:
-      guard try await broker.context.votes.refresh(namespace) != nil else { return .notEnabled }
+      guard let vote = try await broker.context.votes.refresh(namespace) else { return .notEnabled }
       guard !isWitness else { return .notStandby }
-      try await TakeoverOptions(order, in: local).store(of: namespace, in: broker.context)
+      try await TakeoverOptions(order, in: local, during: vote.mandate.version.term)
+        .store(of: namespace, in: broker.context)
       return nil
     }
     let decision: ElectionDecision = try await broker.elector.command(command, in: namespace)

@@ -34,6 +34,7 @@ struct FailoverCallReceiver: Sendable {
   {
     switch call {
     case .state: return try await broker.failover.state(of: namespace)
+    case .mandate: return broker.context.votes.vote(of: namespace)?.mandate
     case .fence(let term): return try await broker.failover.fence(term, in: namespace)
     case .decide(let decision):
       try requireInRange(decision.home)

@@ -7,6 +7,7 @@ import LinkWire
 /// The body of a ``LinkFailover``. The names are on the wire: keep them.
 enum FailoverCall: Codable, Sendable {
   case state
+  case mandate
   case fence(term: Term)
   case decide(decision: FailoverDecision)
   case settle(home: NamespaceHome)
@@ -27,6 +28,9 @@ struct LinkedRegion: TakeoverSite, RefillSite {
   var refill: (any RefillSite)? { self }
 
   func state(of namespace: NamespaceName) async throws -> FailoverState { try await ask(.state, namespace) }
+
+  /// Throws unless the namespace needs a lease, and this region is one of its voters.
+  func mandate(of namespace: NamespaceName) async throws -> NamespaceMandate { try await ask(.mandate, namespace) }
 
   func fence(_ term: Term, in namespace: NamespaceName) async throws -> FailoverState {
     try await ask(.fence(term: term), namespace)

@@ -88,7 +88,8 @@ final class Promotions: Sendable {
     guard mandate.needsLease, var run = TakeoverRun(namespace, mandate, own: broker.failover, others: others) else {
       return await broker.elector.report(.promoted(term: term, broker.resolver.home(of: namespace)), in: namespace)
     }
-    let options: TakeoverOptions? = try await TakeoverOptions.read(of: namespace, in: broker.context)
+    let stored: TakeoverOptions? = try await TakeoverOptions.read(of: namespace, in: broker.context)
+    let options: TakeoverOptions? = stored?.apply(to: mandate) == true ? stored : nil
     (run.holds, run.acceptsLoss, run.address) = (options?.holds == true, options?.acceptsLoss == true, options?.address)
     let decision: FailoverDecision = try await run.run(
       sources: sources, silent: broker.elector.view?.silentVoters ?? [])
@@ -99,7 +100,7 @@ final class Promotions: Sendable {
       throw BrokerError.notReady("the failover record has changed meanwhile")
     }
     await broker.elector.report(.promoted(term: term, home), in: namespace)
-    guard options != nil else { return }
+    guard stored != nil else { return }
     await broker.context.logger.attempt("remove the options of the failover of \(namespace)") {
       try await TakeoverOptions.remove(of: namespace, in: broker.context)
     }

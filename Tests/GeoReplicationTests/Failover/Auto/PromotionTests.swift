@@ -121,4 +121,56 @@ import Testing
       #expect(region.broker.resolver.home(of: namespace) == home)
     }
   }
+
+  @Test func anAutomaticTakeoverIgnoresTheOptionsOfAnInterruptedCommand() async throws {
+    try await withVoters { mesh in
+      var order = AutoFailoverOrder(.prepare)
+      (order.holds, order.acceptsLoss) = (true, true)
+      #expect(try await mesh["eu"].broker.autoFailover.obey(order, in: mesh.namespace).refusal == nil)
+      try await mesh.kill("us")
+      await waitUntilServing("eu", in: mesh)
+      #expect(mesh["eu"].broker.resolver.home(of: mesh.namespace).takeover?.lateMessages == .deliver)
+    }
+  }
+
+  @Test(arguments: [ElectionCause.silence, .sickness, .reelection, .planned, .operatorOrder, .operatorAcceptsLoss])
+  func optionsApplyToAnOrderedTakeoverOrOneUnderWay(cause: ElectionCause) throws {
+    let mandate = try MandateSketch.won(MandateSketch.pair, .init(cause: cause)).vote().mandate
+    func applies(during term: Term) throws -> Bool {
+      try TakeoverOptions(AutoFailoverOrder(.prepare), in: "eu", during: term).apply(to: mandate)
+    }
+    #expect(try applies(during: 3) == [.planned, .operatorOrder, .operatorAcceptsLoss].contains(cause))
+    #expect(try applies(during: 6))
+    #expect(try !applies(during: 9))
+  }
+
+  @Test func aRebuiltHolderLearnsThatItNeedsALease() async throws {
+    try await withVoters { mesh in
+      // Nobody sends claims to the holder.
+      let broker = mesh["us"].broker
+      try await broker.context.metadata.delete(VoteKeys.key(of: mesh.namespace))
+      try await broker.votes.refresh(mesh.namespace)
+      try await VoteInquiry(broker: broker).learn(about: [mesh.namespace])
+      #expect(broker.votes.vote(of: mesh.namespace)?.isLost == true)
+      #expect(!broker.leases.lease(of: mesh.namespace).isHeld)
+    }
+  }
+
+  @Test func aVoteIsReadAgainOnceInEachSession() async throws {
+    try await withVoters { mesh in
+      // Nothing follows the store for these votes.
+      let (context, key) = (mesh["eu"].broker.context, VoteKeys.key(of: mesh.namespace))
+      let votes = StoredVotes(of: "eu", in: context.metadata, logger: context.logger)
+      try await votes.refresh(mesh.namespace, oncePer: "first")
+      #expect(votes.isEmpty)
+      let old = try #require(try await votes.refresh(mesh.namespace))
+      try await votes.refresh(mesh.namespace, oncePer: "first")
+      _ = try await coordinator(mesh).run(to: "eu")
+      #expect(try await context.metadata.get(key)?.version != votes.version(of: mesh.namespace))
+      try await votes.refresh(mesh.namespace, oncePer: "first")
+      #expect(votes.vote(of: mesh.namespace)?.promised == old.promised)
+      try await votes.refresh(mesh.namespace, oncePer: "second")
+      #expect(votes.vote(of: mesh.namespace)?.promised ?? 0 > old.promised)
+    }
+  }
 }

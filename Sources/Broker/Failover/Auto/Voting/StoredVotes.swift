@@ -21,6 +21,8 @@ package final class StoredVotes: Sendable {
     /// Of deleted keys too: answers overtake each other, and an older one must not bring a vote back.
     var versions: [NamespaceName: MetadataVersion] = [:]
     var restorations: Int = 0
+    /// The broker's session in which each vote was last read for a topic.
+    var sessions: [NamespaceName: String] = [:]
   }
 
   private let voter: String
@@ -58,6 +60,14 @@ package final class StoredVotes: Sendable {
       apply(nil, of: namespace, version: known)
     }
     return vote(of: namespace)
+  }
+
+  /// Reads a known vote again, unless that was done in this session. A takeover does not wait for a broker without a
+  /// session, so such a broker may have missed a promise.
+  func refresh(_ namespace: NamespaceName, oncePer session: String) async throws {
+    guard state.withLockedValue({ $0.votes[namespace] != nil && $0.sessions[namespace] != session }) else { return }
+    try await refresh(namespace)
+    state.withLockedValue { $0.sessions[namespace] = session }
   }
 
   /// Reads all votes from the store.
@@ -104,6 +114,7 @@ package final class StoredVotes: Sendable {
       let isNews: Bool = state.withLockedValue { state in
         if let known = state.versions[namespace], vote == nil ? version < known : version <= known { return false }
         state.versions[namespace] = version
+        if vote == nil { state.sessions[namespace] = nil }
         return exchange(&state.votes[namespace], with: vote) != nil || vote != nil
       }
       guard isNews else { return }
