@@ -1,5 +1,6 @@
 import Access
 import Catalog
+import Election
 import EventLoops
 import Failover
 import FoundationEssentials
@@ -93,6 +94,7 @@ final class HomeExchange: Sendable {
   private func follow(_ region: String, _ broker: Broker) async {
     var known: (version: UInt64, ownRevision: UInt64, until: NIODeadline)?
     var relayedAt: NIODeadline = .distantPast
+    var isFirst: Bool = true
     while !Task.isCancelled, let messenger = broker.replication.messenger {
       var isConnected = true
       switch peers(of: broker).contains(region) ? peer(region, messenger) : nil {
@@ -109,7 +111,8 @@ final class HomeExchange: Sendable {
         let revision = broker.policies.revision
         if let last = known, last.ownRevision != revision || last.until < .now() { known = nil }
         do {
-          let version = try await fetch(from: region, known: known?.version, messenger, broker)
+          let version = try await fetch(from: region, known: known?.version, isFirst: isFirst, messenger, broker)
+          isFirst = false
           known = (version, revision, known?.until ?? .now() + .seconds(60))
           note { $0.heard(region) }
         } catch {
@@ -129,7 +132,9 @@ final class HomeExchange: Sendable {
   }
 
   /// Returns the version of the first page, so that a change between two pages is fetched next time.
-  private func fetch(from region: String, known: UInt64?, _ messenger: any LinkMessenger, _ broker: Broker)
+  private func fetch(
+    from region: String, known: UInt64?, isFirst: Bool, _ messenger: any LinkMessenger, _ broker: Broker
+  )
     async throws -> UInt64
   {
     var request = LinkHomes()
@@ -140,6 +145,8 @@ final class HomeExchange: Sendable {
       for message in reply.homes {
         do {
           let (namespace, home) = try message.decoded()
+          // Clients still wait for this answer, and the metadata may come from a dump that is older than the vote.
+          if isFirst, message.expectsVote { try await VoteInquiry(broker: broker).inquire(about: namespace) }
           guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
           else { continue }
           try await learn(home, of: namespace, from: region, broker)
@@ -216,7 +223,14 @@ final class HomeExchange: Sendable {
       else { continue }
       reply.more = reply.homes.count == Self.pageSize
       if reply.more { break }
-      reply.homes.append(try LinkHome(home, of: namespace))
+      var message: LinkHome = try LinkHome(home, of: namespace)
+      // Only the holder revises a mandate, and it is enabled last, so the sender has had a vote.
+      if let mandate = broker.context.votes.vote(of: namespace)?.mandate, mandate.needsLease,
+        mandate.version.revision > 0, mandate.policy.regions.contains(sender.region)
+      {
+        message.expectVote()
+      }
+      reply.homes.append(message)
     }
     return reply
   }
@@ -234,6 +248,15 @@ extension LinkHome {
     self.init()
     (namespace, record) = (name.description, Data(try PolicyJSON.encode(home)))
   }
+
+  /// Whether the namespace needs a lease, so that the receiver must have a vote.
+  var expectsVote: Bool {
+    struct Mark: Decodable { let expectsVote: Bool? }
+    return (try? PolicyJSON.decode(Mark.self, from: Array(record), what: "failover record"))?.expectsVote == true
+  }
+
+  /// Adds a field to the record's JSON object, which ``decoded()`` ignores.
+  mutating func expectVote() { record = Data(record.dropLast()) + Data(#","expectsVote":true}"#.utf8) }
 
   func decoded() throws(PolicyError) -> (namespace: NamespaceName, home: NamespaceHome) {
     guard let name = try? NamespaceName(namespace), record.count <= 16 << 10 else {

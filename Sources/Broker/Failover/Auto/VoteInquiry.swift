@@ -4,7 +4,7 @@ import EventLoops
 import LinkWire
 import MetadataStore
 
-/// Finds out from the other regions which namespaces of a rebuilt region need a lease, before it serves them.
+/// Finds out from the other regions which namespaces of a rebuilt or restored region need a lease, before it serves them.
 package struct VoteInquiry: Sendable {
   private let broker: Broker
 
@@ -16,12 +16,17 @@ package struct VoteInquiry: Sendable {
     _ = try await namespaces.concurrentMap(atOnce: 64) { try await learn(about: $0) }
   }
 
-  private func learn(about namespace: NamespaceName) async throws {
+  /// Like ``learn(about:)``, for this broker only.
+  func inquire(about namespace: NamespaceName) async throws {
     if broker.context.votes.vote(of: namespace) == nil, let mandate = await latestMandate(of: namespace) {
       let bytes: [UInt8] = try VoteCoding.encode(NamespaceVote(lost: mandate))
       _ = try await broker.context.metadata.update(VoteKeys.key(of: namespace)) { $0?.value ?? bytes }
       try await broker.context.votes.refresh(namespace)
     }
+  }
+
+  private func learn(about namespace: NamespaceName) async throws {
+    try await inquire(about: namespace)
     guard broker.context.votes.vote(of: namespace)?.isLost == true else { return }
     try await broker.failover.refreshBrokers(namespace)
   }

@@ -2,6 +2,7 @@ import Catalog
 import Election
 import EventLoops
 import Failover
+import LinkWire
 import Ownership
 import TestSupport
 import Testing
@@ -171,6 +172,21 @@ import Testing
       #expect(votes.vote(of: mesh.namespace)?.promised == old.promised)
       try await votes.refresh(mesh.namespace, oncePer: "second")
       #expect(votes.vote(of: mesh.namespace)?.promised ?? 0 > old.promised)
+    }
+  }
+
+  @Test func aHolderThatStartsWithoutItsVoteLearnsOfItBeforeAnyElection() async throws {
+    try await withVoters { mesh in
+      var message = try LinkHome(MandateSketch.activeInUS, of: mesh.namespace)
+      #expect(!message.expectsVote)
+      message.expectVote()
+      #expect(try message.decoded().home == MandateSketch.activeInUS && message.expectsVote)
+      try await mesh["us"].broker.context.metadata.delete(VoteKeys.key(of: mesh.namespace))
+      try await mesh.kill("us")
+      try await mesh.restart("us")
+      await eventually { mesh["us"].broker.votes.vote(of: mesh.namespace)?.isLost == true }
+      #expect(mesh["us"].broker.votes.vote(of: mesh.namespace)?.mandate.holder == "us")
+      #expect(!mesh["us"].broker.leases.lease(of: mesh.namespace).isHeld)
     }
   }
 }
