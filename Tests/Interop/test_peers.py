@@ -292,7 +292,7 @@ def test_join_names_what_fails_and_keeps_an_operators_address(sites):
 
 
 def test_renewal_rotation_and_restart(sites, tmp_path):
-    """The steps of docs/guides/rotate-a-ca.md."""
+    """The steps of docs/guides/certificates.md#rotate-a-ca."""
     us, eu, new = sites.us, sites.eu, tmp_path / "new"
     us.renew()
     old_link = Link(us, issue(eu.authority, tmp_path, "eu"), "eu")

@@ -196,7 +196,7 @@ def test_a_link_keeps_to_its_own_rules(tmp_path, rule):
 
 
 def test_the_root_is_replaced_under_load_and_nobody_is_cut_off(tmp_path):
-    """The steps of docs/guides/rotate-a-ca.md."""
+    """The steps of docs/guides/certificates.md#rotate-a-ca."""
     new, trust = tmp_path / "new", tmp_path / "trust.crt"
     run("certs", "init", "us", "eu", "--dir", tmp_path)
     run("certs", "init", "us", "eu", "--dir", new, "--common-name", "Meridian mesh CA 2")
