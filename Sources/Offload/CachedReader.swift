@@ -3,6 +3,8 @@ import Bytes
 import Ledgers
 
 /// Reads a ledger's object through the broker's cache, and reads ahead for sequential readers.
+///
+/// A read of one entry, as in a seek, prefetches nothing. Read-ahead does not cross into the next ledger.
 struct CachedReader: Sendable {
   /// Read-ahead requests cover aligned groups of this many blocks, so that they stay large as the reader advances.
   private static let blocksPerRequest: Int = 4

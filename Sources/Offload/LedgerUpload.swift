@@ -5,6 +5,9 @@ import ObjectStore
 /// Copies a ledger to its object, and verifies the copy by reading it back.
 ///
 /// It never deletes the object: a former owner may still run it after the new owner has released the bookies' copy.
+///
+/// A resumed upload reads the ledger from its first entry, because the index needs every checksum, but skips the parts
+/// that the store has. An object that already exists is verified, and replaced if it is damaged.
 struct LedgerUpload: Sendable {
   private static let blocksPerRead: Int = 4
 

@@ -10,6 +10,8 @@ import EventLoops
 
 /// Space that a database sets aside while there is plenty. A full disk gets it back, piece by piece, so that the database can
 /// be opened all the same, and that what people delete can be written down, however often the disk fills up again.
+///
+/// The databases of a standalone region share one reserve.
 struct Ballast {
   /// It is set aside only where so many times as much is free.
   private static let plenty = 8

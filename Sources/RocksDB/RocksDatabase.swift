@@ -8,6 +8,9 @@ import EventLoops
 /// After `close` every method throws.
 ///
 /// A full disk is an error and no more: see `RocksDatabase+Writing`.
+///
+/// RocksDB's own `LOG` file is disabled, because writing it on a full disk aborts the process if RocksDB was built with
+/// assertions.
 public final class RocksDatabase: @unchecked Sendable {
   /// How a write reaches the disk.
   public enum Durability: Int, Sendable {

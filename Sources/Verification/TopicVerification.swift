@@ -4,6 +4,9 @@ import LogModel
 
 /// Drives the verification of one topic partition: waits for messages in flight, scans each copy, and lists the buckets
 /// that differ.
+///
+/// The comparison ends at the newest message that any region had at its start. Only a range of origin positions whose
+/// sums differ is read again and listed entry by entry.
 struct TopicVerification: Sendable {
   private let topic: TopicName
   private let verifier: Verifier

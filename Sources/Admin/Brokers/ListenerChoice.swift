@@ -3,6 +3,8 @@ import HTTP
 import Inputs
 
 /// Finds the advertised admin address that an HTTP client connected to.
+///
+/// The comparison ignores letter case, a trailing dot and IPv6 notation.
 enum ListenerChoice {
   /// The listener whose admin address is in the `Host` header.
   ///

@@ -2,6 +2,8 @@ import EventLoops
 
 /// Everything by which the storage touches the world: disks, clocks, chance and threads. What decides lies in values that
 /// know none of these; what carries decisions out gets them from here, so that the real storage runs under a simulator.
+///
+/// If `hasThreads` is false, no worker runs until a test calls `BookieStorage.step()`.
 package struct StorageEnvironment: Sendable {
   /// The disks.
   package var files: any StorageFiles

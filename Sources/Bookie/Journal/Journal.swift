@@ -24,6 +24,9 @@ struct JournalAppend {
 ///
 /// Nobody is answered before the sync. If a sync fails the failure action is called, and nothing is ever answered again. A
 /// full disk, which shows before the sync, refuses what was handed over, and nothing else.
+///
+/// Each entry is copied once, because `O_DIRECT` requires aligned memory. The file is extended with zeros before
+/// records are written there, in steps that follow the size of the current record, to keep waits short.
 final class Journal: Sendable {
   /// Counters of the thread.
   struct Statistics: Sendable {

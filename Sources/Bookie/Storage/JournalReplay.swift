@@ -3,6 +3,9 @@ import Bytes
 import Telemetry
 
 /// Reads the journal from the mark on, at start.
+///
+/// It flushes only if the entries do not fit into the write cache. New records go to a new file, and the old files stay
+/// until their entries are flushed.
 struct JournalReplay {
   /// What the journal held.
   struct Outcome: Equatable {

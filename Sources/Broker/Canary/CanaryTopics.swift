@@ -8,6 +8,8 @@ import Topics
 ///
 /// They are in no bundle and not in the topic directory, so statistics and surveys do not see them. If two brokers open the
 /// same topic, the later one fences the earlier one.
+///
+/// Their namespace has no record, so listings and mesh operations do not see it.
 final class CanaryTopics: CanaryHost {
   /// A received topic is deleted after two checks without a stream. Its sender has abandoned it by then.
   private static let idleCheck: TimeAmount = .seconds(30)

@@ -11,6 +11,8 @@ import TopicLog
 import Topics
 
 /// A region's side of a failover. Any broker answers for the region, by asking all the others.
+///
+/// Each broker answers for its hash ranges, so the namespace is not listed unless a range is missing.
 package struct RegionFailover: TakeoverSite {
   private static let reasonsShown: Int = 3
 

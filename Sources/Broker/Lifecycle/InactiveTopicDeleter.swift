@@ -5,6 +5,9 @@ import Telemetry
 import Topics
 
 /// Deletes an inactive topic only after every region that it is replicated to has said that it does not need it. Thread-safe.
+///
+/// A region with a retention policy needs every partition, including empty ones. For an unloaded copy, the question is
+/// repeated at intervals that double.
 final class InactiveTopicDeleter: Sendable {
   /// A question to a silent region keeps its slot until it times out, so no tenant may take all slots.
   static let questionLimits: FairSlots.Limits = FairSlots.Limits(total: 128, tenant: 64)

@@ -2,6 +2,9 @@ import Catalog
 import EventLoops
 
 /// Makes topic loads wait until a ``LoadSchedule`` starts them. Thread-safe.
+///
+/// A queued load moves to the clients' queue when a client asks for its topic. At shutdown, queued loads fail without
+/// recovering their topics.
 final class TopicLoadQueue: Sendable {
   private typealias Waiter = CheckedContinuation<LoadSchedule.Ticket, any Error>
 

@@ -5,6 +5,9 @@ import LinkWire
 import Ownership
 
 /// Decides which region and which broker serve a client. Thread-safe.
+///
+/// Pulsar's replicator is recognized by its role or its certificate. Without `replicationRequiresClientCertificate`,
+/// any Java client might be one, so no Java client's lookups are redirected.
 public final class ClientRouter: Sendable {
   /// Below the 30 s after which clients give up a request.
   private static let longestParking: TimeAmount = .seconds(20)

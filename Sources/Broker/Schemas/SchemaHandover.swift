@@ -7,6 +7,9 @@ import Schemas
 /// Gives the target of a planned failover every schema history, most of them while clients are still served.
 ///
 /// Its progress is in the metadata store, so any broker can continue. Without valid progress, the last step sends everything.
+///
+/// Progress is invalid if it is incomplete, over ten minutes old or from another failover, or if other topics are now
+/// replicated to the target.
 struct SchemaHandover: Sendable {
   static let root: String = "/schema-handovers/"
 

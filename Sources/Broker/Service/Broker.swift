@@ -11,6 +11,9 @@ import Topics
 /// One broker: builds its parts, and starts and stops them. All other logic is in the parts.
 ///
 /// The parts can be called from anywhere. Calls that can fail throw ``BrokerError``.
+///
+/// The parts hold strong references to earlier parts, so a task or timer keeps the parts that it uses alive. The
+/// callback from `TopicProvider` to `InactiveTopicDeleter` points the other way, and is weak.
 public final class Broker: Sendable {
   /// The configuration at startup. Reading it takes no lock, so code that runs per message uses it for static settings.
   let initialConfiguration: BrokerConfiguration

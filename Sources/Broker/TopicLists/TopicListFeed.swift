@@ -6,6 +6,8 @@ import MetadataStore
 /// store, so it also sees the topics of other brokers. In a standby, it polls the active region instead.
 ///
 /// Its state is confined to `eventLoop`; its methods can be called from anywhere.
+///
+/// If its metadata watch ends, it lists the topics again and reports the difference.
 final class TopicListFeed: @unchecked Sendable {
   /// A watcher gets either `listed` and then every change, or `failed`.
   enum Event: Sendable {

@@ -5,6 +5,9 @@ import PulsarWire
 import Telemetry
 
 /// The topic listings and topic list watchers of one connection. Confined to the session's loop.
+///
+/// A watcher gets no updates while its `lookUp` permission is revoked. If it has missed one when the permission
+/// returns, the connection is closed, so that the client lists the topics again.
 final class TopicListRequests {
   private enum Phase {
     case opening(requestID: UInt64, knownHash: String)

@@ -25,6 +25,9 @@ package struct ClientCount: Codable, Hashable, Sendable, CustomStringConvertible
 }
 
 /// The clients that the target of a failover expects. A value without I/O.
+///
+/// The target subtracts the clients that it had before, and a repeated command keeps the higher count. Once all
+/// producers or all consumers are connected, that is recorded, so they may disconnect again.
 package struct ClientMove: Codable, Hashable, Sendable {
   /// The epoch that the failover ends.
   package let epoch: Int

@@ -1,5 +1,8 @@
 /// What the failover epochs that a region has seen mean for its producers' sequence IDs. Each region keeps its own, so that a
 /// topic can stay unloaded through any number of epochs.
+///
+/// Brokers load a topic in the background only if entries follow its snapshot, or if it has entries of an epoch that it
+/// has not entered.
 package struct EpochTrail: Codable, Hashable, Sendable {
   /// Separated regions can begin the same epoch at different times.
   package struct Start: Codable, Hashable, Comparable, Sendable {

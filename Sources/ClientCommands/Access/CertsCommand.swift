@@ -34,7 +34,7 @@ struct CertsCommand: AsyncParsableCommand {
     func run() throws {
       let dir = self.dir.path
       guard !FileManager.default.fileExists(atPath: "\(dir)/\(CertificateAuthority.certificateFileName)") else {
-        throw CommandFailure("\(dir) already contains a CA; to replace it, see docs/guides/rotate-a-ca.md")
+        throw CommandFailure("\(dir) already contains a CA; to replace it, see docs/guides/certificates.md#rotate-a-ca")
       }
       try FileManager.default.createDirectory(atPath: dir, withIntermediateDirectories: true)
       _ = try CertificateAuthority.loadOrCreate(directory: dir, commonName: commonName, days: days)

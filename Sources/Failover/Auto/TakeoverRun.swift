@@ -11,6 +11,9 @@ package protocol TakeoverSite: FailoverSite {
 }
 
 /// One attempt at the failover that follows an election. It keeps no state, so it can be interrupted and repeated.
+///
+/// During the collection, the winner and the survivor read the saved watermarks of unloaded topics, and load only those
+/// in which the winner may be behind.
 package struct TakeoverRun: Sendable {
   package static let topicsPerCall: Int = 1000
 

@@ -4,6 +4,9 @@ import EventLoops
 /// Before a forced failover activates its target, the other survivors send it what they hold of the lost regions.
 ///
 /// Nothing removes the orders here: a region drops its order with the write that ends the failover.
+///
+/// The survivors are asked concurrently, loaded topics first. A call is abandoned after a third of `--max-wait` (at
+/// least three seconds), and always at the deadline.
 struct SurvivorCollection: Sendable {
   private let namespace: NamespaceName
   private let target: String

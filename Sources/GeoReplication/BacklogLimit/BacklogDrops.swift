@@ -3,6 +3,9 @@ import Statistics
 import TopicLog
 
 /// The progress of one replicator's drops, and the choice of the gap record for each.
+///
+/// A topic extends one gap record throughout an outage, so the gap can include messages that were in flight or
+/// delivered between two drops.
 struct BacklogDrops: Sendable {
   private(set) var isRunning: Bool = false
   /// The size of the drop in progress. The next round must not drop as much again from other topics.

@@ -4,6 +4,8 @@ import Statistics
 import Topics
 
 /// Decides from successive measurements of one namespace and destination when to hold producers, and what to drop.
+///
+/// While a broker does not answer, producers that are already held stay held for up to a minute.
 struct BacklogLimitState: Sendable {
   /// What each topic may keep.
   struct Cut: Sendable, Equatable {

@@ -12,6 +12,9 @@ package protocol BandwidthPeers: Sendable {
 /// Gives the pacer of each link this broker's part of the stored bandwidth limits. Thread-safe.
 ///
 /// It does periodic work only while a limit is set in a region that can have several brokers.
+///
+/// Brokers exchange their demand every second, and divide 95% of a limit by demand and 5% equally. A starting broker
+/// sends nothing under a limit for about two seconds, until the others have lowered their parts.
 package final class BandwidthLimiter: Sendable {
   private struct State {
     var split: BandwidthSplit = BandwidthSplit()

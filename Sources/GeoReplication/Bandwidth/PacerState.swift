@@ -7,6 +7,11 @@ import Queues
 /// A stream requests a turn, writes, and ends the turn. Namespaces get turns by weighted fair queueing. Caught-up streams may also
 /// draw on *express* buckets, which backlogs do not use, so they do not wait for the debt of a backlog. Their bytes are charged to
 /// the main buckets too, which keeps the total within the limit.
+///
+/// Wire bytes are charged after they are written, so a token bucket can go into debt.
+///
+/// A topic is caught up if its unsent messages fit into 16 KiB, or into a quarter of a second at the broker's part of
+/// the limit, divided among the waiting caught-up topics.
 struct PacerState: Sendable {
   typealias Ticket = UInt64
 

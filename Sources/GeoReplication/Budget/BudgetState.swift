@@ -4,6 +4,10 @@ import EventLoops
 ///
 /// A stream reserves bytes before it reads, and holds them until the remote acknowledges them. Streams that have to wait are served
 /// in the order of a ``TurnQueue``. After every event, call ``grantNext()`` until it returns nil.
+///
+/// Caught-up topics may get 1 MiB ahead of their share, and an entry of any size is sent once half of the budget is
+/// free. Entries that get no answer for one to three seconds stop counting against the budget, but still count against
+/// `replicationMaxInFlightBytes`.
 struct BudgetState: Sendable {
   typealias StreamID = Int
 

@@ -8,6 +8,9 @@ import EventLoops
 /// Latency also comes from slow disks and from other traffic, where sending less would only cost throughput. Every few seconds,
 /// a probe empties the queue to measure that part. Probes follow the wall clock, so that the brokers that share a path probe
 /// together and do not mistake each other's queues for a slow disk.
+///
+/// It applies to backlogs that compete with other traffic. Their streams then wait for the budget alone, not for a
+/// writable socket.
 struct ShortQueueWindow: Sendable {
   /// Times are in nanoseconds.
   private struct Round: Sendable {

@@ -13,6 +13,9 @@ import Transport
 ///
 /// The control side is confined to `eventLoop`; what replicators on other loops need is in a lock that nobody holds for
 /// long. What decides is in ``LinkState``.
+///
+/// When one connection attempt is accepted, the others are abandoned before their TLS handshakes. When the control
+/// connection fails, stream connections that still receive data stay open.
 final class Link: @unchecked Sendable {
   /// How connections of the link are made; replaced as a whole when the cluster's record changes.
   struct Endpoint: Sendable {

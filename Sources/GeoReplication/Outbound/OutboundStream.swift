@@ -10,6 +10,9 @@ import Topics
 /// registers schemas, detects stalls, and audits every entry. An ``OutboundSource`` chooses the entries.
 ///
 /// It is one producer on one connection, and ends once. Confined to the topic's loop, which is the connection's.
+///
+/// Before each read it checks, in this order, the socket, `replicatorDispatchRate`, the refill rate, its window, the
+/// bandwidth limits and the link's budget.
 final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   /// How the remote acknowledges.
   enum Mode: Sendable {

@@ -1,6 +1,9 @@
 import EventLoops
 
 /// Decides when a stream has waited too long for its destination.
+///
+/// The timer pauses for up to five minutes while the stream's entries are queued on a connection that is making
+/// progress.
 struct StallWatch: Sendable {
   private var lastProgress: NIODeadline = .distantPast
   private(set) var awaitsSchema: Bool = false

@@ -5,6 +5,9 @@ import Schemas
 ///
 /// Pulsar applies the last event in its log, whereas Meridian applies the latest stamp. They converge because Meridian appends
 /// an event whenever the last one is older than its own policies. That event carries the stamp, so it is written only once.
+///
+/// Meridian applies the events of Pulsar's `__change_events` without creating that topic. An existing copy receives no
+/// new events.
 struct PulsarPolicyLog {
   enum Step: Equatable {
     case adopt(PulsarPolicyEvent)

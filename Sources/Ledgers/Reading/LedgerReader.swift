@@ -7,6 +7,9 @@ import Queues
 /// bytes, or is slow (a speculative read: the first good answer wins). Where every bookie has every entry, one bookie is
 /// asked for many entries at once. Of a striped ledger with small entries, those with the same write set are asked for at once: a
 /// lane. The result is the contiguous run from the first entry, at least one entry long.
+///
+/// Small entries of a striped ledger are read in batches: with an ensemble of E bookies, each is asked for every E-th
+/// entry. A bookie without batched reads is asked for one entry at a time.
 struct LedgerReader {
   enum Action: Equatable {
     /// Ask `bookie` for `count` entries from `from` on (one, unless in batches), ``stride`` apart.

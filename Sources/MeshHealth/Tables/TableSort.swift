@@ -1,4 +1,7 @@
 /// The value of `--sort`: a column, optionally followed by `:asc` or `:desc`.
+///
+/// Numbers, sizes and durations sort by their displayed value, `bookie-2` comes before `bookie-10`, and empty and
+/// unknown values always come last.
 package struct TableSort: Equatable, Sendable {
   package let column: String
   package let isDescending: Bool

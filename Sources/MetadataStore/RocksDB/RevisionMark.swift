@@ -48,6 +48,6 @@ final class RevisionMark {
     throw RocksError(
       "The database in \(directory) is damaged: its write-ahead log (*.log) is truncated or missing, and the last "
         + "\(acknowledged - stored) acknowledged changes are lost. Messages are still on the bookies; see "
-        + "docs/guides/recover-metadata.md.")
+        + "docs/guides/back-up-metadata.md#recover-without-a-backup.")
   }
 }

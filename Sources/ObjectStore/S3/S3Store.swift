@@ -1,6 +1,8 @@
 import Bytes
 
 /// The driver for Amazon S3, Google Cloud Storage and compatible stores.
+///
+/// S3 can send status 200 and then an error, so an upload is complete only when the whole result document has arrived.
 struct S3Store: ObjectStore {
   /// Amazon lists 1,000 parts per page.
   private static let maximumPartPages: Int = 100

@@ -19,7 +19,7 @@ enum LostMetadataCheck {
     logger.critical(
       "METADATA IS MISSING: the bookies hold ledgers that are newer than the metadata, so acknowledged messages are "
         + "missing from their topics; the ledgers are kept: list them with `meridian ledgers orphaned` and re-attach "
-        + "them with `meridian ledgers adopt` (docs/guides/recover-metadata.md)",
+        + "them with `meridian ledgers adopt` (docs/guides/back-up-metadata.md#recover-without-a-backup)",
       metadata: ["ledgers": "\(missing.count)"])
     // A collection reports the orphans; it does not delete them.
     for bookie in bookies { try await bookie.collectGarbage() }

@@ -4,6 +4,9 @@ import FoundationEssentials
 import Transport
 
 /// Finds the CAs that peers should trust for this region in the broker's certificate files. Thread-safe.
+///
+/// These are the issuers of its current certificates and, if the trust file has at most eight certificates, the other
+/// CAs in it. If two regions announce the same CA, the first keeps announcing it and logs a warning.
 struct OwnAuthorities: Sendable {
   private let serverChain: String?
   private let linkChain: String?

@@ -7,6 +7,8 @@ import TopicLog
 ///
 /// It is not saved: other regions repeat their acknowledgements when a topic is loaded. Confined to the topic's loop; `async`
 /// members must run in a task on that loop.
+///
+/// If the consumer turns out to read the log, the subscription's start moves past the view.
 final class ViewReplica: @unchecked Sendable {
   /// A consumer of this region has acknowledged the view before this position, and that is not translated yet.
   var consumedBefore: Position?

@@ -8,6 +8,10 @@ import TopicLog
 /// first, until it is full. An entry is released only when it is due and no spilled entry has an earlier turn.
 ///
 /// Chunks are never spilled or held back, because a consumer cannot acknowledge a part of a message.
+///
+/// Each entry is released once: a range's indexed entries all come before its floor, so a read of the range recognizes
+/// the spilled ones by their turn. Ranges are joined only between refills, when all indexed entries come before all
+/// floors.
 struct DelayedDeliveries: Sendable {
   /// A range that is being read again.
   private struct Scan: Sendable {

@@ -6,6 +6,8 @@ import TopicLog
 /// Maps the local positions of one topic to origin positions: a bounded cache of what the entries' stamps say.
 ///
 /// All replicated subscriptions of the topic share it. Confined to the log's loop; `async` members must run in a task on that loop.
+///
+/// When a stream opens, the sender reads every block that has individual acknowledgements and is not in the index.
 package final class OriginIndex: @unchecked Sendable {
   /// What the log holds of other regions, and whether a refill may still return entries that this region published.
   package typealias Holdings = (watermarks: OriginVector, foreignMessages: Int64, awaitsRestored: Bool)

@@ -2,6 +2,8 @@ import EventLoops
 import TopicLog
 
 /// What one region has not been told about one subscription. At most one report is in flight.
+///
+/// Reports use the connection of the topic's stream. While nothing changes, no timer runs and no report is sent.
 struct ReportOutbox: Sendable {
   /// Of each origin. Only entries without a chain make this many spans.
   static let maximumSpans: Int = 32_768

@@ -6,6 +6,9 @@ import Telemetry
 ///
 /// Each ``LedgerLocation`` is saved in the topic's record before anything depends on it, so the next owner continues after
 /// a crash at any step.
+///
+/// An operator's request marks all its ledgers in one write. A takeover does not look for an offloaded ledger on the
+/// bookies, so it cannot mistake it for a lost one.
 final class LedgerOffloader: @unchecked Sendable {
   private static let sourceBytes: Int = 1 << 20
 

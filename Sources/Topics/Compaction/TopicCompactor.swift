@@ -10,6 +10,9 @@ import TopicLog
 ///
 /// The `__compaction` cursor is shown as a subscription, but is not one: it does not expire, is not replicated, and does
 /// not count towards quotas or limits.
+///
+/// If two active regions write a key concurrently, a view keeps the newer write before its own last value, so that a
+/// region that is added later gets the key.
 struct TopicCompactor: Sendable {
   struct State {
     fileprivate(set) var compaction: TopicCompaction?

@@ -2,6 +2,9 @@ import Bytes
 import PulsarWire
 
 /// The SENDs of one producer that came in a row in one buffer, on their way from a session to a topic.
+///
+/// A run is split only when a message is rejected, when the ack quorum confirms only a part of it, or when the ledger
+/// fails.
 package struct PublishRun: Sendable {
   /// What the session found wrong with an entry before it looked further.
   enum Fault: Hashable, Sendable {

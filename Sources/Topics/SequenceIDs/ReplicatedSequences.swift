@@ -4,6 +4,8 @@ import Bytes
 ///
 /// No message is judged by these, because equal names in two regions can be different producers. When a producer attaches,
 /// they decide which sequence ID is its own.
+///
+/// A lowered ID is saved before the producer is answered. The answer also waits for the pending writes of that name.
 struct ReplicatedSequences: Sendable {
   typealias Mark = ProducerDeduplication.Mark
 

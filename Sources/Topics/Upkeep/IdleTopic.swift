@@ -7,6 +7,8 @@ import Bytes
 import TopicLog
 
 /// A stored topic that nobody has loaded: decides from what metadata say of it when it must be loaded to be looked after.
+///
+/// If a region is removed from the policy of a settled topic, a visit deletes that region's cursor.
 package struct IdleTopic: Sendable {
   /// What the topic needs.
   package enum Need: Hashable, Sendable {

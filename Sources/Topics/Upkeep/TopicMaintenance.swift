@@ -6,6 +6,12 @@ import Telemetry
 import TopicLog
 
 /// The part of a topic that runs its periodic jobs. Synchronous members are used on the topic's loop.
+///
+/// An active topic checks once per second. An idle topic sets a timer only while a snapshot, trimming or expiry is
+/// pending.
+///
+/// Message TTL expires whole ledgers by their closing times. It then searches the rest of the backlog, without reading
+/// offloaded ledgers that were created after the cutoff and without holding back trimming.
 package struct TopicMaintenance: Sendable {
   struct State {
     fileprivate var schedule: MaintenanceSchedule = MaintenanceSchedule()

@@ -27,7 +27,7 @@ package struct MeshAuthority {
         guard try LibraryCertificate.chain(in: rootFile).prefix(1).allSatisfy({ X509_get_pathlen($0.handle) != 0 })
         else {
           throw TLSError.configuration(
-            "the root CA in \(directory) does not allow intermediate CAs; to replace it, see docs/guides/rotate-a-ca.md."
+            "the root CA in \(directory) does not allow intermediate CAs; to replace it, see docs/guides/certificates.md#rotate-a-ca."
           )
         }
         for path in [directory + "/regions", folder(issuer)] { mkdir(path, 0o700) }
@@ -98,7 +98,7 @@ package struct MeshAuthority {
     let certificate = try LibraryCertificate.chain(in: file)[0]
     guard !certificate.isIssued(by: certificate) else {
       throw TLSError.configuration(
-        "\(file) is a root CA, which cannot be revoked; to replace it, see docs/guides/rotate-a-ca.md.")
+        "\(file) is a root CA, which cannot be revoked; to replace it, see docs/guides/certificates.md#rotate-a-ca.")
     }
     try locked { try list(certificate, by: CertificateAuthority(directory: signer(of: certificate, in: file))) }
     return revocationsFile

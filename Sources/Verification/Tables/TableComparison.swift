@@ -6,6 +6,9 @@ import Statistics
 /// Compares the tables that `readCompacted` consumers build of one topic partition in each region.
 ///
 /// Regions compact at different points, so their views differ. The last value of each key does not.
+///
+/// The most recently published value of a key is the reference. Each region sends about 80 bytes per message, and a
+/// partition with more than a million keys is read several times.
 struct TableComparison: Sendable {
   private typealias Table = [UInt64: TableRow]
   private typealias Difference = VerifyReport.Difference

@@ -12,6 +12,10 @@ import Transport
 
 /// The regions as one action reaches them: this one as the user, and the others without credentials unless
 /// `consoleSharedTokenClusters` lists them. Addresses come only from cluster records. Thread-safe.
+///
+/// A failover treats a region as lost only after this broker has run for 6 seconds, and checks again before it
+/// activates the target. Without authentication, the admin URL of a region behind relays comes from the other regions'
+/// records.
 final class ActionRegions: Sendable {
   /// Stands in for an admin URL that is unknown or that the user may not see. Nothing connects to it.
   private static let placeholderURL: String = "http://region.invalid"

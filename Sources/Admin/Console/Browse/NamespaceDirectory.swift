@@ -4,6 +4,9 @@ import MeshHealth
 import Statistics
 
 /// The namespaces of the mesh, from this region's policies and the reports of all regions.
+///
+/// A caller without `observe` gets no reasons of pauses, and other regions' figures only for namespaces that this
+/// region sends or receives.
 struct NamespaceDirectory {
   struct Row: Codable, Sendable {
     let namespace: String

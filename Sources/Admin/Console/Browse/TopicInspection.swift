@@ -4,6 +4,9 @@ import Catalog
 import Statistics
 
 /// One topic with its partitions, clients and subscriptions.
+///
+/// Like `topics stats`, it loads the topic if the caller has `lookUp`, so a topic stays loaded while its page is
+/// visible.
 struct TopicInspection {
   struct Client: Encodable {
     let name: String?

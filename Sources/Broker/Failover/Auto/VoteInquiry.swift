@@ -5,6 +5,9 @@ import LinkWire
 import MetadataStore
 
 /// Finds out from the other regions which namespaces of a rebuilt or restored region need a lease, before it serves them.
+///
+/// A starting broker also asks if a fetched record says that its region should have a vote, which covers a dump from
+/// before automatic failover was enabled.
 package struct VoteInquiry: Sendable {
   private let broker: Broker
 

@@ -1,6 +1,8 @@
 import Access
 
 /// The newest grants and marks that a region knows for one topic partition. Neighbors exchange whole tables.
+///
+/// They do so twice a second while the tables change, and at once when entries are waiting.
 struct RelayTable: Sendable, Equatable {
   /// Rebuilt regions leave the grants of their earlier incarnations behind.
   static let maximumGrants: Int = 64
