@@ -78,7 +78,8 @@ public struct TopologyFile {
     witnessName = topology.witness?.name
     var ports: [Int: String] = [:]
     for region in topology.members where !isForApply {
-      let place: YAMLNode = region.isWitness ? fields["witness"] ?? regionsNode : regionsNode
+      let own: YAMLNode? = try nodes.entries(regionsNode, "regions").first { $0.0 == region.name }?.1
+      let place: YAMLNode = own ?? fields["witness"] ?? regionsNode
       for (_, port) in region.parts.flatMap(\.ports) {
         guard port <= 65_535 else {
           throw nodes.fail(

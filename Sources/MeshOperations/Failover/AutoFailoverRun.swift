@@ -24,7 +24,9 @@ struct AutoFailoverRun: Sendable {
       for voter in policy.voters.filter({ $0 != active }) + [active] {
         let answer: AutoFailoverAnswer = try await voters.send(order, to: voter)
         guard let refusal = answer.refusal else { continue }
-        guard voter != active, answer.isRefused(as: .stillEnabled) else { throw MeshError("\(voter): \(refusal)") }
+        // A voter with an old vote may have learned the new one from another voter.
+        let mayHaveVote: Bool = voter != active || (answer.state?.term ?? 0) > term
+        guard mayHaveVote, answer.isRefused(as: .stillEnabled) else { throw MeshError("\(voter): \(refusal)") }
         guard answer.state?.policy.hasVoters(of: policy) == false else { continue }
         throw MeshError(
           "\(voter) still has a vote on \(voters.namespace) with other voters"

@@ -20,8 +20,10 @@ import TopicLog
       try await reader.subscribe(scene.topic, "s") { $0.durable = false }
       try await scene.requireSilence(on: reader)
       scene.setLease(until: .distantPast)
-      // The last one is a duplicate.
-      try await scene.send([0, 1, 1])
+      try await scene.send([0, 1])
+      try await scene.requireSilence(on: scene.client)
+      // A duplicate, now that the first copy is stored.
+      try await scene.send([1])
       try await scene.requireSilence(on: reader)
       try await scene.requireSilence(on: scene.client)
       scene.setLease(until: .distantFuture)

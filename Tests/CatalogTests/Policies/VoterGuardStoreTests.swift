@@ -94,7 +94,7 @@ import Testing
       let entries = [
         PolicyEntry(key: "replicationQuorum", value: nil, stamp: stamp),
         PolicyEntry(key: "residencyDeny", value: #"["eu"]"#, stamp: stamp),
-        PolicyEntry(key: "message_ttl_in_seconds", value: "60", stamp: stamp),
+        PolicyEntry(key: "messageTTL", value: "60", stamp: stamp),
       ]
       let outcome = try await sync.merge(entries, of: namespace, topic: nil, from: "eu")
       #expect(outcome.rejected.map(\.key) == ["replicationQuorum", "residencyDeny"])
