@@ -95,7 +95,8 @@ def test_a_local_mesh_fails_over_and_another_start_does_not_move_it_back(tmp_pat
         return requests.get(url, timeout=30).status_code == 200
 
     try:
-        mesh.up()
+        started = mesh.cli("mesh", "up", str(mesh.topology), "--data", str(mesh.data), "--detach")
+        assert "clients may not reach" not in started.stdout + started.stderr
         assert mesh.status()["witness"]["state"] == "serving"
         eventually(lambda: is_active("us"), within=60)
         assert "us to ap: cut" in mesh.wan("us", "ap", "--cut").stdout

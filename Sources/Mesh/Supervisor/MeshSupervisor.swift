@@ -153,7 +153,7 @@ public actor MeshSupervisor {
       let provisioner: MeshProvisioner = MeshProvisioner(
         topology: topology, directory: directory, group: group, proxyPort: { ports[WANEmulator.key($0, $1)] })
       let elections: MeshElections = MeshElections(
-        topology: topology, identity: MeshTokens(in: directory).identity, group: group, progress: progress)
+        topology: topology, identity: directory.operatorIdentity, group: group, progress: progress)
       try await provisioner.connect()
       // While elections are on, regions refuse other clusters and a weaker quorum.
       try await elections.disable()

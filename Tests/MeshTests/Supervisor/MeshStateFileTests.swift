@@ -17,6 +17,16 @@ import Testing
     }
   }
 
+  @Test func theOperatorTrustsTheAuthorityOfTheMesh() throws {
+    try TemporaryDirectory.with { temporary in
+      let directory = MeshDirectory(path: temporary.path)
+      let authority = directory.certificates + "/ca.crt"
+      try FileManager.default.createDirectory(atPath: directory.certificates, withIntermediateDirectories: true)
+      try Data().write(to: URL(fileURLWithPath: authority))
+      #expect(directory.operatorIdentity.tls.trustRootsFile == authority)
+    }
+  }
+
   @Test func onlyProcessesThatAreOursAreFoundAgain() throws {
     try TemporaryDirectory.with { temporary in
       let directory = MeshDirectory(path: temporary.path)
