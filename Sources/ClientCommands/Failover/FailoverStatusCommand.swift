@@ -77,7 +77,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
       notes.append("To abandon: meridian failover cancel \(status.namespace)")
     }
     return ["\(status.namespace): \(status.home.statusText)"] + table.lines(tables.layout) + notes
-      + status.home.takeoverLines(status.namespace)
+      + status.home.takeoverLines(status.namespace, hasVoters: status.auto != nil)
       + (status.auto?.lines(TableLayout(width: tables.layout.width)) ?? [])
   }
 

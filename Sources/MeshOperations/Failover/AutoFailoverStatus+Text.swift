@@ -61,14 +61,23 @@ extension AutoFailoverStatus {
     if latest.lacksLease { notes.append("\(active) has no lease, so it serves no clients.") }
     if latest.eligibleStandbys.isEmpty {
       notes.append("No standby is eligible, so the loss of \(active) would cause no failover.")
+    } else if latest.eligibleStandbys.allSatisfy({ lacksMajority($0, without: active, latest.policy) }) {
+      notes.append("No eligible standby reaches the third voter, so the loss of \(active) would cause no failover.")
     }
     for region in latest.home.heldRegions {
       notes.append("Messages of \(region) are held. Electing \(region) would end the hold.")
     }
     if let damped = voters.values.map(\.dampedForMs).max(), damped > 0 {
-      notes.append("The next automatic failover is possible in \(Humanize.seconds(Double(damped) / 1000)).")
+      notes.append(
+        "Automatic failovers are damped: none happens for another \(Humanize.seconds(Double(damped) / 1000)).")
     }
     return notes
+  }
+
+  /// Only the standby's own view counts: a voter that this machine cannot reach may still answer it.
+  private func lacksMajority(_ standby: String, without active: String, _ policy: ElectionPolicy) -> Bool {
+    guard let silent = voters[standby]?.silentVoters else { return false }
+    return policy.voters.allSatisfy { $0 == standby || $0 == active || silent.contains($0) }
   }
 
   private var decisions: [String] {

@@ -10,11 +10,13 @@ extension NamespaceHome {
     return "\(active); a failover to \(transition.to) is in progress\(since(transition.sinceMs)): \(step)"
   }
 
-  package func takeoverLines(_ namespace: NamespaceName) -> [String] {
+  /// With voters, it may have been an election, and "forced" would suggest that an operator did it.
+  package func takeoverLines(_ namespace: NamespaceName, hasVoters: Bool = false) -> [String] {
     guard let takeover else { return [] }
     let regions = takeover.regions.joined(separator: ", ")
+    let kind: String = hasVoters ? "did not wait for \(regions)" : "was forced"
     return [
-      "The failover was forced. Messages that it left in \(regions) \(takeover.lateMessages.fate).",
+      "The failover \(kind). Messages that it left in \(regions) \(takeover.lateMessages.fate).",
       "To list them: meridian failover divergence \(namespace)",
     ]
   }

@@ -51,6 +51,25 @@ import Testing
     #expect(try await disable.plan().steps.isEmpty)
   }
 
+  @Test func theStatusSaysWhenASilentWitnessPreventsAFailover() async throws {
+    var status = try await run(enable())
+    func warns(whenSilent silent: [String]) -> Bool {
+      var standby = status.voters["eu"]
+      standby?.silentVoters = silent
+      status.add(.success(standby), of: "eu")
+      return status.lines(TableLayout()).contains { $0.contains("the loss of us would cause no failover") }
+    }
+    let answers = [[], ["us"], ["w"]].map(warns)
+    #expect(answers == [false, false, true])
+  }
+
+  @Test func anElectionIsNotCalledForced() {
+    var home = NamespaceHome()
+    home.takeover = .init(regions: ["us"], lateMessages: .hold)
+    #expect(home.takeoverLines(.publicDefault)[0].hasPrefix("The failover was forced."))
+    #expect(home.takeoverLines(.publicDefault, hasVoters: true)[0].hasPrefix("The failover did not wait for us."))
+  }
+
   @Test func thePlanNeedsThreeVotersAndConsentToLoss() async throws {
     #expect(try await texts(enable(witness: nil), .critical).contains("add --witness NAME"))
     #expect(try await texts(enable(witness: "eu"), .critical).contains("cannot be its witness"))
