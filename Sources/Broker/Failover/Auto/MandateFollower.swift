@@ -11,6 +11,7 @@ final class MandateFollower: Sendable {
     var changes: Int = 0
     /// The greatest record of another region that was refused.
     var rivals: [NamespaceName: NamespaceHome] = [:]
+    var contested: [NamespaceName: ContestedRecord] = [:]
     /// Keeps a step that has no effect from filling the logs.
     var notBefore: [NamespaceName: NIODeadline] = [:]
   }
@@ -33,7 +34,7 @@ final class MandateFollower: Sendable {
       state.withLockedValue { state in
         state.changes += 1
         state.notBefore[namespace] = nil
-        if vote == nil { state.rivals[namespace] = nil }
+        if vote == nil { (state.rivals[namespace], state.contested[namespace]) = (nil, nil) }
       }
       signal.signal()
     }
@@ -72,10 +73,26 @@ final class MandateFollower: Sendable {
     guard notBefore ?? .distantPast < .now(), let policies = broker.policies.cachedPolicies(for: namespace),
       let vote = broker.context.votes.vote(of: namespace), let view = broker.elector.view
     else { return nil }
-    return HomeRules(of: namespace, in: broker.policies.localCluster, vote: vote).step(
-      from: policies.home ?? NamespaceHome(), rival: rival,
+    let home: NamespaceHome = policies.home ?? NamespaceHome()
+    let step: HomeRules.Step? = HomeRules(of: namespace, in: broker.policies.localCluster, vote: vote).step(
+      from: home, rival: rival,
       hasLease: view.leases.permit(for: namespace.description, at: .now())?.term == vote.promised,
       silent: view.silentVoters, address: broker.failover.address, nowMs: WallClock.nowMs())
+    guard case .store(let next)? = step, next.epoch > home.epoch else { return step }
+    let leaseEnd: BootTime = view.leases.leaseEnd(of: namespace.description)
+    return mayOutrank(max(home, rival ?? home), of: namespace, leaseEnd: leaseEnd) ? step : nil
+  }
+
+  private func mayOutrank(_ home: NamespaceHome, of namespace: NamespaceName, leaseEnd: BootTime) -> Bool {
+    let now: BootTime = .now()
+    return state.withLockedValue { state in
+      let record: ContestedRecord = ContestedRecord(home, at: now, after: state.contested[namespace])
+      state.contested[namespace] = record
+      if record.mayBeOutranked(leaseEnd: leaseEnd) { return true }
+      // A renewal is not among the inputs, so ask for another look.
+      state.changes += 1
+      return false
+    }
   }
 
   private func follow(_ namespace: NamespaceName, _ broker: Broker) async {
