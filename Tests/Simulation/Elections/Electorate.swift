@@ -42,7 +42,16 @@ final class Electorate: @unchecked Sendable {
     try run(.enable(settings), for: namespaces, as: "enable automatic failover with \(active) active")
   }
 
-  func disable() throws { try run(.disable, for: [Witness.topic.namespace], as: "disable automatic failover") }
+  /// The command keeps the votes for a voter that it cannot reach, and tells the operator to repeat it.
+  func disable() throws {
+    let end: NIODeadline = stage.now + .seconds(30)
+    while let absent = try run(.disable, for: [Witness.topic.namespace], as: "disable automatic failover")
+      .flatMap(\.unreachable.keys).min()
+    {
+      guard stage.now < end else { throw Violation("`disable` does not reach \(absent)") }
+      try stage.wait(.seconds(1))
+    }
+  }
 
   /// Asks a standby to store its own activation, as a forced failover without voters does. It must have no effect.
   func bypass(activating region: RegionLife) throws {
@@ -73,9 +82,12 @@ final class Electorate: @unchecked Sendable {
     }
   }
 
-  private func run(_ change: AutoFailoverOperation.Change, for namespaces: [NamespaceName], as name: String) throws {
+  @discardableResult
+  private func run(_ change: AutoFailoverOperation.Change, for namespaces: [NamespaceName], as name: String) throws
+    -> [AutoFailoverStatus]
+  {
     try admin.complete(name) { [stage] regions in
-      _ = try await namespaces.concurrentMap { namespace -> AutoFailoverStatus in
+      try await namespaces.concurrentMap { namespace -> AutoFailoverStatus in
         var operation: AutoFailoverOperation = AutoFailoverOperation(change, of: namespace, in: regions)
         (operation.timeout, operation.stepTimeout) = (.seconds(3), .seconds(15))
         return try await operation.run { stage.note("OPERATOR: \($0)") }
