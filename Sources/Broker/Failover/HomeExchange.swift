@@ -50,6 +50,8 @@ final class HomeExchange: Sendable {
         case .namespace, .tenant: changes.signal()
         case .cluster, .topicPolicies, .partitionedTopic: continue
         }
+        // A failover changes every namespace, so each change must not read all of them.
+        if case .namespace(let name) = event, followsDestinations(of: name, broker) { continue }
         for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }
       }
       group.cancelAll()
@@ -84,6 +86,11 @@ final class HomeExchange: Sendable {
     }
     state.withLockedValue { $0.peers = (revision, names) }
     return names
+  }
+
+  private func followsDestinations(of namespace: NamespaceName, _ broker: Broker) -> Bool {
+    let destinations: Set<String> = Set(broker.resolver.destinations(of: namespace))
+    return state.withLockedValue { destinations.isSubset(of: $0.followed) }
   }
 
   private func newPeers(of broker: Broker) -> [String] {
