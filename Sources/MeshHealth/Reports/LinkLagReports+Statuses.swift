@@ -8,14 +8,17 @@ extension LinkLagReports {
 
   /// A message with the sender's own status and as many others as fit.
   /// - Parameters:
+  ///   - encoded: the encoding of `own.status`, if the caller has it.
   ///   - transitMs: the expected time on the link, which is added to each age.
   ///   - turn: a counter that rotates the others, so that all are sent even if they do not fit in one message.
-  package init(own: RelayedStatus, others: [RelayedStatus], transitMs: Int64, turn: Int) throws {
+  package init(own: RelayedStatus, encoded: [UInt8]? = nil, others: [RelayedStatus], transitMs: Int64, turn: Int) throws
+  {
     self.init()
     let start = others.isEmpty ? 0 : turn % others.count
     var size = 0
-    for relayed in [own] + Array(others[start...]) + Array(others[..<start]) {
-      let bytes = try relayed.status.encoded()
+    let all: [RelayedStatus] = [own] + Array(others[start...]) + Array(others[..<start])
+    for (index, relayed) in all.enumerated() {
+      let bytes: [UInt8] = try (index == 0 ? encoded : nil) ?? relayed.status.encoded()
       guard size + bytes.count <= Self.maximumSize, reports.count <= ReportBook.maximumRegions else { continue }
       size += bytes.count
       var report = LinkLagReport()

@@ -10,7 +10,8 @@ import Telemetry
 /// Exchanges lag reports over links. Both the request and the reply carry reports, so a one-way link informs both ends.
 final class ReportExchange: Sendable {
   private struct State {
-    var own: (status: RegionStatus, at: NIODeadline)?
+    /// `encoded` is filled by the first message, because a status with many namespaces is slow to encode.
+    var own: (status: RegionStatus, at: NIODeadline, encoded: NIOLockedValueBox<[UInt8]?>)?
     /// The regions with a request in flight.
     var pending: Set<String> = []
     var failures: [String: (channel: ObjectIdentifier, at: NIODeadline)] = [:]
@@ -32,7 +33,7 @@ final class ReportExchange: Sendable {
   }
 
   /// Sets the status that is sent from now on.
-  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status, .now()) } }
+  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status, .now(), NIOLockedValueBox(nil)) } }
 
   /// Answers the reports of other regions.
   /// - Parameter refresh: builds a new status and passes it to ``update(_:)``.
@@ -90,10 +91,13 @@ final class ReportExchange: Sendable {
       return (state.own, state.turns[remote, default: 0])
     }
     guard let own else { return LinkLagReports() }
+    let encoded: [UInt8] = try own.encoded.withLockedValue { $0 } ?? own.status.encoded()
+    own.encoded.withLockedValue { $0 = encoded }
     let roundTripMs = own.status.report.links.first { $0.to == remote }?.rttMs ?? 0
     return try LinkLagReports(
       own: RelayedStatus(
         status: own.status, ageMs: (NIODeadline.now() - own.at).nanoseconds / 1_000_000, via: own.status.region),
+      encoded: encoded,
       others: book.withLockedValue { $0.contents(now: .now).statuses }.filter { $0.status.region != remote },
       transitMs: addsTransit ? Int64(roundTripMs.rounded(.up)) : 0, turn: turn)
   }
