@@ -13,6 +13,7 @@ import tempfile
 from typing import Any
 
 from auto_drills import AutoDrill, Voters
+from auto_failover_scale import measure_namespaces
 from drills import CLIENTS
 
 TARGET_SECONDS: int = 20
@@ -56,13 +57,22 @@ def main() -> None:
     parser: argparse.ArgumentParser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--runs", type=int, default=1, help="number of runs of each fault (default: 1)")
     parser.add_argument("--only", choices=FAULTS, help="measure only this fault")
+    parser.add_argument(
+        "--namespaces", type=int, metavar="N", help="instead, measure the cost of N further namespaces without clients"
+    )
     options: argparse.Namespace = parser.parse_args()
     if options.runs < 1:
         parser.error(f"invalid --runs {options.runs}: expected at least 1")
-    if "java" not in CLIENTS:
-        print("Java is not measured: it needs `java` and PULSAR_HOME.")
+    if options.namespaces is not None and options.namespaces < 1:
+        parser.error(f"invalid --namespaces {options.namespaces}: expected at least 1")
     # A failed run keeps its logs.
     directory: pathlib.Path = pathlib.Path(tempfile.mkdtemp(prefix="meridian-failover-"))
+    if options.namespaces:
+        measure_namespaces(directory, options.namespaces)
+        shutil.rmtree(directory)
+        return
+    if "java" not in CLIENTS:
+        print("Java is not measured: it needs `java` and PULSAR_HOME.")
     with Voters(directory) as voters:
         faults: list[str] = [options.only] if options.only else list(FAULTS)
         results = {fault: [measure(voters, fault, run) for run in range(options.runs)] for fault in faults}

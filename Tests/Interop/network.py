@@ -19,6 +19,7 @@ class Network:
 
     def __init__(self):
         self._cuts, self._servers, self._connections, self._deaf = {}, [], {}, set()
+        self.carried_bytes = 0
         self._loop = asyncio.new_event_loop()
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
 
@@ -100,5 +101,6 @@ class Network:
                 await self._until_healed(direction)
                 if not data:
                     return
+                self.carried_bytes += len(data)
                 writer.write(data)
                 await writer.drain()
