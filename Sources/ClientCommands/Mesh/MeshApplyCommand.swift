@@ -32,7 +32,8 @@ struct MeshApplyCommand: AsyncParsableCommand {
   @Flag(help: "Do not ask for confirmation.") var yes: Bool = false
   @Flag(help: "Also remove the links, replication, policies and grants that the file lacks.") var prune: Bool = false
   @Flag(help: "Print the result as JSON.") var json: Bool = false
-  @OptionGroup var localMesh: MeshDataOption
+  @Option(help: ArgumentHelp("Apply the file to the local mesh in this directory, not to contexts.", valueName: "dir"))
+  var data: PathArgument?
 
   private static var policyList: String {
     var lines: [String] = []
@@ -56,7 +57,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
     ProgressLine.begin("Reading the regions", json: json)
     let members: MeshMembers = try await MeshMembers(
       connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
-    let wanted: Topology = localMesh.data == nil ? topology : topology.local
+    let wanted: Topology = data == nil ? topology : topology.local
     var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
     operation.prunes = prune
     let plan: ApplyPlan = try await operation.plan()
@@ -92,7 +93,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
 
   /// Contexts and a local mesh are never mixed: a file that is tried out locally must not change real regions.
   private func endpoints(of topology: Topology) throws -> [(name: String, endpoint: RegionEndpoint)] {
-    guard let directory = localMesh.directory else {
+    guard let directory = data else {
       let stored: ContextSet? = try RegionFinder.contextFile?.load()
       return try topology.contexts.map { name, context in
         guard stored?[context] != nil, let endpoint = try RegionFinder.region(named: context) else {
@@ -115,7 +116,7 @@ struct MeshApplyCommand: AsyncParsableCommand {
   }
 
   private func warnings(of topology: Topology) -> [String] {
-    guard localMesh.data == nil, topology.links.contains(where: { $0.bandwidth != nil }) else {
+    guard data == nil, topology.links.contains(where: { $0.bandwidth != nil }) else {
       return topology.warnings
     }
     return topology.warnings + ["`bandwidth` only shapes the WAN of a local mesh; `replicationBandwidth` limits a link"]
