@@ -2,6 +2,7 @@ import Broker
 import Catalog
 import EventLoops
 import PulsarClient
+import Statistics
 
 /// Clients come and go, and the brokers unload the topic in between. Without any client, every message must still reach every
 /// region, and then all regions must unload the topic and leave it unloaded.
@@ -54,17 +55,33 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
     mesh.regions.flatMap(\.brokers).first { !$0.topics.isEmpty }.map { "\($0.name) keeps an idle topic loaded" }
   }
 
-  /// Waits until no region has loaded the topic for five seconds, and every lag is known to be 0.
+  /// Whether a relay asks for a refill: it holds messages for a rebuilt region, and their origin was rebuilt too.
+  private var awaitsRefill: Bool {
+    func isRebuilt(_ name: String) -> Bool { mesh.history.lives.count { $0.name == name } > 1 }
+    var rows: [RelayStats] = []
+    for topic in mesh.regions.flatMap(\.brokers).flatMap(\.topics) {
+      stage.after(.zero, on: topic.eventLoop) { rows += topic.relayStats }
+    }
+    stage.world.run()
+    return rows.contains {
+      $0.state == .blocked && isRebuilt($0.origin) && isRebuilt($0.to) && $0.reason.contains("--lost \($0.origin)")
+    }
+  }
+
+  /// Waits until no region has loaded the topic for five seconds, and every lag is known to be 0. A topic that goes on
+  /// waiting for an operator's refill is not idle.
   private func waitForRest() throws {
     var since: NIODeadline = stage.now
+    let patience: NIODeadline = stage.now + .seconds(80)
     try stage.run(atMost: .seconds(90)) {
+      if stage.now > patience, visiting == nil, awaitsRefill { return nil }
       if let reason = visiting ?? loaded ?? mesh.unsettled {
         since = stage.now
         return reason
       }
       return stage.now - since < .seconds(5) ? "the regions load the idle topic again and again" : nil
     }
-    stage.tally.note("topics at rest in all regions")
+    if loaded == nil { stage.tally.note("topics at rest in all regions") }
   }
 
   private func checkRoamingBacklogs() throws {
