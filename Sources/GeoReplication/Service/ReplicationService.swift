@@ -75,13 +75,21 @@ public final class ReplicationService: TopicReplicatorFactory {
     bandwidth.reload()
     linkNamedRegions()
     let follower = Task(on: group.next()) { [weak self] in
+      // Each pass reads all namespaces, so it also covers the changes that are still queued.
+      var covered: UInt64?
       for await change in changes {
         guard let self else { return }
-        self.bandwidth.changed(change)
+        let revision: UInt64 = self.policies.revision
         switch change {
-        case .cluster(let name): self.state.withLockedValue { $0.links[name] }?.recordChanged()
-        case .namespace, .tenant: self.linkNamedRegions()
-        case .topicPolicies, .partitionedTopic: break
+        case .cluster(let name):
+          self.bandwidth.changed(change)
+          self.state.withLockedValue { $0.links[name] }?.recordChanged()
+        case .namespace where revision != covered:
+          covered = revision
+          self.bandwidth.changed(change)
+          self.linkNamedRegions()
+        case .tenant: self.linkNamedRegions()
+        case .namespace, .topicPolicies, .partitionedTopic: break
         }
         for link in self.state.withLockedValue({ Array($0.links.values) }) { link.pulsarMirror.changed(change, link) }
       }
