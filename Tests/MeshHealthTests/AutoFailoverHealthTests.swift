@@ -55,6 +55,24 @@ import Testing
 
   @Test func aHealthyNamespaceIsOK() { expect(.ok, "enforcing, us is active, eu is eligible", statuses()) }
 
+  @Test func namespacesThatCannotFitAreNotEncoded() throws {
+    var status = Fixture.status("us", to: ["eu"])
+    let votes = (0..<1000).map { index in
+      var own = state(of: "us")
+      own.decisions = [decision(.withheld(.sickness, .noStandby), secondsAgo: 5)]
+      if index == 999 { own.silentVoters = ["w"] }
+      return VoterReport(own, nowMs: Self.nowMs)
+    }
+    (status.votes, status.namespaces) = (votes, (0..<1000).map { NamespaceState(namespace: "a/n\($0)") })
+    // A bound that is too high would drop namespaces that fit.
+    #expect(try votes[0].leastSize <= PolicyJSON.encode(votes[0]).count)
+    #expect(try status.namespaces[0].leastSize <= PolicyJSON.encode(status.namespaces[0]).count)
+    #expect(try status.leastSize <= PolicyJSON.encode(status).count)
+    #expect(status.leastSize > 4 * RegionStatus.maximumSize)
+    let sent = try RegionStatus(decoding: status.encoded())
+    #expect(sent.isTruncated && sent.votes?.first?.silentVoters == ["w"])
+  }
+
   @Test func aLostVoterIsNeverOK() {
     expect(.warning, "the voter w does not answer eu", statuses { if $0.voter == "eu" { $0.silentVoters = ["w"] } })
     var wiped = statuses()

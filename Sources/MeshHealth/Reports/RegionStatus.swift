@@ -80,12 +80,20 @@ package struct RegionStatus: Codable, Sendable, Equatable {
     status.subscriptions = subscriptions.map { SubscriptionLag.shortened($0, toList: SubscriptionLag.listed.relayed) }
     var limit = Int.max
     while true {
-      let bytes = try PolicyJSON.encode(status)
-      if bytes.count <= Self.maximumSize { return bytes }
+      if status.leastSize <= Self.maximumSize {
+        let bytes = try PolicyJSON.encode(status)
+        if bytes.count <= Self.maximumSize { return bytes }
+      }
       guard limit > 0 else { throw PolicyError(.badRequest, "Lag report of region \(region) is too large to send") }
       limit = limit == .max ? max(namespaces.count, report.namespaces.count, OriginHolding.maximumMarks) : limit / 2
       status.truncate(to: limit)
     }
+  }
+
+  /// A lower bound of the JSON's size, which saves encoding many namespaces only to find that they do not fit.
+  var leastSize: Int {
+    namespaces.reduce(0) { $0 + $1.leastSize } + (votes ?? []).reduce(0) { $0 + $1.leastSize }
+      + report.namespaces.reduce(0) { $0 + 24 + $1.namespace.utf8.count }
   }
 
   private mutating func truncate(to limit: Int) {
@@ -165,6 +173,11 @@ package struct NamespaceState: Codable, Sendable, Equatable {
   package var clients: ClientCount?
 
   package init(namespace: String) { self.namespace = namespace }
+
+  /// A lower bound of the JSON's size. The constants stand for keys and punctuation.
+  var leastSize: Int {
+    policies.reduce(120 + namespace.utf8.count) { $0 + 6 + $1.key.utf8.count + $1.value.utf8.count }
+  }
 }
 
 /// A replication cursor that no replicator serves. It prevents the topic's log from being trimmed.

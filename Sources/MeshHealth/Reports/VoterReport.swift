@@ -56,6 +56,11 @@ package struct VoterReport: Codable, Sendable, Equatable {
       .filter { $0.ageSeconds < Self.keptDecisionSeconds }
   }
 
+  /// A lower bound of the JSON's size. The constants stand for keys and punctuation.
+  var leastSize: Int {
+    decisions.reduce(220 + namespace.utf8.count) { $0 + 45 + $1.kind.utf8.count + $1.text.utf8.count }
+  }
+
   /// Decides which reports are kept when not all of them fit.
   var urgency: Int {
     if isDisabled { return 0 }
@@ -63,7 +68,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
     if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 || heldRegions != nil {
       return 3
     }
-    return decisions.contains { ["observed", "withheld"].contains($0.kind) } ? 2 : 1
+    return decisions.contains { $0.kind == "observed" || $0.kind == "withheld" } ? 2 : 1
   }
 }
 
