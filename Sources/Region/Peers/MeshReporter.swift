@@ -16,6 +16,7 @@ package final class MeshReporter: MeshReporting {
 
   /// How often metadata is read for what other brokers have stored.
   private static let reloadInterval: TimeAmount = .seconds(10)
+  private static let manyVotes: Int = 50
 
   let arrivals: ArrivalWatch
   private let broker: Broker
@@ -46,10 +47,8 @@ package final class MeshReporter: MeshReporting {
   package func start(in parts: Assembly, on group: any EventLoopGroup, keepsHistory: Bool) async {
     await reload()
     exchange.listen { await self.status() }
-    // A region of several brokers asks each of them for every status.
-    let interval: TimeAmount = broker.ownership == nil ? .seconds(1) : .seconds(2)
     let tasks = [
-      repeating(every: interval, on: group) { await self.report(on: group, keepsHistory: keepsHistory) },
+      repeating(every: self.reportInterval, on: group) { await self.report(on: group, keepsHistory: keepsHistory) },
       repeating(every: .seconds(1), on: group) {
         await self.save()
         await self.arrivals.save()
@@ -204,17 +203,23 @@ package final class MeshReporter: MeshReporting {
 
   // MARK: Periodic work
 
+  /// A status costs more if it needs an answer from each broker, or describes many votes.
+  private var reportInterval: TimeAmount {
+    broker.ownership == nil && broker.votes.all.count <= Self.manyVotes ? .seconds(1) : .seconds(2)
+  }
+
   private func repeating(
-    every interval: TimeAmount, on group: any EventLoopGroup, _ body: @escaping @Sendable () async -> Void
+    every interval: @autoclosure @escaping @Sendable () -> TimeAmount, on group: any EventLoopGroup,
+    _ body: @escaping @Sendable () async -> Void
   ) -> Task<Void, Never> {
     Task(on: group.next()) {
-      var pause = interval
+      var pause = interval()
       while true {
         await pauseUnlessCancelled(for: Duration(pause))
         guard !Task.isCancelled else { return }
         let start = NIODeadline.now()
         await body()
-        pause = max(.milliseconds(250), interval - (NIODeadline.now() - start))
+        pause = max(.milliseconds(250), interval() - (NIODeadline.now() - start))
       }
     }
   }
