@@ -21,6 +21,8 @@ package final class BandwidthLimiter: Sendable {
     var pacers: [String: LinkPacer] = [:]
     var peers: (any BandwidthPeers)?
     var session: String?
+    /// What the last reload read from the namespaces.
+    var namespaceRates: BandwidthRates?
     var rounds: Task<Void, Never>?
     var isStopped: Bool = false
 
@@ -61,17 +63,20 @@ package final class BandwidthLimiter: Sendable {
 
   func changed(_ change: PolicyChange) {
     switch change {
-    case .cluster, .namespace: reload()
+    case .cluster: reload()
+    case .namespace(let name): if !isCurrent(name) { reload() }
     default: break
     }
   }
 
   /// Reads the limits and weights again.
   func reload() {
-    let limits: [String: BandwidthRates] = storedLimits()
+    let rates: BandwidthRates = namespaceRates(policies.namespaces())
+    let limits: [String: BandwidthRates] = storedLimits(with: rates)
     let peers: (any BandwidthPeers)? = state.withLockedValue { $0.peers }
     let membership: (session: String, brokers: Int)? = peers?.membership
     state.withLockedValue { state in
+      state.namespaceRates = rates
       if state.split.isUnused { state.session = membership?.session }
       state.split.setLimits(limits, initial: peers == nil ? 1 : membership.map { 1 / Double($0.brokers) } ?? 0)
       state.updatePacers()
@@ -104,13 +109,25 @@ package final class BandwidthLimiter: Sendable {
     }
   }
 
-  private func storedLimits() -> [String: BandwidthRates] {
+  /// Whether the last reload read the limit and weight that the namespace has now.
+  private func isCurrent(_ name: NamespaceName) -> Bool {
+    guard let last = state.withLockedValue({ $0.namespaceRates }) else { return false }
+    let now: BandwidthRates = namespaceRates([name])
+    return now.namespaces[name] == last.namespaces[name] && now.weights[name] == last.weights[name]
+  }
+
+  private func namespaceRates(_ names: [NamespaceName]) -> BandwidthRates {
     var rates: BandwidthRates = BandwidthRates()
-    for name in policies.namespaces() {
+    for name in names {
       guard let own = policies.cachedPolicies(for: name) else { continue }
       rates.namespaces[name] = own.replicationBandwidth.map { Double($0.bytesPerSecond) }
       rates.weights[name] = own.replicationWeight.map { Double(max(1, $0)) }
     }
+    return rates
+  }
+
+  private func storedLimits(with namespaces: BandwidthRates) -> [String: BandwidthRates] {
+    var rates: BandwidthRates = namespaces
     var limits: [String: BandwidthRates] = [:]
     for remote in policies.clusters() where remote != policies.localCluster {
       rates.link = policies.cachedBandwidthLimit(to: remote).map { Double($0.bytesPerSecond) }

@@ -33,6 +33,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     var traffic: [String: TrafficMeter] = [:]
     /// The other voters of automatic failover.
     var kept: Set<String> = []
+    /// What the last scan of the namespaces read.
+    var needs: [NamespaceName: LinkNeeds] = [:]
     var follower: Task<Void, Never>?
     var sampler: Task<Void, Never>?
     var limiter: Task<Void, Never>?
@@ -75,21 +77,19 @@ public final class ReplicationService: TopicReplicatorFactory {
     bandwidth.reload()
     linkNamedRegions()
     let follower = Task(on: group.next()) { [weak self] in
-      // Each pass reads all namespaces, so it also covers the changes that are still queued.
-      var covered: UInt64?
       for await change in changes {
         guard let self else { return }
-        let revision: UInt64 = self.policies.revision
         switch change {
         case .cluster(let name):
           self.bandwidth.changed(change)
           self.state.withLockedValue { $0.links[name] }?.recordChanged()
-        case .namespace where revision != covered:
-          covered = revision
+        case .namespace(let name):
           self.bandwidth.changed(change)
-          self.linkNamedRegions()
+          // A failover changes every namespace, so each change must not read all of them.
+          let needs: LinkNeeds? = LinkNeeds(of: name, in: self.policies, region: self.region)
+          if needs == nil || needs != self.state.withLockedValue({ $0.needs[name] }) { self.linkNamedRegions() }
         case .tenant: self.linkNamedRegions()
-        case .namespace, .topicPolicies, .partitionedTopic: break
+        case .topicPolicies, .partitionedTopic: break
         }
         for link in self.state.withLockedValue({ Array($0.links.values) }) { link.pulsarMirror.changed(change, link) }
       }
@@ -219,21 +219,16 @@ public final class ReplicationService: TopicReplicatorFactory {
   private func linkNamedRegions() {
     var named: Set<String> = canaries.destinations
     named.formUnion(state.withLockedValue { $0.kept }.filter { policies.cachedCluster($0) != nil })
+    var needs: [NamespaceName: LinkNeeds] = [:]
     for namespace in policies.namespaces() {
-      // Policy changes must travel even if messages flow in the other direction only.
-      named.formUnion(PolicySyncStore(policies).peers(of: namespace))
-      if let own = policies.cachedPolicies(for: namespace) {
-        named.formUnion(own.relay?.links[region] ?? [])
-        if let order = own.refill {
-          named.formUnion(order.region == region ? order.sources : order.sources.contains(region) ? [order.region] : [])
-        }
-      }
-      guard policies.cachedPolicies(for: namespace)?.replicationClusters.contains(region) == true else { continue }
-      named.formUnion(policies.replicationPlan(in: namespace)?.remoteClusters ?? [])
+      guard let own = LinkNeeds(of: namespace, in: policies, region: region) else { continue }
+      needs[namespace] = own
+      named.formUnion(own.regions)
     }
     named.formUnion(unloaded.settled.map(\.region))
     for remote in named.sorted() { _ = link(to: remote) }
     let idle = state.withLockedValue { state in
+      state.needs = needs
       let idle = state.links.filter { !named.contains($0.key) && $0.value.replicators.isEmpty }
       for remote in idle.keys { state.links[remote] = nil }
       return idle.values.map { $0 }
