@@ -3,7 +3,7 @@ import Catalog
 /// What one namespace contributes to the choice of links. While it stays equal, the links need no review.
 struct LinkNeeds: Equatable, Sendable {
   let regions: Set<String>
-  /// Without the home. Other policies also decide which links canaries and unloaded topics need.
+  /// Without what a failover changes. The others also decide which links canaries and unloaded topics need.
   private let policies: NamespacePolicies
 
   /// Nil if the namespace does not exist.
@@ -24,6 +24,7 @@ struct LinkNeeds: Equatable, Sendable {
     if own.replicationClusters.contains(region) { named.formUnion(destinations) }
     var rest: NamespacePolicies = own
     rest.home = nil
+    rest.epochTrail = nil
     (regions, policies) = (named, rest)
   }
 }
