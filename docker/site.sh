@@ -321,6 +321,7 @@ case $command in
     stop_cluster "$region" "$@"
     if [ $# -gt 0 ]; then
       rm -rf "$settings" "$site_dir"/{broker-metrics,restored-broker,restored-bookie}.conf "$site_dir/credentials" "$site_dir/prometheus"
+      rm -f "$site_dir"/{broker,bookie,proxy,witness}.env
       echo "$region: data, keys and settings deleted"
     fi
     ;;
