@@ -1,5 +1,5 @@
-"""Runs the commands of docs/two-sites.md and of the failover, backup and rebuild guides as they are written, with an IP
-address in place of each host name.
+"""Runs the commands of docs/two-sites.md and of the failover, backup, rebuild and bookie guides as they are written, with
+an IP address in place of each host name.
 
 Each host is a directory with its own copy of docker/, and an address of this machine on which only that site publishes its
 ports. `ssh` and `scp` are replaced by scripts that work on those directories.
@@ -26,12 +26,14 @@ from shops import PARTITIONS, Shops
 from topology import ROOT
 
 PAGE = (ROOT / "docs/two-sites.md").read_text()
-FAILOVER, BACKUP, REBUILD = (
-    (ROOT / f"docs/guides/{name}.md").read_text() for name in ("failover", "back-up-metadata", "rebuild-a-region")
+FAILOVER, AUTOMATIC, BACKUP, REBUILD, BOOKIES = (
+    (ROOT / f"docs/guides/{name}.md").read_text()
+    for name in ("failover", "automatic-failover", "back-up-metadata", "rebuild-a-region", "manage-bookies")
 )
 SITES = ("us", "eu")
+WITNESS = "ap"
 SSH = '#!/bin/sh\nexport PUBLISH_ADDRESS="$1"\ncd "$HOSTS/$1" && shift && exec sh -c "$*"\n'
-SCP = '#!/bin/sh\nexec cp $(printf "%s\\n" "$@" | sed "s|^\\([0-9.]*\\):|$HOSTS/\\1/|")\n'
+SCP = '#!/bin/sh\nexec cp $(printf "%s\\n" "$@" | sed "s|^[0-9.]*:/|/|; s|^\\([0-9.]*\\):|$HOSTS/\\1/|")\n'
 
 
 def blocks(heading, page=PAGE):
@@ -40,6 +42,12 @@ def blocks(heading, page=PAGE):
     found = re.findall(r"```sh (\w+)\n(.*?)```", "".join(sections), re.S)
     assert found
     return found
+
+
+def block_with(text, page):
+    """The only unlabelled shell block of a page that contains a text."""
+    (script,) = (script for script in re.findall(r"```sh\n(.*?)```", page, re.S) if text in script)
+    return script
 
 
 class Sites:
@@ -108,7 +116,8 @@ class Sites:
     def serial_numbers(self):
         """The serial number of the certificate on each Pulsar port."""
         found = set()
-        for site, address in self.addresses.items():
+        for site in SITES:
+            address = self.addresses[site]
             context = ssl.create_default_context(cafile=self.file(site, "ca.crt"))
             for port in (6651, 6661, 6671):
                 with context.wrap_socket(socket.create_connection((address, port), 30), server_hostname=address) as tls:
@@ -120,7 +129,7 @@ class Sites:
 def sites(tmp_path_factory):
     assert not docker_objects("^meridian-(wan-)?site-"), "a site already exists, and this test would delete its data"
     # No container joins these networks. Their gateways are addresses of this machine that every container can reach.
-    networks = {site: f"meridian-test-host-{site}-{os.getpid()}" for site in SITES}
+    networks = {site: f"meridian-test-host-{site}-{os.getpid()}" for site in (*SITES, WITNESS)}
     addresses = {}
     for site, network in networks.items():
         call("docker", "network", "create", network)
@@ -133,7 +142,8 @@ def sites(tmp_path_factory):
         yield sites
     finally:
         last = "set +e; s=docker/site.sh; $s compose logs --tail=40 broker-1 broker-2; $s compose kill; $s down -v"
-        sites.on_both([(site, last) for site in SITES], codes=(0, 1))
+        witness = (WITNESS, last.replace("broker-1 broker-2", "witness"))
+        sites.on_both([*((site, last) for site in SITES), witness], codes=(0, 1))
         call("docker", "network", "rm", *networks.values())
     assert docker_objects("^meridian-(wan-)?site-") == []
 
@@ -187,6 +197,9 @@ def test_replication_survives_renewal_failures_and_an_upgrade(sites):
         sites.run("us", "docker/site.sh compose kill etcd-1 bookie-2 broker-1")
         us.flows()
         assert "already running" in sites.run("us", "docker/site.sh up")
+        # The roll also applies these, for the next test.
+        sites.run("us", "echo maxProducersPerTopic=100 >site/broker.env; echo consoleEnabled=false >site/proxy.env")
+        sites.run("us", "echo PULSAR_PREFIX_gcWaitTime=500000 >site/bookie.env")
         sites.run("us", "docker/site.sh roll")
         us.flows()
         eu.flows()
@@ -199,6 +212,35 @@ def test_replication_survives_renewal_failures_and_an_upgrade(sites):
     for site in SITES:
         eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=120, every=1)
     sites.on_both([(site, "docker/site.sh meridian doctor") for site in SITES])
+
+
+def test_each_role_reads_its_env_file(sites):
+    def settings(site):
+        broker = sites.run("workstation", f"meridian brokers get-runtime-config --context {site}")
+        bookie = sites.run(
+            site, "docker/site.sh compose exec -T bookie-1 meridian config show --role bookie gcWaitTime"
+        )
+        url = f"https://{sites.addresses[site]}:8443/console/"
+        console = requests.get(url, verify=sites.file(site, "ca.crt"), timeout=30)
+        return re.search(r"maxProducersPerTopic\W+(\d+)", broker)[1], bookie, console.ok
+
+    assert settings("us") == ("100", "500000", False)
+    assert settings("eu") == ("0", "600000", True)
+
+
+def test_a_bookie_is_replaced(sites):
+    def cli(line):
+        return sites.run("workstation", f"meridian {line} --context us")
+
+    def created():
+        return call("docker", "volume", "inspect", "-f", "{{.CreatedAt}}", "meridian-site-us_ledgers-2")
+
+    before = created()
+    assert "bookie-2 is decommissioned" in sites.run("us", block_with("decommission bookie-2", BOOKIES))
+    assert created() != before
+    assert re.search(r"bookie-2.*writable", cli("bookie list"))
+    eventually(lambda: cli("doctor"), within=120, every=1)
+    assert cli("consume acme/orders/created --from earliest -n 1") == "order 1"
 
 
 def test_applications_survive_failovers_and_a_rebuild(sites):
@@ -227,7 +269,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
         inside = sites.run("eu", "docker/site.sh meridian failover plan acme/orders --to eu --force --json")
         assert sites.url("eu") in inside.replace("\\/", "/") and ".internal" not in inside
         shops.excuse(sites.fail_over("lost"), killed, is_wiped=True)
-        sites.run("us", "docker/site.sh down -v; rm ../us.backup")
+        sites.run("us", "docker/site.sh down -v; rm ../us.backup; test ! -e site/broker.env")
         shops.check()
 
         assert "closed to clients" in sites.follow(r"1\.", REBUILD)
@@ -243,6 +285,7 @@ def test_applications_survive_failovers_and_a_rebuild(sites):
         for site in SITES:
             eventually(lambda: sites.run("workstation", f"meridian doctor --context {site}"), within=60, every=1)
     sites.run("workstation", "meridian verify acme/orders")
+    assert sites.run("us", "docker/site.sh compose exec -T broker-1 printenv maxProducersPerTopic") == "100"
 
 
 def test_metadata_is_restored_from_a_backup(sites):
@@ -258,3 +301,26 @@ def test_metadata_is_restored_from_a_backup(sites):
     assert "public/default/after" in sites.follow("Restore a Compose site", BACKUP)
     cli("ledgers adopt public/default/after")
     assert [cli(f"consume {topic} --from earliest -n 1") for topic in ("before", "after")] == ["a", "b"]
+
+
+def test_a_witness_lets_the_standby_take_over(sites):
+    """Comes last, because it leaves `us` down."""
+    start, join = re.findall(r"`((?:docker/site.sh witness|meridian join) [^`]+)`", PAGE.split("## Add a witness")[1])
+    sites.run(WITNESS, "mkdir -p site; echo auditLogFile=/data/from-env.log >site/witness.env")
+    printed = sites.run(WITNESS, start).split("Then run on your workstation:\n")[1].replace("SITE SITE", "us eu")
+    assert printed.endswith(join)
+    sites.run("workstation", printed)
+    sites.run(WITNESS, "docker/site.sh compose exec -T witness test -s /data/from-env.log")
+
+    sites.run("workstation", block_with("set-replication-quorum", AUTOMATIC))
+    sites.run("workstation", block_with("auto enable", AUTOMATIC).strip() + " --yes")
+    assert sites.polled_url("us") == sites.polled_url("eu") == sites.url("us")
+    sites.run("workstation", "meridian produce acme/orders/last acknowledged --context us")
+
+    sites.run("us", "docker/site.sh compose kill")
+    active = f"https://{sites.addresses['eu']}:8443/meridian/v1/namespaces/acme/orders/failover/active"
+    trust = sites.file("eu", "ca.crt")
+    eventually(lambda: requests.get(active, verify=trust, timeout=30).ok, within=120, every=0.5, what="eu is elected")
+    sites.run("workstation", "meridian produce acme/orders/last alone --context eu")
+    consumed = sites.run("workstation", "meridian consume acme/orders/last --from earliest -n 2 --context eu")
+    assert consumed.splitlines() == ["acknowledged", "alone"]
