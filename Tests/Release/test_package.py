@@ -34,6 +34,22 @@ def test_the_manual_has_the_commands_of_every_level(root):
     assert ".SS meridian standalone\n" in page and ".SS meridian namespaces set-retention\n" in page
 
 
+@pytest.mark.parametrize(
+    "unit, role, name", [("meridian", "standalone", "meridian"), ("meridian-witness", "witness", "witness")]
+)
+def test_each_service_is_shipped_with_its_settings(root, unit, role, name):
+    path = f"/etc/meridian/{name}.conf"
+    service = (root / f"usr/lib/systemd/system/{unit}.service").read_text().splitlines()
+    assert f"ExecStart=meridian {role} --config {path}" in service and f"StateDirectory={unit}" in service
+    settings = (root / path[1:]).read_text()
+    assert f"dataDirectory=/var/lib/{unit}" in settings.splitlines()
+    assert (root / f"usr/share/doc/meridian/{name}.conf").read_text() == settings
+    # An upgrade keeps an edited file only if it is listed here.
+    assert (
+        path in subprocess.check_output(["dpkg-deb", "--info", *PACKAGES.glob("*.deb"), "conffiles"], text=True).split()
+    )
+
+
 def test_the_binary_serves_with_the_packaged_settings(root, tmp_path, monkeypatch):
     monkeypatch.setattr(meridian, "BINARY", str(root / "usr/bin/meridian"))
     region = meridian.Region(tmp_path)
