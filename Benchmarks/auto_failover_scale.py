@@ -101,7 +101,7 @@ def report_failover(voters: Any, names: list[str]) -> None:
     cpu = cpu_seconds(voters.eu) - cpu
     loads = metric(voters.eu, "pulsar_topic_load_times_count") - loads
     print(f"us killed: eu served {names[0]} after {served[0]:.1f} s, and all {len(names)} after {served[-1]:.1f} s")
-    print(f"eu used {cpu:.1f} CPU seconds and loaded {loads} topics", flush=True)
+    print(f"eu used {cpu:.1f} CPU seconds and loaded {loads} topics, including those for the loss report", flush=True)
 
 
 def measure_namespaces(directory: pathlib.Path, further: int) -> None:
