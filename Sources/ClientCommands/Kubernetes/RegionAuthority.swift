@@ -35,6 +35,7 @@ struct RegionAuthority {
     var template: [CChar] = Array("\(parent)/meridian-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw SystemError(errno, "create a directory in \(parent)") }
     let directory: String = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    // What remains is private, and ends with the pod.
     defer { try? FileManager.default.removeItem(atPath: directory) }
     return try await body(directory)
   }

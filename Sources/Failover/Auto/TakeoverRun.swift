@@ -104,8 +104,8 @@ package struct TakeoverRun: Sendable {
     guard try await own.decide(decision, of: namespace).home == next else {
       throw FailoverError(.superseded, "a command has changed the failover of \(namespace) in region \(winner)")
     }
-    // A region that misses it fails the step that needs it.
     _ = await regions.sorted().compactMap { others[$0] }.concurrentMap { site in
+      // A region that misses it fails the step that needs it.
       try? await withTimeout(patience) { try await site.decide(decision, of: namespace) }
     }
     return next

@@ -86,6 +86,7 @@ struct VotedMove: Sendable {
 
   /// A takeover that is under way must not use the options of a command that was refused.
   private func giveUp(_ error: FailoverError) async -> FailoverError {
+    // The refusal matters more, and the options expire by themselves.
     _ = try? await give(AutoFailoverOrder(.prepare), to: target)
     return error
   }

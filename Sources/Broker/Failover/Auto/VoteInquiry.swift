@@ -41,6 +41,7 @@ package struct VoteInquiry: Sendable {
       return capabilities.supports(.election)
     }
     let answers: [NamespaceMandate?] = await regions.concurrentMap { region in
+      // A region that does not answer must not keep this one closed. Its elector claims the namespace later.
       try? await LinkedRegion(region: region, replication: broker.replication).mandate(of: namespace)
     }
     return answers.compactMap { $0 }.filter { $0.isWellFormed && $0.needsLease && $0.policy.regions.contains(local) }
