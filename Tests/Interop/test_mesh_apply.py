@@ -83,13 +83,14 @@ def test_a_local_mesh(tmp_path):
         command = [BINARY, "mesh", "apply", "-", "--json", "--data", mesh.data, *flags]
         ended = subprocess.run(command, input=text, capture_output=True, text=True, timeout=120)
         assert ended.returncode == code, ended.stdout + ended.stderr
-        return json.loads(ended.stdout) if ended.stdout else ended.stderr
+        return json.loads(ended.stdout)
 
     mesh.up()
     try:
         assert apply(text, "--dry-run", "--prune")["status"] == "matches"
         assert apply(mesh.cli("mesh", "export", "--data", str(mesh.data)).stdout, "--prune")["status"] == "matches"
-        assert "standard input, line 9: unknown key `grant`" in apply(text.replace("grants", "grant"), code=1)
+        wrong = apply(text.replace("grants", "grant"), code=1)
+        assert wrong["status"] == "failed" and "standard input, line 9: unknown key `grant`" in wrong["errors"][0]
 
         changed = text.replace("shop: consume", "shop: produce")
         assert "add --yes" in apply(changed, code=1)["errors"][0]

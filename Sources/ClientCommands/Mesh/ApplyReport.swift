@@ -36,6 +36,12 @@ struct ApplyReport: Encodable {
     status = plan.hasProblems ? .refused : !unreachable.isEmpty ? .incomplete : steps.isEmpty ? .matches : .differs
   }
 
+  /// For an error that comes before there is a plan.
+  init(failure error: any Error) {
+    (status, steps, prunable, unmanaged, unreachable, findings) = (.failed, [], [], [], [], [])
+    fail(error, after: [])
+  }
+
   mutating func finish(_ lines: [String]) { (done, status) = (lines, unreachable.isEmpty ? .applied : .incomplete) }
 
   mutating func fail(_ error: any Error, after lines: [String]) {

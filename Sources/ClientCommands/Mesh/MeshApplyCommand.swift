@@ -48,19 +48,11 @@ struct MeshApplyCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let isPiped: Bool = file.path == "-"
-    let text: String = try isPiped ? standardInput() : TextFile.read(file.path)
-    let topology: Topology = try TopologyFile.parse(applying: text, file: isPiped ? "standard input" : file.path)
-    let endpoints: [(name: String, endpoint: RegionEndpoint)] = try endpoints(of: topology)
-    for warning in warnings(of: topology) { Output.note("Warning: \(warning).\n") }
-
-    ProgressLine.begin("Reading the regions", json: json)
-    let members: MeshMembers = try await MeshMembers(
-      connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
-    let wanted: Topology = data == nil ? topology : topology.local
-    var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
-    operation.prunes = prune
-    let plan: ApplyPlan = try await operation.plan()
+    let (operation, plan): (ApplyOperation, ApplyPlan)
+    do { (operation, plan) = try await prepare() } catch {
+      if json { try JSONOutput.print(ApplyReport(failure: error)) }
+      throw error
+    }
     var report: ApplyReport = ApplyReport(plan)
     say(report.planLines)
     if !dryRun, !plan.hasProblems, !plan.steps.isEmpty {
@@ -77,6 +69,22 @@ struct MeshApplyCommand: AsyncParsableCommand {
     guard report.status.exitCode != .failure else { throw CommandFailure(lines: report.conclusion) }
     say(report.conclusion)
     if report.status.exitCode != .success { throw report.status.exitCode }
+  }
+
+  private func prepare() async throws -> (ApplyOperation, ApplyPlan) {
+    let isPiped: Bool = file.path == "-"
+    let text: String = try isPiped ? standardInput() : TextFile.read(file.path)
+    let topology: Topology = try TopologyFile.parse(applying: text, file: isPiped ? "standard input" : file.path)
+    let endpoints: [(name: String, endpoint: RegionEndpoint)] = try endpoints(of: topology)
+    for warning in warnings(of: topology) { Output.note("Warning: \(warning).\n") }
+
+    ProgressLine.begin("Reading the regions", json: json)
+    let members: MeshMembers = try await MeshMembers(
+      connecting: endpoints, group: MultiThreadedEventLoopGroup.singleton)
+    let wanted: Topology = data == nil ? topology : topology.local
+    var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
+    operation.prunes = prune
+    return (operation, try await operation.plan())
   }
 
   private func carryOut(_ plan: ApplyPlan, with operation: ApplyOperation, _ done: NIOLockedValueBox<[String]>)
