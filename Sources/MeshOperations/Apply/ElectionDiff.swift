@@ -21,12 +21,16 @@ struct ElectionDiff {
     guard let setup = view.wanted.elections else {
       guard let live else { return }
       plan.remove(.loosenElections, offLine, turnOff)
-      if !plan.prunes { requireFit(live, &plan, remedy: "Add `autoFailover` to the namespace, or use --prune.") }
-      return
+      guard !plan.prunes else { return view.requireNoFailover(&plan) }
+      return requireFit(live, &plan, remedy: "Add `autoFailover` to the namespace, or use --prune.")
     }
     guard let policy = setup.policy else {
-      if !setup.isMet(by: votes) { plan.add(.loosenElections, [offLine], turnOff) }
-      return
+      // The voters keep their records for a lost one, which the file no longer has.
+      let members: [String] = view.mesh.spec.members.map(\.name)
+      let awaitsLostVoter: Bool = live == nil && votes.contains { !$0.policy.voters.allSatisfy(members.contains) }
+      guard !setup.isMet(by: votes), !awaitsLostVoter else { return }
+      plan.add(.loosenElections, [offLine], turnOff)
+      return view.requireNoFailover(&plan)
     }
     guard !setup.isMet(by: votes) else { return requireFit(policy, &plan, remedy: "") }
     var phase: ApplyPlan.Phase = .elections
@@ -40,6 +44,17 @@ struct ElectionDiff {
     }
     plan.add(phase, [line(for: policy)], .elections(name, regions: view.wanted.regions, setup))
     checkStart(policy, &plan)
+    checkFailBack(policy, replacing: live, &plan)
+  }
+
+  /// Failback returns to the region that is active when elections are set up.
+  private func checkFailBack(_ policy: ElectionPolicy, replacing live: ElectionPolicy?, _ plan: inout ApplyPlan) {
+    guard policy.failsBack, let active = view.home?.region, let preferred = (live ?? policy).regions.first,
+      active != preferred
+    else { return }
+    plan.report(
+      .warning, "\(name) will fail back to \(active), which is active now, and not to \(preferred)",
+      remedy: "To prefer \(preferred), first run: meridian failover run \(name) --to \(preferred)")
   }
 
   private func line(for policy: ElectionPolicy) -> String {
@@ -50,9 +65,7 @@ struct ElectionDiff {
   }
 
   private func checkStart(_ policy: ElectionPolicy, _ plan: inout ApplyPlan) {
-    if view.home?.transition != nil {
-      plan.report(.critical, "a failover of \(name) is in progress", remedy: "See `meridian failover status \(name)`.")
-    }
+    view.requireNoFailover(&plan)
     if view.home?.region == nil, !view.holders.isEmpty, let first = policy.regions.first {
       plan.report(
         .warning, "\(name) has no active region yet, so all of its clients will move to \(first)",

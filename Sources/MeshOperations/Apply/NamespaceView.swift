@@ -23,6 +23,17 @@ struct NamespaceView {
   /// The newest failover state that a declared region has.
   var home: NamespaceHome? { copies.compactMap { $0.region.namespaces[name]?.home }.max() }
 
+  /// Whether stored messages depend on a setting. All regions count, because policy sync spreads a removal.
+  func holdsData(_ key: String) -> Bool {
+    NamespaceSetting(key).holdsData || holders.contains { $0.defaults.discards(without: key) }
+  }
+
+  /// A step that changes the regions or the voters would disturb a failover that has begun.
+  func requireNoFailover(_ plan: inout ApplyPlan) {
+    guard home?.transition != nil else { return }
+    plan.report(.critical, "a failover of \(name) is in progress", remedy: "See `meridian failover status \(name)`.")
+  }
+
   func missingDestinations(_ copy: MeshSpec.Copy, in region: RegionSnapshot) -> [String] {
     isComplete ? copy.destinations.filter { !region.destinations(of: name).contains($0) } : []
   }

@@ -28,6 +28,7 @@ struct RegionSnapshot: Sendable {
   /// The roles that links authenticate with, apart from the names of regions.
   var replicatorRoles: [String] = []
   var offer: CredentialOffer?
+  var defaults: BrokerDefaults = BrokerDefaults()
   var tenants: [String: TenantInfo] = [:]
   var namespaces: [NamespaceName: Namespace] = [:]
   var votes: [AutoFailoverState] = []
@@ -68,6 +69,7 @@ extension RegionSnapshot {
     }
     guard !isWitness else { return }
     let settings: [String: String] = try await region.settings()
+    defaults = BrokerDefaults(settings)
     needsGrants = JoiningRegion.Authentication(settings).needsGrants
     replicatorRoles = ListText.read(settings["replicatorRoles"] ?? "").compactMap {
       $0.split(separator: "=", maxSplits: 1).dropFirst().first.map(String.init)

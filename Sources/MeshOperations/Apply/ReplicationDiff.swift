@@ -169,6 +169,7 @@ struct ReplicationDiff {
 
   private func checkStop(toward targets: [String], _ plan: inout ApplyPlan) {
     guard plan.prunes else { return }
+    view.requireNoFailover(&plan)
     if let active = view.home?.region, targets.contains(active) {
       return plan.report(
         .critical, "the file cuts \(name) off from its active region \(active)",

@@ -53,13 +53,14 @@ struct SettingsDiff {
     guard declared != nil else {
       // `mesh up` stores the default of deduplication.
       guard !setting.isImplied(among: present), key != "deduplication" || old != .bool(false) else { return }
-      guard !setting.holdsData else {
+      guard !view.holdsData(key) else {
         return plan.keep("\(key) of \(name) in \(region.name), which messages depend on")
       }
       return plan.remove(phase, change)
     }
     plan.add(phase, change)
-    if region.namespaces[name] != nil, setting.expiresSooner(new, than: old) {
+    let inForce: JSONValue? = old ?? (key == NamespaceSetting.retention ? region.defaults.retention : nil)
+    if region.namespaces[name] != nil, setting.expiresSooner(new, than: inForce) {
       plan.report(.warning, "with the new \(key) of \(name), brokers can discard stored messages sooner")
     }
   }
@@ -93,7 +94,7 @@ struct SettingsDiff {
     var shared: NameMap<JSONValue> = [:]
     for key in copy.overrides where NamespaceSetting(key).isSynced {
       guard let other = view.copies.first(where: { !$0.copy.overrides.contains(key) }) else { continue }
-      let isPruned: Bool = plan.prunes && !NamespaceSetting(key).holdsData
+      let isPruned: Bool = plan.prunes && !view.holdsData(key)
       shared[key] = try other.copy.settings[key] ?? (isPruned ? nil : other.region.settings(of: name)[key]) ?? .null
     }
     plan.add(
@@ -102,17 +103,21 @@ struct SettingsDiff {
     requireAgreement(&plan)
   }
 
-  /// Sync would pick one of two values that the file does not decide.
+  /// Sync would pick one of two values that the file does not decide, or spread one that discards messages.
   private func requireAgreement(_ plan: inout ApplyPlan) {
     let reports: [(region: String, report: PolicySyncReport)] = view.copies.compactMap { _, region in
       region.namespaces[name]?.sync.map { (region.name, $0) }
     }
+    let prunes: Bool = plan.prunes
     let undecided: [PolicyComparison.Difference] = PolicyComparison(reports).differences.filter { difference in
       let open: [JSONValue] = difference.values.compactMap { region, value in
         let isDeclared: Bool = difference.topic == nil && view.wanted.copy(in: region)?.settings[difference.key] != nil
-        return isDeclared || value == .null ? nil : value
+        return isDeclared ? nil : value
       }
-      return Set(open).count > 1
+      let stored: Set<JSONValue> = Set(open).subtracting([.null])
+      let isPruned: Bool = difference.topic == nil && prunes && !view.holdsData(difference.key)
+      let discards: Bool = stored.contains { NamespaceSetting(difference.key).expiresSooner($0, than: nil) }
+      return stored.count > 1 || discards && !isPruned && open.contains(.null)
     }
     guard !undecided.isEmpty else { return }
     plan.report(

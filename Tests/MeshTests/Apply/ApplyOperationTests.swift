@@ -107,6 +107,23 @@ import Testing
     #expect(try await plan(file("retentionTime: 1d")).findings.map(\.severity) == [.warning])
   }
 
+  @Test func aRetentionBelowTheBrokersDefaultGetsAWarning() async throws {
+    try await apply(file(""))
+    #expect(try await plan(file("retentionTime: 1d")).findings.isEmpty)
+    eu.state.settings = ["defaultRetentionTimeInMinutes": "-1", "defaultRetentionSizeInMB": "-1"]
+    #expect(try await plan(file("retentionTime: 1d")).findings.map(\.severity) == [.warning])
+  }
+
+  @Test func pruningKeepsWhatHoldsBackADefaultThatDiscards() async throws {
+    try await apply(file("policies: { messageTTL: 30d, inactiveTopicPolicies: { deleteWhileInactive: false } }"))
+    eu.state.settings = ["ttlDurationDefaultInSeconds": "60"]
+    let kept = try await plan(file(""), prunes: true)
+    #expect(kept.steps == [] && kept.unmanaged.count == 4)
+
+    for region in [us, eu] { region.state.settings = ["brokerDeleteInactiveTopicsEnabled": "false"] }
+    #expect(try await plan(file(""), prunes: true).steps.count == 4)
+  }
+
   @Test func anExportMatchesAndHasNoCredentials() async throws {
     try await apply(file())
     us.state.tenants["acme"]?.adminRoles = ["no", "a: \"b\""]

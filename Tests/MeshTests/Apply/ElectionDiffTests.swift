@@ -9,12 +9,16 @@ import Testing
 
 @Suite(.oneCore) struct ElectionDiffTests {
   /// us and eu replicate `a/b` with a quorum, and have failed over to eu.
-  private func plan(_ keys: String, isOn: Bool = true, prunes: Bool = false) throws -> ApplyPlan {
+  private func plan(
+    _ keys: String, isOn: Bool = true, prunes: Bool = false, mode: ElectionPolicy.Mode = .enforcing,
+    witness: String = "ap", isMoving: Bool = false
+  ) throws -> ApplyPlan {
     let name = try NamespaceName("a/b")
     var (policies, home) = (NamespacePolicies(replicationClusters: ["us", "eu"]), NamespaceHome())
     (policies.replicationQuorum, home.region) = (ReplicationQuorum(regions: 2), "eu")
+    if isMoving { home.transition = .init(to: "us", step: .draining, sinceMs: 1) }
     let policy = ElectionPolicy(
-      regions: ["us", "eu"], witness: "ap", mode: .enforcing, continuesAlone: false, failsBack: false)
+      regions: ["us", "eu"], witness: witness, mode: mode, continuesAlone: false, failsBack: false)
     let vote = NamespaceVote(promised: 1, mandate: Mandate(holder: "eu", policy: policy, home: home, after: 0))
     var regions = ["ap": RegionSnapshot(name: "ap", isWitness: true)]
     for (own, other) in [("us", "eu"), ("eu", "us")] {
@@ -46,6 +50,24 @@ import Testing
     #expect(try plan("replicationQuorum: off").hasProblems)
     let pruning = try plan("replicationQuorum: off", prunes: true)
     #expect(!pruning.hasProblems && pruning.steps.first == "turn off the automatic failover of a/b")
+  }
+
+  @Test func aFailoverInProgressIsNotDisturbed() throws {
+    for (keys, isOn) in [("", true), ("autoFailover: false", true), ("regions: [eu]", false)] {
+      #expect(try !plan(keys, isOn: isOn, prunes: true).hasProblems)
+      let moving = try plan(keys, isOn: isOn, prunes: true, isMoving: true)
+      #expect(moving.hasProblems && moving.findings.contains { $0.text == "a failover of a/b is in progress" })
+    }
+  }
+
+  @Test func anotherTargetOfFailBackGetsAWarning() throws {
+    let findings = try plan("replicationQuorum: 2, autoFailover: { failBack: true }").findings
+    #expect(findings.map(\.text) == ["a/b will fail back to eu, which is active now, and not to us"])
+  }
+
+  @Test func theRecordsKeptForALostVoterAreNoDrift() throws {
+    #expect(try plan("autoFailover: false", mode: .off).steps == ["turn off the automatic failover of a/b"])
+    #expect(try plan("autoFailover: false", mode: .off, witness: "lost").steps == [])
   }
 
   @Test func theActiveRegionIsNotPruned() throws {

@@ -10,6 +10,7 @@ final class StoringRegion: AdminTransport {
     var peers: [String: PeerRegion] = [:]
     var tenants: [String: TenantInfo] = [:]
     var namespaces: [String: NamespacePolicies] = [:]
+    var settings: [String: String] = [:]
     var isDown = false
     var linkFaults: [LinkFault] = []
     /// After so many writes, it stops answering.
@@ -59,7 +60,7 @@ final class StoringRegion: AdminTransport {
 
   private func read(_ path: [String], _ state: State) -> (any Encodable)? {
     switch (path[0], path.count) {
-    case ("brokers", 3): ["clusterName": name]
+    case ("brokers", 3): state.settings.merging(["clusterName": name]) { $1 }
     case ("trust", 1): RegionTrust(authorities: [], inUse: ["ca"], trusted: ["ca"], linkNames: [name])
     case ("peers", 1): state.peers
     case ("clusters", 1): state.clusters.keys.sorted()
