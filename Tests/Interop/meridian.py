@@ -211,8 +211,10 @@ class Mesh:
 def is_running(pid):
     try:
         with open(f"/proc/{pid}/stat") as stat:
-            return stat.read().rsplit(")", 1)[1].split()[0] not in ("Z", "X")
-    except FileNotFoundError:
+            fields = stat.read().rsplit(")", 1)[1].split()
+        # The main thread can be a zombie while the others still hold the process's ports.
+        return fields[0] not in ("Z", "X") or int(fields[17]) > 1
+    except (FileNotFoundError, ProcessLookupError):
         return False
 
 

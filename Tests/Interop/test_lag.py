@@ -240,7 +240,8 @@ def test_a_lost_and_then_rebuilt_region_is_not_ok_until_the_loss_is_accepted(reg
     url = f"{us.admin_url}/meridian/v1/mesh/accepted-losses"
     assert requests.post(url, json=running | {"throughMs": 1}, headers=bearer(token("root"))).status_code == 409
     assert meridian("accept-loss", "us", "--confirm=us", *at(eu)).returncode == 0
-    assert any("accepted message loss from region us" in line.get("detail", "") for line in eu.audited(role="root"))
+    accepted = "accepted message loss from region us"
+    eventually(lambda: any(accepted in line.get("detail", "") for line in eu.audited(role="root")))
     eu.kill()
     eu.__enter__()
     assert eu.get("/meridian/v1/mesh/reports").json()["local"]["acceptedLosses"][0]["acceptedBy"] == "root"
