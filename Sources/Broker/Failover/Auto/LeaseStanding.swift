@@ -83,6 +83,8 @@ struct LeaseStanding: Sendable {
       (permit, next) = (granted, grantedEnd)
     }
     if mandate.takeover != nil || home.region != local || home.epoch < mandate.home.epoch { next = .distantPast }
+    // A permit that remains from before the vote was lost.
+    if vote.isLost { next = .distantPast }
     if now < next {
       (waitsUntil, hasServed) = (next + Self.lapseGrace, true)
     } else if now < end, mandate.takeover == nil {
