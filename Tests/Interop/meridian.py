@@ -178,7 +178,8 @@ class Mesh:
     def kill(self, name):
         pid = self.pid(name)
         os.kill(pid, signal.SIGKILL)
-        eventually(lambda: not is_running(pid), what=f"region {name} is dead")
+        # The main thread can be a zombie while the others still hold the process's ports.
+        eventually(lambda: not is_running(pid) and not has_other_threads(pid), what=f"region {name} is dead")
 
     def wan(self, *arguments):
         return self.cli("mesh", "wan", *arguments, "--data", str(self.data))
@@ -211,9 +212,14 @@ class Mesh:
 def is_running(pid):
     try:
         with open(f"/proc/{pid}/stat") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-        # The main thread can be a zombie while the others still hold the process's ports.
-        return fields[0] not in ("Z", "X") or int(fields[17]) > 1
+            return stat.read().rsplit(")", 1)[1].split()[0] not in ("Z", "X")
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
+def has_other_threads(pid):
+    try:
+        return len(os.listdir(f"/proc/{pid}/task")) > 1
     except (FileNotFoundError, ProcessLookupError):
         return False
 
