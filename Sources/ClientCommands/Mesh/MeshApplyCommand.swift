@@ -84,7 +84,8 @@ struct MeshApplyCommand: AsyncParsableCommand {
     let wanted: Topology = data == nil ? topology : topology.local
     var operation: ApplyOperation = ApplyOperation(try wanted.spec(naming: members.clusterName), in: members)
     operation.prunes = prune
-    return (operation, try await operation.plan())
+    let plan: ApplyPlan = try await operation.plan()
+    return (operation, plan)
   }
 
   private func carryOut(_ plan: ApplyPlan, with operation: ApplyOperation, _ done: NIOLockedValueBox<[String]>)
