@@ -17,6 +17,11 @@ public protocol MetadataStore: AnyObject, Sendable {
     _ key: String, _ value: [UInt8], expected: ExpectedVersion, lease: MetadataLease?
   ) async throws -> MetadataVersion
 
+  /// Makes the writes of `transaction`.
+  /// - Returns: the new version of each key. Keys that were written in one step may have the same version.
+  /// - Throws: as `put`. A `versionMismatch` may name any key of the transaction.
+  func commit(_ transaction: MetadataTransaction) async throws -> [MetadataVersion]
+
   /// Removes `key` if its present version is as expected. With `.any`, an absent key is no error.
   /// - Throws: `MetadataError.versionMismatch`, `.invalidKey`, `.closed`, `.storage`.
   func delete(_ key: String, expected: ExpectedVersion) async throws
