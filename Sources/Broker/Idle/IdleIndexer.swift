@@ -168,6 +168,7 @@ final class IdleIndexer: Sendable {
     if let replicas = replication.replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
       record.profile.replicas = replicas
       record.profile.isReadyForFailover = !topic.mustEnterEpoch(effective)
+      record.profile.sleepsThroughEpochs = topic.sleepsThroughEpochs(effective)
       if topic.need(effective, context.configuration, nowMs: nowMs) == .loading {
         let slow: Set<IdleTopic.SlowWork> = topic.slowWork(effective, nowMs: nowMs)
         record.profile.job = slow.contains(.offload) ? .offload : slow.isEmpty ? .visit : .compact

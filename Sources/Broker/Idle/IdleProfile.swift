@@ -34,6 +34,8 @@ struct IdleProfile: Hashable, Sendable {
   var quorum: ReplicationQuorum?
   /// Whether the topic is settled under the current policies, and has nothing to save before the next failover epoch.
   var isReadyForFailover: Bool = false
+  /// Whether a topic that is ready for a failover stays so when an epoch begins.
+  var sleepsThroughEpochs: Bool = false
 
   /// Whether the topic is replicated only to these regions.
   func replicatesOnly(to regions: Set<String>) -> Bool {

@@ -173,8 +173,12 @@ final class IdleTopics: Sendable {
   /// Has the topics of a namespace examined again if its rules have changed.
   func apply(_ rules: IdleRules, regions: Set<String>, to namespace: NamespaceName) {
     let isChanged: Bool = state.withLockedValue { state in
-      guard state.rules.updateValue(rules, forKey: namespace) != rules else { return false }
-      state.namespaces[namespace]?.reschedule { $0.rechecked(regions: regions) }
+      let earlier: IdleRules? = state.rules.updateValue(rules, forKey: namespace)
+      guard earlier != rules else { return false }
+      let isNewEpoch: Bool = earlier.map(rules.onlyBeginsEpoch) ?? false
+      state.namespaces[namespace]?.reschedule {
+        isNewEpoch && $0.isReadyForFailover && $0.sleepsThroughEpochs ? nil : $0.rechecked(regions: regions)
+      }
       state.looks = state.looks.filter { $0.key.namespace != namespace }
       return true
     }

@@ -13,6 +13,10 @@ package struct IdleRules: Equatable, Sendable {
   private let quorum: ReplicationQuorum?
   private let limits: [Int64]
   private let quotas: [String: BacklogQuota]
+  /// The failover epoch and its start.
+  private var epoch: [Int64]
+  /// Whether the region's ``EpochTrail`` leads to that epoch.
+  private var hasTrail: Bool
 
   package init(_ policies: EffectivePolicies, namespace: NamespacePolicies) {
     plan = policies.plan
@@ -24,9 +28,19 @@ package struct IdleRules: Equatable, Sendable {
     limits = [
       Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
       Int64(policies.subscriptionExpirationMinutes), policies.deletesInactive ? policies.inactiveMs : -1,
-      policies.deletesCaughtUp ? 1 : 0, policies.failoverEpoch, policies.applied[PolicyTable.shared.home]?.sinceMs ?? 0,
-      policies.settledMark(hasReplicatedSubscriptions: false),
+      policies.deletesCaughtUp ? 1 : 0, policies.isDeduplicationEnabled ? 1 : 0,
+      policies.settledMark(hasReplicatedSubscriptions: false) & EffectivePolicies.settledFlags,
     ]
     quotas = policies.backlogQuotas
+    let home: NamespaceHome? = policies.applied[PolicyTable.shared.home]
+    epoch = [policies.failoverEpoch, home?.sinceMs ?? 0]
+    hasTrail = home.flatMap { policies.applied[PolicyTable.shared.epochTrail]?.leading(to: $0) } != nil
+  }
+
+  /// Whether the change from `earlier` means nothing to a topic that ``IdleTopic/sleepsThroughEpochs(_:)``.
+  package func onlyBeginsEpoch(after earlier: IdleRules) -> Bool {
+    var moved: IdleRules = earlier
+    (moved.epoch, moved.hasTrail) = (epoch, true)
+    return moved == self
   }
 }

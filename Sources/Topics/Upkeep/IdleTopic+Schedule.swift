@@ -70,7 +70,13 @@ extension IdleTopic {
     guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home],
       policies.applied[PolicyTable.shared.epochTrail]?.leading(to: home) != nil
     else { return false }
-    return log.cursors[Topic.progressCursorName]?.backlogEntries == 0 && EpochEntry.hasSlept(progress)
+    return sleepsThroughEpochs(policies)
+  }
+
+  /// Whether a settled topic stays settled in every later epoch that the region's ``EpochTrail`` leads to.
+  package func sleepsThroughEpochs(_ policies: EffectivePolicies) -> Bool {
+    !policies.isDeduplicationEnabled
+      || log.cursors[Topic.progressCursorName]?.backlogEntries == 0 && EpochEntry.hasSlept(progress)
   }
 
   private var progress: [String: Int64] { log.cursors[Topic.progressCursorName]?.properties ?? [:] }
