@@ -29,6 +29,9 @@ public protocol MetadataStore: AnyObject, Sendable {
   /// The first `limit` records whose key begins with `prefix` and is greater than `after`, in the order of the keys' bytes.
   func list(prefix: String, after: String?, limit: Int) async throws -> [MetadataRecord]
 
+  /// As `list`, of the keys that are less than `before`. The cost does not depend on the keys after that.
+  func list(prefix: String, after: String?, before: String?, limit: Int) async throws -> [MetadataRecord]
+
   /// As `list`, without the values.
   func keys(prefix: String, after: String?, limit: Int) async throws -> [String]
 
@@ -65,6 +68,13 @@ public protocol MetadataStore: AnyObject, Sendable {
 }
 
 extension MetadataStore {
+  /// Reads beyond `before`, and drops those records.
+  public func list(prefix: String, after: String?, before: String?, limit: Int) async throws -> [MetadataRecord] {
+    try await list(prefix: prefix, after: after, limit: limit).filter { record in
+      before.map { record.key.utf8.lexicographicallyPrecedes($0.utf8) } ?? true
+    }
+  }
+
   /// Does nothing: for stores that are never restored.
   public func raiseSequence(_ name: String, to number: Int64) async throws {}
 

@@ -73,6 +73,11 @@ public final class EtcdStore: MetadataStore {
     try await scan(prefix, after, limit, keysOnly: false).compactMap(record)
   }
 
+  /// The first records under `prefix` between `after` and `before`, in key order.
+  public func list(prefix: String, after: String?, before: String?, limit: Int) async throws -> [MetadataRecord] {
+    try await scan(prefix, after, limit, before: before, keysOnly: false).compactMap(record)
+  }
+
   /// The first keys under `prefix` after `after`, in order.
   public func keys(prefix: String, after: String?, limit: Int) async throws -> [String] {
     try await scan(prefix, after, limit, keysOnly: true).compactMap { keys.key($0.key) }
@@ -84,10 +89,15 @@ public final class EtcdStore: MetadataStore {
     }
   }
 
-  private func scan(_ prefix: String, _ after: String?, _ limit: Int, keysOnly: Bool) async throws -> [EtcdKeyValue] {
+  private func scan(_ prefix: String, _ after: String?, _ limit: Int, before: String? = nil, keysOnly: Bool)
+    async throws -> [EtcdKeyValue]
+  {
     var found: [EtcdKeyValue] = []
     var page = keysOnly ? 10_000 : 1000
     var (from, end) = keys.range(prefix: prefix, after: after)
+    if let bound = before.map({ keys.range(prefix: $0, after: nil).from }), bound.lexicographicallyPrecedes(end) {
+      end = bound
+    }
     while found.count < limit, from.lexicographicallyPrecedes(end) {
       var request = EtcdRangeRequest()
       (request.key, request.rangeEnd, request.keysOnly) = (from, end, keysOnly)

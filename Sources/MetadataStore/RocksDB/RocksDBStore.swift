@@ -149,7 +149,12 @@ public final class RocksDBStore: MetadataStore {
 
   /// The first records under `prefix` after `after`, in key order.
   public func list(prefix: String, after: String?, limit: Int) async throws -> [MetadataRecord] {
-    try await scan(prefix, after, limit) { key, value in
+    try await list(prefix: prefix, after: after, before: nil, limit: limit)
+  }
+
+  /// The first records under `prefix` between `after` and `before`, in key order.
+  public func list(prefix: String, after: String?, before: String?, limit: Int) async throws -> [MetadataRecord] {
+    try await scan(prefix, after, limit, before: before) { key, value in
       let key = StoreEncoding.key(key)
       guard let stored = try Self.decode(value, key) else { return nil }
       return MetadataRecord(key: key, value: stored.value, version: MetadataVersion(rawValue: stored.version))
@@ -217,19 +222,27 @@ public final class RocksDBStore: MetadataStore {
   // MARK: Inside
 
   private func scan<T: Sendable>(
-    _ prefix: String, _ after: String?, _ limit: Int,
+    _ prefix: String, _ after: String?, _ limit: Int, before: String? = nil,
     _ transform: @escaping @Sendable (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> T?
   ) async throws -> [T] {
     guard limit > 0 else { return [] }
     return try await read { database in
       var found: [T] = []
       let start = after.map { StoreEncoding.record($0) + [0] }
+      let end: [UInt8]? = before.map(StoreEncoding.record)
       try database.forEach(prefix: StoreEncoding.record(prefix), from: start) { key, value in
+        if let end, !end.withUnsafeBytes({ Self.precedes(key, $0) }) { return false }
         if let item = try transform(key, value) { found.append(item) }
         return found.count < limit
       }
       return found
     }
+  }
+
+  private static func precedes(_ key: UnsafeRawBufferPointer, _ other: UnsafeRawBufferPointer) -> Bool {
+    guard let first = key.baseAddress, let second = other.baseAddress else { return key.count < other.count }
+    let order: Int32 = memcmp(first, second, min(key.count, other.count))
+    return order == 0 ? key.count < other.count : order < 0
   }
 
   private func read<T: Sendable>(_ body: @escaping @Sendable (RocksDatabase) throws -> T) async throws -> T {

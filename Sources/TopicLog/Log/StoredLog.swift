@@ -97,6 +97,11 @@ extension StoredLog {
   public static func read(name: String, metadata: any MetadataStore) async throws -> StoredLog? {
     let keys = TopicKeys(name: name)
     guard let present = try await metadata.get(keys.topic) else { return nil }
+    return try StoredLog(name: name, record: present, cursors: await metadata.list(prefix: keys.cursorPrefix)[...])
+  }
+
+  init(name: String, record present: MetadataRecord, cursors records: ArraySlice<MetadataRecord>) throws {
+    let keys = TopicKeys(name: name)
     let record = try TopicRecord(present, of: name)
     let segments: [LedgerChain.Segment] = try record.segments(of: name).filter { $0.entries > 0 }
     let chain = LedgerChain(
@@ -105,13 +110,13 @@ extension StoredLog {
       record.deleting || !record.condemnedLedgers.isEmpty || !record.condemnedCopies.isEmpty
       || record.ledgers.contains { $0.closedAtMs == 0 }
     var cursors: NameMap<Cursor> = [:]
-    for saved in try await metadata.list(prefix: keys.cursorPrefix) {
+    for saved in records {
       guard let name = keys.cursorName(saved.key) else { continue }
       let cursor = try CursorRecord(serializedBytes: saved.value)
       if cursor.hasCursorLedgerID { needsOpening = true }
       cursors[name] = Cursor(CursorState(cursor.snapshot, in: chain), in: chain)
     }
-    return StoredLog(chain: chain, cursors: cursors, needsOpening: needsOpening)
+    self.init(chain: chain, cursors: cursors, needsOpening: needsOpening)
   }
 }
 

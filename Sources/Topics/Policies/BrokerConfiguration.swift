@@ -147,6 +147,10 @@ public struct BrokerConfiguration: Sendable {
   public var topicIdleUnloadTime: Duration = .seconds(300)
   /// The number of loaded topics above which idle ones are unloaded early (`maxLoadedTopics`); 0 for no limit.
   public var maxLoadedTopics: Int = 5000
+  /// The topics in a page of the stored index of unloaded topics. A page is split at twice as many.
+  package var idlePageSize: Int = 512
+  /// How often pages of that index are brought up to date.
+  package var idlePageInterval: Duration = .seconds(5)
   /// How often acknowledged data is trimmed (`retentionCheckIntervalInSeconds`).
   public var retentionCheckInterval: Duration = .seconds(120)
   /// How often expired messages are dropped from subscriptions (`messageExpiryCheckIntervalInMinutes`).
