@@ -2,7 +2,8 @@
 /// its processes and what they must agree on.
 ///
 /// Keys are absolute paths such as `/ledgers/42` (see `MetadataKey`). Every successful change gets a version from one
-/// counter of the whole store: versions of a key only grow, also over its deletion and re-creation.
+/// counter of the whole store: versions of a key only grow, also over its deletion and re-creation. Concurrent changes to
+/// different keys can get the same version.
 /// Every change is durable when the call returns. A read that begins after a change returned sees it.
 public protocol MetadataStore: AnyObject, Sendable {
   /// The record at `key`, or nil when there is none.

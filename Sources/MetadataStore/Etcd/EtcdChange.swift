@@ -1,20 +1,42 @@
 import EventLoops
 import FoundationEssentials
 
-/// Carries out one change as `EtcdWrite` decides.
+/// Carries out one transaction as `EtcdWrite` decides.
 struct EtcdChange: Sendable {
-  let key: String
-  let operation: EtcdRequestOp
-  let condition: EtcdCompare?
-  let lease: MetadataLease?
+  /// The change of one record.
+  struct Part: Sendable {
+    let key: String
+    /// The key in etcd.
+    let record: Data
+    /// Nil deletes the record.
+    let value: Data?
+    /// The revision that the record must have, 0 if it must be absent, or nil for any.
+    let revision: Int64?
+
+    /// The key is in both the condition and the operation.
+    var byteCount: Int { 2 * record.count + (value?.count ?? 0) }
+
+    fileprivate func operation(lease: MetadataLease?) -> EtcdRequestOp {
+      guard let value else { return .with { $0.request = .requestDeleteRange(.with { $0.key = record }) } }
+      return .with {
+        $0.request = .requestPut(.with { ($0.key, $0.value, $0.lease) = (record, value, lease?.id ?? 0) })
+      }
+    }
+  }
+
   let client: EtcdClient
   let session: EtcdSession
   let leases: EtcdLeases
 
+  /// Makes all parts or none. There must be at least one, and their keys must differ.
   /// - Returns: the version of the change.
-  /// - Throws: `MetadataError`, or `EtcdFailure` if etcd is full.
-  func run() async throws -> MetadataVersion {
-    var patience = client.patience()
+  /// - Throws: `MetadataError`, or `EtcdFailure` if etcd is full, or has rejected several parts without making them.
+  func run(_ parts: [Part], lease: MetadataLease?, patience: EtcdPatience) async throws -> MetadataVersion {
+    var patience: EtcdPatience = patience
+    func unknown(_ reason: String) -> MetadataError {
+      let subject: String = parts.count == 1 ? "the change to \(parts[0].key)" : "the change"
+      return .storage("etcd is not responding (\(reason)); \(subject) may or may not have been applied.")
+    }
     while true {
       var slot: EtcdSession.Slot
       do {
@@ -27,7 +49,8 @@ struct EtcdChange: Sendable {
       while write.step == .change || write.step == .settle {
         do {
           let answer = try await client.attempt(
-            .txn, transaction(write, slot), timeout: patience.attempt(client.configuration.attemptTimeout))
+            .txn, transaction(parts, lease, write, slot), timeout: patience.attempt(client.configuration.attemptTimeout)
+          )
           write.receive(Self.read(answer))
           continue
         } catch {
@@ -47,6 +70,7 @@ struct EtcdChange: Sendable {
             write.receive(.sessionEnded)
             continue
           case .refused where error.isFull: throw error
+          case .refused where parts.count > 1 && !write.isUncertain: throw error
           case .refused: throw error.metadataError
           }
         }
@@ -60,7 +84,7 @@ struct EtcdChange: Sendable {
         return MetadataVersion(rawValue: revision)
       case .mismatch:
         session.give(slot)
-        throw MetadataError.versionMismatch(key: key)
+        throw MetadataError.versionMismatch(key: parts[0].key)
       case .sessionLost:
         session.forget(slot.lease)
         guard let wait = patience.pause() else { throw unknown(reason) }
@@ -79,11 +103,9 @@ struct EtcdChange: Sendable {
     }
   }
 
-  private func unknown(_ reason: String) -> MetadataError {
-    .storage("etcd is not responding (\(reason)); the change to \(key) may or may not have been applied.")
-  }
-
-  private func transaction(_ write: EtcdWrite, _ slot: EtcdSession.Slot) -> EtcdTxnRequest {
+  private func transaction(_ parts: [Part], _ lease: MetadataLease?, _ write: EtcdWrite, _ slot: EtcdSession.Slot)
+    -> EtcdTxnRequest
+  {
     let marker = Data(slot.key)
     let isChange = write.step == .change
     var put = EtcdPutRequest()
@@ -96,8 +118,11 @@ struct EtcdChange: Sendable {
     look.request = .requestRange(range)
     var transaction = EtcdTxnRequest()
     transaction.compare = [.revision(of: marker, is: write.markerRevision)]
-    if isChange, let condition { transaction.compare.append(condition) }
-    transaction.success = isChange ? [operation, mark] : [mark]
+    for part in parts where isChange {
+      if let revision = part.revision { transaction.compare.append(.revision(of: part.record, is: revision)) }
+      transaction.success.append(part.operation(lease: lease))
+    }
+    transaction.success.append(mark)
     transaction.failure = [look]
     return transaction
   }

@@ -17,7 +17,7 @@ struct EtcdKeys: Sendable {
     sessions = Array("\(root)/sessions/".utf8)
   }
 
-  func record(_ key: String) -> Data { Data(records + Array(key.utf8)) }
+  func record(_ key: String) -> Data { Data(records + key.utf8) }
 
   func sequence(_ name: String) -> Data { Data(sequences + Array(name.utf8)) }
 

@@ -1,57 +1,55 @@
 import EventLoops
 
-/// Sends the reads of one turn of the loop as one transaction. A request costs etcd far more than a key does, and a broker that takes
-/// over thousands of topics reads a few keys of each. Every read is sent after it was asked for, so it is linearizable. Thread-safe.
+/// Sends reads that wait together as one transaction, because a request costs etcd far more than a key does. Every read is sent
+/// after it was asked for, so it is linearizable. Thread-safe.
 final class EtcdReads: Sendable {
   private typealias Read = (
     request: EtcdRangeRequest, answer: AsyncThrowingStream<EtcdRangeResponse, any Error>.Continuation
   )
 
-  /// Half of etcd's default `--max-txn-ops`.
-  private static let mostAtOnce = 64
-
   private let client: EtcdClient
-  private let waiting = NIOLockedValueBox<[Read]>([])
+  private let batches: EtcdBatches<Read>
 
-  init(client: EtcdClient) { self.client = client }
+  init(client: EtcdClient) {
+    self.client = client
+    batches = EtcdBatches(limit: EtcdTxnRequest.mostOperations, on: client.eventLoop) { await Self.send($0, client) }
+  }
 
   /// Throws as ``EtcdClient/call(_:_:)`` does.
   func read(_ request: EtcdRangeRequest) async throws -> EtcdRangeResponse {
     // A stream, because waiting for it can be cancelled.
     let (answers, answer) = AsyncThrowingStream.makeStream(of: EtcdRangeResponse.self)
-    let count = waiting.withLockedValue { waiting in
-      waiting.append((request, answer))
-      return waiting.count
-    }
-    if count == 1 { client.eventLoop.execute { self.sendWaiting() } }
+    batches.add((request, answer))
     for try await answer in answers { return answer }
     try Task.checkCancellation()
     return try await client.call(.range, request)
   }
 
-  private func sendWaiting() {
-    let reads = waiting.withLockedValue { exchange(&$0, with: []) }
-    for start in stride(from: 0, to: reads.count, by: Self.mostAtOnce) {
-      let some = Array(reads[start...].prefix(Self.mostAtOnce))
-      if some.count == 1 { some[0].answer.finish() } else { Task(on: client.eventLoop) { await self.send(some) } }
-    }
-  }
-
   /// Whoever gets neither an answer nor an error asks alone.
-  private func send(_ reads: [Read]) async {
+  private static func send(_ reads: [Read], _ client: EtcdClient) async {
     var failure: (any Error)?
     do {
-      let transaction = EtcdTxnRequest.with {
-        $0.success = reads.map { read in .with { $0.request = .requestRange(read.request) } }
+      if reads.count == 1 {
+        reads[0].answer.yield(try await client.call(.range, reads[0].request))
+      } else {
+        for (read, result) in zip(reads, try await client.call(.txn, .reading(reads.map(\.request))).responses) {
+          if case .responseRange(let found)? = result.response { read.answer.yield(found) }
+        }
       }
-      for (read, result) in zip(reads, try await client.call(.txn, transaction).responses) {
-        if case .responseRange(let found)? = result.response { read.answer.yield(found) }
-      }
-    } catch EtcdFailure.refused {
+    } catch EtcdFailure.refused where reads.count > 1 {
       // Too much for one answer, or an etcd that is full and takes no transaction.
     } catch {
       failure = error
     }
     for read in reads { read.answer.finish(throwing: failure) }
+  }
+}
+
+extension EtcdTxnRequest {
+  /// Half of etcd's default `--max-txn-ops`.
+  static let mostOperations: Int = 64
+
+  static func reading(_ ranges: [EtcdRangeRequest]) -> EtcdTxnRequest {
+    .with { $0.success = ranges.map { range in .with { $0.request = .requestRange(range) } } }
   }
 }

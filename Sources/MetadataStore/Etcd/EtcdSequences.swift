@@ -3,14 +3,25 @@ import FoundationEssentials
 
 /// Numbers that are given once. A number is how often the sequence's key was put, plus what the sequence was raised by.
 final class EtcdSequences: Sendable {
+  private struct Waiter: Sendable {
+    let name: String
+    let answer: AsyncThrowingStream<Int64, any Error>.Continuation
+  }
+
   private let client: EtcdClient
   private let keys: EtcdKeys
+  private let batches: EtcdBatches<Waiter>
   /// The last number that this process was given of each sequence.
   private let given = NIOLockedValueBox<[String: Int64]>([:])
 
   init(client: EtcdClient, keys: EtcdKeys) {
     self.client = client
     self.keys = keys
+    batches = EtcdBatches(limit: 1024, on: client.eventLoop) { waiters in
+      for name in Set(waiters.map(\.name)).sorted() {
+        await Self.serve(waiters.filter { $0.name == name }[...], of: name, client, keys)
+      }
+    }
   }
 
   /// The next number. A repetition after a lost answer passes one over.
@@ -28,20 +39,53 @@ final class EtcdSequences: Sendable {
   }
 
   private func take(_ name: String) async throws -> Int64 {
-    var put = EtcdPutRequest()
-    put.key = keys.sequence(name)
-    put.prevKv = true
-    var count = EtcdRequestOp()
-    count.request = .requestPut(put)
-    var look = EtcdRequestOp()
-    look.request = .requestRange(Self.range(keys.raised(name)))
+    // A stream, because waiting for it can be cancelled.
+    let (answers, answer) = AsyncThrowingStream.makeStream(of: Int64.self)
+    batches.add(Waiter(name: name, answer: answer))
+    for try await number in answers { return number }
+    throw CancellationError()
+  }
+
+  /// Takes numbers only for callers that are already waiting. A stock of numbers would be below those that other processes take later.
+  private static func serve(_ waiters: ArraySlice<Waiter>, of name: String, _ client: EtcdClient, _ keys: EtcdKeys)
+    async
+  {
+    var waiters: ArraySlice<Waiter> = waiters
+    do {
+      var raised: EtcdRangeResponse? = waiters.count > 1 ? try await client.call(.range, range(keys.raised(name))) : nil
+      while !waiters.isEmpty {
+        let request: EtcdTxnRequest = try transaction(taking: waiters.count, of: name, raised: raised, keys)
+        let answer: EtcdTxnResponse = try await client.call(.txn, request)
+        guard answer.responses.count >= 2, case .responsePut(let before)? = answer.responses[0].response,
+          case .responseRange(let found)? = answer.responses[1].response
+        else { throw unexpected }
+        let first: Int64 = try before.prevKv.version + 1 + number(found, of: name)
+        for offset in 0..<(answer.succeeded ? waiters.count : 1) {
+          waiters.removeFirst().answer.yield(first + Int64(offset))
+        }
+        raised = found
+      }
+    } catch {
+      for waiter in waiters { waiter.answer.finish(throwing: error) }
+    }
+  }
+
+  /// Takes one number, and the others by raising the sequence. If another process has raised it meanwhile, it takes only the one.
+  private static func transaction(
+    taking count: Int, of name: String, raised: EtcdRangeResponse?, _ keys: EtcdKeys
+  ) throws -> EtcdTxnRequest {
+    let key: Data = keys.raised(name)
     var transaction = EtcdTxnRequest()
-    transaction.success = [count, look]
-    let answer = try await client.call(.txn, transaction).responses
-    guard answer.count == 2, case .responsePut(let before)? = answer[0].response,
-      case .responseRange(let raised)? = answer[1].response
-    else { throw Self.unexpected }
-    return try before.prevKv.version + 1 + Self.number(raised, of: name)
+    transaction.success = [
+      .with { $0.request = .requestPut(.with { ($0.key, $0.prevKv) = (keys.sequence(name), true) }) },
+      .with { $0.request = .requestRange(range(key)) },
+    ]
+    guard count > 1, let raised else { return transaction }
+    let value = Data("\(try number(raised, of: name) + Int64(count - 1))".utf8)
+    transaction.compare = [.revision(of: key, is: raised.kvs.first?.modRevision ?? 0)]
+    transaction.failure = transaction.success
+    transaction.success.append(.with { $0.request = .requestPut(.with { ($0.key, $0.value) = (key, value) }) })
+    return transaction
   }
 
   /// Has every later number be above `number`.

@@ -5,7 +5,7 @@ import Telemetry
 
 /// A metadata store of several processes: an etcd cluster (v3 API).
 ///
-/// Versions are etcd's revisions. Every change is a transaction that is made exactly once, also when answers are lost or
+/// Versions are etcd's revisions. Concurrent changes can share one. Every change is made exactly once, also when answers are lost or
 /// members fail meanwhile (see `EtcdWrite`); only when no member answers until `operationTimeout` does a call throw
 /// `MetadataError.storage`. Watches are taken up on another member when theirs goes away, and end only when etcd has
 /// compacted what they missed, or was restored from an older state. Reads are linearizable.
@@ -14,7 +14,7 @@ public final class EtcdStore: MetadataStore {
   private let keys: EtcdKeys
   private let reads: EtcdReads
   private let leases: EtcdLeases
-  private let session: EtcdSession
+  private let changes: EtcdChanges
   private let watches: EtcdWatches
   private let sequences: EtcdSequences
   private let upkeep: EtcdUpkeep
@@ -25,7 +25,8 @@ public final class EtcdStore: MetadataStore {
     keys = EtcdKeys(root: client.configuration.root)
     reads = EtcdReads(client: client)
     leases = EtcdLeases(client: client, logger: logger)
-    session = EtcdSession(leases: leases, root: keys.sessions)
+    let session = EtcdSession(leases: leases, root: keys.sessions)
+    changes = EtcdChanges(EtcdChange(client: client, session: session, leases: leases))
     let watches = EtcdWatches(client: client, keys: keys, logger: logger)
     self.watches = watches
     sequences = EtcdSequences(client: client, keys: keys)
@@ -129,12 +130,8 @@ public final class EtcdStore: MetadataStore {
     try MetadataKey.validate(key)
     try MetadataKey.validate(value: value, of: key)
     if let lease, lease.isExpired { throw isClosed.withLockedValue { $0 } ? MetadataError.closed : .leaseExpired }
-    var put = EtcdPutRequest()
-    (put.key, put.value, put.lease) = (keys.record(key), Data(value), lease?.id ?? 0)
-    var operation = EtcdRequestOp()
-    operation.request = .requestPut(put)
     do {
-      return try await change(key, operation, expected, lease)
+      return try await change(key, to: Data(value), expected, lease)
     } catch let failure as EtcdFailure {
       throw failure.metadataError
     }
@@ -143,12 +140,8 @@ public final class EtcdStore: MetadataStore {
   /// Removes `key` if its present version is as expected.
   public func delete(_ key: String, expected: ExpectedVersion) async throws {
     try MetadataKey.validate(key)
-    var delete = EtcdDeleteRangeRequest()
-    delete.key = keys.record(key)
-    var operation = EtcdRequestOp()
-    operation.request = .requestDeleteRange(delete)
     do {
-      _ = try await change(key, operation, expected, nil)
+      _ = try await change(key, to: nil, expected, nil)
     } catch is EtcdFailure {
       try await deleteWithoutMarker(key, expected)
     }
@@ -163,19 +156,16 @@ public final class EtcdStore: MetadataStore {
   }
 
   private func change(
-    _ key: String, _ operation: EtcdRequestOp, _ expected: ExpectedVersion, _ lease: MetadataLease?
+    _ key: String, to value: Data?, _ expected: ExpectedVersion, _ lease: MetadataLease?
   ) async throws -> MetadataVersion {
-    let condition: EtcdCompare? =
+    let revision: Int64? =
       switch expected {
       case .any: nil
-      case .absent: .revision(of: keys.record(key), is: 0)
-      case .exactly(let version): .revision(of: keys.record(key), is: version.rawValue)
+      case .absent: 0
+      case .exactly(let version): version.rawValue
       }
-    let change = EtcdChange(
-      key: key, operation: operation, condition: condition, lease: lease, client: client, session: session,
-      leases: leases)
-    // A change that was begun is finished, so that its marker can be used again.
-    return try await Task(on: client.eventLoop) { try await change.run() }.value
+    let part = EtcdChange.Part(key: key, record: keys.record(key), value: value, revision: revision)
+    return try await changes.make(part, lease: lease)
   }
 
   /// The next number of the sequence `name`; above all that this process was given, also after etcd was restored.

@@ -19,7 +19,11 @@ struct StoredRecord: Equatable {
   }
 
   var encoded: [UInt8] {
-    StoreEncoding.bytes(version) + StoreEncoding.bytes(lease) + value
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(16 + value.count)
+    withUnsafeBytes(of: (version.bigEndian, lease.bigEndian)) { bytes += $0 }
+    bytes += value
+    return bytes
   }
 }
 
@@ -34,7 +38,13 @@ enum StoreEncoding {
   /// `r` → the version of the last change.
   static let revision: [UInt8] = [UInt8(ascii: "r")]
 
-  static func record(_ key: String) -> [UInt8] { [recordPrefix] + Array(key.utf8) }
+  static func record(_ key: String) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(1 + key.utf8.count)
+    bytes.append(recordPrefix)
+    bytes += key.utf8
+    return bytes
+  }
 
   static func lease(_ lease: Int64, _ key: String) -> [UInt8] { [leasePrefix] + bytes(lease) + Array(key.utf8) }
 

@@ -2,7 +2,7 @@ import EventLoops
 import RocksDB
 
 /// Applies requests to the database in the order of their arrival, on one thread of its own. Requests that arrive while
-/// a write is being synced are decided together and share the next sync.
+/// a write is being synced are decided together and share the next sync, as `BatchPace` decides.
 final class StoreWriter: @unchecked Sendable {
   typealias Completion = @Sendable (StoreAnswer) -> Void
 
@@ -10,6 +10,8 @@ final class StoreWriter: @unchecked Sendable {
     var waiting: [(request: StoreRequest, completion: Completion?)] = []
     var isDraining = false
     var isClosed = false
+    /// The number of waiting requests that ends the thread's wait for more; 0 while it does not wait.
+    var awaited: Int = 0
   }
 
   /// Requests that share one sync, at most.
@@ -19,6 +21,7 @@ final class StoreWriter: @unchecked Sendable {
   private let thread: NIOThreadPool
   private let hub: WatchHub
   private let queue = NIOLockedValueBox(Queue())
+  private let hasEnough = ConditionLock<Bool>(value: false)
   /// Numbers that may be handed out without a write.
   private let blocks = NIOLockedValueBox<[String: SequenceBlock]>([:])
   // The members below are touched on the thread only.
@@ -27,6 +30,7 @@ final class StoreWriter: @unchecked Sendable {
   /// What the last group made of the state, when its write failed for want of space and may have been made all the same.
   private var doubt: (state: StoreState, group: StoreState.Group)?
   private var syncedWrites = 0
+  private var pace = BatchPace(limit: StoreWriter.groupLimit)
   private let mark: RevisionMark
 
   init(database: RocksDatabase, thread: NIOThreadPool, hub: WatchHub, state: StoreState) {
@@ -49,16 +53,19 @@ final class StoreWriter: @unchecked Sendable {
 
   /// Decides the request and answers, on the thread, when its effects are durable and published.
   func submit(_ request: StoreRequest, _ completion: Completion?) {
-    let (isClosed, mustStart) = queue.withLockedValue { queue -> (Bool, Bool) in
-      guard !queue.isClosed else { return (true, false) }
+    let (isClosed, mustStart, mustWake) = queue.withLockedValue { queue -> (Bool, Bool, Bool) in
+      guard !queue.isClosed else { return (true, false, false) }
       queue.waiting.append((request, completion))
       defer { queue.isDraining = true }
-      return (false, !queue.isDraining)
+      return (false, !queue.isDraining, queue.waiting.count == queue.awaited)
     }
     if isClosed {
       completion?(.failed(.closed))
     } else if mustStart {
       thread.submit { _ in self.drain() }
+    } else if mustWake {
+      hasEnough.lock()
+      hasEnough.unlock(withValue: true)
     }
   }
 
@@ -101,16 +108,31 @@ final class StoreWriter: @unchecked Sendable {
 
   private func drain() {
     while true {
+      gather()
       let next = queue.withLockedValue { queue -> [(request: StoreRequest, completion: Completion?)] in
         let next = Array(queue.waiting.prefix(Self.groupLimit))
         queue.waiting.removeFirst(next.count)
-        queue.isDraining = !next.isEmpty
+        (queue.isDraining, queue.awaited) = (!next.isEmpty, 0)
         return next
       }
       guard !next.isEmpty else { return }
+      pace.begin(now: .now())
       let answers = decide(next.map(\.request))
+      // Counted before the answers, or a caller that returns at once would count twice.
+      pace.end(count: next.count, waiting: queue.withLockedValue { $0.waiting.count }, now: .now())
       for (entry, answer) in zip(next, answers) { entry.completion?(answer) }
     }
+  }
+
+  /// Waits for more requests to share the next sync, if they are likely to come.
+  private func gather() {
+    let delay: TimeAmount? = queue.withLockedValue { queue in
+      guard !queue.isClosed, let delay = pace.delay(of: queue.waiting.count, now: .now()) else { return nil }
+      queue.awaited = pace.enough
+      return delay
+    }
+    guard let delay, hasEnough.lock(whenValue: true, timeoutSeconds: Double(delay.nanoseconds) / 1e9) else { return }
+    hasEnough.unlock(withValue: false)
   }
 
   private func decide(_ requests: [StoreRequest]) -> [StoreAnswer] {

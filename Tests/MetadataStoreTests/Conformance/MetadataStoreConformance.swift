@@ -18,6 +18,7 @@ struct MetadataStoreConformance {
     try await listsInKeyOrder()
     try await refusesBadKeys()
     try await oneOfManyWritersWins()
+    try await concurrentChangesHaveTheirOwnOutcomes()
     try await updatesAreNotLost()
     try await watchesSeeEveryChangeInOrder()
     try await watchesEndWithTheirTask()
@@ -116,6 +117,28 @@ struct MetadataStoreConformance {
       return await group.reduce(0) { $0 + ($1 ? 1 : 0) }
     }
     #expect(winners == 1)
+  }
+
+  /// Returns the versions of the 200 records that it creates at once.
+  @discardableResult
+  func concurrentChangesHaveTheirOwnOutcomes() async throws -> [MetadataVersion] {
+    try await withThrowingTaskGroup(of: MetadataVersion.self) { group in
+      for number in UInt8(0)..<200 {
+        group.addTask {
+          let key = root + "/outcomes/\(number)"
+          let mismatch = MetadataError.versionMismatch(key: key)
+          let first = try await store.put(key, [number], expected: .absent)
+          if number % 7 == 0 { await expect(mismatch) { try await store.put(key, [], expected: .absent) } }
+          let second = try await store.put(key, [number, 1], expected: .exactly(first))
+          if number % 5 == 0 { await expect(mismatch) { try await store.delete(key, expected: .exactly(first)) } }
+          #expect(try await store.get(key) == MetadataRecord(key: key, value: [number, 1], version: second))
+          try await store.delete(key, expected: .exactly(second))
+          #expect(try await store.get(key) == nil)
+          return first
+        }
+      }
+      return try await group.reduce(into: []) { $0.append($1) }
+    }
   }
 
   func updatesAreNotLost() async throws {

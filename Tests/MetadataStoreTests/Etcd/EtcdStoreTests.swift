@@ -52,6 +52,61 @@ import Transport
     }
   }
 
+  @Test(arguments: [128, 2]) func changesShareTransactionsIfEtcdAllowsIt(_ mostOperations: Int) async throws {
+    try await EtcdServer.with(flags: ["--max-txn-ops", "\(mostOperations)"]) { server in
+      try await closing(try await open([server.port], operationTimeout: .seconds(120))) { store in
+        let conformance = MetadataStoreConformance(store: store, root: "/shared")
+        let versions = try await conformance.concurrentChangesHaveTheirOwnOutcomes()
+        #expect((Set(versions).count < versions.count) == (mostOperations > 2))
+      }
+    }
+  }
+
+  @Test func sharedTransactionsAreMadeOnceWhenAnswersAreLost() async throws {
+    try await EtcdServer.with { server in
+      let relay = try await TCPRelay.start(to: server.port)
+      try await closing(try await open([relay.port], operationTimeout: .seconds(120))) { store in
+        try await withThrowingTaskGroup(of: Void.self) { group in
+          for writer in 0..<24 {
+            group.addTask {
+              // Some keys have two writers, so that conditions fail too.
+              for round in 0..<6 {
+                try await store.update("/counters/\(writer % 20)") { [($0?.value.first ?? 0) + 1] }
+                if writer % 6 == round { try await relay.reset() }
+              }
+            }
+          }
+          try await group.waitForAll()
+        }
+        for key in 0..<20 { #expect(try await store.get("/counters/\(key)")?.value == [key < 4 ? 12 : 6]) }
+      }
+      try await relay.stop()
+    }
+  }
+
+  @Test func processesThatTakeManyNumbersAtOnceGetDifferentOnes() async throws {
+    try await EtcdServer.with { server in
+      try await closing(try await open([server.port])) { first in
+        try await closing(try await open([server.port])) { second in
+          let numbers = try await withThrowingTaskGroup(of: [Int64].self) { group in
+            for caller in 0..<100 {
+              group.addTask {
+                let (one, other) = caller % 2 == 0 ? (first, second) : (second, first)
+                let pair = [try await one.nextSequence("s"), try await other.nextSequence("s")]
+                #expect(pair[0] < pair[1])
+                return pair
+              }
+            }
+            return try await group.reduce(into: [Int64]()) { $0 += $1 }
+          }
+          #expect(Set(numbers).count == 200)
+          let next = try await first.nextSequence("s")
+          #expect(numbers.allSatisfy { $0 < next })
+        }
+      }
+    }
+  }
+
   @Test func aProcessThatEndsDoesNotWaitForAServerThatIsGone() async throws {
     try await EtcdServer.with { server in
       try await closing(try await open([server.port], operationTimeout: .seconds(60))) { store in
@@ -107,9 +162,10 @@ import Transport
         // Each change exactly once, in order.
         var seen: [String: Int] = [:]
         var last = MetadataVersion(rawValue: 0)
+        var versions: [String: MetadataVersion] = [:]
         for await event in stream {
-          #expect(event.version > last)
-          last = event.version
+          #expect(event.version >= last && versions[event.key] != event.version)
+          (last, versions[event.key]) = (event.version, event.version)
           if event.key == "/k/last" { break }
           seen[event.key, default: 0] += 1
         }

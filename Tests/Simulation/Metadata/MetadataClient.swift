@@ -36,6 +36,7 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
       stage.after(isCut ? .seconds(1) : stage.microseconds(200...3000)) { [self] in
         let lost = Result<Value, any Error>.failure(MetadataError.storage("no answer"))
         guard !isCut, !stage.dice.percent(failures / 2) else { return answer.resume(with: lost) }
+        server.requests += 1
         let result = Result { try body(server) }
         let said = stage.dice.percent(failures / 2) ? lost : result
         guard stage.dice.percent(25) else { return answer.resume(with: said) }
@@ -49,15 +50,18 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   func put(_ key: String, _ value: [UInt8], expected: ExpectedVersion, lease: MetadataLease?) async throws
     -> MetadataVersion
   {
-    try await call {
+    let sentAt = server.revision
+    return try await call {
       guard !self.refusesWrites else { throw MetadataError.storage("no answer") }
       $0.lastWriter = self.machine
-      return try $0.change(key, to: value, expected: expected, lease: lease?.id)
+      guard let lease else { return try $0.change(key, to: value, expected: expected, by: self, sentAt: sentAt) }
+      return try $0.change(key, to: value, expected: expected, lease: lease.id)
     }
   }
 
   func delete(_ key: String, expected: ExpectedVersion) async throws {
-    _ = try await call { try $0.change(key, to: nil, expected: expected) }
+    let sentAt = server.revision
+    _ = try await call { try $0.change(key, to: nil, expected: expected, by: self, sentAt: sentAt) }
   }
 
   func list(prefix: String, after: String?, limit: Int) async throws -> [MetadataRecord] {

@@ -12,7 +12,11 @@ final class MetadataServer {
   var onChange: (String) -> Void = { _ in }
   /// Who has made the latest `put`.
   var lastWriter: Machine?
-  private var revision: Int64 = 0
+  /// Requests of all clients so far.
+  var requests = 0
+  private(set) var revision: Int64 = 0
+  /// The latest revision, if further changes of its client can share it.
+  private var transaction: (client: ObjectIdentifier, revision: Int64, lastRequest: Int, keys: Set<String>)?
   private var holders: [Int64: MetadataClient] = [:]
   private var leaseOfKey: [String: Int64] = [:]
 
@@ -29,9 +33,29 @@ final class MetadataServer {
     return commit(key, value, lease)
   }
 
+  /// A change without a lease. As in a batch of `EtcdStore`, it shares the revision of its client's previous change if both were
+  /// waiting together and no other request came between them.
+  /// - Parameter sentAt: the revision when the client was asked for the change.
+  func change(_ key: String, to value: [UInt8]?, expected: ExpectedVersion, by client: MetadataClient, sentAt: Int64)
+    throws -> MetadataVersion
+  {
+    guard expected.allows(records[key]?.version) else { throw MetadataError.versionMismatch(key: key) }
+    let id = ObjectIdentifier(client)
+    if let open = transaction, open.client == id, open.revision == revision, open.lastRequest == requests - 1,
+      sentAt < revision, !open.keys.contains(key)
+    {
+      transaction = (id, revision, requests, open.keys.union([key]))
+      return commit(key, value, nil, sharesRevision: true)
+    }
+    transaction = (id, revision + 1, requests, [key])
+    return commit(key, value, nil)
+  }
+
   @discardableResult
-  private func commit(_ key: String, _ value: [UInt8]?, _ lease: Int64?) -> MetadataVersion {
-    revision += 1
+  private func commit(_ key: String, _ value: [UInt8]?, _ lease: Int64?, sharesRevision: Bool = false)
+    -> MetadataVersion
+  {
+    if !sharesRevision { revision += 1 }
     let version = MetadataVersion(rawValue: revision)
     guard value != nil || records[key] != nil else { return version }
     records[key] = value.map { MetadataRecord(key: key, value: $0, version: version) }
