@@ -65,6 +65,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
   private let appender: EntryLogAppender
   private var schedule: CompactionSchedule
   private var pacer: BytePacer
+  private var pieces: FlushPacing = FlushPacing()
   private var job: Job?
   private var isWaiting = false
   private var callbacks: [CompactionKind: [@Sendable () -> Void]] = [:]
@@ -223,6 +224,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
         }
         var copy = current ?? LocationRun(logID: writer.logID, offset: writer.offset)
         try writer.append(entry, ledgerID: ledgerID)
+        if pieces.wrote(item.size, waiting: { 0 }), storage.isTakingAdds { try writer.writeOut() }
         copy.append(item)
         current = copy
       }

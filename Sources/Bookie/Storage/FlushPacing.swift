@@ -5,7 +5,9 @@
 struct FlushPacing {
   static let pieceBytes = 256 * 1024
   /// How many times faster than the adds a flush must be to have time.
-  private static let lead = 32
+  private static let lead = 4
+  /// So much may come in any case: a backlog that is paced arrives in bursts.
+  private static let slack: Int = 1 << 20
 
   private var written = 0
   private var given = 0
@@ -18,7 +20,7 @@ struct FlushPacing {
     guard !isHurried, written - given >= Self.pieceBytes else { return false }
     given = written
     let waiting = waiting()
-    isHurried = waiting > max(written / Self.lead, Self.pieceBytes)
+    isHurried = waiting > max(written / Self.lead, Self.slack)
     return !isHurried
   }
 }

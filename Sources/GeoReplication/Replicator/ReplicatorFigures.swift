@@ -5,7 +5,7 @@ import Catalog
 struct ReplicatorFigures {
   /// What keeps entries that wait from being sent.
   enum Limiter: Sendable {
-    case none, window, connection, source, dispatchRate, refillRate
+    case none, window, connection, source, dispatchRate, refillRate, publishLatency
   }
 
   /// What the remote acknowledged.

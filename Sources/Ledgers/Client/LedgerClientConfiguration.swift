@@ -46,6 +46,8 @@ public struct LedgerClientConfiguration: Sendable {
   public var readAheadBytesPerLedger = 4 << 20
   /// Payload that all handles together read before they are asked for.
   public var readAheadBytesOfAllLedgers = 64 << 20
+  /// The rate that replication backlogs and offloads keep while they give way to small publishes; 0: they do not give way.
+  public var minimumBackgroundBytesPerSecond: Int = 8 << 20
   /// Reads of one range in flight at once.
   public var maximumReadsInFlight: Int = 64
   /// Entries read, and written again, at once while a ledger is recovered.

@@ -41,6 +41,10 @@ extension BookkeeperClientSettings {
       "bookkeeperClientMaxBytesPerBookie", \.bookkeeperClientMaxBytesPerBookie, SettingNumber.positive,
       "Replace a bookie when it falls this many bytes behind the rest of its ensemble. The limit applies to "
         + "each event loop thread separately."),
+    .integer(
+      "backgroundMinBytesPerSecond", \.backgroundMinBytesPerSecond, SettingNumber.natural,
+      "Bytes per second that a broker's replication backlogs and offloads keep together when they slow down to protect "
+        + "publish latency; 0 means that they never slow down."),
   ]
 
   static let placementSettings: [Setting<BookkeeperClientSettings>] = [

@@ -35,6 +35,8 @@ public struct BookkeeperClientSettings: Sendable, Equatable {
   public var bookkeeperClientAddEntryQuorumTimeoutInSeconds = 0
   /// Bytes, of each event loop, that others have stored and one bookie has not, beyond which it is replaced.
   public var bookkeeperClientMaxBytesPerBookie = 64 << 20
+  /// The rate that backlogs and offloads keep while they give way to small publishes; 0: they do not give way.
+  public var backgroundMinBytesPerSecond: Int = 8 << 20
   /// Certificates that those of bookies must be issued by (PEM); connections to bookies are then TLS.
   public var bookkeeperTLSTrustCertsFilePath = ""
   /// Whether the broker shows bookies a certificate of its own; connections to bookies are then TLS.
@@ -91,6 +93,7 @@ public struct BookkeeperClientSettings: Sendable, Equatable {
       bookkeeperClientAddEntryQuorumTimeoutInSeconds > 0
       ? .seconds(Int64(bookkeeperClientAddEntryQuorumTimeoutInSeconds)) : nil
     configuration.maximumQueuedBytesPerBookie = bookkeeperClientMaxBytesPerBookie
+    configuration.minimumBackgroundBytesPerSecond = backgroundMinBytesPerSecond
     configuration.opportunisticStripingEnabled = opportunisticStriping
     configuration.placement = placement
   }

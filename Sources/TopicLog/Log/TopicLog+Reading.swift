@@ -1,6 +1,9 @@
 import EventLoops
 
 extension TopicLog {
+  /// Paces the background work on the bookies that hold this log; nil if it is not paced.
+  package var backgroundPacer: BackgroundPacer? { provider.backgroundPacer }
+
   /// Reads entries from `from` (inclusive) on, over ledger borders and gaps: at least one if any exists there, at most
   /// `maxEntries`, and no more than fit `maxBytes` beyond the first. `[]` when at the end.
   ///

@@ -14,6 +14,11 @@ protocol LedgerProvider: Sendable {
   func open(_ id: Int64, on loop: any EventLoop) async throws -> SegmentReader
   /// Succeeds if the ledger does not exist.
   func delete(_ id: Int64) async throws
+  var backgroundPacer: BackgroundPacer? { get }
+}
+
+extension LedgerProvider {
+  var backgroundPacer: BackgroundPacer? { nil }
 }
 
 /// A ledger that is written. Confined to its loop, but for `close`.
@@ -69,6 +74,8 @@ class SegmentReader: @unchecked Sendable {
 /// The region's bookies.
 struct BookieLedgerProvider: LedgerProvider {
   let client: LedgerClient
+
+  var backgroundPacer: BackgroundPacer? { client.backgroundPacer }
 
   func create(_ options: LedgerOptions, on loop: any EventLoop) async throws -> SegmentWriter {
     Writer(try await client.createLedger(options, on: loop))

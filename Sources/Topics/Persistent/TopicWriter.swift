@@ -231,6 +231,7 @@ struct TopicWriter: Sendable {
         let now = NIODeadline.now()
         topic.log.activity.stored(indices, after: now - start, now: now) { accepted[$0].bytes }
         topic.services.recordLatency(now - start, entries: indices.count)
+        if producer.kind == .client { topic.log.backgroundPacer?.published(Int(sum.bytes), from: start, to: now) }
         var rest = accepted[indices]
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
@@ -293,7 +294,8 @@ struct TopicWriter: Sendable {
       topic.writerState.progress.judge.persist(PublishJudge.Mark(origin: origin))
       let watermark = PublishReply.Outcome.watermark(
         sequenceID: last.sequenceID, topic.writerState.progress.judge.origins.stamp(key))
-      producer.appendCompleted(watermark, count: part.count, bytes: Int(sum.bytes))
+      producer.streamAdvanced(
+        to: watermark, count: part.count, bytes: Int(sum.bytes), storedAtMs: step.storedAtMs, pacer: topic.backlogPacer)
       // A stream that took over from this one waits for what this one had in flight.
       if !producer.isRelay, let sender = topic.inbound.stream(of: key), sender !== producer, !sender.isClosed {
         sender.announce(watermark)

@@ -5,7 +5,7 @@ import Testing
 @testable import Bookie
 
 @Suite(.oneCore) struct FlushPacingTests {
-  @Test(arguments: [(1, 64), (64, 1)])
+  @Test(arguments: [(1, 64), (8, 64), (64, 4)])
   func onlyAFlushThatHasTimeGoesInPieces(kibAddedMeanwhile: Int, pieces: Int) {
     var pacing = FlushPacing()
     #expect((1...256).count { step in pacing.wrote(64 << 10) { step * kibAddedMeanwhile << 10 } } == pieces)

@@ -18,7 +18,8 @@ import Transport
       {"clusterName": "us", "bookkeeperClientTimeoutInSeconds": 7, "bookkeeperEnableStickyReads": false,
        "bookkeeperClientReorderReadSequenceEnabled": false, "bookkeeperClientSpeculativeReadTimeoutInMillis": 20,
        "bookkeeperClientRegionawarePolicyEnabled": true, "bookkeeperClientQuarantineTimeInSeconds": 9,
-       "bookkeeperClientAddEntryQuorumTimeoutInSeconds": 11, "bookkeeperClientMaxBytesPerBookie": 1000}
+       "bookkeeperClientAddEntryQuorumTimeoutInSeconds": 11, "bookkeeperClientMaxBytesPerBookie": 1000,
+       "backgroundMinBytesPerSecond": 0}
       """)
     try configuration.validate()
     var client = LedgerClientConfiguration()
