@@ -35,6 +35,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case rested = "meridian.rested"
   /// Present if the topic was closed with nothing left to send. A replicator of any release drops it when it opens a stream.
   case settled = "meridian.settled"
+  /// The backlog with which the topic was closed while it could not send to the region.
+  case parked = "meridian.parked.*"
   case startLedger = "meridian.start.ledger"
   case startEntry = "meridian.start.entry"
   case chainLedger = "meridian.chain.ledger"

@@ -23,6 +23,10 @@ struct IdleProfile: Hashable, Sendable {
   var hasUnknownLag: Bool = false
   /// For each region that stores all its entries, the incarnation.
   var replicas: [String: UInt64] = [:]
+  /// The other destinations of a topic that was closed with a known backlog.
+  var parked: [String: IdleParking.Wait] = [:]
+  /// Whether it is ready for a failover that does not concern those destinations.
+  var isReadyExceptParked: Bool = false
   var subscriptions: Int = 0
   var replicatedSubscriptions: Int = 0
   /// Whether retention or a durable subscription keeps messages.

@@ -209,6 +209,7 @@ public final class Broker: Sendable {
     (factory as? any UnloadedReplicaAccount)?.countUnloadedTopics { [idleTopics] in
       BrokerInventory.replicas(in: idleTopics)
     }
+    (factory as? any ParkedTopicAccount)?.countParkedTopics(of: idleTopics)
     (factory as? any BacklogLimitEnforcer)?.countBacklogs { [weak peers] in await peers?.otherBacklogShares() ?? [] }
   }
 

@@ -50,9 +50,10 @@ extension ReplicationService {
           }
         }
       }
-      all += link.absentTopics(now: .now()).filter { isWanted($0.topic) }.map {
-        ReplicatorStatus(to: to, isLinkDown: isDown, isStuck: false, sample: $0)
-      }
+      all += (link.absentTopics(now: .now()).filter { isWanted($0.topic) } + parked.samples(on: link, where: isWanted))
+        .map {
+          ReplicatorStatus(to: to, isLinkDown: isDown, isStuck: false, sample: $0)
+        }
     }
     return all
   }

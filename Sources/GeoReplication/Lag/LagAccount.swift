@@ -45,9 +45,9 @@ enum LagAccount {
     lag.behindBytes = total?.bytes
     lag.rttMs = roundTripMs
     lag.clockSkewMs = status.clockSkewMs
-    lag.topics = samples.count + (loading ?? 0)
+    lag.topics = samples.reduce(loading ?? 0) { $0 + $1.topics }
     lag.blockedTopics = blocked.count
-    lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
+    lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? $0.topics : 0 }
     lag.history = journal.history
     var records: [TopicGap] = []
     for sample in samples {
@@ -91,9 +91,9 @@ enum LagAccount {
         var lag: NamespaceLag = NamespaceLag(
           namespace: namespace, to: remote, behindSeconds: total?.seconds, behindMessages: total?.messages,
           behindBytes: total?.bytes, worstTopic: worst?.topic.description, phase: troubled?.phase ?? .stopped,
-          reason: troubled?.bandwidthLimit ?? troubled?.reason ?? "", topics: samples.count,
+          reason: troubled?.bandwidthLimit ?? troubled?.reason ?? "", topics: samples.reduce(0) { $0 + $1.topics },
           blockedTopics: samples.count(where: \.isBlocked))
-        lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? 1 : 0 }
+        lag.pausedTopics = samples.sumUnlessZero { $0.isPaused ? $0.topics : 0 }
         lag.rates = NamespaceRates.sum(samples.lazy.map(\.rates))
         return lag
       }

@@ -53,6 +53,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   private var peekedAt: Position?
   private var isPeeking = false
   var pauseWatch: PauseWatch = PauseWatch()
+  /// Whether no stream is opened, so that a paused topic can be unloaded.
+  var isParked: Bool = false
   var confirmations: Confirmations = Confirmations()
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
@@ -151,6 +153,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     state.noteNoLocalBacklog(head: head, now: now)
     let stall: String? = stream?.checkForStall(oldestSentAt: state.firstInFlight?.sentAt, now: now)
     perform(stall.map { state.stalled(reason: $0) } ?? [])
+    unparkIfNeeded()
     repeatIdleReport(now: now)
     if isToPulsar { topic.tickMarkers() }
     lookAtOldest()
@@ -211,7 +214,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
 
   private func openStream(_ epoch: UInt64) {
     endStream()
-    guard !following.isIndirect else { return }
+    guard !following.isIndirect, !isParked else { return }
     guard !topic.awaitsDeletion(in: link.remote) else {
       return fail(epoch, "waiting for the region to delete its earlier copy of the topic")
     }
@@ -291,6 +294,12 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     noteFailure(reason)
     perform(state.failed(epoch: epoch, reason: reason, isOfTopic: isOfTopic && status.isUp, now: .now()))
     lookAtOldest()
+  }
+
+  /// Like ``fail(_:_:isOfTopic:)``, for a stream that has no fault.
+  func abandonStream() {
+    endStream()
+    perform(state.failed(epoch: state.epoch, reason: "the topic is idle", isOfTopic: false, now: .now()))
   }
 
   func noteFailure(_ reason: String) {

@@ -42,6 +42,8 @@ struct ReplicatorSample: Sendable {
   var via: [String] = []
   /// Whether a pause holds back a backlog.
   var isPaused: Bool = false
+  /// The number of topics that it stands for. Parked topics are summed under the name of their worst.
+  var topics: Int = 1
 }
 
 extension ReplicatorSample {

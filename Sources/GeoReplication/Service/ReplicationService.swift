@@ -25,6 +25,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   let router: RequestRouter = RequestRouter()
   let backlogLimiter: BacklogLimiter
   let canaries: LinkCanaries
+  let parked: ParkedLag = ParkedLag()
   package let bandwidth: BandwidthLimiter
   private let policyFeeds: PolicyFeeds = PolicyFeeds()
 
@@ -226,6 +227,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       named.formUnion(own.regions)
     }
     named.formUnion(unloaded.settled.map(\.region))
+    named.formUnion(parked.regions.filter { policies.cachedCluster($0) != nil })
     for remote in named.sorted() { _ = link(to: remote) }
     let idle = state.withLockedValue { state in
       state.needs = needs
@@ -263,7 +265,9 @@ public final class ReplicationService: TopicReplicatorFactory {
     let unloaded: UnloadedReplicas = unloaded
     let settled: [String: [UnloadedReplicas.Group]] = Dictionary(grouping: unloaded.settled, by: \.region)
     // A topic's own policy may be the only one that lists a region.
-    for remote in settled.keys.sorted() where policies.cachedCluster(remote) != nil { _ = link(to: remote) }
+    for remote in parked.regions.union(settled.keys).sorted() where policies.cachedCluster(remote) != nil {
+      _ = link(to: remote)
+    }
     // A link to or from a witness carries only votes, so it has no lag.
     let links = state.withLockedValue { $0.links }.filter { !policies.isWitness($0.key) && !policies.isWitness(region) }
     let unknown: Set<NamespaceName> =
@@ -276,7 +280,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       // Before the samples: a link that comes up meanwhile may lead to a rebuilt region.
       let status = link.status
       if isTick { link.budget.observe(roundTrip: status.pathRoundTrip) }
-      let samples = await Self.samples(of: link, isTick: isTick) + link.absentTopics(now: .now())
+      let samples = await samples(of: link, isTick: isTick)
       let nowMs = WallClock.nowMs()
       var rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
       let loading: Int? = unloaded.unknown.map { $0 + rest.outdated }
@@ -314,8 +318,9 @@ public final class ReplicationService: TopicReplicatorFactory {
     return (reports, namespaces, WallClock.nowMs())
   }
 
-  private static func samples(of link: Link, isTick: Bool) async -> [ReplicatorSample] {
-    let byLoop = Dictionary(grouping: link.replicators) { $0.eventLoop.id }
+  private func samples(of link: Link, isTick: Bool) async -> [ReplicatorSample] {
+    let census = link.census(now: .now()) { parked.sums(to: link.remote) }
+    let byLoop = Dictionary(grouping: census.replicators) { $0.eventLoop.id }
     var samples: [ReplicatorSample] = []
     for group in byLoop.values {
       guard let loop = group.first?.eventLoop else { continue }
@@ -328,7 +333,11 @@ public final class ReplicationService: TopicReplicatorFactory {
         }
       }
     }
-    return samples
+    // A topic that has been closed meanwhile may have left its backlog unknown.
+    let unknown: [ReplicatorSample] = link.absentTopics(now: .now()).filter { $0.lag == nil }
+    let names: Set<TopicName> = Set(unknown.map(\.topic))
+    return (samples + census.absent).filter { !names.contains($0.topic) } + unknown
+      + ParkedLag.samples(of: census.rest, on: link)
   }
 }
 

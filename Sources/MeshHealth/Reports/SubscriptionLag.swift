@@ -47,6 +47,13 @@ package struct SubscriptionLag: Codable, Sendable, Equatable {
     self.unreplicated += unreplicated
   }
 
+  /// - Parameter unknown: how many of the copies are stale by an unknown time.
+  package mutating func add(copies: Int, unknown: Int, unreplicated: Int) {
+    add(current: copies, unreplicated: unreplicated)
+    self.unknown += unknown
+    if unknown > 0 { note(staleSeconds: 0) }
+  }
+
   package mutating func add(_ stats: SubscriptionCopyStats, of topic: String) {
     copies += 1
     if stats.staleSeconds == nil { unknown += 1 }

@@ -27,7 +27,7 @@ extension TopicSurvey.Result {
       for (region, counts) in sum.subscriptions {
         let empty: SubscriptionLag = SubscriptionLag(namespace: namespace.description, to: region)
         groups[namespace, default: [:]][region, default: empty].add(
-          current: counts.copied, unreplicated: counts.uncopied)
+          copies: counts.copied, unknown: sum.staleCopies[region] ?? 0, unreplicated: counts.uncopied)
       }
     }
     subscriptions = SubscriptionLag.uniting(groups.values.flatMap(\.values))

@@ -132,14 +132,15 @@ final class ReplicatedSubscriptions: @unchecked Sendable {
 
   // MARK: Work
 
-  /// Whether every region has saved all acknowledgements and deletions, and there is no problem to report.
-  var isQuiet: Bool {
+  /// Whether every other region has saved all acknowledgements and deletions, and there is no problem to report.
+  func isQuiet(except excused: Set<String>) -> Bool {
     guard let topic, timer == nil, changed.isEmpty, maintained.isEmpty else { return false }
-    let all = replicas
-    return topic.subscriptionSync.reportRegions.allSatisfy { region in
-      tombstones.unconfirmed(by: region).isEmpty
-        && all.allSatisfy { $0.replica.reporter.isSettled($0.subscription, in: region) }
-    }
+    return topic.subscriptionSync.reportRegions.subtracting(excused).allSatisfy(isSettled)
+  }
+
+  func isSettled(in region: String) -> Bool {
+    tombstones.unconfirmed(by: region).isEmpty
+      && replicas.allSatisfy { $0.replica.reporter.isSettled($0.subscription, in: region) }
   }
 
   func schedule(in delay: TimeAmount = interval) {

@@ -22,8 +22,14 @@ struct SubscriptionSync: Sendable {
 
   init(_ topic: Topic) { self.topic = topic }
 
-  /// Whether nothing depends on the topic staying loaded.
-  var isQuiet: Bool { state.markers == nil && state.host?.isQuiet != false }
+  /// Whether nothing depends on the topic staying loaded, apart from the copies in the `excused` regions.
+  func isQuiet(except excused: Set<String>) -> Bool {
+    state.markers == nil && state.host?.isQuiet(except: excused) != false
+  }
+
+  func owesReports(to region: String) -> Bool {
+    state.host?.isSettled(in: region) == false && reportRegions.contains(region)
+  }
 
   func entriesAppended() { topic.syncState.host?.entriesAppended() }
 

@@ -29,6 +29,7 @@ package struct IdleRules: Equatable, Sendable {
       Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
       Int64(policies.subscriptionExpirationMinutes), policies.deletesInactive ? policies.inactiveMs : -1,
       policies.deletesCaughtUp ? 1 : 0, policies.isDeduplicationEnabled ? 1 : 0,
+      policies.allowsParking(regions: 1) ? 1 : 0,
       policies.settledMark(hasReplicatedSubscriptions: false) & EffectivePolicies.settledFlags,
     ]
     quotas = policies.backlogQuotas

@@ -66,16 +66,16 @@ struct TopicUsage: Sendable {
     state.dormancy.sinceMs = sinceMs
     for replicator in topic.replicators.all { replicator.settle() }
     topic.relay?.rest()
-    guard isSettled else { return .busy }
-    return topic.producers.isEmpty ? .ready : .waiting(sinceMs: sinceMs)
+    guard let backlogs: [String: ParkedBacklog] = parkedBacklogs else { return .busy }
+    guard !topic.producers.isEmpty else { return .ready }
+    TopicParking(topic).closeStreams(to: backlogs.keys)
+    return .waiting(sinceMs: sinceMs)
   }
 
-  /// Whether the topic can stay unloaded without withholding anything from another region.
-  var isSettled: Bool {
-    !mustStayLoaded && topic.lifecycle.pendingAppends == 0
-      && topic.sharedPolicies.value.plan.remoteClusters.allSatisfy {
-        topic.replicators.factory == nil || topic.replicators.running[$0]?.isSettled == true
-      }
+  /// The backlogs with which the topic can stay unloaded: none if it is settled. Nil if it would withhold something that
+  /// another region could receive.
+  var parkedBacklogs: [String: ParkedBacklog]? {
+    mustStayLoaded || topic.lifecycle.pendingAppends > 0 ? nil : TopicParking(topic).backlogs
   }
 
   private var isWorking: Bool {
@@ -88,7 +88,8 @@ struct TopicUsage: Sendable {
     if topic.relay?.isQuiet == false { return true }
     let policies: EffectivePolicies = topic.sharedPolicies.value
     guard !policies.plan.remoteClusters.isEmpty || !sendingRegions.isEmpty else { return false }
-    return !topic.subscriptionSync.isQuiet || topic.quorumStats?.isInForce == false
+    return !topic.subscriptionSync.isQuiet(except: TopicParking(topic).unreachableRegions)
+      || topic.quorumStats?.isInForce == false
       || policies.needsLoadedReplica(isCaughtUp: topic.subscriptions.durable.allSatisfy { $0.backlogEntries == 0 })
   }
 
