@@ -49,6 +49,11 @@ public struct StoredLog: Sendable {
 
   package var trimmedThrough: Position { chain.trimmedThrough }
 
+  /// The position of the last entry; nil if the log is empty.
+  package var lastEntry: Position? {
+    chain.segments.last { $0.entries > 0 }.map { Position(ledgerID: $0.ledgerID, entryID: $0.entries - 1) }
+  }
+
   /// Bytes of payload in the log.
   public var totalSize: Int64 { chain.totalSize }
 
