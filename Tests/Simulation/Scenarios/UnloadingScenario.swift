@@ -33,6 +33,7 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
     // A clock that was set back postpones unloading.
     if !mesh.history.lives.contains(where: \.hadWrongClock) {
       try waitForRest()
+      if mesh.regions[0].shape.relay == nil, loaded == nil, stage.dice.percent(50) { try sitOutAnOutage() }
       // A rebuilt region lacks the messages of its earlier life, so it cannot acknowledge them for the others.
       if mesh.history.lives.count == mesh.regions.count {
         consume(in: stage.dice.pick(mesh.regions))
@@ -82,6 +83,38 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
       return stage.now - since < .seconds(5) ? "the regions load the idle topic again and again" : nil
     }
     if loaded == nil { stage.tally.note("topics at rest in all regions") }
+  }
+
+  /// A backlog for an unreachable region keeps no topic loaded, not even to be measured after a restart, and still arrives.
+  private func sitOutAnOutage() throws {
+    let origin: RegionLife = stage.dice.pick(mesh.regions)
+    let other: RegionLife = stage.dice.pick(mesh.regions.filter { $0 !== origin })
+    let cuts = [(origin, other), (other, origin)].map { mesh.trouble(from: $0.name, to: $1.name, for: .seconds(400)) }
+    for cut in cuts { cut.isCut = true }
+    for wire in origin.machines.flatMap(\.wires) where wire.other?.machine.region == other.name { wire.sever() }
+    publish(in: origin)
+    try waitUntilParked(in: origin, for: other)
+    if stage.dice.percent(50), let broker = origin.owner() {
+      broker.crash(for: .seconds(1), losesPower: false)
+      try waitUntilParked(in: origin, for: other)
+    }
+    stage.tally.note("backlogs in unloaded topics")
+    for cut in cuts { cut.isCut = false }
+    try stage.run(atMost: .seconds(90)) { mesh.history.unstored }
+    try waitForRest()
+  }
+
+  private func waitUntilParked(in origin: RegionLife, for other: RegionLife) throws {
+    var since: NIODeadline = stage.now
+    try stage.run(atMost: .seconds(120)) {
+      let link: LinkLag? = origin.brokers.lazy.compactMap { $0.lag?.links.first { $0.to == other.name } }.first
+      let unknown: String? = link?.behindMessages ?? 0 > 0 ? nil : "R7: \(origin.name) does not report its backlog"
+      if let reason = visiting ?? loaded.map({ "R9: \($0) during an outage" }) ?? unknown {
+        since = stage.now
+        return reason
+      }
+      return stage.now - since < .seconds(5) ? "R9: the regions load a topic that cannot send again and again" : nil
+    }
   }
 
   private func checkRoamingBacklogs() throws {

@@ -1,0 +1,146 @@
+import EventLoops
+import GeoReplication
+import Statistics
+import TestSupport
+import Testing
+import TopicLog
+
+@testable import Broker
+@testable import Catalog
+@testable import Topics
+
+/// Topics that are unloaded with a replication backlog.
+@Suite(.oneCore, .virtualTime) struct ParkedTopicTests {
+  private let topics: [TopicName]
+
+  init() throws { topics = try ["a", "b", "c"].map { try GeoPair.topic($0) } }
+
+  @Sendable private static func unloadSoon(_ configuration: inout BrokerConfiguration) {
+    configuration.topicIdleUnloadTime = .seconds(2)
+    configuration.retentionCheckInterval = .seconds(1)
+  }
+
+  private func withPair(_ body: (GeoPair) async throws -> Void) async throws {
+    try await GeoPair.with(configureUS: Self.unloadSoon, configureEU: Self.unloadSoon, body: body)
+  }
+
+  private func setLinks(of pair: GeoPair, areUp: Bool) async throws {
+    for relay in [pair.toEU, pair.toUS] {
+      try await relay.setRefusing(!areUp)
+      if !areUp { try await relay.reset() }
+    }
+  }
+
+  /// Publishes five messages to each topic, the first topic a second before the others.
+  private func publish(in region: GeoRegion) async throws {
+    for topic in topics {
+      try await TestProducer(region.name, to: topic, in: region).send(5)
+      if topic == topics[0] { try await pause(for: .seconds(1)) }
+    }
+  }
+
+  private func isParked(in region: GeoRegion) -> Bool {
+    topics.allSatisfy {
+      !region.broker.directory.isPresent($0) && region.broker.idleTopics[$0]?.profile.parked.isEmpty == false
+    }
+  }
+
+  private func waitUntilParked(in region: GeoRegion, at place: SourceLocation = #_sourceLocation) async {
+    await eventually(within: .seconds(60), sourceLocation: place) { isParked(in: region) }
+  }
+
+  private func waitForRest(_ pair: GeoPair, messages: Int, at place: SourceLocation = #_sourceLocation) async throws {
+    await eventually(within: .seconds(90), sourceLocation: place) {
+      await pair.link(from: pair.us)?.behindMessages == 0 && !topics.contains(where: pair.us.broker.directory.isPresent)
+    }
+    for topic in topics { #expect(try await pair.eu.stored(topic).count == messages, sourceLocation: place) }
+  }
+
+  @Test(arguments: [false, true]) func theLagStaysTrueAndTheBacklogDrainsWithoutAClient(restarts: Bool) async throws {
+    try await withPair { pair in
+      try await setLinks(of: pair, areUp: false)
+      try await publish(in: pair.us)
+      let published: NIODeadline = .now()
+      let bytes: UInt64 = try #require(await pair.link(from: pair.us)?.behindBytes)
+      await waitUntilParked(in: pair.us)
+      if restarts {
+        try await pair.us.stop()
+        try await pair.us.start()
+        await waitUntilParked(in: pair.us)
+      }
+      for _ in 0..<20 {
+        try await pause(for: .seconds(1))
+        let age: Double = 1 + Double((NIODeadline.now() - published).nanoseconds) / 1e9
+        let report: LagReport = await pair.us.replication.lag()
+        let link: LinkLag = try #require(report.links.first)
+        #expect(isParked(in: pair.us))
+        #expect(link.behindMessages == 15 && link.behindBytes == bytes && link.topics == 3)
+        #expect((age - 0.005..<age + 2).contains(try #require(link.behindSeconds)))
+        #expect(report.namespaces.map(\.worstTopic) == [topics[0].description])
+      }
+      let statuses: [ReplicatorStatus] = await pair.us.replication.replicatorStatuses(to: "eu") { _ in true }
+      #expect(statuses.map(\.backlog?.messages) == [5, 5, 5])
+      try await setLinks(of: pair, areUp: true)
+      try await waitForRest(pair, messages: 5)
+    }
+  }
+
+  @Test func regionsThatHavePausedEachOtherUnloadTheirTopics() async throws {
+    try await withPair { pair in
+      let pauses: [(GeoRegion, ReplicationPause.Scope)] = [(pair.us, .init(to: "eu")), (pair.eu, .init(to: "us"))]
+      for (region, scope) in pauses {
+        _ = try await region.policies.pauseReplication(ReplicationPause(scope, sinceMs: 1, reason: nil))
+      }
+      for (region, _) in pauses { try await publish(in: region) }
+      await eventually(within: .seconds(60)) { isParked(in: pair.us) && isParked(in: pair.eu) }
+      let link: LinkLag? = await pair.link(from: pair.us)
+      #expect(link?.behindMessages == 15 && link?.pausedTopics == 3 && link?.state == .behind)
+      for (region, scope) in pauses { _ = try await region.policies.resumeReplication(scope) }
+      await eventually(within: .seconds(60)) { await pair.link(from: pair.eu)?.behindMessages == 0 }
+      try await waitForRest(pair, messages: 10)
+    }
+  }
+
+  @Test func aRemovedDestinationLeavesNoCursor() async throws {
+    try await withPair { pair in
+      try await setLinks(of: pair, areUp: false)
+      try await publish(in: pair.us)
+      await waitUntilParked(in: pair.us)
+      try await pair.us.policies.updateNamespace(topics[0].namespace) { $0.replicationClusters = ["us"] }
+      await eventually(within: .seconds(60)) {
+        topics.allSatisfy { pair.us.broker.idleTopics[$0]?.summary?.visitedMs ?? 0 > 0 }
+      }
+      #expect(pair.us.broker.inventory.idleUnservedCursors.isEmpty)
+      #expect(await pair.us.replication.lag().namespaces.isEmpty)
+    }
+  }
+
+  @Test func aPlanForTheUnreachableRegionSeesTheBacklog() async throws {
+    try await withPair { pair in
+      try await setLinks(of: pair, areUp: false)
+      try await publish(in: pair.us)
+      await waitUntilParked(in: pair.us)
+      let first = try await pair.us.broker.failover.facts(of: topics[0].namespace, to: "eu")
+      #expect(first.topics.count == 3 && !first.topics.contains { $0.backlog?.messages == 0 })
+    }
+  }
+
+  /// An earlier release leaves the saved backlog in place when it appends.
+  @Test func aSavedBacklogIsIgnoredOnceTheLogHasChanged() async throws {
+    try await withPair { pair in
+      try await setLinks(of: pair, areUp: false)
+      func park() async throws -> (properties: [String: Int64], digest: Int64) {
+        try await publish(in: pair.us)
+        await waitUntilParked(in: pair.us)
+        let log: StoredLog = try #require(
+          await StoredLog.read(name: topics[0].storagePath, metadata: pair.us.broker.context.metadata))
+        let cursor: StoredLog.Cursor = try #require(log.cursors[Topic.replicatorCursorName("eu")])
+        return (cursor.properties, ParkedBacklog.digest(of: log, to: "eu"))
+      }
+      let before = try await park()
+      #expect(ParkedBacklog.read(from: before.properties, digest: before.digest)?.backlog.messages == 5)
+      try await TestProducer("other", to: topics[0], in: pair.us).send(1)
+      #expect(ParkedBacklog.read(from: before.properties, digest: try await park().digest) == nil)
+    }
+  }
+}
