@@ -14,6 +14,7 @@ final class IdleIndexer: Sendable {
   private let resolver: PolicyResolver
   private let replication: ReplicationAccess
   private let catalog: TopicCatalog
+  private let pages: IdlePageWriter
 
   init(
     context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, resolver: PolicyResolver,
@@ -21,6 +22,7 @@ final class IdleIndexer: Sendable {
   ) {
     (self.context, self.directory, self.idleTopics) = (context, directory, idleTopics)
     (self.resolver, self.replication, self.catalog) = (resolver, replication, catalog)
+    pages = IdlePageWriter(context: context, directory: directory, idleTopics: idleTopics, replication: replication)
   }
 
   /// Closes a topic, and puts it in the index.
@@ -34,6 +36,7 @@ final class IdleIndexer: Sendable {
       self.record(topic.name, idle, look: nil)
     }
     discover(topic.name)
+    pages.note(topic.name)
   }
 
   /// Puts a topic that may be stored in the index, unless it is there.
@@ -77,6 +80,8 @@ final class IdleIndexer: Sendable {
     if context.ownership?.hasLost(name) != true { idleTopics.setListing(nil, of: name.namespace) }
   }
 
+  func keepWritingPages() async { await pages.keepWriting { resolver.policyRevision } }
+
   func keepListing() async {
     let changes: ChangeSignal = context.ownership?.watch.changes ?? ChangeSignal(on: context.group.next())
     while !Task.isCancelled {
@@ -116,8 +121,17 @@ final class IdleIndexer: Sendable {
 
   private func list(_ namespace: NamespaceName, as listing: IdleTopics.Listing) async throws {
     recheckIdleTopics(in: namespace)
+    var needsListing: Bool = context.ownership == nil || listing.holding != nil
+    if needsListing {
+      let reader: IdlePageReader = IdlePageReader(
+        context: context, directory: directory, idleTopics: idleTopics, resolver: resolver, replication: replication,
+        writer: pages, discover: { self.discover($0) })
+      await context.logger.attempt("read the topic index of \(namespace)", level: .debug) {
+        if try await reader.list(namespace, as: listing) { needsListing = false }
+      }
+    }
     var after: TopicName?
-    while context.ownership == nil || listing.holding != nil {
+    while needsListing {
       // The pages are large, because etcd's cost for each one grows with the number of keys after it.
       let page: [TopicName] = try await catalog.storedTopics(in: namespace, after: after, limit: 10_000)
       guard let last = page.last else { break }
@@ -127,6 +141,7 @@ final class IdleIndexer: Sendable {
       }
       idleTopics.changes.signal()
       after = last
+      pages.note(page.count, missingIn: IdlePageRange(namespace: namespace, after: ""))
     }
     idleTopics.setListing(listing, of: namespace)
   }
@@ -156,19 +171,9 @@ final class IdleIndexer: Sendable {
   private func record(_ name: TopicName, _ topic: IdleTopic, look: UInt64?) {
     let (revision, nowMs) = (resolver.policyRevision, WallClock.nowMs())
     guard let effective = resolver.cachedEffectivePolicies(of: name), context.owns(name) else { return }
-    let inventory: TopicInventory = topic.inventory(
-      name, plan: effective.plan, hasRetention: effective.retentionTimeMinutes != 0)
-    var record: IdleTopics.Record = IdleTopics.Record(
-      profile: IdleProfile(
-        subscriptions: topic.subscriptions.count, replicatedSubscriptions: topic.replicatedSubscriptions(effective),
-        keepsMessages: inventory.keepsMessages, destinations: effective.plan.remoteClusters, quorum: topic.quorum),
-      summary: topic.log.needsOpening ? nil : IdleSummary(topic), unservedCursors: inventory.unservedCursors,
-      inboundGaps: inventory.inboundGaps)
-    record.profile.keys = topic.keys
+    var record: IdleTopics.Record = IdleTopics.Record(name, topic, effective)
     if let replicas = replication.replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
-      record.profile.replicas = replicas
-      record.profile.isReadyForFailover = !topic.mustEnterEpoch(effective)
-      record.profile.sleepsThroughEpochs = topic.sleepsThroughEpochs(effective)
+      record.profile.settle(topic, with: replicas, effective)
       if topic.need(effective, context.configuration, nowMs: nowMs) == .loading {
         let slow: Set<IdleTopic.SlowWork> = topic.slowWork(effective, nowMs: nowMs)
         record.profile.job = slow.contains(.offload) ? .offload : slow.isEmpty ? .visit : .compact

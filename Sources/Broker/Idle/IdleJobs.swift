@@ -31,6 +31,7 @@ final class IdleJobs: Sendable {
   func keepIdleTopics() async {
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await self.indexer.keepListing() }
+      tasks.addTask { await self.indexer.keepWritingPages() }
       tasks.addTask { await self.unloader.keepUnloading() }
       tasks.addTask { await self.keepDoing(.examine, width: 32, ceiling: 128) { await self.indexer.examine($0) } }
       tasks.addTask { await self.keepDoing(.replicate, width: 128, ceiling: 128) { await self.loadForReplication($0) } }

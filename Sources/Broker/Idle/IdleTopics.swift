@@ -42,6 +42,8 @@ final class IdleTopics: Sendable {
     /// The reads of metadata in progress. Any other change of the topic's record discards the result of its read.
     var looks: [TopicName: UInt64] = [:]
     var nextLook: UInt64 = 0
+    /// For each namespace whose pages are being read, the topics that have left the index since that began.
+    var removed: [NamespaceName: Set<TopicName>] = [:]
     var hasSearched: Bool = false
     /// The sum of all steps by which the wall clock was set back. Due times are stored with it added, so that a step back
     /// postpones no job.
@@ -61,6 +63,7 @@ final class IdleTopics: Sendable {
       if let gaps = record?.inboundGaps { inboundGaps[name] = gaps.isEmpty ? nil : gaps }
       guard let record else {
         inboundGaps[name] = nil
+        removed[name.namespace]?.insert(name)
         namespaces[name.namespace]?.remove(Name(name.localName))
         return
       }
@@ -208,6 +211,30 @@ final class IdleTopics: Sendable {
       state.rules = state.rules.filter { namespaces.contains($0.key) }
       state.unservedCursors = state.unservedCursors.filter { namespaces.contains($0.key.namespace) }
       state.inboundGaps = state.inboundGaps.filter { namespaces.contains($0.key.namespace) }
+    }
+  }
+
+  // MARK: Pages
+
+  /// Call it before reading the records that ``restore(_:under:)`` relies on.
+  func beginRestoring(_ namespace: NamespaceName) { state.withLockedValue { $0.removed[namespace] = [] } }
+
+  func endRestoring(_ namespace: NamespaceName) { state.withLockedValue { $0.removed[namespace] = nil } }
+
+  /// Adds topics that were judged by `rules`, and returns their names. It skips those that are in the index, or have been
+  /// loaded or deleted since ``beginRestoring(_:)``.
+  func restore(_ found: [(name: TopicName, record: Record)], under rules: IdleRules) -> [TopicName] {
+    state.withLockedValue { state in
+      guard let namespace = found.first?.name.namespace, state.rules[namespace] == rules,
+        let removed = state.removed[namespace]
+      else { return [] }
+      var added: [TopicName] = []
+      for (name, record) in found
+      where !removed.contains(name) && state.namespaces[namespace]?[Name(name.localName)] == nil {
+        state.set(name, record)
+        added.append(name)
+      }
+      return added
     }
   }
 

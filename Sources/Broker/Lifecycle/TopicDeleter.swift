@@ -213,7 +213,7 @@ public final class TopicDeleter: Sendable {
       try check()
       try await removeTopic(name)
     }
-    for root in SchemaStore.roots + [SavedSubscriptions.root, SchemaHandover.root] {
+    for root in SchemaStore.roots + [SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root] {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()
         try await context.metadata.delete(key)

@@ -207,12 +207,17 @@ package final class BundleOwnership: Sendable {
 
   package var holdings: [NamespaceName: Holding] {
     let (map, session) = (watch.map, session)
-    return map.tables.reduce(into: [:]) { all, table in
-      let ranges = table.value.spans.filter { $1.isServed(by: session) }.map(\.range)
-      if !ranges.isEmpty {
-        all[table.key] = Holding(ranges: ranges, lastGain: session.flatMap { map.gains[table.key]?[$0] })
-      }
-    }
+    return map.tables.keys.reduce(into: [:]) { $0[$1] = Self.holding(of: $1, by: session, in: map) }
+  }
+
+  package func holding(of namespace: NamespaceName) -> Holding? {
+    let (map, session) = (watch.map, session)
+    return Self.holding(of: namespace, by: session, in: map)
+  }
+
+  private static func holding(of name: NamespaceName, by session: BrokerSession.ID?, in map: RegionMap) -> Holding? {
+    let ranges = map.tables[name]?.spans.filter { $1.isServed(by: session) }.map(\.range) ?? []
+    return ranges.isEmpty ? nil : Holding(ranges: ranges, lastGain: session.flatMap { map.gains[name]?[$0] })
   }
 
   /// The other broker that has a topic or is getting it, as far as is known without asking.

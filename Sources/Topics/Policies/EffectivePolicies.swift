@@ -72,7 +72,7 @@ public struct EffectivePolicies: Hashable, Sendable {
   /// Minutes without consumers after which a subscription is deleted; 0 for never.
   public var subscriptionExpirationMinutes = 0
   /// The broker's `enableReplicatedSubscriptions`.
-  let allowsReplicatedSubscriptions: Bool
+  package let allowsReplicatedSubscriptions: Bool
 
   /// What holds for a topic of `namespace` with the topic's own policies, in the region of `configuration`.
   public init(

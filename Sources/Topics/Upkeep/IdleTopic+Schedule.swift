@@ -7,6 +7,11 @@ extension IdleTopic {
   /// About 34 years. Anything later never becomes due.
   private static let horizonMs: Int64 = 1 << 40
 
+  /// Whether ``dueMs(_:_:nowMs:)`` has a result.
+  package func isEverDue(_ policies: EffectivePolicies, _ configuration: BrokerConfiguration, nowMs: Int64) -> Bool {
+    need(policies, configuration, nowMs: nowMs + Self.horizonMs) != .nothing
+  }
+
   /// The earliest time, to the second, at which the topic needs something; nil for never.
   ///
   /// A need lasts until it is met, so a search over ``need(_:_:nowMs:)`` finds the time without repeating its rules.

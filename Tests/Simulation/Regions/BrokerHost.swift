@@ -181,6 +181,9 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.maxHeldReceiptsPerTopic = QuorumScenario.maxHeldReceipts
       if region.shape.topics.contains(.bystander) { broker.maxPendingPublishBytesPerConnection = 300 }
       if region.shape.scenario == .unloading { broker.topicIdleUnloadTime = .seconds(1) }
+      if region.shape.scenario == .unloading || region.shape.story?.has(.idleUnloading) == true {
+        (broker.idlePageSize, broker.idlePageInterval) = (1, .milliseconds(250))
+      }
       broker.retentionCheckInterval = .seconds(2)
       broker.messageExpiryCheckInterval = .seconds(2)
       broker.defaults.persistence.bookkeeperEnsemble = min(3, region.shape.bookies)
