@@ -90,6 +90,7 @@ final class IdleIndexer: Sendable {
       await context.logger.attempt("list the stored topics", level: .debug) { try await listNewNamespaces() }
       if let account = replication.replicatorFactory as? any UnloadedReplicaAccount {
         idleTopics.refill(account.remoteIncarnations)
+        IdleParking(replication.replicatorFactory)?.resume(in: idleTopics)
       } else {
         replication.replicatorFactory?.topicsLoading(BrokerInventory.replicas(in: idleTopics).unknown ?? 0)
       }
@@ -172,8 +173,11 @@ final class IdleIndexer: Sendable {
     let (revision, nowMs) = (resolver.policyRevision, WallClock.nowMs())
     guard let effective = resolver.cachedEffectivePolicies(of: name), context.owns(name) else { return }
     var record: IdleTopics.Record = IdleTopics.Record(name, topic, effective)
-    if let replicas = replication.replicatorFactory == nil ? [:] : topic.settledReplicas(effective) {
-      record.profile.settle(topic, with: replicas, effective)
+    let parking: IdleParking? = IdleParking(replication.replicatorFactory)
+    if let replicas = replication.replicatorFactory == nil ? (settled: [:], parked: [:]) : topic.replicas(effective),
+      replicas.parked.isEmpty || parking != nil
+    {
+      record.profile.settle(topic, with: replicas.settled, effective)
       if topic.need(effective, context.configuration, nowMs: nowMs) == .loading {
         let slow: Set<IdleTopic.SlowWork> = topic.slowWork(effective, nowMs: nowMs)
         record.profile.job = slow.contains(.offload) ? .offload : slow.isEmpty ? .visit : .compact
@@ -182,13 +186,14 @@ final class IdleIndexer: Sendable {
         let step: Int64 = idleCheckIntervalMs
         record.dueMs = topic.dueMs(effective, context.configuration, nowMs: nowMs).map { ($0 / step + 1) * step }
       }
+      parking?.park(name, replicas.parked, in: &record)
     } else {
       // The links remember the lag of a topic that was closed here.
       (record.profile.job, record.profile.hasUnknownLag) = (.replicate, look != nil)
       if look == nil { record.dueMs = nowMs + 2000 }
     }
     guard idleTopics.set(name, record, look: look) else { return }
-    if !record.profile.replicas.isEmpty {
+    if !record.profile.replicas.isEmpty || !record.profile.parked.isEmpty {
       (replication.replicatorFactory as? any UnloadedReplicaAccount)?.topicSettled(name)
     }
     if resolver.policyRevision != revision { idleTopics.recheck(name, regions: remoteRegions(of: name)) }

@@ -31,6 +31,8 @@ final class IdleTopics: Sendable {
     var unservedCursors: [String] = []
     /// Nil until the metadata has been read; the index then keeps the gaps that it knows.
     var inboundGaps: [InboundGaps]?
+    /// Nil while the lag is unknown; the index then keeps the backlogs that it knows.
+    var backlogs: [ParkedTopics.Route: ParkedBacklog]?
   }
 
   private struct State {
@@ -39,6 +41,7 @@ final class IdleTopics: Sendable {
     var rules: [NamespaceName: IdleRules] = [:]
     var unservedCursors: [TopicName: [String]] = [:]
     var inboundGaps: [TopicName: [InboundGaps]] = [:]
+    var parked: ParkedTopics = ParkedTopics()
     /// The reads of metadata in progress. Any other change of the topic's record discards the result of its read.
     var looks: [TopicName: UInt64] = [:]
     var nextLook: UInt64 = 0
@@ -61,7 +64,9 @@ final class IdleTopics: Sendable {
       looks[name] = nil
       unservedCursors[name] = record.flatMap { $0.unservedCursors.isEmpty ? nil : $0.unservedCursors }
       if let gaps = record?.inboundGaps { inboundGaps[name] = gaps.isEmpty ? nil : gaps }
+      if let backlogs = record?.backlogs { parked.set(name, backlogs, now: .now(), wallMs: WallClock.nowMs()) }
       guard let record else {
+        parked.forget(name)
         inboundGaps[name] = nil
         removed[name.namespace]?.insert(name)
         namespaces[name.namespace]?.remove(Name(name.localName))
@@ -196,11 +201,19 @@ final class IdleTopics: Sendable {
           guard profile.replicas.contains(where: { incarnations[$0.key] ?? $0.value != $0.value }) else { return nil }
           var owed: IdleProfile = profile
           (owed.job, owed.hasUnknownLag, owed.replicas) = (.replicate, true, [:])
-          owed.isReadyForFailover = false
+          (owed.isReadyForFailover, owed.isReadyExceptParked) = (false, false)
           return owed
         }
       }
     }
+  }
+
+  /// Gives the topics of each profile the one that `change` returns, if any, and makes them due.
+  func reschedule(_ change: (IdleProfile) -> IdleProfile?) {
+    state.withLockedValue { state in
+      for index in state.namespaces.values.indices { state.namespaces.values[index].reschedule(change) }
+    }
+    changes.signal()
   }
 
   /// Drops the namespaces that no longer exist.
@@ -209,6 +222,7 @@ final class IdleTopics: Sendable {
       state.namespaces = state.namespaces.filter { namespaces.contains($0.key) }
       state.listings = state.listings.filter { namespaces.contains($0.key) }
       state.rules = state.rules.filter { namespaces.contains($0.key) }
+      state.parked.keep(namespaces)
       state.unservedCursors = state.unservedCursors.filter { namespaces.contains($0.key.namespace) }
       state.inboundGaps = state.inboundGaps.filter { namespaces.contains($0.key.namespace) }
     }
@@ -270,12 +284,21 @@ final class IdleTopics: Sendable {
   }
 }
 
+extension IdleTopics: ParkedTopicSource {
+  var parkedTopics: ParkedTopics { state.withLockedValue { $0.parked } }
+
+  func parkedSums(to region: String) -> [ParkedTopics.Sum] { state.withLockedValue { $0.parked.sums(to: region) } }
+}
+
 extension IdleProfile {
   /// The profile after a change of policies, which now list `regions`.
   fileprivate func rechecked(regions: Set<String>) -> IdleProfile {
     var profile: IdleProfile = self
     (profile.job, profile.isReadyForFailover) = (.examine, false)
-    if !regions.isSubset(of: replicas.keys) { (profile.hasUnknownLag, profile.replicas) = (true, [:]) }
+    profile.isReadyExceptParked = false
+    if !regions.subtracting(parked.keys).isSubset(of: replicas.keys) {
+      (profile.hasUnknownLag, profile.replicas, profile.parked) = (true, [:], [:])
+    }
     return profile
   }
 }

@@ -136,6 +136,7 @@ public final class TopicStatistics: Sendable {
         all[name]?.oldestBacklogMessageAgeSeconds = max(0, WallClock.nowMs() - sinceMs) / 1000
       }
     }
+    ParkedStatistics.add(from: idleTopics, to: &all)
     return all
   }
 

@@ -15,6 +15,8 @@ package struct ParkedBacklog: Equatable, Sendable {
   package var measuredAtMs: Int64
   /// Whether the region lacks changes of replicated subscriptions.
   package var owesReports: Bool = false
+  /// The entries after the cursor, of any origin. It is not saved, because the cursor has it.
+  package var entries: Int64 = 0
 
   package init(messages: UInt64, bytes: UInt64, ageMs: Int64, measuredAtMs: Int64) {
     (self.messages, self.bytes, self.ageMs, self.measuredAtMs) = (messages, bytes, ageMs, measuredAtMs)

@@ -22,6 +22,7 @@ package struct ParkedTopics: Sendable {
     /// The topic with the oldest message.
     package let worst: TopicName
     package let topics: Int
+    package let entries: Int64
     package let messages: UInt64
     package let bytes: UInt64
     /// When the oldest message was stored.
@@ -29,6 +30,7 @@ package struct ParkedTopics: Sendable {
   }
 
   private struct Entry {
+    let entries: Int64
     let messages: UInt64
     let bytes: UInt64
     let measuredAtMs: Int64
@@ -37,6 +39,7 @@ package struct ParkedTopics: Sendable {
 
   private struct Group {
     var entries: [String: Entry] = [:]
+    var logEntries: Int64 = 0
     var messages: UInt64 = 0
     var bytes: UInt64 = 0
     /// Nil if it must be searched for.
@@ -44,6 +47,7 @@ package struct ParkedTopics: Sendable {
 
     mutating func add(_ name: String, _ entry: Entry) {
       entries[name] = entry
+      logEntries &+= entry.entries
       (messages, bytes) = (messages &+ entry.messages, bytes &+ entry.bytes)
       if let known = oldest, (entry.bornAtMs, name) < known { oldest = (entry.bornAtMs, name) }
     }
@@ -51,6 +55,7 @@ package struct ParkedTopics: Sendable {
     mutating func remove(_ name: String) -> Entry? {
       guard let entry = entries.removeValue(forKey: name) else { return nil }
       (messages, bytes) = (messages &- entry.messages, bytes &- entry.bytes)
+      logEntries &-= entry.entries
       if oldest?.name == name { oldest = nil }
       return entry
     }
@@ -59,7 +64,8 @@ package struct ParkedTopics: Sendable {
       if oldest == nil { oldest = entries.lazy.map { (bornAtMs: $0.value.bornAtMs, name: $0.key) }.min { $0 < $1 } }
       guard let oldest, let worst = topic(oldest.name, in: namespace) else { return nil }
       return Sum(
-        route: route, worst: worst, topics: entries.count, messages: messages, bytes: bytes, bornAtMs: oldest.bornAtMs)
+        route: route, worst: worst, topics: entries.count, entries: logEntries, messages: messages, bytes: bytes,
+        bornAtMs: oldest.bornAtMs)
     }
   }
 
@@ -81,7 +87,8 @@ package struct ParkedTopics: Sendable {
         bornAtMs = min(bornAtMs, known.bornAtMs)
       }
       let entry: Entry = Entry(
-        messages: backlog.messages, bytes: backlog.bytes, measuredAtMs: backlog.measuredAtMs, bornAtMs: bornAtMs)
+        entries: backlog.entries, messages: backlog.messages, bytes: backlog.bytes, measuredAtMs: backlog.measuredAtMs,
+        bornAtMs: bornAtMs)
       namespaces[name.namespace, default: [:]][route, default: Group()].add(name.localName, entry)
     }
   }
@@ -90,6 +97,12 @@ package struct ParkedTopics: Sendable {
 
   package mutating func keep(_ wanted: Set<NamespaceName>) {
     namespaces = namespaces.filter { wanted.contains($0.key) }
+  }
+
+  package func only(_ wanted: Set<NamespaceName>) -> ParkedTopics {
+    var part: ParkedTopics = self
+    part.keep(wanted)
+    return part
   }
 
   /// One sum for each group, ordered by their worst topics.
@@ -116,7 +129,8 @@ package struct ParkedTopics: Sendable {
           guard let name = Self.topic(local, in: namespace), isWanted(name) else { continue }
           found.append(
             Sum(
-              route: route, worst: name, topics: 1, messages: entry.messages, bytes: entry.bytes,
+              route: route, worst: name, topics: 1, entries: entry.entries, messages: entry.messages,
+              bytes: entry.bytes,
               bornAtMs: entry.bornAtMs))
           if found.count / 4 > limit { trim() }
         }

@@ -28,10 +28,18 @@ extension IdleTopic {
     return nowMs + late
   }
 
-  /// For each region that the topic is replicated to, the incarnation that stores all its entries. It is nil if the topic
-  /// must be loaded, because some region may lack something.
+  /// A backlog, and the incarnation that it was measured against; nil if nothing has been sent to the region.
+  package typealias Parked = (backlog: ParkedBacklog, incarnation: UInt64?)
+
+  /// For each region that the topic is replicated to, the incarnation that stores all its entries. It is nil if some region
+  /// may lack something.
   package func settledReplicas(_ policies: EffectivePolicies) -> [String: UInt64]? {
-    guard !policies.plan.remoteClusters.isEmpty else { return [:] }
+    replicas(policies).flatMap { $0.parked.isEmpty ? $0.settled : nil }
+  }
+
+  /// Each destination is either settled with an incarnation, or has a known backlog. Nil if the topic must be loaded to know.
+  package func replicas(_ policies: EffectivePolicies) -> (settled: [String: UInt64], parked: [String: Parked])? {
+    guard !policies.plan.remoteClusters.isEmpty else { return ([:], [:]) }
     guard !log.needsOpening,
       !policies.needsLoadedReplica(isCaughtUp: subscriptions.allSatisfy { $0.cursor.backlogEntries == 0 })
     else { return nil }
@@ -44,14 +52,22 @@ extension IdleTopic {
     let mark: Int64 = policies.settledMark(hasReplicatedSubscriptions: replicatedSubscriptions(policies) > 0)
     let compared: Int64 = canEnterEpochLater(policies) ? EffectivePolicies.settledFlags : ~0
     var replicas: [String: UInt64] = [:]
+    var parked: [String: Parked] = [:]
     for region in policies.plan.remoteClusters {
-      guard let cursor = log.cursors[Topic.replicatorCursorName(region)], cursor.backlogEntries == 0,
-        let settled = cursor.properties[.settled], settled & compared == mark & compared,
-        let incarnation = cursor.properties[.incarnation]
+      guard let cursor = log.cursors[Topic.replicatorCursorName(region)] else { return nil }
+      let incarnation: UInt64? = cursor.properties[.incarnation].map { UInt64(bitPattern: $0) }
+      if let settled = cursor.properties[.settled], cursor.backlogEntries == 0, let incarnation {
+        guard settled & compared == mark & compared else { return nil }
+        replicas[region] = incarnation
+        continue
+      }
+      guard var saved = ParkedBacklog.read(from: cursor.properties, digest: ParkedBacklog.digest(of: log, to: region)),
+        saved.mark & compared == mark & compared
       else { return nil }
-      replicas[region] = UInt64(bitPattern: incarnation)
+      saved.backlog.entries = cursor.backlogEntries
+      parked[region] = (saved.backlog, incarnation)
     }
-    return replicas
+    return policies.allowsParking(regions: parked.count) ? (replicas, parked) : nil
   }
 
   /// The number of durable subscriptions that are replicated.
@@ -86,10 +102,11 @@ extension IdleTopic {
 
   private var progress: [String: Int64] { log.cursors[Topic.progressCursorName]?.properties ?? [:] }
 
-  /// Whether a region was removed from the policy after it had received everything.
+  /// Whether a region was removed from the policy after it had received everything, or while its backlog was parked.
   func hasObsoleteCursor(_ policies: EffectivePolicies) -> Bool {
     log.cursors.contains { name, cursor in
-      cursor.properties[.settled] != nil && cursor.backlogEntries == 0
+      (cursor.properties[.settled] != nil && cursor.backlogEntries == 0
+        || ParkedBacklog.isPresent(in: cursor.properties))
         && Topic.cluster(ofCursor: name).map(policies.plan.remoteClusters.contains) == false
     }
   }

@@ -80,6 +80,8 @@ import TopicLog
       }
       let statuses: [ReplicatorStatus] = await pair.us.replication.replicatorStatuses(to: "eu") { _ in true }
       #expect(statuses.map(\.backlog?.messages) == [5, 5, 5])
+      let stats: ReplicatorStats? = await pair.us.broker.statistics.idleTopicStats()[topics[0]]?.replication["eu"]
+      #expect(stats?.replicationBacklog == 5 && stats?.replicationDelayInSeconds ?? 0 > 20)
       try await setLinks(of: pair, areUp: true)
       try await waitForRest(pair, messages: 5)
     }
@@ -98,6 +100,23 @@ import TopicLog
       for (region, scope) in pauses { _ = try await region.policies.resumeReplication(scope) }
       await eventually(within: .seconds(60)) { await pair.link(from: pair.eu)?.behindMessages == 0 }
       try await waitForRest(pair, messages: 10)
+    }
+  }
+
+  @Test func aThirdRegionIsServedAndCanTakeOverWhileOneIsDown() async throws {
+    try await GeoMesh.with(["us-eu", "us-ap", "eu-ap"], relays: false, broker: Self.unloadSoon) { mesh in
+      let (us, eu) = (mesh["us"], mesh["eu"])
+      try await mesh.kill("ap")
+      try await publish(in: us)
+      await eventually(within: .seconds(60)) { isParked(in: us) && isParked(in: eu) }
+      #expect(await mesh.link(from: "us", to: "ap")?.behindMessages == 15)
+      #expect(await mesh.link(from: "us", to: "eu")?.behindMessages == 0)
+      #expect(await mesh.link(from: "eu", to: "ap")?.behindMessages == 0)
+      let facts = try await us.broker.failover.facts(of: topics[0].namespace, to: "eu")
+      #expect(facts.topics.map(\.backlog?.messages) == [0, 0, 0] && isParked(in: us))
+      try await mesh.restart("ap")
+      await eventually(within: .seconds(90)) { await mesh.link(from: "us", to: "ap")?.behindMessages == 0 }
+      for topic in topics { #expect(try await mesh["ap"].stored(topic).count == 5) }
     }
   }
 
