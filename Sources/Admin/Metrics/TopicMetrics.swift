@@ -175,6 +175,11 @@ struct TopicMetrics {
       add("subscription_back_log_no_delayed", subscription.msgBacklogNoDelayed, labels)
       add("subscription_consumers_count", subscription.consumers.count, labels)
     }
+    for (remote, replicator) in stats.replication.sorted(by: { $0.key < $1.key }) {
+      let labels = labels + [Label("remote_cluster", remote)]
+      add("replication_backlog", replicator.replicationBacklog, labels)
+      add("replication_delay_in_seconds", replicator.replicationDelayInSeconds, labels)
+    }
   }
 
   /// Adds the idle topics, and what holds for the whole broker and for its namespaces with `topics`, which are loaded.
