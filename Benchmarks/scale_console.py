@@ -32,10 +32,14 @@ def measure(run: Run) -> None:
         run.wait(lambda: not page(origin)["items"][0]["isLoaded"], "waiting for the topic to be unloaded")
         origin.stop()
         run.timed("copying the metadata, s", lambda: copy_topic(run, next(us.directory.glob("*/metadata"))))
+        # The copies are in no page of the stored index, so this start examines them all, and writes their pages.
         us.start()
         measure_pages(run, origin, "after the start")
         run.timed("then the lag is OK after, s", lambda: wait_for_replication(run, origin))
         measure_pages(run, origin, "when idle")
+        origin.kill()
+        us.start()
+        run.timed("after SIGKILL, the lag is OK again after, s", lambda: wait_for_replication(run, origin))
 
 
 def page(broker: Broker, **query: str) -> Any:
