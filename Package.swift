@@ -283,7 +283,7 @@ let targets: [Target] = [
       "HTTP", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "TopicLog",
       "Transport",
     ] + ground),
-  tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Transport"] + ground),
+  tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Topics", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "Election", "Failover", "LinkWire", "Statistics", "Transport"] + ground),
   tests(
     "MeshOperations",

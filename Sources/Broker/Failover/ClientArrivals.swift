@@ -31,11 +31,6 @@ package struct ClientArrivals: Sendable {
     return await Self.count(broker.directory.all(in: namespace), connectedByMs: limit)["\(namespace)"] ?? .zero
   }
 
-  /// This broker's clients, by namespace.
-  package func ownClients() async -> [String: ClientCount] {
-    await Self.count(broker.directory.all, connectedByMs: .max)
-  }
-
   private static func count(_ topics: [LoadedTopic], connectedByMs limit: Int64) async -> [String: ClientCount] {
     var sums: [NamespaceName: ClientCount] = [:]
     for group in Dictionary(grouping: topics, by: { $0.eventLoop.id }).values {

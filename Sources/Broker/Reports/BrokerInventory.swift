@@ -13,6 +13,8 @@ package struct IdleInventory: Sendable {
   package var subscriptions: [String: (copied: Int, uncopied: Int)] = [:]
   /// The states of the namespace's replication quorum, each with the number of its topics.
   package var quorums: [(state: ReplicationQuorumStats, topics: Int)] = []
+
+  package init() {}
 }
 
 /// Describes this broker's topics for the lag and health reports of a mesh, without loading any. Thread-safe.

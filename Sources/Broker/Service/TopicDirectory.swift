@@ -63,7 +63,7 @@ package final class TopicDirectory: Sendable {
   }
 
   /// The number of topics that are loaded or being loaded.
-  var count: Int { state.withLockedValue { $0.slots.count } }
+  package var count: Int { state.withLockedValue { $0.slots.count } }
 
   /// The persistent topics that nobody has asked for after `sinceMs`, each with the time of the last request.
   func unwanted(sinceMs: Int64) -> [(topic: Topic, idleSinceMs: Int64)] {
@@ -171,7 +171,8 @@ package final class TopicDirectory: Sendable {
       if let leaving = state.leaving[name] { return leaving }
       guard let slot = state.slots[name], slot.wantedMs ?? .min <= limitMs else { return nil }
       state.slots[name] = nil
-      let task = Task(on: group.next()) {
+      // Closing hops to the topic's loop many times, which is cheapest from that loop.
+      let task = Task(on: slot.loaded?.eventLoop ?? group.next()) {
         if let topic = try? await slot.topic() { await end(topic) }
         self.state.withLockedValue { $0.leaving[name] = nil }
       }

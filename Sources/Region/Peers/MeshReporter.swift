@@ -17,6 +17,7 @@ package final class MeshReporter: MeshReporting {
   /// How often metadata is read for what other brokers have stored.
   private static let reloadInterval: TimeAmount = .seconds(10)
   private static let manyVotes: Int = 50
+  private static let manyTopics: Int = 1000
 
   let arrivals: ArrivalWatch
   private let broker: Broker
@@ -203,9 +204,10 @@ package final class MeshReporter: MeshReporting {
 
   // MARK: Periodic work
 
-  /// A status costs more if it needs an answer from each broker, or describes many votes.
+  /// A status costs more if it needs an answer from each broker, or describes many votes or loaded topics.
   private var reportInterval: TimeAmount {
-    broker.ownership == nil && broker.votes.all.count <= Self.manyVotes ? .seconds(1) : .seconds(2)
+    let isSmall: Bool = broker.votes.all.count <= Self.manyVotes && broker.directory.count <= Self.manyTopics
+    return broker.ownership == nil && isSmall ? .seconds(1) : .seconds(2)
   }
 
   private func repeating(

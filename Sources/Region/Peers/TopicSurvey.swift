@@ -58,8 +58,6 @@ final class TopicSurvey: Sendable {
     }
   }
 
-  private typealias Received = (topic: Topic, firstEntry: OriginPosition?, origin: TopicInventory.Origin)
-
   private let broker: Broker
   private let counter: MissingMessageCounter
 
@@ -72,38 +70,39 @@ final class TopicSurvey: Sendable {
   func catchUp() async { await counter.work() }
 
   func run(_ context: Context) async -> Result {
-    let loaded = await broker.inventory.loadedInventory()
+    let loaded: TopicDigest = await TopicDigest.of(broker)
     var result = Result()
-    let idle: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
-    result.addSafeguards(of: loaded.map(\.inventory), idle: idle)
-    result.clients = await ClientArrivals(of: broker).ownClients()
-    result.inboundGaps = InboundGaps.uniting(loaded.flatMap(\.inventory.inboundGaps) + broker.inventory.idleInboundGaps)
-    result.stalledConsumers = StalledConsumer.longest(of: loaded.flatMap(\.inventory.stalledConsumers))
+    var sums: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
+    for (namespace, sum) in sums { result.namespaces["\(namespace)"] = .init(topics: sum.topics, unkept: sum.unkept) }
+    var clients: [String: ClientCount] = [:]
+    for (namespace, sum) in loaded.namespaces {
+      if sum.clients != .zero { clients["\(namespace)"] = sum.clients }
+      guard sum.count.topics > 0 else { continue }
+      result.namespaces["\(namespace)", default: .init()].topics += sum.count.topics
+      result.namespaces["\(namespace)", default: .init()].unkept += sum.count.unkept
+      for (region, count) in sum.uncopied {
+        sums[namespace, default: IdleInventory()].subscriptions[region, default: (0, 0)].uncopied += count
+      }
+    }
+    result.clients = clients
+    result.addSafeguards(of: loaded.notable, idle: sums)
+    result.inboundGaps = InboundGaps.uniting(loaded.notable.flatMap(\.inboundGaps) + broker.inventory.idleInboundGaps)
+    result.stalledConsumers = StalledConsumer.longest(of: loaded.notable.flatMap(\.stalledConsumers))
     result.blockedRelays = BlockedRelay.uniting(
-      loaded.flatMap { _, topic in
+      loaded.notable.flatMap { topic in
         topic.relays.compactMap { BlockedRelay($0, of: topic.name, in: broker.policies.localCluster) }
       })
-    for (namespace, sum) in idle { result.namespaces["\(namespace)"] = .init(topics: sum.topics, unkept: sum.unkept) }
     for (topic, remotes) in broker.inventory.idleUnservedCursors.prefix(Result.maximumCursors) {
       result.unservedCursors += remotes.map { UnservedCursor(topic: topic.description, remote: $0) }
     }
-    for topic in loaded.map(\.inventory) {
-      let namespace = topic.name.namespace.description
-      result.namespaces[namespace, default: .init()].topics += 1
-      if !topic.keepsMessages { result.namespaces[namespace, default: .init()].unkept += 1 }
+    for topic in loaded.notable {
       for remote in topic.unservedCursors where result.unservedCursors.count < Result.maximumCursors {
         result.unservedCursors.append(UnservedCursor(topic: topic.name.description, remote: remote))
       }
     }
-    var received: [OriginID: [Received]] = [:]
-    for contact in context.book.contacts { received[contact.origin] = [] }
-    for (topic, inventory) in loaded {
-      for origin in inventory.origins where NamespaceName.isValidPart(origin.key.region) {
-        // The region's own history, which a refill has returned.
-        if origin.key.region == broker.policies.localCluster { continue }
-        let id = OriginID(region: origin.key.region, incarnation: origin.key.incarnation)
-        received[id, default: []].append((topic, inventory.firstEntry, origin))
-      }
+    var received: [OriginID: TopicDigest.Received] = loaded.received
+    for contact in context.book.contacts where received[contact.origin] == nil {
+      received[contact.origin] = TopicDigest.Received()
     }
     var wanted = MissingMessageCounter.Wanted()
     result.origins = received.sorted { $0.key < $1.key }.map { holding(of: $0.key, $0.value, context, &wanted) }
@@ -112,15 +111,16 @@ final class TopicSurvey: Sendable {
   }
 
   private func holding(
-    of origin: OriginID, _ received: [Received], _ context: Context, _ wanted: inout MissingMessageCounter.Wanted
+    of origin: OriginID, _ received: TopicDigest.Received, _ context: Context,
+    _ wanted: inout MissingMessageCounter.Wanted
   ) -> OriginHolding {
-    let newestMs = received.map(\.origin.storedAtMs).max() ?? 0
+    let newestMs = received.newestMs ?? 0
     var holding = OriginHolding(
       origin: origin,
-      state: context.state(of: origin, hasStream: received.contains { $0.origin.hasStream }, newestMs: newestMs))
+      state: context.state(of: origin, hasStream: received.hasStream, newestMs: newestMs))
     holding.newestMs = newestMs
     if holding.state == .live {
-      holding.otherNamespaces = Set(received.map(\.topic.name.namespace)).map { "\($0)" }.sorted()
+      holding.otherNamespaces = received.namespaces.map { "\($0)" }.sorted()
     }
     guard holding.state == .silent || holding.state == .replaced else { return holding }
 
@@ -140,7 +140,8 @@ final class TopicSurvey: Sendable {
       }
     }
     let survivors = Self.survivors(of: origin, context)
-    for (topic, firstEntry, last) in received {
+    for item in received.items {
+      let (topic, firstEntry, last) = (item.topic, item.firstEntry, item.last)
       var mark = OriginHolding.Mark(
         topic: topic.name.description, ledger: last.position.ledgerID, entry: last.position.entryID,
         storedAtMs: last.storedAtMs)
