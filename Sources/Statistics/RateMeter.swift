@@ -34,15 +34,13 @@ public struct RateMeter: Sendable {
   /// The average rates per second at `now`; 0 when nothing was counted within the window.
   public func rates(now: NIODeadline) -> (messages: Double, bytes: Double) {
     guard currentSecond >= 0 else { return (0, 0) }
-    var copy = self
     let second = max(Self.second(now), currentSecond)
-    if second > currentSecond { copy.advance(to: second) }
     var messages: Int64 = 0
     var bytes: Int64 = 0
     // The running second counts too, so that a burst shows at once; the span is what really went by.
-    for age in 0..<Self.windowSeconds where second - age >= 0 {
-      messages &+= copy.slots[Int((second - age) & 15)].messages
-      bytes &+= copy.slots[Int((second - age) & 15)].bytes
+    for age in 0..<Self.windowSeconds where second - age >= 0 && second - age <= currentSecond {
+      messages &+= slots[Int((second - age) & 15)].messages
+      bytes &+= slots[Int((second - age) & 15)].bytes
     }
     let span = Double(min(Self.windowSeconds, max(1, second - firstSecond + 1)))
     return (Double(messages) / span, Double(bytes) / span)

@@ -102,7 +102,7 @@ final class TopicUnloader: Sendable {
       usedMs.map { (candidate.topic, max($0, candidate.idleSinceMs)) }
     }
     return all.filter { $0.idleSinceMs <= limitMs }.sorted {
-      ($0.idleSinceMs, $0.topic.name) < ($1.idleSinceMs, $1.topic.name)
+      $0.idleSinceMs == $1.idleSinceMs ? $0.topic.name < $1.topic.name : $0.idleSinceMs < $1.idleSinceMs
     }
   }
 }

@@ -157,9 +157,12 @@ package final class TopicProvider: Sendable {
       }
       return .nonPersistent(topic)
     }
-    let topic = try await context.loader.load(name, record: record, policies: effective, on: loop) {
-      [ownership = context.ownership] in
-      try await ownership?.confirm(name)
+    // Loading hops to the topic's loop many times, which is cheapest from that loop.
+    let topic: Topic = try await withTaskExecutorPreference(loop) {
+      try await context.loader.load(name, record: record, policies: effective, on: loop) {
+        [ownership = context.ownership] in
+        try await ownership?.confirm(name)
+      }
     }
     let factory = replication.replicatorFactory
     let hasLeaseMark: Bool = try await topic.onLoop { topic in

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The policies that are set on something, by their keys.
 struct PolicyRecord: Hashable, Sendable {
   /// A policy's key in JSON.
@@ -9,7 +11,30 @@ struct PolicyRecord: Hashable, Sendable {
     init?(intValue: Int) { nil }
   }
 
-  private var values: [String: any PolicyValue] = [:]
+  private struct Values: Equatable, Sendable {
+    var all: [String: any PolicyValue] = [:]
+
+    static func == (a: Values, b: Values) -> Bool {
+      func matches<Value: PolicyValue>(_ value: Value, _ key: String) -> Bool {
+        b.all[key].flatMap { $0 as? Value } == value
+      }
+      guard a.all.count == b.all.count else { return false }
+      for (key, value) in a.all {
+        guard matches(value, key) else { return false }
+      }
+      return true
+    }
+  }
+
+  private static let empty: Boxed<Values> = Boxed(Values())
+
+  /// Each load of a topic compares copies of the same records, and a shared box is equal without a look at its values.
+  private var box: Boxed<Values> = Self.empty
+
+  private var values: [String: any PolicyValue] {
+    get { box.value.all }
+    _modify { yield &box.value.all }
+  }
 
   var isEmpty: Bool { values.isEmpty }
 
@@ -35,15 +60,7 @@ struct PolicyRecord: Hashable, Sendable {
     for (key, value) in values { try container.encode(value, forKey: Key(stringValue: key)) }
   }
 
-  static func == (a: PolicyRecord, b: PolicyRecord) -> Bool {
-    func matches<Value: PolicyValue>(_ value: Value, _ key: String) -> Bool {
-      b.values[key].flatMap { $0 as? Value } == value
-    }
-    for (key, value) in a.values {
-      guard matches(value, key) else { return false }
-    }
-    return a.values.count == b.values.count
-  }
+  static func == (a: PolicyRecord, b: PolicyRecord) -> Bool { a.box == b.box }
 
   func hash(into hasher: inout Hasher) { hasher.combine(Set(values.keys)) }
 }

@@ -10,7 +10,7 @@ extension Topic {
   /// The cluster that a replicator's cursor belongs to; nil for any other cursor.
   package static func cluster(ofCursor name: String) -> String? {
     let prefix = "\(replicatorPrefix)."
-    return name.hasPrefix(prefix) ? String(name.dropFirst(prefix.count)) : nil
+    return name.hasPrefix(prefix) ? String(Substring(name.utf8.dropFirst(prefix.utf8.count))) : nil
   }
 
   package static func isReplicatorCursor(_ name: String) -> Bool { cluster(ofCursor: name) != nil }
