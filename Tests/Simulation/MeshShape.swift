@@ -36,6 +36,8 @@ struct MeshShape {
   var repairs = false
   var entriesPerLedger = 50_000
   var isTailCached = true
+  /// Whether backlogs give way to publishes at a rate so low that the few bytes of a simulation have to wait.
+  private(set) var pacesBacklogs: Bool = false
   /// Whether the regions have one more namespace, whose policies are synced and changed.
   var syncsPolicies = false
   var links = ReplicationConfiguration()
@@ -100,6 +102,7 @@ struct MeshShape {
   /// The mesh of a seed.
   init(seed: UInt64, _ dice: Dice) {
     self.init(dice, scenario: ScenarioKind(seed: seed))
+    pacesBacklogs = seed % 5 == 2
     hasAdmin = scenario == .operations || seed % 24 == 11
     // An operation makes dozens of requests in a row, and should get far while the faults last.
     if hasAdmin { roundTrip = min(roundTrip, .milliseconds(40)) }

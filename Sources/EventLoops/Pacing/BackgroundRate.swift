@@ -1,7 +1,8 @@
 /// Decides how fast backlogs may use the disks, from the latency of small publishes.
 ///
-/// It compares the slowest publish of each window with what is usual without background work. A slow window halves the rate,
-/// and any other raises it a little. Latency that stays high at the minimum rate has another cause, and becomes the usual one.
+/// It compares publishes with the slowest that is usual in a window without background work. The first slow one of a window
+/// halves the rate, and a window without one raises it a little.
+/// Latency that stays high at the minimum rate has another cause, and becomes the usual one.
 package struct BackgroundRate: Sendable {
   /// The mean and the mean deviation of the slowest publish of a window, in nanoseconds.
   private struct Baseline {
@@ -31,7 +32,10 @@ package struct BackgroundRate: Sendable {
   private struct Window {
     let start: NIODeadline
     /// Whether background work was limited, and so counted, from its start.
-    let isCounted: Bool
+    var isCounted: Bool
+    /// The limit at its start.
+    let rate: Int
+    var isSlow: Bool = false
     var publishes: Int = 0
     var slowest: TimeAmount = .zero
     var bytes: Int = 0
@@ -52,6 +56,8 @@ package struct BackgroundRate: Sendable {
   private var baseline: Baseline = Baseline()
   private var window: Window?
   private var lastWork: NIODeadline = .distantPast
+  /// The rate of background work in the last window.
+  private var used: Int = 0
   private var hasBeenCut: Bool = false
 
   /// - Parameter minimum: the bytes per second that background work always gets.
@@ -68,8 +74,13 @@ package struct BackgroundRate: Sendable {
 
   /// A small publish was stored.
   package mutating func published(after latency: TimeAmount, now: NIODeadline) {
-    var open: Window = window ?? Window(start: now, isCounted: false)
-    if now > open.start + Self.longestWindow { open = Window(start: now, isCounted: false) }
+    var open: Window = window ?? Window(start: now, isCounted: false, rate: bytesPerSecond)
+    if now > open.start + Self.longestWindow { open = Window(start: now, isCounted: false, rate: bytesPerSecond) }
+    if now >= limitedUntil { open.isCounted = false }
+    if !open.isSlow, baseline.isKnown, Double(latency.nanoseconds) > baseline.tolerated {
+      open.isSlow = true
+      if used > 0 { (bytesPerSecond, hasBeenCut) = (max(minimum, min(bytesPerSecond, used) / 2), true) }
+    }
     open.publishes += 1
     open.slowest = max(open.slowest, latency)
     window = open
@@ -78,20 +89,16 @@ package struct BackgroundRate: Sendable {
     if open.isCounted { judge(open, seconds: Double(length.nanoseconds) / 1e9) }
     if now > lastWork + Self.memory { (bytesPerSecond, hasBeenCut) = (minimum, false) }
     limitedUntil = now + length + .milliseconds(300)
-    window = Window(start: now, isCounted: true)
+    window = Window(start: now, isCounted: true, rate: bytesPerSecond)
   }
 
   private mutating func judge(_ window: Window, seconds: Double) {
     let slowest: Double = Double(window.slowest.nanoseconds)
-    let used: Int = Int(min(Double(window.bytes) / seconds, Double(Self.maximum)))
-    let (isKnown, isSlow): (Bool, Bool) = (baseline.isKnown, slowest > baseline.tolerated)
-    if used == 0 || bytesPerSecond == minimum { baseline.learn(slowest) } else { baseline.lower(toward: slowest) }
-    guard isKnown, used > 0 else { return }
-    if isSlow {
-      (bytesPerSecond, hasBeenCut) = (max(minimum, min(bytesPerSecond, used) / 2), true)
-    } else if used >= bytesPerSecond / 2 {
-      // A rate that is not used has not been shown to be harmless.
-      bytesPerSecond = min(Self.maximum, bytesPerSecond + bytesPerSecond / (hasBeenCut ? 16 : 4) + 1)
-    }
+    used = Int(min(Double(window.bytes) / seconds, Double(Self.maximum)))
+    let isKnown: Bool = baseline.isKnown
+    if used == 0 || window.rate == minimum { baseline.learn(slowest) } else { baseline.lower(toward: slowest) }
+    // A rate that is not used has not been shown to be harmless.
+    guard isKnown, !window.isSlow, used > bytesPerSecond / 2 else { return }
+    bytesPerSecond = min(Self.maximum, bytesPerSecond + bytesPerSecond / (hasBeenCut ? 16 : 4) + 1)
   }
 }

@@ -29,7 +29,7 @@ import Transport
     #expect(client.speculativeReadDelay == .milliseconds(20))
     #expect(client.bookieQuarantineTime == .seconds(9) && client.bookieErrorThresholdPerInterval == 100)
     #expect(client.addEntryQuorumTimeout == .seconds(11))
-    #expect(client.maximumQueuedBytesPerBookie == 1_000)
+    #expect(client.maximumQueuedBytesPerBookie == 1_000 && client.minimumBackgroundBytesPerSecond == 0)
     #expect(client.placement is RegionAwarePlacement)
     // As a process writes them for another one, they are read again.
     let again = try Self.decode(String(decoding: JSONEncoder().encode(configuration.settings), as: UTF8.self))
