@@ -11,6 +11,8 @@ package struct IdleInventory: Sendable {
   package var unkept: Int = 0
   /// For each destination, the number of durable subscriptions with a copy there, and without one.
   package var subscriptions: [String: (copied: Int, uncopied: Int)] = [:]
+  /// For each destination, how many of those copies lack acknowledgements that wait in parked topics.
+  package var staleCopies: [String: Int] = [:]
   /// The states of the namespace's replication quorum, each with the number of its topics.
   package var quorums: [(state: ReplicationQuorumStats, topics: Int)] = []
 
@@ -87,7 +89,10 @@ package final class BrokerInventory: Sendable {
         sum.topics += topics
         if let quorum { sum.quorums.append((profile.state(of: quorum), topics)) }
         if !profile.keepsMessages { sum.unkept += topics }
-        for region in profile.replicas.keys where profile.subscriptions > 0 {
+        for region in Set(profile.replicas.keys).union(profile.parked.keys) where profile.subscriptions > 0 {
+          if profile.parked[region]?.owesReports == true {
+            sum.staleCopies[region, default: 0] += profile.replicatedSubscriptions * topics
+          }
           sum.subscriptions[region, default: (0, 0)].copied += profile.replicatedSubscriptions * topics
           sum.subscriptions[region, default: (0, 0)].uncopied +=
             (profile.subscriptions - profile.replicatedSubscriptions) * topics
