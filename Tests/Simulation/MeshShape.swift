@@ -102,7 +102,7 @@ struct MeshShape {
   /// The mesh of a seed.
   init(seed: UInt64, _ dice: Dice) {
     self.init(dice, scenario: ScenarioKind(seed: seed))
-    pacesBacklogs = seed % 5 == 2
+    pacesBacklogs = scenario == nil && seed % 5 == 2
     hasAdmin = scenario == .operations || seed % 24 == 11
     // An operation makes dozens of requests in a row, and should get far while the faults last.
     if hasAdmin { roundTrip = min(roundTrip, .milliseconds(40)) }

@@ -103,6 +103,10 @@ public final class TopicSimulation {
         }
       }
     }
+    // Only steady publishes make backlogs give way.
+    for step: Int64 in 0..<(shape.pacesBacklogs ? 40 : 0) {
+      stage.after(.milliseconds(1500 + 50 * step)) { [self] in regions.first?.application?.publish(.plain, only: nil) }
+    }
     for _ in 0..<(shape.syncsPolicies ? dice.number(8...16) : 0) {
       stage.after(dice.percent(50) ? dice.pick(bursts) : stage.milliseconds(0...shape.stormMs)) { [self] in
         history.policies.change(in: dice.pick(regions))

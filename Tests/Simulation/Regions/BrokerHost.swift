@@ -204,6 +204,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     ledgers.maximumReconnectDelay = .seconds(1)
     ledgers.ensembleChangeRetryDelay = .seconds(1)
     ledgers.lostBookieGracePeriod = .seconds(1)
+    if region.shape.pacesBacklogs { ledgers.minimumBackgroundBytesPerSecond = 4096 }
     return ledgers
   }
 }
