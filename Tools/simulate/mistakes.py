@@ -27,9 +27,9 @@ REPLICATION: list[Mistake] = [
     ("a takeover drops the last entry", "TopicLog+Takeover", "$0.lastEntry + 1", "@ - (ON ? 1 : 0)"),
     (
         "a ledger is written before it is listed",
-        "LedgerRoller",
-        "prepared = .listing(writer) try await log.record.save()",
-        "prepared = .listing(writer); if !ON { try await log.record.save() }",
+        "JointSave",
+        "record.ledgers.append(TopicRecord.Ledger(opening: ledger.id))",
+        "if !ON { @ }",
     ),
     (
         "a failed ledger's entries are appended again",

@@ -66,10 +66,19 @@ public final class LedgerClient: Sendable {
   /// Creates a ledger whose handle is confined to `loop`.
   /// Throws ``LedgerError/notEnoughBookies(needed:available:reason:)`` when there are fewer bookies than a write quorum.
   public func createLedger(_ options: LedgerOptions, on loop: any EventLoop) async throws -> WritableLedger {
-    try await counters.measure(\.creations) { try await create(options, on: loop) }
+    try await createLedger(options, on: loop, jointly: nil)
   }
 
-  private func create(_ options: LedgerOptions, on loop: any EventLoop) async throws -> WritableLedger {
+  /// - Parameter jointly: is offered the write that creates the ledger.
+  package func createLedger(
+    _ options: LedgerOptions, on loop: any EventLoop, jointly: LedgerChange.Committer?
+  ) async throws -> WritableLedger {
+    try await counters.measure(\.creations) { try await create(options, on: loop, jointly) }
+  }
+
+  private func create(
+    _ options: LedgerOptions, on loop: any EventLoop, _ jointly: LedgerChange.Committer?
+  ) async throws -> WritableLedger {
     var options = options
     try options.validate()
     let bookies = try bookies(on: loop)
@@ -88,7 +97,7 @@ public final class LedgerClient: Sendable {
         options: actual, ensemble: ensemble, createdMs: WallClock.nowMs(),
         creatorToken: Chance.number(in: Int64.min...Int64.max))
       // An id that is taken (a store restored from an old copy) is passed over.
-      guard let version = try await store.create(id, metadata) else { continue }
+      guard let version = try await store.create(id, metadata, jointly: jointly) else { continue }
       let ledger = WritableLedger(
         id: id, metadata: .init(metadata: metadata, version: version), bookies: bookies, store: store,
         selector: selector, wished: actual == options ? nil : options)
@@ -105,10 +114,24 @@ public final class LedgerClient: Sendable {
   /// Opens a ledger to read all of it. Unless it is closed already its writer is fenced, its end is found and it is
   /// closed; throws ``LedgerError/dataUnavailable(_:)`` when too few bookies answer to be sure where it ends.
   public func openLedger(_ id: LedgerID, on loop: any EventLoop) async throws -> ReadableLedger {
-    try await counters.measure(\.openings) { try await open(id, on: loop) }
+    try await openLedger(id, on: loop, jointly: nil)
   }
 
-  private func open(_ id: LedgerID, on loop: any EventLoop) async throws -> ReadableLedger {
+  /// - Parameter jointly: is offered the write that closes the ledger.
+  package func openLedger(
+    _ id: LedgerID, on loop: any EventLoop, jointly: LedgerChange.Committer?
+  ) async throws -> ReadableLedger {
+    try await counters.measure(\.openings) { try await open(id, on: loop, jointly) }
+  }
+
+  /// The write with which the ledger's recovery begins; nil unless it is open. Committing it saves `openLedger` that write.
+  package func recoveryMark(of id: LedgerID) async throws -> MetadataTransaction.Write? {
+    try await store.recoveryMark(of: id)
+  }
+
+  private func open(
+    _ id: LedgerID, on loop: any EventLoop, _ jointly: LedgerChange.Committer?
+  ) async throws -> ReadableLedger {
     let bookies = try bookies(on: loop)
     var attempt = 1
     var restarts = 0
@@ -121,7 +144,8 @@ public final class LedgerClient: Sendable {
         let outcome = try await counters.measure(\.recoveries) {
           try await loop.flatSubmit { [endsEarly] in
             LedgerRecoveryRun.run(
-              id, from: versioned, bookies: bookies, store: self.store, selector: self.selector, endsEarly: endsEarly)
+              id, from: versioned, bookies: bookies, store: self.store, selector: self.selector, endsEarly: endsEarly,
+              jointly: jointly)
           }.get()
         }
         if case .closed(let metadata) = outcome {

@@ -29,7 +29,8 @@ extension LedgerMetadataStore {
   /// Closes the ledger at `lastEntry`.
   /// - Parameter sharesNumber: whether a bookie has another ledger of that number.
   func close(
-    _ id: LedgerID, lastEntry: EntryID, length: Int64, sharesNumber: Bool = false, over start: Versioned
+    _ id: LedgerID, lastEntry: EntryID, length: Int64, sharesNumber: Bool = false, over start: Versioned,
+    jointly: LedgerChange.Committer? = nil
   ) async throws(LedgerError) -> Versioned {
     var versioned = start
     while true {
@@ -44,7 +45,7 @@ extension LedgerMetadataStore {
       versioned.metadata.lastEntry = lastEntry
       versioned.metadata.length = length
       if sharesNumber { versioned.metadata.customMetadata[LedgerMetadata.sharedNumber] = [] }
-      if let version = try await write(id, versioned.metadata, over: versioned.version) {
+      if let version = try await write(id, versioned.metadata, over: versioned.version, jointly: jointly) {
         return Versioned(metadata: versioned.metadata, version: version)
       }
       versioned = try await read(id)

@@ -54,15 +54,26 @@ struct LedgerMetadataStore: Sendable {
   }
 
   /// Stores metadata of a new ledger; nil if the id is taken.
-  func create(_ id: LedgerID, _ metadata: LedgerMetadata) async throws(LedgerError) -> MetadataVersion? {
-    try await put(id, metadata, .absent)
+  func create(
+    _ id: LedgerID, _ metadata: LedgerMetadata, jointly: LedgerChange.Committer? = nil
+  ) async throws(LedgerError) -> MetadataVersion? {
+    try await put(id, metadata, .absent, jointly)
   }
 
   /// Replaces metadata; nil if it is not at `version` any more.
   func write(
-    _ id: LedgerID, _ metadata: LedgerMetadata, over version: MetadataVersion
+    _ id: LedgerID, _ metadata: LedgerMetadata, over version: MetadataVersion, jointly: LedgerChange.Committer? = nil
   ) async throws(LedgerError) -> MetadataVersion? {
-    try await put(id, metadata, .exactly(version))
+    try await put(id, metadata, .exactly(version), jointly)
+  }
+
+  /// The write with which a recovery begins; nil unless the ledger is open.
+  func recoveryMark(of id: LedgerID) async throws -> MetadataTransaction.Write? {
+    var present: Versioned = try await read(id)
+    guard present.metadata.state == .open else { return nil }
+    present.metadata.state = .inRecovery
+    return MetadataTransaction.Write(
+      key: Self.key(id), value: try LedgerMetadataCodec.encode(present.metadata), expected: .exactly(present.version))
   }
 
   func delete(_ id: LedgerID) async throws(LedgerError) {
@@ -72,14 +83,24 @@ struct LedgerMetadataStore: Sendable {
   }
 
   private func put(
-    _ id: LedgerID, _ metadata: LedgerMetadata, _ expected: ExpectedVersion
+    _ id: LedgerID, _ metadata: LedgerMetadata, _ expected: ExpectedVersion, _ jointly: LedgerChange.Committer?
   ) async throws(LedgerError) -> MetadataVersion? {
     try await mapErrors {
       let bytes = try LedgerMetadataCodec.encode(metadata)
+      if let jointly {
+        let change: LedgerChange = LedgerChange(
+          id: id, entries: metadata.lastEntry + 1, length: metadata.length,
+          write: MetadataTransaction.Write(key: Self.key(id), value: bytes, expected: expected))
+        if let version = await jointly(change) { return version }
+      }
       do {
         return try await store.put(Self.key(id), bytes, expected: expected)
       } catch MetadataError.versionMismatch {
-        return nil
+        // The joint write may have been made after all.
+        guard jointly != nil, let present = try await store.get(Self.key(id)), present.value == bytes else {
+          return nil
+        }
+        return present.version
       } catch MetadataError.notFound {
         // The ledger was deleted meanwhile.
         return nil

@@ -31,14 +31,17 @@ final class LedgerRecoveryRun: @unchecked Sendable {
   private var releasedThrough: EntryID = -1
   /// Whether a bookie has another ledger of that number.
   private var sharesNumber = false
+  /// Is offered the write that closes the ledger.
+  private var closingCommitter: LedgerChange.Committer?
 
   /// Recovers the ledger whose metadata is `start`. To be called on the loop of `bookies`.
   /// - Parameter endsEarly: see ``LedgerRecovery``.
   static func run(
     _ id: LedgerID, from start: LedgerMetadataStore.Versioned, bookies: LoopBookies, store: LedgerMetadataStore,
-    selector: EnsembleSelector, endsEarly: Bool = false
+    selector: EnsembleSelector, endsEarly: Bool = false, jointly: LedgerChange.Committer? = nil
   ) -> EventLoopFuture<Outcome> {
     let run = LedgerRecoveryRun(id, start, bookies, store, selector, endsEarly)
+    run.closingCommitter = jointly
     run.recovery.start(now: .now(), &run.actions)
     run.perform()
     return run.promise.futureResult
@@ -91,10 +94,11 @@ final class LedgerRecoveryRun: @unchecked Sendable {
     let over = version
     var metadata = metadata
     if sharesNumber { metadata.customMetadata[LedgerMetadata.sharedNumber] = [] }
+    let jointly: LedgerChange.Committer? = metadata.state == .closed ? closingCommitter : nil
     Task(on: bookies.eventLoop) { [self, metadata] in
       do throws(LedgerError) {
         try await bookies.repairs.store(id)
-        let written = try await store.write(id, metadata, over: over)
+        let written = try await store.write(id, metadata, over: over, jointly: jointly)
         bookies.eventLoop.execute { self.wrote(written) }
       } catch {
         bookies.eventLoop.execute {

@@ -163,11 +163,15 @@ public final class WritableLedger: @unchecked Sendable {
   /// Waits for outstanding appends, then closes the ledger for good. Later appends fail with ``LedgerError/closed(_:)``.
   /// After a failed append the ledger is closed at the last acknowledged entry. Throws ``LedgerError/fenced(_:)`` if
   /// somebody else has taken the ledger over: then that client decides where it ends.
-  public func close() async throws -> (lastEntry: EntryID, length: Int64) {
+  public func close() async throws -> (lastEntry: EntryID, length: Int64) { try await close(jointly: nil) }
+
+  /// - Parameter jointly: is offered the closing write, unless an earlier call has begun to close the ledger.
+  package func close(jointly: LedgerChange.Committer?) async throws -> (lastEntry: EntryID, length: Int64) {
     let result = try await eventLoop.flatSubmit { () -> EventLoopFuture<CloseResult> in
       if let closing = self.closing { return closing.futureResult }
       let promise = self.eventLoop.makePromise(of: CloseResult.self)
       self.closing = promise
+      self.closingCommitter = jointly
       self.closeWhenIdle()
       return promise.futureResult
     }.get()
@@ -175,12 +179,14 @@ public final class WritableLedger: @unchecked Sendable {
   }
 
   private var hasStartedClosing = false
+  private var closingCommitter: LedgerChange.Committer?
 
   private func closeWhenIdle() {
     guard let closing, !hasStartedClosing else { return }
     switch writer.failure {
     case .fenced?, .noSuchLedger?:
       hasStartedClosing = true
+      closingCommitter = nil
       closing.fail(writer.failure ?? LedgerError.fenced(id))
       return
     case nil where !writer.isIdle: return
@@ -190,6 +196,7 @@ public final class WritableLedger: @unchecked Sendable {
     hasStartedClosing = true
     let result = CloseResult(lastEntry: writer.lastAddConfirmed, length: writer.confirmedLength)
     let start = current
+    let jointly: LedgerChange.Committer? = closingCommitter.take()
     let sharesNumber = writer.failure == .unauthorized(id)
     writer.finish(&actions)
     perform()
@@ -198,7 +205,8 @@ public final class WritableLedger: @unchecked Sendable {
         // Once it is closed nobody looks for what is missing, unless it is marked.
         try await bookies.repairs.store(id)
         let closed = try await store.close(
-          id, lastEntry: result.lastEntry, length: result.length, sharesNumber: sharesNumber, over: start)
+          id, lastEntry: result.lastEntry, length: result.length, sharesNumber: sharesNumber, over: start,
+          jointly: jointly)
         eventLoop.execute {
           self.current = closed
           self.bookies.remove(self.id)

@@ -12,6 +12,8 @@ struct EtcdChange: Sendable {
     let value: Data?
     /// The revision that the record must have, 0 if it must be absent, or nil for any.
     let revision: Int64?
+    /// Whether the record only has to be at `revision`, and stays as it is.
+    var isCondition: Bool = false
 
     /// The key is in both the condition and the operation.
     var byteCount: Int { 2 * record.count + (value?.count ?? 0) }
@@ -120,7 +122,7 @@ struct EtcdChange: Sendable {
     transaction.compare = [.revision(of: marker, is: write.markerRevision)]
     for part in parts where isChange {
       if let revision = part.revision { transaction.compare.append(.revision(of: part.record, is: revision)) }
-      transaction.success.append(part.operation(lease: lease))
+      if !part.isCondition { transaction.success.append(part.operation(lease: lease)) }
     }
     transaction.success.append(mark)
     transaction.failure = [look]

@@ -6,7 +6,8 @@ import EventLoops
 /// after a lost answer. If a condition fails, a read shows whose, and the other changes are sent again.
 final class EtcdChanges: Sendable {
   private struct Waiter: Sendable {
-    let part: EtcdChange.Part
+    /// All are made, or none.
+    let parts: [EtcdChange.Part]
     let caller: CheckedContinuation<MetadataVersion, any Error>
   }
 
@@ -28,27 +29,36 @@ final class EtcdChanges: Sendable {
 
   /// A change that was begun is finished even if its caller is cancelled, so that its marker can be used again.
   /// - Throws: `MetadataError`, or `EtcdFailure` if etcd is full.
-  func make(_ part: EtcdChange.Part, lease: MetadataLease?) async throws -> MetadataVersion {
+  func make(_ parts: [EtcdChange.Part], lease: MetadataLease?) async throws -> MetadataVersion {
     // An expired lease would fail the whole transaction, and sessions and locks should not wait for other changes.
-    guard lease == nil, part.byteCount <= Self.largestShared else {
+    guard lease == nil, parts.allSatisfy({ $0.byteCount <= Self.largestShared }) else {
       return try await Task(on: writer.client.eventLoop) { [writer] in
-        try await writer.run([part], lease: lease, patience: writer.client.patience())
+        try await writer.run(parts, lease: lease, patience: writer.client.patience())
       }.value
     }
-    return try await withCheckedThrowingContinuation { batches.add(Waiter(part: part, caller: $0)) }
+    return try await withCheckedThrowingContinuation { batches.add(Waiter(parts: parts, caller: $0)) }
   }
 
   private static func send(_ batch: [Waiter], _ writer: EtcdChange) async {
     let patience: EtcdPatience = writer.client.patience()
     var keys: Set<String> = []
     var shared: [Waiter] = []
+    var later: [Waiter] = []
     for waiter in batch {
-      // etcd rejects a transaction that changes a key twice.
-      if keys.insert(waiter.part.key).inserted { shared.append(waiter) } else { start(waiter, writer, patience) }
+      if waiter.parts.contains(where: { keys.contains($0.key) }) {
+        // etcd rejects a transaction that changes a key twice.
+        start(waiter, writer, patience)
+      } else if shared.isEmpty || keys.count + waiter.parts.count < EtcdTxnRequest.mostOperations {
+        keys.formUnion(waiter.parts.lazy.map(\.key))
+        shared.append(waiter)
+      } else {
+        later.append(waiter)
+      }
     }
+    if !later.isEmpty { Task(on: writer.client.eventLoop) { [later] in await send(later, writer) } }
     for _ in 0..<sharedRounds where shared.count > 1 {
       do {
-        let version: MetadataVersion = try await writer.run(shared.map(\.part), lease: nil, patience: patience)
+        let version: MetadataVersion = try await writer.run(shared.flatMap(\.parts), lease: nil, patience: patience)
         for waiter in shared { waiter.caller.resume(returning: version) }
         return
       } catch MetadataError.versionMismatch {
@@ -67,18 +77,22 @@ final class EtcdChanges: Sendable {
 
   /// Returns the changes whose conditions may hold. None of the changes has been made, or can still be.
   private static func rejectMismatches(in waiters: [Waiter], _ client: EtcdClient) async -> [Waiter] {
-    let ranges: [EtcdRangeRequest] = waiters.map { waiter in
-      .with { ($0.key, $0.keysOnly) = (waiter.part.record, true) }
+    let ranges: [EtcdRangeRequest] = waiters.flatMap(\.parts).map { part in
+      .with { ($0.key, $0.keysOnly) = (part.record, true) }
     }
     // Without an answer, each change finds out by itself.
-    guard let results = try? await client.call(.txn, .reading(ranges)).responses, results.count == waiters.count
+    guard let results = try? await client.call(.txn, .reading(ranges)).responses, results.count == ranges.count
     else { return waiters }
     var remaining: [Waiter] = []
-    for (waiter, result) in zip(waiters, results) {
-      if let expected = waiter.part.revision, case .responseRange(let found)? = result.response,
-        expected != found.kvs.first?.modRevision ?? 0
-      {
-        waiter.caller.resume(throwing: MetadataError.versionMismatch(key: waiter.part.key))
+    var next: Int = 0
+    for waiter in waiters {
+      let failed = zip(waiter.parts, results[next...]).first { part, result in
+        guard let expected = part.revision, case .responseRange(let found)? = result.response else { return false }
+        return expected != found.kvs.first?.modRevision ?? 0
+      }
+      next += waiter.parts.count
+      if let failed {
+        waiter.caller.resume(throwing: MetadataError.versionMismatch(key: failed.0.key))
       } else {
         remaining.append(waiter)
       }
@@ -92,7 +106,7 @@ final class EtcdChanges: Sendable {
 
   private static func sendAlone(_ waiter: Waiter, _ writer: EtcdChange, _ patience: EtcdPatience) async {
     do {
-      waiter.caller.resume(returning: try await writer.run([waiter.part], lease: nil, patience: patience))
+      waiter.caller.resume(returning: try await writer.run(waiter.parts, lease: nil, patience: patience))
     } catch {
       waiter.caller.resume(throwing: error)
     }

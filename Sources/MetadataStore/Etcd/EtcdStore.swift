@@ -137,6 +137,22 @@ public final class EtcdStore: MetadataStore {
     }
   }
 
+  /// Makes all writes in one transaction of etcd, or none.
+  public func commit(_ transaction: MetadataTransaction) async throws -> [MetadataVersion] {
+    try transaction.validate()
+    var parts: [EtcdChange.Part] = transaction.writes.map { part($0.key, Data($0.value), $0.expected) }
+    if let (key, version) = transaction.unchanged {
+      parts.append(
+        EtcdChange.Part(key: key, record: keys.record(key), value: nil, revision: version.rawValue, isCondition: true))
+    }
+    guard !parts.isEmpty else { return [] }
+    do {
+      return Array(repeating: try await changes.make(parts, lease: nil), count: transaction.writes.count)
+    } catch let failure as EtcdFailure {
+      throw failure.metadataError
+    }
+  }
+
   /// Removes `key` if its present version is as expected.
   public func delete(_ key: String, expected: ExpectedVersion) async throws {
     try MetadataKey.validate(key)
@@ -158,14 +174,17 @@ public final class EtcdStore: MetadataStore {
   private func change(
     _ key: String, to value: Data?, _ expected: ExpectedVersion, _ lease: MetadataLease?
   ) async throws -> MetadataVersion {
+    try await changes.make([part(key, value, expected)], lease: lease)
+  }
+
+  private func part(_ key: String, _ value: Data?, _ expected: ExpectedVersion) -> EtcdChange.Part {
     let revision: Int64? =
       switch expected {
       case .any: nil
       case .absent: 0
       case .exactly(let version): version.rawValue
       }
-    let part = EtcdChange.Part(key: key, record: keys.record(key), value: value, revision: revision)
-    return try await changes.make(part, lease: lease)
+    return EtcdChange.Part(key: key, record: keys.record(key), value: value, revision: revision)
   }
 
   /// The next number of the sequence `name`; above all that this process was given, also after etcd was restored.

@@ -141,6 +141,14 @@ public final class RocksDBStore: MetadataStore {
     return MetadataVersion(rawValue: version)
   }
 
+  /// Makes all writes with one sync, or none.
+  public func commit(_ transaction: MetadataTransaction) async throws -> [MetadataVersion] {
+    try transaction.validate()
+    let answer: StoreAnswer = try await writer.perform(.commit(transaction))
+    guard case .version(let last) = answer else { throw Self.unexpected(answer) }
+    return transaction.writes.indices.reversed().map { MetadataVersion(rawValue: last - Int64($0)) }
+  }
+
   /// Removes `key` if its present version is as expected.
   public func delete(_ key: String, expected: ExpectedVersion) async throws {
     try MetadataKey.validate(key)

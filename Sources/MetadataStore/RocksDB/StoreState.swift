@@ -2,6 +2,8 @@
 enum StoreRequest {
   case put(key: String, value: [UInt8], expected: ExpectedVersion, lease: Int64?)
   case delete(key: String, expected: ExpectedVersion)
+  /// Its writes get consecutive versions, and the answer is the last one.
+  case commit(MetadataTransaction)
   case nextInSequence(String)
   case raiseSequence(String, to: Int64)
   case grantLease
@@ -91,6 +93,8 @@ struct StoreState {
       }
       if let present { remove(key, present) }
       return .done
+    case .commit(let transaction):
+      return try commit(transaction, stored)
     case .nextInSequence(let name):
       if let number = group.blocks[name]?.take() ?? block(name) { return .number(number) }
       let last = try group.blocks[name]?.limit ?? limit(name)
@@ -121,6 +125,21 @@ struct StoreState {
     let fresh = SequenceBlock(next: number + 1, limit: number + Self.sequenceBlockLength)
     group.blocks[name] = fresh
     group.mutations.append(.setSequence(name, limit: fresh.limit))
+  }
+
+  private mutating func commit(
+    _ transaction: MetadataTransaction, _ stored: (String) throws -> StoredRecord?
+  ) throws -> StoreAnswer {
+    if let (key, version) = transaction.unchanged, try record(key, stored)?.version != version.rawValue {
+      return .failed(.versionMismatch(key: key))
+    }
+    let present: [StoredRecord?] = try transaction.writes.map { try record($0.key, stored) }
+    for (write, old) in zip(transaction.writes, present)
+    where !write.expected.allows(old.map { MetadataVersion(rawValue: $0.version) }) {
+      return .failed(.versionMismatch(key: write.key))
+    }
+    for (write, old) in zip(transaction.writes, present) { _ = try put(write.key, write.value, .any, nil) { _ in old } }
+    return .version(revision)
   }
 
   private mutating func put(

@@ -55,6 +55,7 @@ final class CursorStore: @unchecked Sendable {
     let bytes = ByteBuffer(bytes: try snapshot.serializedBytes() as [UInt8])
     if directSaves > 0, bytes.readableBytes <= Self.maximumDirectBytes {
       directSaves -= 1
+      if await putWhileOwned(snapshot) { return true }
       // No ledger fences a former owner here. The first check keeps it from writing, and the second one proves that the next
       // owner will read this state.
       try await requireOwnership()
@@ -79,6 +80,35 @@ final class CursorStore: @unchecked Sendable {
       }
     }
     return try await startLedger(snapshot, bytes)
+  }
+
+  /// Whether the next state may be saved in the metadata store alone, with nothing else to do.
+  var savesDirectly: Bool { directSaves > 0 && listedLedger == nil }
+
+  /// The write that saves a state as a part of a transaction; nil if the state is too large for that.
+  func directWrite(_ snapshot: CursorSnapshot) throws -> MetadataTransaction.Write? {
+    let bytes: [UInt8] = try encode(snapshot, ledger: nil)
+    guard savesDirectly, bytes.count <= Self.maximumDirectBytes else { return nil }
+    return MetadataTransaction.Write(key: key, value: bytes, expected: version.map { .exactly($0) } ?? .absent)
+  }
+
+  /// A direct write was made.
+  func wrote(_ version: MetadataVersion) {
+    self.version = version
+    lastSwitchMs = WallClock.nowMs()
+  }
+
+  /// Saves the state on the condition that nobody has claimed the topic. Returns false if that is not known to have worked.
+  private func putWhileOwned(_ snapshot: CursorSnapshot) async -> Bool {
+    guard listedLedger == nil, let claim = log.record.version else { return false }
+    do {
+      let write: MetadataTransaction.Write = MetadataTransaction.Write(
+        key: key, value: try encode(snapshot, ledger: nil), expected: version.map { .exactly($0) } ?? .absent)
+      wrote(try await log.metadata.commit(MetadataTransaction([write], unchanged: (log.keys.topic, claim)))[0])
+      return true
+    } catch {
+      return false
+    }
   }
 
   private func requireOwnership() async throws {
@@ -154,16 +184,15 @@ final class CursorStore: @unchecked Sendable {
     listedLedger = nil
   }
 
+  private func encode(_ snapshot: CursorSnapshot, ledger: Int64?) throws -> [UInt8] {
+    var record: CursorRecord = CursorRecord(snapshot, epoch: log.record.epoch, createdAtMs: createdAtMs)
+    if let ledger { record.cursorLedgerID = ledger }
+    return try record.serializedBytes()
+  }
+
   /// Writes the record; afterwards the ledger that it named before is deleted.
   private func putRecord(_ snapshot: CursorSnapshot, ledger: Int64?) async throws {
-    let record = CursorRecord.with {
-      $0.epoch = log.record.epoch
-      if let ledger { $0.cursorLedgerID = ledger }
-      $0.snapshot = snapshot
-      $0.createdAtMs = createdAtMs
-      $0.writtenAtMs = WallClock.nowMs()
-    }
-    let bytes: [UInt8] = try record.serializedBytes()
+    let bytes: [UInt8] = try encode(snapshot, ledger: ledger)
     var lastError: (any Error)?
     for attempt in 0..<5 {
       do {
@@ -214,6 +243,15 @@ final class CursorStore: @unchecked Sendable {
           "failed to delete old cursor ledger", metadata: ["ledger": "\(id)", "error": "\(error)"])
       }
     }
+  }
+}
+
+extension CursorRecord {
+  /// A record that is written now.
+  init(_ snapshot: CursorSnapshot, epoch: Int64, createdAtMs: Int64) {
+    self.init()
+    (self.snapshot, self.epoch) = (snapshot, epoch)
+    (self.createdAtMs, writtenAtMs) = (createdAtMs, WallClock.nowMs())
   }
 }
 

@@ -1,4 +1,5 @@
 import EventLoops
+import MetadataStore
 import Telemetry
 
 /// A reader's place in a topic's log: what it acknowledged, saved so that a crash costs at most a redelivery.
@@ -243,6 +244,14 @@ public final class TopicCursor: @unchecked Sendable {
     }
   }
 
+  /// As ``setMarkDelete(_:attachment:)``, but saved within `markDeleteInterval`, or when the log is closed.
+  package func stageMarkDelete(_ position: Position, attachment: [UInt8]?) {
+    log.eventLoop.assertInEventLoop()
+    state.acknowledgeCumulative(position, batchAckSet: nil, batchSize: nil, in: log.chain)
+    state.setAttachment(attachment)
+    saveSoon()
+  }
+
   /// Has all later saves use a cursor ledger, which a new owner fences. It is for state that a former owner's delayed write
   /// must not replace.
   package func requireLedger() { store?.requireLedger() }
@@ -259,6 +268,38 @@ public final class TopicCursor: @unchecked Sendable {
 
   func create() async throws {
     try await store?.create(snapshot())
+  }
+
+  /// Leaves the creation of the cursor's record to its first save.
+  func createLater() {
+    savedGeneration = .max
+    saveSoon()
+  }
+
+  /// Whether the cursor may have no record.
+  var needsRecord: Bool { savedGeneration == .max && !isStopped }
+  /// Whether a graceful close has anything to write.
+  var needsFinalSave: Bool { store.map { state.generation != savedGeneration || $0.ledgerID >= 0 } ?? false }
+  var isSaving: Bool { rounds?.isRunning ?? false }
+
+  /// Takes the cursor's next save away from it; nil if it has none, or must make it itself. It saves nothing until that ends.
+  func beginJointSave() -> JointSave.Part? {
+    guard let store, let rounds, !isStopped, !rounds.isRunning, store.savesDirectly, needsFinalSave,
+      // The cursor's own save reports the error.
+      let write = try? store.directWrite(snapshot())
+    else { return nil }
+    let (generation, mark) = (state.generation, state.released)
+    rounds.suspend()
+    return JointSave.Part(write: write) { [self] version in
+      if let version {
+        store.wrote(version)
+        savedGeneration = generation
+        noteSaved(mark)
+      } else {
+        savedMarkDelete = min(savedMarkDelete, mark)
+      }
+      rounds.resume()
+    }
   }
 
   private func snapshot() -> CursorSnapshot {
@@ -295,7 +336,7 @@ public final class TopicCursor: @unchecked Sendable {
     }
   }
 
-  private func saveIfDurable() async throws {
+  func saveIfDurable() async throws {
     guard state.generation != savedGeneration else { return }
     try await rounds?.request()
   }
@@ -322,6 +363,10 @@ public final class TopicCursor: @unchecked Sendable {
       unsavedEntries = snapshot.acknowledged.reduce(acknowledged) { $0 - ($1.last - $1.first + 1) }
       unsavedEntries += Int64(partial - snapshot.partial.count)
     }
+    noteSaved(mark)
+  }
+
+  private func noteSaved(_ mark: Position) {
     let before = savedMarkDelete
     savedMarkDelete = mark
     if before.ledgerID != mark.ledgerID || log.chain.segment(mark.ledgerID)?.lastPosition == mark {

@@ -11,6 +11,9 @@ final class CursorRegistry: @unchecked Sendable {
   private var cursorsBeingMade: NameMap<Task<TopicCursor, any Error>> = [:]
   private var cursorsBeingDeleted: NameMap<Task<Void, any Error>> = [:]
 
+  /// Whether the log was created when it was opened.
+  private(set) var isLogNew: Bool = false
+
   init(log: TopicLog) { self.log = log }
 
   /// Stops and forgets every cursor. Nothing more is saved.
@@ -47,6 +50,35 @@ final class CursorRegistry: @unchecked Sendable {
       cursorsBeingMade[name] = task
       return try await task.value
     }
+  }
+
+  /// As `openCursor`. In a new log that has no ledger yet, the cursor is saved no later than the first one is listed.
+  func openCursorBeforeEntries(
+    _ name: String, initial: InitialPosition, properties: [String: Int64]
+  ) async throws -> TopicCursor {
+    try await log.eventLoop.run {
+      try log.requireOpen()
+      guard isLogNew, log.roller.isUntouched, cursors[name] == nil, cursorsBeingMade[name] == nil else {
+        return try await openCursor(name, initial: initial, properties: properties, replication: nil)
+      }
+      let state: CursorState = CursorState(initial, properties: properties, in: log.chain)
+      let cursor: TopicCursor = makeDurableCursor(name, state: state, record: nil)
+      cursors[name] = cursor
+      cursor.createLater()
+      return cursor
+    }
+  }
+
+  /// Saves the cursors that have no record.
+  func saveNewCursors() async throws {
+    let new: [TopicCursor] = cursors.values.filter(\.needsRecord)
+    for cursor in new.sorted(by: { Name($0.name) < Name($1.name) }) { try await cursor.saveIfDurable() }
+  }
+
+  /// Takes the only cursor of a log that was just created.
+  func begin(with record: MetadataRecord) async throws {
+    isLogNew = true
+    if let cursor = try await recoverCursor(record) { cursors[cursor.name] = cursor }
   }
 
   private func makeDurableCursor(

@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import Ledgers
+import MetadataStore
 import Queues
 import Telemetry
 
@@ -18,6 +19,8 @@ final class LedgerRoller: @unchecked Sendable {
   /// The ledger that is made ready before the current one is full.
   private enum Prepared {
     case none
+    /// Created and in the topic's record, but its writer has not arrived yet.
+    case listed(Int64)
     /// Created, and on its way into the topic's record.
     case listing(SegmentWriter)
     /// In the topic's record: entries in it count.
@@ -25,7 +28,7 @@ final class LedgerRoller: @unchecked Sendable {
 
     var writer: SegmentWriter? {
       switch self {
-      case .none: nil
+      case .none, .listed: nil
       case .listing(let writer), .ready(let writer): writer
       }
     }
@@ -70,7 +73,9 @@ final class LedgerRoller: @unchecked Sendable {
   var queued: Int { pipeline.queued }
   var currentLedger: Int64? { writer?.id }
   /// The next ledger, which the topic's record must list before it is written.
-  var preparedLedger: Int64? { prepared.writer?.id }
+  var preparedLedger: Int64? { if case .listed(let id) = prepared { id } else { prepared.writer?.id } }
+  /// Whether this log has never begun to create a ledger that it could write to.
+  var isUntouched: Bool { lastLedgerCreatedMs == 0 && preparation == nil }
 
   /// The writer of a ledger that may not be closed yet.
   func liveWriter(_ id: Int64) -> SegmentWriter? { writer?.id == id ? writer : retiring[id] }
@@ -261,7 +266,7 @@ final class LedgerRoller: @unchecked Sendable {
       ageMs: age.nanoseconds / 1_000_000)
     if last.entries > 0, writer?.isOutgrown == true || last.ledgerID == endsEarly { need = .roll }
     switch (need, prepared) {
-    case (.nothing, _), (.prepare, .ready), (_, .listing): break
+    case (.nothing, _), (.prepare, .ready), (_, .listing), (_, .listed): break
     case (.roll, .ready): perform(pipeline.rollOver())
     case (.prepare, .none), (.roll, .none):
       // The record names at most two ledgers that are not closed.
@@ -302,7 +307,10 @@ final class LedgerRoller: @unchecked Sendable {
   private func createListedLedger() async throws {
     let writer: SegmentWriter
     do {
-      writer = try await log.provider.create(log.ledgerOptions(log.configuration.ledgerOptions), on: log.eventLoop)
+      let options: LedgerOptions = log.ledgerOptions(log.configuration.ledgerOptions)
+      writer = try await log.provider.create(options, on: log.eventLoop) { [log] ledger in
+        await withTaskExecutorPreference(log.eventLoop) { await log.roller.list(ledger) }
+      }
     } catch {
       lastLedgerFailureMs = WallClock.nowMs()
       ledgerFailure = "\(error)"
@@ -310,12 +318,15 @@ final class LedgerRoller: @unchecked Sendable {
     }
     do {
       if let endReason = log.endReason { throw endReason }
-      guard writer.id > max(log.chain.segments.last?.ledgerID ?? -1, log.chain.lastConfirmed.ledgerID) else {
+      guard mayFollow(writer.id) else {
         throw TopicLogError.metadata(
           topic: log.name, reason: "the new ledger id \(writer.id) is not greater than the previous ledger ids")
       }
-      prepared = .listing(writer)
-      try await log.record.save()
+      if preparedLedger != writer.id {
+        try await log.registry.saveNewCursors()
+        prepared = .listing(writer)
+        try await log.record.save()
+      }
       if let endReason = log.endReason { throw endReason }
     } catch {
       prepared = .none
@@ -327,6 +338,16 @@ final class LedgerRoller: @unchecked Sendable {
     prepared = .ready(writer)
     lastLedgerCreatedMs = WallClock.nowMs()
     ledgerFailure = nil
+  }
+
+  private func mayFollow(_ id: Int64) -> Bool {
+    id > max(log.chain.segments.last?.ledgerID ?? -1, log.chain.lastConfirmed.ledgerID)
+  }
+
+  /// Creates a ledger and lists it in one transaction.
+  private func list(_ ledger: LedgerChange) async -> MetadataVersion? {
+    guard mayFollow(ledger.id) else { return nil }
+    return await JointSave(log: log).create(ledger) { prepared = .listed(ledger.id) }
   }
 
   /// Makes the prepared ledger the one that is written; every entry of the one before is confirmed.
@@ -442,9 +463,11 @@ final class LedgerRoller: @unchecked Sendable {
   }
 
   /// Closes a ledger for good and returns what it holds; nil if the topic is no longer ours (the log has ended then).
-  private func settle(_ writer: SegmentWriter) async throws -> (entries: Int64, length: Int64)? {
+  private func settle(_ writer: SegmentWriter, jointly: LedgerChange.Committer? = nil) async throws -> (
+    entries: Int64, length: Int64
+  )? {
     do {
-      let closed = try await writer.close()
+      let closed = try await writer.close(jointly: jointly)
       return (closed.lastEntry + 1, closed.length)
     } catch {
       guard log.endReason == nil, try await log.record.confirmOwnership() else { return nil }
@@ -455,7 +478,8 @@ final class LedgerRoller: @unchecked Sendable {
   }
 
   /// Closes the ledger that is written, and lets go of the prepared one. Nothing is in flight.
-  func closeWriters() async throws {
+  /// - Parameter jointly: is offered the write that closes the last ledger.
+  func closeWriters(jointly: LedgerChange.Committer? = nil) async throws {
     await dropPrepared()
     for (id, old) in retiring where log.chain.segment(id)?.closedAtMs == 0 {
       if let (_, _) = try await settle(old) { log.chain.markClosed(id, atMs: WallClock.nowMs()) }
@@ -466,7 +490,9 @@ final class LedgerRoller: @unchecked Sendable {
     writerCallback = nil
     retiring[last.id] = last
     defer { retiring[last.id] = nil }
-    guard let (entries, _) = try await settle(last) else { throw log.endReason ?? .closed(topic: log.name) }
+    guard let (entries, _) = try await settle(last, jointly: jointly) else {
+      throw log.endReason ?? .closed(topic: log.name)
+    }
     guard entries == log.chain.segment(last.id)?.entries else { return }
     log.chain.markClosed(last.id, atMs: WallClock.nowMs())
     if entries == 0 {

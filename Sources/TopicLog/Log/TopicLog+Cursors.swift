@@ -15,6 +15,17 @@ extension TopicLog {
     try await registry.openCursor(name, initial: initial, properties: properties, replication: replication)
   }
 
+  /// As ``openCursor(_:initial:properties:)``, for a cursor that its user opens at every load. In a new log, it may not be
+  /// durable yet when this returns, but it is before the first entry is written.
+  package func openCursorBeforeEntries(
+    _ name: String, initial: InitialPosition, properties: [String: Int64]
+  ) async throws -> TopicCursor {
+    try await registry.openCursorBeforeEntries(name, initial: initial, properties: properties)
+  }
+
+  /// Whether the topic did not exist before this log was opened. It never changes afterwards.
+  package var isNew: Bool { registry.isLogNew }
+
   /// Makes a cursor that lives in memory only, until `deleteCursor` or the end of the log. A cursor of the same name is
   /// replaced if it is not durable; if it is durable, the new one is not listed in `cursors`.
   public func makeNonDurableCursor(name: String, start: InitialPosition) -> TopicCursor {

@@ -43,9 +43,9 @@ extension TopicLog {
       limit.cancel()
       guard endReason == nil else { return }
       do {
-        if roller.phase != .stopped { try await roller.closeWriters() }
+        let isSaved: Bool = try await closeJointly()
         try await registry.saveCursors()
-        try await record.save()
+        if !isSaved { try await record.save() }
         if !record.condemned.isEmpty {
           await trimmer.deleteCondemned()
           // Nobody has to look for them again.
@@ -58,6 +58,21 @@ extension TopicLog {
       }
       end(.closed(topic: name))
     }
+  }
+
+  /// Closes the ledgers. Returns whether one transaction has also saved the cursors and the record.
+  private func closeJointly() async throws -> Bool {
+    guard roller.phase != .stopped else { return false }
+    let isSaved: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
+    try await roller.closeWriters { ledger in
+      let version: MetadataVersion? = await withTaskExecutorPreference(self.eventLoop) {
+        await JointSave(log: self).close(ledger, atMs: WallClock.nowMs())
+      }
+      isSaved.withLockedValue { $0 = version != nil }
+      return version
+    }
+    if isSaved.withLockedValue({ $0 }) { return true }
+    return await JointSave(log: self).close()
   }
 
   /// Deletes the topic: its ledgers, its cursors and its record. The log has ended afterwards, whether or not that

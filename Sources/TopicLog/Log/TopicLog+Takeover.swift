@@ -10,23 +10,27 @@ extension TopicLog {
   /// - Parameters:
   ///   - name: `tenant/namespace/domain/encoded-topic` (or `domain://tenant/namespace/topic`).
   ///   - record: the topic's, if the caller has just read it.
+  ///   - firstCursor: for a topic that probably has no record, a cursor to create with it, at the start of the log.
   ///   - confirmRight: throws unless this process may take the topic. It is asked between reading the topic's record and claiming
   ///     it, so whoever has lost that right cannot take the topic from a successor: either this fails, or the claim does.
   /// - Throws: `TopicLogError`: the metadata store or too many bookies are out of reach, or another broker was faster.
   package static func open(
-    name: String, record: MetadataRecord? = nil, ledgers: LedgerClient, metadata: any MetadataStore,
+    name: String, record: MetadataRecord? = nil, firstCursor: String? = nil, ledgers: LedgerClient,
+    metadata: any MetadataStore,
     configuration: TopicLogConfiguration = .init(),
     cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger, archives: (any LedgerArchives)? = nil,
     confirmRight: @escaping @Sendable () async throws -> Void = {}
   ) async throws -> TopicLog {
     try await open(
-      name: name, record: record, provider: BookieLedgerProvider(client: ledgers), metadata: metadata,
+      name: name, record: record, firstCursor: firstCursor, provider: BookieLedgerProvider(client: ledgers),
+      metadata: metadata,
       configuration: configuration,
       cache: cache, on: eventLoop, logger: logger, archives: archives, confirmRight: confirmRight)
   }
 
   static func open(
-    name: String, record: MetadataRecord? = nil, provider: any LedgerProvider, metadata: any MetadataStore,
+    name: String, record: MetadataRecord? = nil, firstCursor: String? = nil, provider: any LedgerProvider,
+    metadata: any MetadataStore,
     configuration: TopicLogConfiguration,
     cache: EntryCacheBudget, on eventLoop: any EventLoop, logger: Logger, archives: (any LedgerArchives)? = nil,
     confirmRight: @escaping @Sendable () async throws -> Void = {}
@@ -35,7 +39,7 @@ extension TopicLog {
       name: name, provider: provider, metadata: metadata, configuration: configuration, cache: cache, on: eventLoop,
       logger: logger, archives: archives)
     do {
-      try await log.eventLoop.run { try await log.takeOver(record, confirmRight) }
+      try await log.eventLoop.run { try await log.takeOver(record, firstCursor, confirmRight) }
     } catch {
       // The failure that led here is the one to report.
       try? await log.eventLoop.run { log.end(.closed(topic: name)) }
@@ -44,12 +48,20 @@ extension TopicLog {
     return log
   }
 
-  private func takeOver(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws {
+  private func takeOver(
+    _ known: MetadataRecord?, _ firstCursor: String?, _ confirmRight: () async throws -> Void
+  ) async throws {
+    if let firstCursor, let cursor = try await self.record.create(withCursor: firstCursor, confirmRight) {
+      // A deletion removes the topic's record last, so there are no other cursors.
+      return try await registry.begin(with: cursor)
+    }
     let record = try await self.record.claim(known, confirmRight)
-    let wasClean = record.ledgers.allSatisfy { $0.closedAtMs > 0 }
-    try await recoverChain(record)
+    let claimed: MetadataVersion? = self.record.version
+    let open: [Int64] = record.ledgers.filter { $0.closedAtMs == 0 }.map(\.ledgerID)
+    try await recoverChain(record, closingJointly: open.count == 1 ? open.first : nil)
+    let isRecorded: Bool = open.isEmpty || self.record.version != claimed
     // What recovery found out, unless the record says so already.
-    if !wasClean || !self.record.condemned.isEmpty { try await self.record.save() }
+    if !isRecorded || !self.record.condemned.isEmpty { try await self.record.save() }
     try await registry.recoverCursors()
     if self.record.views.isSending { saveViewTransferSoon() }
     if self.record.hasGarbage { spawn { await self.trimmer.collectGarbage() } }
@@ -62,10 +74,16 @@ extension TopicLog {
   // MARK: Recovery
 
   /// Closes the ledgers that the owner before may still write, and learns what is in them.
-  private func recoverChain(_ record: TopicRecord) async throws {
+  /// - Parameter only: the ledger whose closing write also saves the record.
+  private func recoverChain(_ record: TopicRecord, closingJointly only: Int64?) async throws {
     let listed: [LedgerChain.Segment] = try record.segments(of: name)
     let suspects: [Int64] = RecoveredLedger.suspects(in: listed)
-    let readers: [SegmentReader?] = try await suspects.concurrentMap { try await self.recover($0) }
+    let committer: LedgerChange.Committer = { ledger in
+      await withTaskExecutorPreference(self.eventLoop) { await self.record.commit(recovered: ledger, to: record) }
+    }
+    let readers: [SegmentReader?] = try await suspects.concurrentMap {
+      try await self.recover($0, jointly: $0 == only ? committer : nil)
+    }
     // A reader names its own ledger, so that its result cannot be taken for that of another.
     let results: [RecoveredLedger] = zip(suspects, readers).map { id, reader in
       RecoveredLedger(
@@ -95,12 +113,12 @@ extension TopicLog {
   }
 
   /// Nil if the ledger does not exist.
-  private func recover(_ id: Int64) async throws -> SegmentReader? {
+  private func recover(_ id: Int64, jointly: LedgerChange.Committer?) async throws -> SegmentReader? {
     var lastError: (any Error)?
     for attempt in 0..<3 {
       do {
         try await backoff(attempt)
-        return try await provider.recover(id, on: eventLoop)
+        return try await provider.recover(id, on: eventLoop, jointly: jointly)
       } catch LedgerError.noSuchLedger {
         return nil
       } catch {

@@ -1,5 +1,6 @@
 import Bytes
 import EventLoops
+import Ledgers
 import MetadataStore
 
 /// A log's record in the metadata store. Claiming the record makes a broker the log's owner, and every later write is a
@@ -27,6 +28,8 @@ final class TopicRecordStore: @unchecked Sendable {
 
   init(log: TopicLog) { self.log = log }
 
+  /// The version that this owner's last successful write gave the record.
+  var version: MetadataVersion? { recordVersion }
   var hasGarbage: Bool { !condemned.isEmpty || !condemnedCopies.isEmpty }
 
   func condemn(_ id: Int64) { condemned.insert(id) }
@@ -62,6 +65,38 @@ final class TopicRecordStore: @unchecked Sendable {
   /// Saves the record as it is now.
   func save() async throws { try await rounds.request() }
 
+  /// Takes the record's next save away from this store; nil if one is under way. It saves nothing until that ends.
+  func beginJointSave(_ edit: (inout TopicRecord) -> Void) -> JointSave.Part? {
+    guard !rounds.isRunning, let version = recordVersion else { return nil }
+    var record: TopicRecord = makeRecord()
+    edit(&record)
+    // The separate save reports the error.
+    guard let bytes: [UInt8] = try? record.encoded() else { return nil }
+    willWrite(record)
+    rounds.suspend()
+    let write: MetadataTransaction.Write = .init(key: log.keys.topic, value: bytes, expected: .exactly(version))
+    return JointSave.Part(write: write) { [self, record] version in
+      if let version { wrote(record, version) }
+      rounds.resume()
+    }
+  }
+
+  /// Closes a ledger that a takeover has recovered, and says so in the record as it was claimed. Nil if that may have failed.
+  func commit(recovered ledger: LedgerChange, to claimed: TopicRecord) async -> MetadataVersion? {
+    guard ledger.entries > 0, let version = recordVersion else { return nil }
+    var record: TopicRecord = claimed
+    record.close(ledger.id, entries: ledger.entries, size: ledger.length, atMs: WallClock.nowMs())
+    do {
+      let write: MetadataTransaction.Write = .init(
+        key: log.keys.topic, value: try record.encoded(), expected: .exactly(version))
+      let versions: [MetadataVersion] = try await log.metadata.commit(MetadataTransaction([ledger.write, write]))
+      recordVersion = versions[1]
+      return versions[0]
+    } catch {
+      return nil
+    }
+  }
+
   /// Marks the record as being deleted, then deletes everything that it lists.
   func delete() async throws {
     isDeleting = true
@@ -86,13 +121,31 @@ final class TopicRecordStore: @unchecked Sendable {
     }
   }
 
+  /// Creates the record of a topic that has none, together with a cursor at the start of the log, and returns the cursor's
+  /// record. Nil if that may have failed: `claim` then finds out what there is.
+  func create(withCursor name: String, _ confirmRight: () async throws -> Void) async throws -> MetadataRecord? {
+    try await confirmRight()
+    let record: TopicRecord = .with { ($0.createdAtMs, $0.epoch, $0.owner) = (WallClock.nowMs(), 1, owner) }
+    let start: CursorSnapshot = CursorState(.earliest, in: log.chain).save(maxRanges: 0, maxPartial: 0).0
+    let cursor: MetadataTransaction.Write = .init(
+      key: log.keys.cursor(name),
+      value: try CursorRecord(start, epoch: record.epoch, createdAtMs: record.createdAtMs).serializedBytes(),
+      expected: .absent)
+    let topic: MetadataTransaction.Write = .init(key: log.keys.topic, value: try record.encoded(), expected: .absent)
+    // The claim that follows a failure reports its cause.
+    guard let versions = try? await log.metadata.commit(MetadataTransaction([topic, cursor])) else { return nil }
+    (recordVersion, epoch, createdAtMs) = (versions[0], record.epoch, record.createdAtMs)
+    return MetadataRecord(key: cursor.key, value: cursor.value, version: versions[1])
+  }
+
   /// Makes this the topic's owner and returns the record as the owner before left it.
   func claim(_ known: MetadataRecord?, _ confirmRight: () async throws -> Void) async throws -> TopicRecord {
     for attempt in 0..<10 {
       try await log.backoff(min(attempt, 3))
       let present = attempt == 0 && known != nil ? known : try await log.metadata.get(log.keys.topic)
-      try await confirmRight()
       var record = try present.map { try decode($0) } ?? TopicRecord.with { $0.createdAtMs = WallClock.nowMs() }
+      let mark: MetadataTransaction.Write? = attempt == 0 ? await recoveryMark(in: record) : nil
+      try await confirmRight()
       if record.deleting {
         // Nothing is deleted on the word of a record that was read a while ago.
         if attempt == 0, known != nil { continue }
@@ -102,8 +155,9 @@ final class TopicRecordStore: @unchecked Sendable {
       record.epoch += 1
       record.owner = owner
       do {
-        recordVersion = try await log.metadata.put(
-          log.keys.topic, try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
+        let claim: MetadataTransaction.Write = .init(
+          key: log.keys.topic, value: try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
+        recordVersion = try await log.metadata.commit(MetadataTransaction([claim] + (mark.map { [$0] } ?? [])))[0]
       } catch MetadataError.versionMismatch {
         guard let now = try await log.metadata.get(log.keys.topic), try decode(now).owner == owner else { continue }
         // Our own claim, whose answer was lost.
@@ -127,6 +181,13 @@ final class TopicRecordStore: @unchecked Sendable {
       return record
     }
     throw TopicLogError.fenced(topic: log.name)
+  }
+
+  /// The write that begins the recovery of the first open ledger. It follows the claim, so only an owner makes it.
+  private func recoveryMark(in record: TopicRecord) async -> MetadataTransaction.Write? {
+    guard !record.deleting, let open = record.ledgers.first(where: { $0.closedAtMs == 0 }) else { return nil }
+    // The recovery reads the ledger again, and reports what is wrong with it.
+    return try? await log.provider.recoveryMark(of: open.ledgerID)
   }
 
   private func decode(_ stored: MetadataRecord) throws -> TopicRecord { try TopicRecord(stored, of: log.name) }
@@ -157,13 +218,7 @@ final class TopicRecordStore: @unchecked Sendable {
       }
     }
     record.setLocations(log.chain.segments.map(\.location))
-    if let next = log.roller.preparedLedger {
-      record.ledgers.append(
-        .with {
-          $0.ledgerID = next
-          $0.createdAtMs = WallClock.nowMs()
-        })
-    }
+    if let next = log.roller.preparedLedger { record.ledgers.append(TopicRecord.Ledger(opening: next)) }
     record.epoch = epoch
     record.owner = owner
     record.createdAtMs = createdAtMs
@@ -179,6 +234,18 @@ final class TopicRecordStore: @unchecked Sendable {
     return record
   }
 
+  /// A write that seems to fail may still take effect.
+  private func willWrite(_ record: TopicRecord) {
+    if !record.sendsView { views.isSendingSaved = false }
+    if record.needsLease != savedNeedsLease { savedNeedsLease = nil }
+  }
+
+  private func wrote(_ record: TopicRecord, _ version: MetadataVersion) {
+    recordVersion = version
+    views.isSendingSaved = record.sendsView
+    savedNeedsLease = record.needsLease
+  }
+
   /// One compare-and-set of the record, repeated while its outcome is unknown.
   private func putRecord() async throws {
     var lastError: (any Error)?
@@ -188,12 +255,8 @@ final class TopicRecordStore: @unchecked Sendable {
         guard epoch > 0, let version = recordVersion else { throw TopicLogError.closed(topic: log.name) }
         if case .fenced? = log.endReason { throw TopicLogError.fenced(topic: log.name) }
         let record: TopicRecord = makeRecord()
-        // A write that seems to fail may still take effect.
-        if !record.sendsView { views.isSendingSaved = false }
-        if record.needsLease != savedNeedsLease { savedNeedsLease = nil }
-        recordVersion = try await log.metadata.put(log.keys.topic, try record.encoded(), expected: .exactly(version))
-        views.isSendingSaved = record.sendsView
-        savedNeedsLease = record.needsLease
+        willWrite(record)
+        wrote(record, try await log.metadata.put(log.keys.topic, try record.encoded(), expected: .exactly(version)))
         return
       } catch MetadataError.versionMismatch {
         // Either another owner, or an earlier write of ours whose answer was lost.

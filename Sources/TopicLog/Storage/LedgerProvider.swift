@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import Ledgers
+import MetadataStore
 
 /// Where a log gets its ledgers from.
 ///
@@ -15,10 +16,31 @@ protocol LedgerProvider: Sendable {
   /// Succeeds if the ledger does not exist.
   func delete(_ id: Int64) async throws
   var backgroundPacer: BackgroundPacer? { get }
+
+  /// Offers `jointly` the write that creates the ledger.
+  func create(
+    _ options: LedgerOptions, on loop: any EventLoop, jointly: @escaping LedgerChange.Committer
+  ) async throws -> SegmentWriter
+  /// Offers `jointly` the write that closes the ledger.
+  func recover(_ id: Int64, on loop: any EventLoop, jointly: LedgerChange.Committer?) async throws -> SegmentReader
+  /// The write with which the ledger's recovery begins, if it needs one.
+  func recoveryMark(of id: Int64) async throws -> MetadataTransaction.Write?
 }
 
 extension LedgerProvider {
   var backgroundPacer: BackgroundPacer? { nil }
+
+  func create(
+    _ options: LedgerOptions, on loop: any EventLoop, jointly: @escaping LedgerChange.Committer
+  ) async throws -> SegmentWriter {
+    try await create(options, on: loop)
+  }
+
+  func recover(_ id: Int64, on loop: any EventLoop, jointly: LedgerChange.Committer?) async throws -> SegmentReader {
+    try await recover(id, on: loop)
+  }
+
+  func recoveryMark(of id: Int64) async throws -> MetadataTransaction.Write? { nil }
 }
 
 /// A ledger that is written. Confined to its loop, but for `close`.
@@ -38,6 +60,9 @@ class SegmentWriter: @unchecked Sendable {
   ) { completion(.failure(.closed(id))) }
 
   func close() async throws -> (lastEntry: Int64, length: Int64) { throw LedgerError.closed(id) }
+
+  /// Offers `jointly` the write that closes the ledger.
+  func close(jointly: LedgerChange.Committer?) async throws -> (lastEntry: Int64, length: Int64) { try await close() }
 
   /// Whether a new ledger could have more bookies than this one had to be content with.
   var isOutgrown: Bool { false }
@@ -85,6 +110,18 @@ struct BookieLedgerProvider: LedgerProvider {
     Reader(try await client.openLedger(id, on: loop))
   }
 
+  func create(
+    _ options: LedgerOptions, on loop: any EventLoop, jointly: @escaping LedgerChange.Committer
+  ) async throws -> SegmentWriter {
+    Writer(try await client.createLedger(options, on: loop, jointly: jointly))
+  }
+
+  func recover(_ id: Int64, on loop: any EventLoop, jointly: LedgerChange.Committer?) async throws -> SegmentReader {
+    Reader(try await client.openLedger(id, on: loop, jointly: jointly))
+  }
+
+  func recoveryMark(of id: Int64) async throws -> MetadataTransaction.Write? { try await client.recoveryMark(of: id) }
+
   func open(_ id: Int64, on loop: any EventLoop) async throws -> SegmentReader {
     Reader(try await client.openLedgerWithoutRecovery(id, on: loop))
   }
@@ -119,6 +156,10 @@ struct BookieLedgerProvider: LedgerProvider {
     }
 
     override func close() async throws -> (lastEntry: Int64, length: Int64) { try await ledger.close() }
+
+    override func close(jointly: LedgerChange.Committer?) async throws -> (lastEntry: Int64, length: Int64) {
+      try await ledger.close(jointly: jointly)
+    }
 
     override var isOutgrown: Bool { ledger.isOutgrown }
   }

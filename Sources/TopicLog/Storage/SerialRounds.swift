@@ -7,7 +7,7 @@ final class SerialRounds: @unchecked Sendable {
   private let eventLoop: any EventLoop
   private let work: @Sendable () async throws -> Void
   private var waiters: [CheckedContinuation<Void, any Error>] = []
-  private var isRunning = false
+  private(set) var isRunning = false
 
   init(on eventLoop: any EventLoop, work: @escaping @Sendable () async throws -> Void) {
     self.eventLoop = eventLoop
@@ -23,6 +23,17 @@ final class SerialRounds: @unchecked Sendable {
       isRunning = true
       Task(on: eventLoop) { await self.run() }
     }
+  }
+
+  /// Keeps runs from starting until `resume`, so that the caller can do their work itself. None may be under way.
+  func suspend() {
+    assert(!isRunning)
+    isRunning = true
+  }
+
+  func resume() {
+    isRunning = !waiters.isEmpty
+    if isRunning { Task(on: eventLoop) { await self.run() } }
   }
 
   private func run() async {

@@ -252,11 +252,7 @@ public final class Topic: @unchecked Sendable {
     await replicators.stopAll(of: self)
     await perform { $0.replicators.markCursors(of: $0, isSettled: isSettled) }
     await drain()
-    do {
-      try await writer.saveSnapshot()
-    } catch {
-      logger.debug("failed to save deduplication snapshot", metadata: ["reason": "\(error)"])
-    }
+    await perform { $0.writer.stageSnapshot() }
     leave(await perform { $0.log.stored })
     await logger.attempt("close the topic log", level: .info) { try await log.close() }
   }

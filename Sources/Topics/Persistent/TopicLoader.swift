@@ -62,10 +62,13 @@ package struct TopicLoader: Sendable {
     logConfiguration.cursorMaxEntriesPerLedger = Int64(configuration.managedLedgerCursorMaxEntriesPerLedger)
     logConfiguration.cursorRolloverTime = configuration.managedLedgerCursorRolloverTime
     logConfiguration.cacheEvictionTime = configuration.managedLedgerCacheEvictionTimeThreshold
+    // The caller does not look for the record of a partition.
+    let isMissing: Bool = record == nil && name.partition == nil
     let log: TopicLog
     do {
       log = try await TopicLog.open(
-        name: name.storagePath, record: record, ledgers: ledgers, metadata: metadata, configuration: logConfiguration,
+        name: name.storagePath, record: record, firstCursor: isMissing ? Topic.progressCursorName : nil,
+        ledgers: ledgers, metadata: metadata, configuration: logConfiguration,
         cache: cache, on: loop, logger: logger, archives: archives, confirmRight: confirmRight)
     } catch {
       throw BrokerError(.notReady, "Topic \(name) could not be loaded: \(error)")
@@ -128,7 +131,7 @@ package struct TopicLoader: Sendable {
   private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
     let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
     let (progress, position) = try await replay(log, from: cursor, policies)
-    let epoch = try await topicEpoch(name)
+    let epoch: Int64? = log.isNew ? nil : try await topicEpoch(name)
     return try await log.eventLoop.submit {
       var progress: TopicProgress = progress
       let savedEpoch: Int64 = cursor.properties[.logEpoch] ?? 0

@@ -453,7 +453,13 @@ struct TopicWriter: Sendable {
     }
   }
 
-  /// Saves it before the topic is closed; returns when it is durable.
+  /// Leaves it to the log's close to save it.
+  func stageSnapshot() {
+    guard entriesSinceSnapshot > 0, position > .earliest else { return }
+    topic.progressCursor.stageMarkDelete(position, attachment: topic.writerState.progress.encode())
+  }
+
+  /// Saves it; returns when it is durable.
   func saveSnapshot() async throws {
     let (position, bytes, isNew) = try await topic.onLoop { topic in
       (self.position, topic.writerState.progress.encode(), entriesSinceSnapshot > 0)

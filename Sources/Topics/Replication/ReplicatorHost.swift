@@ -55,7 +55,7 @@ final class ReplicatorHost: @unchecked Sendable {
     guard case (let reserved, var properties)? = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
     let initial: InitialPosition = try await Self.applyStartTime(to: reserved, cluster, of: topic)
     LateStart(initial)?.write(into: &properties)
-    let cursor = try await topic.log.openCursor(
+    let cursor = try await topic.log.openCursorBeforeEntries(
       Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
     if properties[.sentViewLedger] != nil { try await topic.log.saveViewTransfer() }
     await topic.perform { [self] topic in

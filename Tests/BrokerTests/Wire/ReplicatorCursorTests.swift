@@ -16,13 +16,15 @@ import TopicLog
       region.broker.setReplicatorFactory(IdleReplicators())
       try await region.policies.createCluster("us", ClusterData())
       try await region.policies.updateTenant("public", TenantInfo(allowedClusters: ["eu", "us"]))
+      let topic = "persistent://public/default/t"
+      try await region.broker.creator.createTopic(try TopicName(topic))
+      await region.broker.topics.closeAtOnce([try TopicName(topic)])
+      region.metadata.refuse("pulsar.repl.us")
       try await region.policies.updateNamespace(.publicDefault) {
         $0.replicationClusters = ["eu", "us"]
         $0.replicationStartAt = .latest
       }
-      let topic = "persistent://public/default/t"
       let client = try await region.connect()
-      region.metadata.refuse("pulsar.repl.us")
       try await client.sendProducer(topic)
       let error = try await client.receive(.error).error
       #expect(error.error == .serviceNotReady)
@@ -43,6 +45,35 @@ import TopicLog
       try await client.close()
       try await region.stop()
     }
+  }
+
+  @Test func aNewTopicStoresNothingBeforeItsReplicatorHasACursor() async throws {
+    try await TestRegion.with(replicators: IdleReplicators()) { region in
+      try await replicate(region)
+      let name = try TopicName("t")
+      region.metadata.refuse("pulsar.repl.us")
+      let client = try await region.connect()
+      try await client.producer("t")
+      try await region.broker.topics.existingTopic(name).onLoop { topic in
+        topic.log.configuration.ledgerReplacementAttempts = 1
+        topic.log.configuration.ledgerReplacementBackoff = .milliseconds(1)
+      }
+      try await client.send(SendCommand(producerID: 1, sequenceID: 0), try WireClient.entry("m"))
+      _ = try await client.receive(.closeProducer)
+      #expect(try await TopicLog.ledgers(of: name.storagePath, in: region.metadata)?.log == [])
+      region.metadata.refuse(nil)
+      try await client.producer("t", id: 2)
+      try await client.send(SendCommand(producerID: 2, sequenceID: 0), try WireClient.entry("m"))
+      _ = try await client.receipt()
+      #expect(try await TopicLog.hasCursor("pulsar.repl.us", of: name.storagePath, in: region.metadata))
+      try await client.close()
+    }
+  }
+
+  private func replicate(_ region: TestRegion) async throws {
+    try await region.policies.createCluster("us", ClusterData())
+    try await region.policies.updateTenant("public", TenantInfo(allowedClusters: ["eu", "us"]))
+    try await region.policies.updateNamespace(.publicDefault) { $0.replicationClusters = ["eu", "us"] }
   }
 }
 

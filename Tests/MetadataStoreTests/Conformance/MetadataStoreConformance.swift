@@ -14,6 +14,7 @@ struct MetadataStoreConformance {
   func all() async throws {
     try await readsWhatWasPut()
     try await conditionsAreChecked()
+    try await transactionsAreAllOrNothing()
     try await versionsNeverGoBack()
     try await listsInKeyOrder()
     try await refusesBadKeys()
@@ -61,6 +62,31 @@ struct MetadataStoreConformance {
     try await store.delete(key, expected: .exactly(second))
     try await store.delete(key, expected: .absent)
     #expect(try await store.get(key) == nil)
+  }
+
+  /// They run at once, so that a store may batch them. Every third has a failing write, and every third a failing condition.
+  func transactionsAreAllOrNothing() async throws {
+    let (store, root) = (store, root + "/transactions")
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for number in 0..<90 {
+        group.addTask {
+          let prefix = "\(root)/\(number)/"
+          let owner = "\(root)/owner-\(number)"
+          let (old, present) = (try await store.put(owner, [0]), try await store.put(owner, [1]))
+          let writes = ["a", "b", "c"].map {
+            MetadataTransaction.Write(
+              key: prefix + $0, value: [7], expected: $0 == "c" && number % 3 == 1 ? .exactly(old) : .absent)
+          }
+          let transaction = MetadataTransaction(writes, unchanged: (owner, number % 3 == 2 ? old : present))
+          var versions: [MetadataVersion] = []
+          do { versions = try await store.commit(transaction) } catch MetadataError.versionMismatch {}
+          #expect(versions.count == (number % 3 == 0 ? 3 : 0))
+          #expect(try await store.list(prefix: prefix).map(\.version) == versions)
+          #expect(try await store.get(owner)?.version == present)
+        }
+      }
+      try await group.waitForAll()
+    }
   }
 
   func versionsNeverGoBack() async throws {

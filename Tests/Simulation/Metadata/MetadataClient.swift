@@ -59,6 +59,23 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
     }
   }
 
+  func commit(_ transaction: MetadataTransaction) async throws -> [MetadataVersion] {
+    let sentAt = server.revision
+    return try await call { server in
+      guard !self.refusesWrites else { throw MetadataError.storage("no answer") }
+      if let (key, version) = transaction.unchanged, server.records[key]?.version != version {
+        throw MetadataError.versionMismatch(key: key)
+      }
+      for write in transaction.writes where !write.expected.allows(server.records[write.key]?.version) {
+        throw MetadataError.versionMismatch(key: write.key)
+      }
+      server.lastWriter = self.machine
+      return try transaction.writes.map {
+        try server.change($0.key, to: $0.value, expected: $0.expected, by: self, sentAt: sentAt)
+      }
+    }
+  }
+
   func delete(_ key: String, expected: ExpectedVersion) async throws {
     let sentAt = server.revision
     _ = try await call { try $0.change(key, to: nil, expected: expected, by: self, sentAt: sentAt) }
