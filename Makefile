@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -116,6 +116,10 @@ bench-link: build ## Measure link compression, drain times and the replicated me
 bench-drain: build ## Measure a live topic's lag and publish latency while a backlog drains (DRAIN=--help lists the options)
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/drain.py $(DRAIN)
+
+bench-writes: build ## Count the bytes written per byte of a replica, and measure cold reads of interleaved topics (WRITES=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/writes.py $(WRITES)
 
 bench-relay: build ## Measure the latency and instructions of a relay hop, and the time to reroute (RELAY=--help lists the options)
 	@scripts/setup.sh valgrind

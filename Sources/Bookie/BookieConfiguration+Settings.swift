@@ -34,6 +34,7 @@ extension BookieConfiguration {
       "journalMaxSizeMB": "\(journalMaxFileSize >> 20)",
       "journalPreAllocSizeMB": "\(journalPreallocation >> 20)",
       "journalDirectIO": "\(journalDirectIO)",
+      "journalBypassThresholdBytes": "\(journalBypassThreshold)",
       "dbStorage_writeCacheMaxSizeMb": "\(writeCacheSize >> 20)",
       "dbStorage_maxThrottleTimeMs": milliseconds(maximumThrottleTime),
       "dbStorage_readAheadCacheMaxSizeMb": "\(readCacheSize >> 20)",

@@ -62,6 +62,9 @@ public struct BookieConfiguration: Sendable {
   public var journalMaxMemory = 64 * 1024 * 1024
   /// Whether the journal is written past the page cache where the file system can.
   public var journalDirectIO = true
+  /// Bytes of one ledger in a group from which on they go straight to an entry log, if the journal shares its device with the
+  /// ledger directories. Zero: never.
+  public var journalBypassThreshold: Int = 32 * 1024
 
   /// Bytes of entries held in memory until they are in an entry log, over both halves. (`dbStorage_writeCacheMaxSizeMb`)
   public var writeCacheSize = 64 * 1024 * 1024
@@ -172,6 +175,12 @@ public struct BookieConfiguration: Sendable {
     DiskWatch.Thresholds(
       warn: diskUsageWarnThreshold, full: diskUsageThreshold, lowWater: diskUsageLowWaterMark,
       hard: diskUsageHardThreshold)
+  }
+
+  /// Whether large runs bypass the journal in `directory`. One with a device of its own spares its adds the entry logs' disks.
+  func bypassesJournal(in directory: String) -> Bool {
+    guard journalBypassThreshold > 0, let device = environment.files.device(directory) else { return false }
+    return ledgerDirectories.allSatisfy { environment.files.device($0) == device }
   }
 
   /// The first journal directory.

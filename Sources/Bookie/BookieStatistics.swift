@@ -32,6 +32,8 @@ public struct BookieStatistics: Sendable, Equatable {
   public var journalSyncs: Int64 = 0
   /// Bytes written to the journal, padding included.
   public var journalBytes: Int64 = 0
+  /// Bytes that went straight to entry logs instead.
+  public var journalBypassedBytes: Int64 = 0
   /// Time of write and sync of one group.
   public var journalSyncLatency = LatencyHistogram()
   /// Groups waiting for the journal's thread now.

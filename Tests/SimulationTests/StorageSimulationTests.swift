@@ -11,7 +11,8 @@ import Testing
         "flipped bits in journals", "flipped bits in last records of journals",
         "writes to a full disk", "failed reads", "starts that were cut short", "deaths while syncing",
         "deaths while renaming", "deaths while indexing", "jumps of the clock", "fences promised",
-        "entries said to be unknown", "starts into limbo", "adds to deleted ledgers",
+        "entries said to be unknown", "starts into limbo", "adds to deleted ledgers", "planned stops",
+        "bytes that bypassed the journal", "replays of entries that bypassed the journal",
       ]
     ) { seed, tally in
       do { try StorageSimulation(seed: seed, tally: tally).run() } catch is StorageSimulation.Refused {}

@@ -73,6 +73,7 @@ extension MetricsBuilder {
       "bookie_journal_JOURNAL_FORCE_WRITE_BATCH_BYTES", sum: Double(figures.journalBytes), count: figures.journalSyncs,
       good)
     counter("bookie_journal_meridian_files_created", figures.journalFilesCreated, labels)
+    counter("bookie_journal_meridian_bypassed_bytes", figures.journalBypassedBytes, labels)
   }
 
   private mutating func addStorage(_ figures: BookieStatistics, _ labels: [Label]) {

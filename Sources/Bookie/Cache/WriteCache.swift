@@ -34,9 +34,10 @@ struct WriteCache {
 
   @discardableResult
   mutating func insert(
-    _ segment: EntrySegment, _ entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)]
+    _ segment: EntrySegment, _ entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)],
+    places: EntryPlaces? = nil
   ) -> Place {
-    let place = Place(half: halves, segment: active.insert(segment, entries))
+    let place = Place(half: halves, segment: active.insert(segment, entries, places: places))
     guard !refused.isEmpty else { return place }
     for entry in entries { refused.remove(ledgerID: entry.ledgerID, entryID: entry.entryID) }
     return place

@@ -1,6 +1,6 @@
 import Bytes
 
-/// Entries that are in the journal but not yet in an entry log, in the order in which the log will have them.
+/// Entries that the index does not know yet, in the order in which an entry log will have them.
 struct WriteCacheHalf {
   /// An entry of one ledger.
   struct Item {
@@ -11,6 +11,8 @@ struct WriteCacheHalf {
 
   private var ledgers: [Int64: [Item]] = [:]
   private var segments: [EntrySegment] = []
+  /// Of the segments that may bypass the journal.
+  private var places: [UInt32: EntryPlaces] = [:]
   /// Bytes of all entries, replaced ones included.
   private(set) var byteCount = 0
   /// Entries that can be read.
@@ -21,10 +23,12 @@ struct WriteCacheHalf {
   /// Adds the entries of one batch with the segment that holds them. Returns the segment's number.
   @discardableResult
   mutating func insert(
-    _ segment: EntrySegment, _ entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)]
+    _ segment: EntrySegment, _ entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)],
+    places: EntryPlaces? = nil
   ) -> UInt32 {
     let index = UInt32(segments.count)
     segments.append(segment)
+    if let places { self.places[index] = places }
     var start = 0
     while start < entries.count {
       // Most batches are of one ledger: it is looked up once for all entries of it that follow each other.
@@ -83,6 +87,9 @@ struct WriteCacheHalf {
   func entry(_ item: Item) -> ByteBuffer {
     segments[Int(item.segment)].entry(at: item.location)
   }
+
+  /// Where entries of a segment are that bypassed the journal; nil if none has.
+  func places(ofSegment segment: UInt32) -> EntryPlaces.Table? { places[segment]?.table }
 
   /// Appends an item to an entry log.
   func write(_ item: Item, ledgerID: Int64, to log: EntryLogWriter) throws(BookieError) {

@@ -3,24 +3,30 @@
 final class EntryLogAppender {
   private let logs: EntryLogs
   private let sizeLimit: Int
+  /// Every flush rewrites the list of a log's ledgers, so a log of a million small ledgers would take quadratic work. Only
+  /// new ledgers count: many ledgers that are written all the time must not begin a log with each flush.
+  private let newLedgerLimit: Int
   private var current: EntryLogWriter?
   /// Logs that were begun or completed since the last commit, in order, without the current one.
   private var completed: [EntryLogWriter] = []
 
-  init(logs: EntryLogs, sizeLimit: Int) {
+  init(logs: EntryLogs, sizeLimit: Int, newLedgerLimit: Int = 32_768) {
     self.logs = logs
     self.sizeLimit = sizeLimit
+    self.newLedgerLimit = newLedgerLimit
   }
 
   /// The log to append to; a new one if there is none or it is full.
   func writer() throws(BookieError) -> EntryLogWriter {
-    if let current, current.offset < UInt64(sizeLimit) { return current }
+    if let current, current.offset < UInt64(sizeLimit), current.newest.count < newLedgerLimit { return current }
+    let highestLedgerID: Int64 = current?.newest.ledgerID ?? -1
     if let full = current {
       completed.append(full)
       current = nil
       try full.finish()
     }
     let writer = try logs.create()
+    writer.newest.ledgerID = highestLedgerID
     current = writer
     return writer
   }

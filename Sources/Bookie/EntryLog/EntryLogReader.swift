@@ -17,6 +17,12 @@ final class EntryLogReader: Sendable {
   /// Whether the system may read on behind what is read.
   func readsOn(_ isAllowed: Bool) { file.readsOn(isAllowed) }
 
+  /// Has the system begin to read a run that will be wanted soon.
+  func prefetch(_ run: LocationRun) { file.prefetch(Int(run.offset)..<Int(run.offset) + run.byteCount) }
+
+  /// Takes records that are synced out of the page cache.
+  func uncache(_ range: Range<Int>) { file.uncache(range) }
+
   /// The entries of `items`, whose records lie one behind the other from `offset` on. All of them are verified.
   func entries(_ items: ArraySlice<LocationRun.Item>, ledgerID: Int64, at offset: UInt64)
     throws(BookieError) -> BufferList<ByteBuffer>

@@ -20,6 +20,8 @@ final class EntryLogWriter {
   private var buffered = 0
   /// Bytes of each ledger in this log.
   private(set) var usage: [Int64: Int64] = [:]
+  /// The highest ledger of this log and of those before it, and how often this log has raised it.
+  var newest: (ledgerID: Int64, count: Int) = (-1, 0)
   private var committed: (offset: Int, usage: [Int64: Int64])
 
   /// Begins the log in `file`, which is new, in `directory`.
@@ -60,6 +62,7 @@ final class EntryLogWriter {
   private func begin(_ size: Int, _ crc: UInt32, _ ledgerID: Int64) throws(BookieError) {
     try withUnsafeBytes(of: (UInt32(size).bigEndian, crc.bigEndian)) { bytes throws(BookieError) in try append(bytes) }
     usage[ledgerID, default: 0] += Int64(LocationRun.recordOverhead + size)
+    if ledgerID > newest.ledgerID { newest = (ledgerID, newest.count + 1) }
   }
 
   /// Counts nothing of this ledger any more: it was deleted.

@@ -82,6 +82,11 @@ final class EntryLogs: Sendable {
     state.withLockedValue { _ = $0.open.remove(logID) }
   }
 
+  /// The log may hold what the index does not know, until it is completed again.
+  func reopen(_ logID: UInt32) {
+    state.withLockedValue { if $0.directories[logID] != nil { $0.open.insert(logID) } }
+  }
+
   /// Where the log is; nil if there is none.
   func path(_ logID: UInt32) -> String? {
     state.withLockedValue { $0.directories[logID] }.map { $0 + "/" + EntryLogFormat.fileName(logID) }

@@ -41,6 +41,14 @@ struct LocationRun: Equatable {
     byteCount += item.size + Self.recordOverhead
   }
 
+  /// Whether an entry whose record begins at `offset` of a log can be appended.
+  func isContinued(by entryID: Int64, logID: UInt32, offset: UInt64) -> Bool {
+    !isFull && logID == self.logID && offset == self.offset + UInt64(byteCount) && entryID > last
+  }
+
+  /// Whether `next` begins where this run ends.
+  func isAdjacent(to next: LocationRun) -> Bool { next.logID == logID && next.offset == offset + UInt64(byteCount) }
+
   /// Index of an entry in `items`, and where its record begins in the log; nil if it is not in the run.
   func find(_ entryID: Int64) -> (index: Int, offset: UInt64)? {
     var at = offset

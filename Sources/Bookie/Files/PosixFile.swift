@@ -79,6 +79,10 @@ final class PosixFile: StorageFile {
     #endif
   }
 
+  func prefetch(_ range: Range<Int>) {
+    if !range.isEmpty { posix_fadvise(descriptor, range.lowerBound, range.count, POSIX_FADV_WILLNEED) }
+  }
+
   /// Writes all bytes.
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(BookieError) {
     var done = 0

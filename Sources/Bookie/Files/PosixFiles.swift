@@ -95,6 +95,11 @@ package struct PosixFiles: StorageFiles {
     return DiskSpace(total: used + free, free: free)
   }
 
+  package func device(_ path: String) -> UInt64? {
+    var status: stat = stat()
+    return stat(path, &status) == 0 ? UInt64(truncatingIfNeeded: status.st_dev) : nil
+  }
+
   package func openIndex(_ path: String) throws(BookieError) -> any KeyValueStore {
     try RocksIndex(path: path, sharedBallast: sharedBallast)
   }

@@ -32,6 +32,9 @@ package protocol StorageFile: AnyObject, Sendable {
   /// Whether the system may read on behind what is asked for, because it looks as if that is wanted next.
   func readsOn(_ isAllowed: Bool)
 
+  /// Has the disk begin to read bytes that will be wanted soon. It promises nothing.
+  func prefetch(_ range: Range<Int>)
+
   /// Writes all bytes. They survive a crash only after `sync`, and until then any part of them may.
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(BookieError)
 
@@ -57,6 +60,7 @@ package protocol StorageFile: AnyObject, Sendable {
 extension StorageFile {
   /// A disk without such habits.
   package func readsOn(_ isAllowed: Bool) {}
+  package func prefetch(_ range: Range<Int>) {}
   package func startWriting(_ range: Range<Int>) {}
   package func writeOut(_ range: Range<Int>) {}
   package func uncache(_ range: Range<Int>) {}
@@ -111,6 +115,9 @@ package protocol StorageFiles: Sendable {
   /// The space of the file system that holds `path`.
   func space(_ path: String) throws(BookieError) -> DiskSpace
 
+  /// The device that holds `path`; nil if that is not known.
+  func device(_ path: String) -> UInt64?
+
   /// Opens the ordered store in which the index is; an absent one is made.
   func openIndex(_ path: String) throws(BookieError) -> any KeyValueStore
 
@@ -121,6 +128,9 @@ package protocol StorageFiles: Sendable {
 extension StorageFiles {
   /// A disk on which the store cannot be lost.
   package func hasIndex(_ path: String) -> Bool { true }
+
+  /// Disks that do not say which they are.
+  package func device(_ path: String) -> UInt64? { nil }
 
   /// Gives a file a name that nothing has.
   func rename(_ from: String, to: String) throws(BookieError) { try rename(from, to: to, replaces: false) }

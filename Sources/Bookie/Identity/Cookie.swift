@@ -12,9 +12,17 @@ struct Cookie: Equatable {
   var instance: String
   /// "journal" ("journal 1 of 2" if there are several), or "ledgers 1 of 2".
   var role: String
+  /// Whether the journal in this directory may name entries that bypassed it and are not in the index yet.
+  var isBypassed: Bool = false
+
+  /// Follows the role while `isBypassed`. A release that would skip those entries finds a wrong role, prints it and refuses to
+  /// start.
+  private static let bypassNote: String =
+    " (only Meridian 0.3.0 or later can replay it: start that release, and stop it with SIGTERM)"
 
   var encoded: [UInt8] {
-    Array("meridian bookie 1\nid: \(bookieID)\ninstance: \(instance)\nrole: \(role)\n".utf8)
+    let note: String = isBypassed ? Self.bypassNote : ""
+    return Array("meridian bookie 1\nid: \(bookieID)\ninstance: \(instance)\nrole: \(role)\(note)\n".utf8)
   }
 
   init(bookieID: String, instance: String, role: String) {
@@ -31,6 +39,21 @@ struct Cookie: Equatable {
     }
     guard values.count == 3 else { return nil }
     self.init(bookieID: values[0], instance: values[1], role: values[2])
+    isBypassed = role.hasSuffix(Self.bypassNote)
+    if isBypassed { role.removeLast(Self.bypassNote.count) }
+  }
+
+  /// Changes `isBypassed` of a directory's cookie, durably. No release starts on a directory without one. Blocks.
+  static func setBypassed(_ isBypassed: Bool, in directory: String, files: any StorageFiles) throws(BookieError) {
+    let path: String = directory + "/" + fileName
+    guard let bytes = try files.read(path) else { return }
+    guard var cookie = Cookie(encoded: bytes) else {
+      throw .damaged(path: path, "the file is not a valid bookie cookie")
+    }
+    // An earlier attempt may have failed after it renamed the file.
+    guard cookie.isBypassed != isBypassed else { return isBypassed ? try files.syncDirectory(directory) : () }
+    cookie.isBypassed = isBypassed
+    try files.replace(directory, fileName, with: cookie.encoded)
   }
 }
 

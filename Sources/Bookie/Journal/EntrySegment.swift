@@ -12,6 +12,8 @@ enum JournalItemKind: UInt32 {
   case ledger = 2
   /// A fence and the master key it came with: `ledgerId 8 | key 20`.
   case fence = 3
+  /// Entries that bypassed the journal and are synced in an entry log: `ledgerId 8 | run, as the index stores it`.
+  case located = 4
 
   static let sizeMask: UInt32 = 0x0FFF_FFFF
 
@@ -119,6 +121,16 @@ struct EntrySegment {
     }
   }
 
+  /// Appends where entries are that bypassed the journal.
+  mutating func append(_ run: LocationRun, ledgerID: Int64) {
+    let encoded: [UInt8] = run.encoded()
+    arena.writeInteger(JournalItemKind.located.header(size: 8 + encoded.count))
+    arena.writeInteger(ledgerID)
+    arena.writeBytes(encoded)
+    byteCount += 12 + encoded.count
+    knownChecksum = nil
+  }
+
   /// Makes replay skip the item at `item`.
   mutating func void(item: Int, length: Int) {
     arena.setInteger(JournalItemKind.void.header(size: length), at: item)
@@ -129,6 +141,11 @@ struct EntrySegment {
   func entry(at location: Location) -> ByteBuffer {
     if location.payload >= 0 { return payloads[Int(location.payload)].entry.joined() }
     return arena.getSlice(at: Int(location.offset), length: Int(location.length)) ?? ByteBuffer()
+  }
+
+  /// The entry at `location`, in the pieces that it came in.
+  func bytes(at location: Location) -> EntryBytes {
+    location.payload >= 0 ? payloads[Int(location.payload)].entry : EntryBytes(head: entry(at: location))
   }
 
   /// The CRC32C of all items.

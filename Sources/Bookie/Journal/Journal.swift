@@ -11,6 +11,8 @@ struct JournalAppend {
   var at: NIODeadline
   /// What happens after the sync.
   var completion: Completion
+  /// Set if its entries may bypass the journal.
+  var offer: BypassOffer?
 
   enum Completion {
     /// The receipts of a batch of adds go to their connection, or the refusal if the disk is full.
@@ -36,6 +38,7 @@ final class Journal: Sendable {
     var refusedEntries: Int64 = 0
     var filesCreated: Int64 = 0
     var markers: Int64 = 0
+    var bypassedBytes: Int64 = 0
     var syncLatency = LatencyHistogram()
     var addLatency = LatencyHistogram()
     var queueLatency = LatencyHistogram()
@@ -62,6 +65,10 @@ final class Journal: Sendable {
   let mailbox = Mailbox<JournalAppend>()
   let state: NIOLockedValueBox<State>
   let logger: Logger
+  /// The entry logs that its records name; nil if it has none to write to.
+  let bypassLogs: BypassLogs?
+  /// Whether large runs go straight to an entry log.
+  let isBypassed: Bool
   private let onFailure: @Sendable (String) -> Void
   private let onFullDisk: @Sendable (String) -> Void
   private let onRoom: @Sendable () -> Void
@@ -77,7 +84,8 @@ final class Journal: Sendable {
   ///   - onFullDisk: called with the directory when something was refused because it has no space.
   ///   - onRoom: called, on the journal's thread, when it was full and is not any more.
   init(
-    configuration: BookieConfiguration, directory: String, after mark: JournalMark, spare: String?, logger: Logger,
+    configuration: BookieConfiguration, directory: String, after mark: JournalMark, spare: String?,
+    logs: EntryLogs? = nil, logger: Logger,
     onFailure: @escaping @Sendable (String) -> Void, onFullDisk: @escaping @Sendable (String) -> Void,
     onRoom: @escaping @Sendable () -> Void = {}
   ) {
@@ -87,6 +95,8 @@ final class Journal: Sendable {
     self.onFailure = onFailure
     self.onFullDisk = onFullDisk
     self.onRoom = onRoom
+    bypassLogs = logs.map(BypassLogs.init)
+    isBypassed = logs != nil && configuration.bypassesJournal(in: directory)
     state = NIOLockedValueBox(State(mark: mark, spare: spare))
   }
 
@@ -137,6 +147,14 @@ final class Journal: Sendable {
     mailbox.push(append)
   }
 
+  /// Whether a batch of so many bytes may bypass the journal.
+  func takesOffer(bytes: Int) -> Bool {
+    isBypassed && bytes >= BypassPolicy.leastBatch(threshold: configuration.journalBypassThreshold)
+  }
+
+  /// Whether enough is queued that some of it may bypass the journal.
+  var mayBypassQueued: Bool { isBypassed && memoryUsed >= configuration.journalBypassThreshold }
+
   /// When entries were last made durable.
   var lastSync: NIODeadline { .uptimeNanoseconds(lastSyncAt.load(ordering: .relaxed)) }
 
@@ -168,6 +186,7 @@ final class Journal: Sendable {
 
   /// Forgets files whose every record is at or before `mark`; one of them is kept to be written again. Blocks.
   func release(before mark: JournalMark) throws(BookieError) {
+    bypassLogs?.release(before: mark)
     let (released, keep) = state.withLockedValue { state -> ([UInt64], Bool) in
       // While journals are replayed there is none to go on in: a journal without a file would be taken for a lost one.
       guard state.currentFile > 0 else { return ([], false) }
@@ -190,6 +209,17 @@ final class Journal: Sendable {
       state.withLockedValue { $0.spare = spare }
     }
     try files.syncDirectory(directory)
+  }
+
+  /// The journal has ended, and replay would begin behind `mark`. Lets earlier releases start again if they can. Blocks.
+  func ended(at mark: JournalMark) {
+    guard bypassLogs?.isNeeded(after: mark) == false else { return }
+    do throws(BookieError) {
+      try Cookie.setBypassed(false, in: directory, files: configuration.environment.files)
+    } catch {
+      logger.warning(
+        "failed to update the journal's cookie; earlier releases will not start", metadata: ["error": "\(error)"])
+    }
   }
 
   /// Nothing can be made durable any more.

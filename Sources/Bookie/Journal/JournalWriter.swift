@@ -30,6 +30,9 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
   private var unmarkedSince: NIODeadline?
   /// Set while the file has no room for another record like the last one.
   private var growth: (record: Int, due: NIODeadline)?
+  private var bypass: JournalBypass?
+  /// Bytes that the file's records name in entry logs. They count as its own, which bounds what a replay of one file reads.
+  private var bypassedInFile: Int = 0
 
   init(journal: Journal, file: JournalFile) {
     self.journal = journal
@@ -45,9 +48,18 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
     markerDelay = TimeAmount(configuration.journalMarkerDelay)
     buffer = AlignedBuffer(capacity: Self.bufferSize(configuration))
     sequence = file.firstSequence
+    guard journal.isBypassed, let logs = journal.bypassLogs else { return }
+    bypass = JournalBypass(
+      logs: logs, directory: journal.directory, configuration: configuration, logger: journal.logger)
   }
 
   func turn() -> WorkerTurn {
+    let next: WorkerTurn = work()
+    if next == .ended { bypass?.close(isPlanned: !hasFailed && journal.state.withLockedValue { $0.endsWithMarker }) }
+    return next
+  }
+
+  private func work() -> WorkerTurn {
     guard !hasFailed else { return .ended }
     receive()
     switch batcher.next(now: environment.now()) {
@@ -135,13 +147,18 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
     var group: [JournalAppend] = []
     group.reserveCapacity(count)
     for _ in 0..<min(count, pending.count) { group.append(pending.removeFirst()) }
-    let payload = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
+    let queued: Int = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
+    let diverted: JournalBypass.Outcome = bypass?.divert(&group, sequence: sequence) ?? JournalBypass.Outcome()
+    let payload: Int = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
     switch payload > 0 ? store(group, payload) : .synced(0) {
     case .synced(let written):
       if written > 0 { unmarkedSince = environment.now() }
-      note(group, written, start)
+      for (places, table) in diverted.places { places.publish(table) }
+      bypassedInFile += diverted.bytes
+      note(group, written, start, bypassed: diverted.bytes)
       answer(group, isDurable: true)
     case .refused(let error):
+      bypass?.pause()
       journal.state.withLockedValue { state in
         for append in group { state.statistics.refusedEntries += Int64(append.entries) }
       }
@@ -152,10 +169,10 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
       journal.failed(error)
       return
     }
-    if payload > 0 { journal.finished(payload) }
+    if queued > 0 { journal.finished(queued) }
   }
 
-  private func note(_ group: [JournalAppend], _ written: Int, _ start: NIODeadline) {
+  private func note(_ group: [JournalAppend], _ written: Int, _ start: NIODeadline, bypassed: Int) {
     let end = environment.now()
     if written > 0 { journal.synced(at: end) }
     journal.state.withLockedValue { state in
@@ -163,6 +180,7 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
         state.mark = JournalMark(sequence: sequence - 1, file: file.firstSequence, offset: UInt64(file.offset))
         state.statistics.syncs += 1
         state.statistics.bytes += Int64(written)
+        state.statistics.bypassedBytes += Int64(bypassed)
         state.statistics.syncLatency.record(nanoseconds: (end - start).nanoseconds)
       }
       for append in group where append.entries > 0 {
@@ -179,7 +197,7 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
     let checksum = lay(group, payload, size)
     do throws(BookieError) {
       // All that can meet a full disk comes before the sync, and leaves the journal as it was.
-      if !file.fits(size, limit: journal.configuration.journalMaxFileSize) { try rollIfPossible() }
+      if !file.fits(size + bypassedInFile, limit: journal.configuration.journalMaxFileSize) { try rollIfPossible() }
       try file.reserve(size)
       JournalFormat.seal(
         UnsafeMutableRawBufferPointer(rebasing: buffer.bytes[0..<size]), payload: payload, isMarker: isMarker,
@@ -240,6 +258,7 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
       state.currentFile = sequence
     }
     file = next
+    bypassedInFile = 0
     journal.logger.debug("started a new journal file", metadata: ["path": "\(file.path)"])
   }
 

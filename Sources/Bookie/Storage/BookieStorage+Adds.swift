@@ -67,6 +67,8 @@ extension BookieStorage {
     var refusedIndices: Set<Int> = []
     // Of entries that may be stored already.
     var repeated: Set<Int> = []
+    let isOffered: Bool = journals[batch.journal].takesOffer(bytes: batch.byteCount)
+    var keys: [(ledgerID: Int64, key: LedgerMasterKey)] = []
     var start = 0
     while start < batch.adds.count {
       let (end, lastEntry) = batch.group(from: start)
@@ -77,6 +79,7 @@ extension BookieStorage {
       switch state.table.add(first.ledgerID, entryID: lastEntry, key: first.key, isRecovery: first.isRecovery) {
       case .accept(let isNew):
         if isNew { batch.append(ledgerID: first.ledgerID, key: first.key) }
+        if isNew, isOffered { keys.append((first.ledgerID, first.key)) }
         if first.isRecovery { state.statistics.recoveryAdds += Int64(end - start) }
         code = .ok
       case .fenced: code = .fenced
@@ -105,7 +108,8 @@ extension BookieStorage {
     state.statistics.refusedAdds += Int64(refusals.count)
     if !entries.isEmpty {
       let (written, except, repeated) = (batch, refusedIndices, repeated)
-      let place = state.cache.insert(batch.segment, entries)
+      let offer: BypassOffer? = isOffered ? BypassOffer(entries: entries, keys: keys, places: EntryPlaces()) : nil
+      let place = state.cache.insert(batch.segment, entries, places: offer?.places)
       journals[batch.journal].append(
         JournalAppend(
           segment: batch.segment, entries: entries.count, at: batch.at,
@@ -114,7 +118,7 @@ extension BookieStorage {
             refusal: { [self] in
               forget(written, at: place, except: except.union(repeated))
               return written.refusal(.ioError, except: except)
-            })))
+            }), offer: offer))
     }
     return refusals.count == 0 ? nil : refusals.reply
   }

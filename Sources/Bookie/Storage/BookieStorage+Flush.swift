@@ -1,3 +1,4 @@
+import EventLoops
 import Telemetry
 
 extension BookieStorage {
@@ -9,8 +10,19 @@ extension BookieStorage {
     state.tracker.begin(synced: synced)
     state.job = FlushJob(
       half: state.cache.flushing ?? WriteCacheHalf(), dirty: state.table.takeDirty(),
-      limbo: state.table.takeDirtyLimbo(), marks: state.tracker.pending)
+      limbo: state.table.takeDirtyLimbo(), marks: state.tracker.pending, gate: makeGate())
     return true
+  }
+
+  /// A gate that opens when the journals have taken what is queued now; nil if nothing of that can bypass them.
+  private func makeGate() -> FlushGate? {
+    let busy: [Journal] = journals.filter(\.mayBypassQueued)
+    guard !busy.isEmpty else { return nil }
+    let now: NIODeadline = environment.now()
+    let gate: FlushGate = FlushGate(journals: busy.count, now: now)
+    let arrive: @Sendable (Bool) -> Void = { [weak self] _ in if gate.arrived() { self?.flusher?.submit(.wake) } }
+    for journal in busy { journal.append(JournalAppend(segment: nil, entries: 0, at: now, completion: .call(arrive))) }
+    return gate
   }
 
   /// The flushed half can be read from the entry logs: adds that wait are let in. Returns the marks to write, if any moves.

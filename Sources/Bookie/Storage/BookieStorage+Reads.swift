@@ -187,6 +187,7 @@ extension BookieStorage {
       state.statistics.cacheMisses += 1
       state.statistics.indexReadLatency.record(nanoseconds: spent)
     }
+    if let run, disk == .paced, !isPaced, entryID == run.first { prefetch(behind: run, ledgerID: ledgerID) }
     while true {
       guard let found = run else { return nil }
       do throws(BookieError) {
@@ -224,6 +225,26 @@ extension BookieStorage {
       if let entry = readCache.entry(ledgerID: ledgerID, entryID: entryID) { return entry }
     }
   }
+
+  /// Has the disk fetch the runs that follow a short one. Ledgers that took turns in bypassing the journal are spread over a
+  /// log, and one read after the other would leave the disk idle in between.
+  private func prefetch(behind run: LocationRun, ledgerID: Int64) {
+    var room: Int = 2 * configuration.readAheadBytes
+    guard (Self.leastPrefetch..<room / 2).contains(run.byteCount), run.last < .max else { return }
+    var previous: LocationRun? = run
+    // Whoever reads these runs is told what is wrong with them.
+    try? index.forEachRun(ledgerID: ledgerID, from: run.last + 1) { next throws(BookieError) in
+      room -= max(next.byteCount, configuration.readAheadBytes / 4)
+      guard room >= 0 else { return false }
+      // While they follow each other in the log, the system reads on by itself.
+      previous = previous?.isAdjacent(to: next) == true ? next : nil
+      if previous == nil { try logs.reader(next.logID).prefetch(next) }
+      return true
+    }
+  }
+
+  /// Runs that are shorter come from the write cache of a ledger with little traffic.
+  private static let leastPrefetch: Int = 16 * 1024
 
   /// Reads consecutive records into the read cache. Returns the first entry.
   private func read(

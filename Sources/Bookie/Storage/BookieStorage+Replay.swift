@@ -19,12 +19,17 @@ extension BookieStorage {
     for (position, journal) in journals.enumerated() {
       let replay = JournalReplay(
         directory: journal.directory, mark: marks[position], environment: environment, logger: logger)
+      var named: [UInt32: UInt64] = [:]
       let outcome = try replay.run(damaged: damaged) { payload, sequence throws(BookieError) in
-        self.replay(payload)
+        for (ledgerID, run) in self.replay(payload) {
+          named[run.logID] = sequence
+          if try !self.replay(run, ledgerID: ledgerID) { damaged() }
+        }
         room.reached[position] = JournalMark(sequence: sequence)
         try room.make()
       }
       room.reached[position] = JournalMark(sequence: outcome.lastSequence)
+      for (logID, sequence) in named { journal.bypassLogs?.hold(logID, through: sequence) }
       let spare = journal.directory + "/" + Journal.spareName
       journal.replayed(outcome, spare: try environment.files.exists(spare) ? spare : nil)
       guard outcome.records > 0 || outcome.isDamaged else { continue }
@@ -41,8 +46,38 @@ extension BookieStorage {
     state.withLockedValue { $0.table.enterLimbo(through: Int64.max) }
   }
 
+  /// Reads entries that bypassed the journal into the write cache. Returns false if some of them are lost.
+  private func replay(_ run: LocationRun, ledgerID: Int64) throws(BookieError) -> Bool {
+    let (isDeleted, isInLimbo) = state.withLockedValue {
+      ($0.table[ledgerID]?.isDeleted == true, $0.table.limbo == .through(.max))
+    }
+    guard !isDeleted else { return true }
+    let reading: RunReading = try RunReading(run, ledgerID: ledgerID, storage: self)
+    for piece in reading.whole {
+      var segment: EntrySegment = EntrySegment(capacity: 0)
+      let entries = zip(piece.run.items, piece.entries).map { item, entry in
+        (ledgerID: ledgerID, entryID: item.entryID, location: segment.append(EntryBytes(head: entry)).location)
+      }
+      state.withLockedValue { state in
+        if state.table.replayEntry(ledgerID, entryID: piece.run.last) { state.cache.insert(segment, entries) }
+      }
+    }
+    guard let lost = reading.damaged.first else { return true }
+    // After a rebuild of the index, old records name logs that were rightly removed.
+    guard !isInLimbo else { return false }
+    logger.critical(
+      "acknowledged entries are damaged in an entry log; all ledgers are fenced, and missing entries are reported as "
+        + "unknown until the repair completes",
+      metadata: [
+        "log": "\(logs.path(run.logID) ?? EntryLogFormat.fileName(run.logID))", "entry": "\(ledgerID):\(lost.first)",
+      ])
+    return false
+  }
+
   /// Puts the items of one record back into memory. The cache keeps the record's own bytes.
-  private func replay(_ record: ByteBuffer) {
+  /// - Returns: the runs that it names in entry logs.
+  private func replay(_ record: ByteBuffer) -> [(ledgerID: Int64, run: LocationRun)] {
+    var located: [(ledgerID: Int64, run: LocationRun)] = []
     let segment = EntrySegment(items: record)
     var entries: [(ledgerID: Int64, entryID: Int64, location: EntrySegment.Location)] = []
     state.withLockedValue { state in
@@ -64,12 +99,18 @@ extension BookieStorage {
               continue
             }
             state.table.replayLedger(ledgerID, key: key, isFenced: kind == .fence)
+          case .located:
+            guard range.count >= 8,
+              let run = LocationRun(encoded: UnsafeRawBufferPointer(rebasing: bytes[range.dropFirst(8)]))
+            else { continue }
+            located.append((bytes.bigEndian(at: range.lowerBound, as: Int64.self), run))
           case .void: continue
           }
         }
       }
       if !entries.isEmpty { state.cache.insert(segment, entries) }
     }
+    return located
   }
 }
 

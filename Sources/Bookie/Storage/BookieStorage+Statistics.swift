@@ -16,6 +16,7 @@ extension BookieStorage {
       statistics.addLatency.merge(figures.addLatency)
       statistics.journalSyncs += figures.syncs
       statistics.journalBytes += figures.bytes
+      statistics.journalBypassedBytes += figures.bypassedBytes
       statistics.journalEntries += figures.entries
       statistics.journalRefusedEntries += figures.refusedEntries
       statistics.journalFilesCreated += figures.filesCreated

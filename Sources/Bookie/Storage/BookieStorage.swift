@@ -15,6 +15,8 @@ final class BookieStorage: Sendable {
     var limbo: UnknownLedgers?
     /// The journals' marks once it is flushed.
     var marks: [JournalMark]
+    /// Set if it should wait for the journals.
+    var gate: FlushGate?
   }
 
   struct State {
@@ -78,7 +80,7 @@ final class BookieStorage: Sendable {
     let onRoom = onRoom
     journals = zip(configuration.journalDirectories, marks).map { directory, mark in
       Journal(
-        configuration: configuration, directory: directory, after: mark, spare: nil, logger: logger,
+        configuration: configuration, directory: directory, after: mark, spare: nil, logs: logs, logger: logger,
         onFailure: onFailure, onFullDisk: onFullDisk, onRoom: { onRoom.withLockedValue { $0 }?() })
     }
     pacedReads = PacedReads(share: configuration.readShareBesideAdds)
@@ -182,6 +184,9 @@ final class BookieStorage: Sendable {
     if let flusher {
       flusher.close(checkpoint: checkpoint)
       workers.join("bookie-flush")
+    }
+    if checkpoint {
+      for (journal, mark) in zip(journals, state.withLockedValue { $0.tracker.marks }) { journal.ended(at: mark) }
     }
     readers?.close(workers)
     index.close()

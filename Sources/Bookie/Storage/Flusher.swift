@@ -25,6 +25,8 @@ final class Flusher: StorageWorker, @unchecked Sendable {
   private let interval: TimeAmount
   private var due: NIODeadline
   private var retry: NIODeadline?
+  /// Until when a flush waits for its gate.
+  private var gated: NIODeadline?
   private var readsAtLastFlush: Int64 = 0
   var removals = Removals()
   /// Why the last flush that failed did.
@@ -60,7 +62,7 @@ final class Flusher: StorageWorker, @unchecked Sendable {
     var needsAll = false
     var finished: [@Sendable () -> Void] = []
     // Commands may keep coming: what is due must not wait for a pause between them.
-    var mustFlush = storage.environment.now() >= min(due, retry ?? due)
+    var mustFlush = storage.environment.now() >= min(due, retry ?? due, gated ?? due)
     for command in commands {
       switch command {
       case .wake: mustFlush = mustFlush || retry == nil
@@ -85,10 +87,13 @@ final class Flusher: StorageWorker, @unchecked Sendable {
       }
     }
     if mustFlush {
-      retry = needsAll ? flushAll() : flush()
+      gated = nil
+      retry = needsAll ? flushAll() : flushUnlessGated()
       due = storage.environment.now() + interval
       // While this half was flushed the other one may have filled up.
-      while retry == nil, storage.state.withLockedValue({ $0.cache.isActiveFull }) { retry = flush() }
+      while retry == nil, gated == nil, storage.state.withLockedValue({ $0.cache.isActiveFull }) {
+        retry = flushUnlessGated()
+      }
     }
     if let retry = removals.retry, retry <= storage.environment.now() { finishRemovals() }
     finished.forEach { $0() }
@@ -97,13 +102,23 @@ final class Flusher: StorageWorker, @unchecked Sendable {
       return .ended
     }
     if mustFlush || !commands.isEmpty { return .again }
-    return .wait(until: [due, retry, removals.retry].compactMap { $0 }.min())
+    return .wait(until: [due, retry, gated, removals.retry].compactMap { $0 }.min())
   }
 
   /// Flushes all that was added until now: a flush that has been begun holds only the older half.
   private func flushAll() -> NIODeadline? {
     if storage.state.withLockedValue({ $0.job != nil }), let retry = flush() { return retry }
     return flush()
+  }
+
+  /// Flushes one half, or sets `gated`.
+  private func flushUnlessGated() -> NIODeadline? {
+    let gate: FlushGate? = storage.state.withLockedValue { state in
+      if state.job == nil { _ = storage.beginFlush(&state) }
+      return state.job?.gate
+    }
+    gated = gate?.closedUntil(now: storage.environment.now())
+    return gated == nil ? flush() : nil
   }
 
   /// Flushes one half. Returns when to try again after a failure.
@@ -189,11 +204,15 @@ final class Flusher: StorageWorker, @unchecked Sendable {
     }
     let before = storage.environment.now()
     if !pass.added.isEmpty {
-      try appender.sync()
+      if pass.hasWritten { try appender.sync() }
       // A flush that is pressed finds memory sooner that the last one gave back. Readers need it more, if there are any.
       let (coming, reads) = storage.state.withLockedValue { ($0.cache.active.byteCount, $0.statistics.reads) }
       if exchange(&readsAtLastFlush, with: reads) == reads, coming > storage.configuration.writeCacheSize / 16 {
         appender.uncache()
+        for (logID, range) in pass.bypassed.sorted(by: { $0.key < $1.key }) {
+          // A log that cannot be opened now only stays in memory.
+          try? storage.logs.reader(logID).uncache(range)
+        }
       }
     }
     let synced = storage.environment.now()

@@ -33,6 +33,10 @@ extension BookieProcessConfiguration {
       "journalPreAllocSizeMB", \.bookie.journalPreallocation,
       "Maximum space, in MiB, preallocated at a time for a journal file."),
     .flag("journalDirectIO", \.bookie.journalDirectIO, "Write the journal with direct I/O, bypassing the page cache."),
+    .integer(
+      "journalBypassThresholdBytes", \.bookie.journalBypassThreshold, 0...67_108_864,
+      "Number of bytes that one ledger needs in a sync to be written straight to an entry log, if the journal and the "
+        + "ledgers share a device. 0 writes all entries to the journal first."),
   ]
 
   private static let cacheSettings: [BookieSetting] = [

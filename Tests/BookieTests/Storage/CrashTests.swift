@@ -13,6 +13,16 @@ struct CrashTests {
     var deleted: Set<Int64> = []
   }
 
+  /// With odd seeds, many entries bypass the journal.
+  static func rig(seed: UInt64) throws -> StorageRig {
+    let disk = MemoryDisk()
+    disk.deviceOf = { _ in seed % 2 == 1 ? 1 : nil }
+    return try StorageRig(disk: disk, seed: seed) {
+      $0.majorCompactionThreshold = 0.9
+      $0.journalBypassThreshold = 400
+    }
+  }
+
   /// Works on a rig at random until its disk fails or the steps are done.
   static func work(_ rig: StorageRig, _ random: inout SeededRandom, _ promises: inout Promises, steps: Int) {
     var answers = Answers()
@@ -58,7 +68,7 @@ struct CrashTests {
   func crashes(part: UInt64) throws {
     for seed in part * 12..<part * 12 + 12 {
       var random = SeededRandom(seed)
-      let rig = try StorageRig(seed: seed) { $0.majorCompactionThreshold = 0.9 }
+      let rig = try Self.rig(seed: seed)
       var promises = Promises()
       for _ in 0..<3 {
         rig.disk.failsAt = rig.disk.operations + Int.random(in: 1...120, using: &random)
@@ -90,7 +100,7 @@ struct CrashTests {
   func full() throws {
     for seed in UInt64(0)..<20 {
       var random = SeededRandom(seed)
-      let rig = try StorageRig(seed: seed) { $0.majorCompactionThreshold = 0.9 }
+      let rig = try Self.rig(seed: seed)
       var promises = Promises()
       rig.disk.capacity = rig.disk.totalBytes + Int.random(in: 1000...150_000, using: &random)
       Self.work(rig, &random, &promises, steps: 80)

@@ -38,6 +38,9 @@ final class MemoryDisk: StorageFiles, @unchecked Sendable {
   /// Files that a look into their directory does not show.
   var isHidden: (String) -> Bool = { _ in false }
 
+  /// The device of a directory; without one no entry bypasses the journal.
+  var deviceOf: (String) -> UInt64? = { _ in nil }
+
   // MARK: Faults
 
   /// What a crash leaves: of what was not synced, what `random` says.
@@ -174,6 +177,8 @@ final class MemoryDisk: StorageFiles, @unchecked Sendable {
       ? DiskSpace(total: 1 << 40, free: 1 << 40)
       : DiskSpace(total: Int64(capacity), free: Int64(max(0, capacity - totalBytes)))
   }
+
+  func device(_ path: String) -> UInt64? { deviceOf(path) }
 
   func openIndex(_ path: String) throws(BookieError) -> any KeyValueStore { Index(disk: self) }
 

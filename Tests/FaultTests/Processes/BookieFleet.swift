@@ -74,6 +74,7 @@ actor BookieFleet {
       numIOThreads=1
       journalMaxSizeMB=8
       journalPreAllocSizeMB=1
+      journalBypassThresholdBytes=\([1024, 8192, 0][index % 3])
       dbStorage_writeCacheMaxSizeMb=8
       flushInterval=1500
       logSizeLimit=8388608

@@ -178,6 +178,8 @@ final class SimulatedDisk: StorageFiles, @unchecked Sendable {
       : DiskSpace(total: Int64(capacity), free: Int64(max(0, capacity - totalBytes)))
   }
 
+  func device(_ path: String) -> UInt64? { 1 }
+
   func openIndex(_ path: String) throws(BookieError) -> any KeyValueStore {
     SimulatedStore(disk: self)
   }

@@ -75,6 +75,8 @@ final class BookieHost: @unchecked Sendable {
     bookie.journalPreallocation = 8 << 10
     bookie.journalMaxFileSize = 256 << 10
     bookie.journalMarkerDelay = .seconds(1)
+    // On every second bookie, most entries bypass the journal.
+    bookie.journalBypassThreshold = name.utf8.last?.isMultiple(of: 2) == true ? 64 : 0
     bookie.writeCacheSize = 16 << 10
     bookie.flushInterval = .seconds(4)
     bookie.diskCheckInterval = .seconds(3)

@@ -31,6 +31,8 @@ final class SimulatedBookie {
     var damageIsNegative = false
     /// Whatever is in the directories is taken for its own.
     var ignoresIdentity = false
+    /// The logs that the journal names are left to the garbage collector at once.
+    var releasesBypassLogs = false
   }
 
   let id: String
@@ -60,6 +62,7 @@ final class SimulatedBookie {
     configuration.journalPreallocation = chance.pick([4096, 8192])
     configuration.journalMaxFileSize = chance.pick([12, 24, 64]) * 1024
     configuration.journalBusyGroupEntries = chance.pick([2, 4, 64])
+    configuration.journalBypassThreshold = chance.pick([0, 0, 100, 500])
     configuration.writeCacheSize = chance.pick([4, 16, 64]) * 1024
     configuration.entryLogSizeLimit = chance.pick([2, 8, 64]) * 1024
     configuration.readCacheSize = chance.pick([2, 32]) * 1024
@@ -148,6 +151,36 @@ final class SimulatedBookie {
     disk.crash()
   }
 
+  /// Ends as on SIGTERM; the disk may die meanwhile.
+  func stop() {
+    storage?.close(checkpoint: true)
+    storage = nil
+    crash()
+  }
+
+  /// What a release without the bypass would make of the journals of the stopped bookie; nil if that cannot be read.
+  func earlierRelease() -> (starts: Bool, skipsEntries: Bool)? {
+    guard let marks = try? CheckpointFile.read(configuration: configuration) else { return nil }
+    var (starts, skipsEntries) = (true, false)
+    let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    for (directory, mark) in zip(configuration.journalDirectories, marks) {
+      guard let bytes = try? disk.read(directory + "/" + Cookie.fileName), let cookie = Cookie(encoded: bytes) else {
+        return nil
+      }
+      if cookie.isBypassed { starts = false }
+      let replay = JournalReplay(
+        directory: directory, mark: mark, environment: configuration.environment, logger: logger)
+      let outcome = try? replay.run(damaged: {}) { payload, _ in
+        payload.withUnsafeReadableBytes { bytes in
+          var items = JournalItems(bytes, 0..<bytes.count)
+          while let item = items.next() { skipsEntries = skipsEntries || item.kind == .located }
+        }
+      }
+      if outcome == nil { return nil }
+    }
+    return (starts, skipsEntries)
+  }
+
   /// Hands a request over; the answer comes during this call or a later `step`, or never.
   func submit(_ request: BookieRequest, _ answer: @escaping (BookieResponse) -> Void) {
     if case .read(var read) = request, read.flags.contains(.fencing) {
@@ -191,7 +224,12 @@ final class SimulatedBookie {
 
   /// Lets everything happen that can. Returns when something wants to happen next.
   @discardableResult
-  func step() -> NIODeadline? { storage?.step() }
+  func step() -> NIODeadline? {
+    if mistakes.releasesBypassLogs {
+      for journal in storage?.journals ?? [] { journal.bypassLogs?.release(before: JournalMark(sequence: .max)) }
+    }
+    return storage?.step()
+  }
 
   /// Gives an answer to one request, with time going by if it must.
   func call(_ request: BookieRequest) -> BookieResponse? {

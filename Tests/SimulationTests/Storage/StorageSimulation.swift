@@ -12,7 +12,7 @@ final class StorageSimulation {
     case acknowledgementBeforeSync, fenceNotDurable, negativeAnswerBeforeFence, markPastUnflushedEntry
     case marksComparedAcrossJournals, checkpointWithoutLedgerIndex, entryLogNotSynced, directoryNotSynced
     case indexNotSynced, sourceRemovedBeforeCopiesAreSynced, damageIsNegative, limboIsNegative
-    case deletedLedgersAreForgotten
+    case deletedLedgersAreForgotten, bypassNotSynced, bypassLogRemovedBeforeCheckpoint, bypassNotAnnounced
 
     /// The first of the seeds that are tried; one near by finds it.
     var firstSeed: UInt64 { self == .limboIsNegative ? 160 : 0 }
@@ -44,6 +44,7 @@ final class StorageSimulation {
     self.tally = tally
     bookie = try SimulatedBookie(id: "b", chance: chance, tally: tally, clock: SimulatedClock()) {
       if mutation == .deletedLedgersAreForgotten { $0.deletedLedgerMemory = .zero }
+      if mutation == .bypassNotSynced { $0.journalBypassThreshold = 1 }
     }
     if let mutation { make(mutation) }
   }
@@ -60,7 +61,13 @@ final class StorageSimulation {
         return marks.map { JournalMark(sequence: max($0.sequence, last)) }
       }
     case .checkpointWithoutLedgerIndex: bookie.disk.lies = .ledgersAlone
-    case .entryLogNotSynced: bookie.disk.lies = .entryLogSync
+    case .bypassLogRemovedBeforeCheckpoint: bookie.mistakes.releasesBypassLogs = true
+    case .bypassNotAnnounced:
+      let disk = bookie.disk
+      disk.substitute = { [weak disk] path in
+        path.hasSuffix(Cookie.fileName + ".tmp") ? disk?.names[String(path.dropLast(4))]?.bytes : nil
+      }
+    case .entryLogNotSynced, .bypassNotSynced: bookie.disk.lies = .entryLogSync
     case .directoryNotSynced: bookie.disk.lies = .directorySync
     case .indexNotSynced: bookie.disk.lies = .indexSync
     case .sourceRemovedBeforeCopiesAreSynced:
@@ -214,10 +221,18 @@ final class StorageSimulation {
   // MARK: Crashes and checks
 
   private func restart() throws {
-    tally.note("crashes")
-    bookie.crash()
+    tally.note("bytes that bypassed the journal", Int(bookie.storage?.statistics().journalBypassedBytes ?? 0))
+    let isPlanned = chance.percent(15)
+    let isUndisturbed = !bookie.hasDied && bookie.disk.diesAt == nil && bookie.disk.capacity == .max
+    tally.note(isPlanned ? "planned stops" : "crashes")
+    if isPlanned { bookie.stop() } else { bookie.crash() }
     bookie.disk.capacity = .max
     bookie.disk.failingReads = 0
+    if let earlier = bookie.earlierRelease() {
+      if earlier.skipsEntries { tally.note("replays of entries that bypassed the journal") }
+      if earlier.starts, earlier.skipsEntries { throw Violation("an earlier release would start, and lose entries") }
+      if isPlanned, isUndisturbed, !earlier.starts { throw Violation("no rollback is possible after a planned stop") }
+    }
     for _ in 0..<3 where chance.percent(25) {
       bookie.disk.diesAt = bookie.disk.changes + chance.number(1...30)
       tally.note("starts that were cut short")

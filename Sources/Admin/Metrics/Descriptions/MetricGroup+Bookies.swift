@@ -60,6 +60,8 @@ extension MetricGroup {
         "bookie_journal_JOURNAL_FORCE_WRITE_BATCH_BYTES",
         "Bytes written to the journal (sum) and journal syncs (count)."),
       .counter("bookie_journal_meridian_files_created", "Journal files created."),
+      .counter(
+        "bookie_journal_meridian_bypassed_bytes", "Bytes written straight to entry logs instead of to the journal."),
       .gauge("bookie_JOURNAL_DIRS", "Journal directories."),
       .gauge(
         "bookie_journal_dir_usage", "Disk usage of the journal directory's file system, in percent.", labels: ["dir"]),

@@ -38,7 +38,8 @@ extension BookieMeasurements {
     figures.add("adds", "writer CPU", outcome.cpuSeconds / seconds, "cores")
     guard let before, let after = local?.bookie.statistics() else { return }
     let syncs = Double(max(1, after.journalSyncs - before.journalSyncs))
-    let bytes = Double(after.journalBytes - before.journalBytes)
+    let bytes = Double(
+      after.journalBytes + after.journalBypassedBytes - before.journalBytes - before.journalBypassedBytes)
     figures.add("adds", "entries per sync", Double(after.journalEntries - before.journalEntries) / syncs, "")
     figures.add("adds", "batches throttled", Double(after.throttledAdds - before.throttledAdds), "")
     let directory = options.directory

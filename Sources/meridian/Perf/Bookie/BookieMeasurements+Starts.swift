@@ -14,6 +14,7 @@ extension BookieMeasurements {
     let room = 3 * options.journalBytes.bytes
     let bookie = try await BookieUnderTest.start(directory, group: group) { configuration in
       configuration.writeCacheSize = room
+      configuration.journalBypassThreshold = 0
       configuration.flushInterval = .seconds(24 * 3600)
     }
     try await fill(bookie, ledgerID: 1, entries: entries, payloadBytes: options.readSize.bytes)
