@@ -159,6 +159,13 @@ SUBSCRIPTIONS: list[Mistake] = [
     ),
 ]
 
+PARKING: list[Mistake] = [
+    ("a backlog keeps its topic loaded", "Replicator+Parking", "guard let obstacle,", "@ !ON,"),
+    ("the lag omits unloaded topics", "ParkedLag", "guard !sums.isEmpty", "@, !ON"),
+    ("the backlog of an unloaded topic does not age", "ParkedLag", "seconds: Double = sum.messages > 0", "@ && !ON"),
+    ("an unloaded topic misses the link's return", "IdleParking", "if !changes.isEmpty", "@, !ON"),
+]
+
 QUORUM: list[Mistake] = [
     (
         "a duplicate is confirmed before its first copy is safe",
@@ -460,6 +467,7 @@ ELECTION_PLOTS: int = 20
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
     (SUBSCRIPTIONS, range(1, 3000, 6)),
+    (PARKING, range(10, 1200, 12)),
     (QUORUM, range(3, 3000, 6)),
     (FAILOVER, range(5, 3000, 6)),
     (FAILOVER_SAFETY, range(11, 1200, 24)),

@@ -246,11 +246,13 @@ public final class Topic: @unchecked Sendable {
   /// returns. May be called twice.
   /// - Parameter leave: gets what is stored, as soon as that is certain; nil if it is not known.
   package func close(_ leave: @Sendable (StoredLog?) -> Void = { _ in }) async {
-    let (isSettled, isFirst) = await perform { ($0.usage.isSettled, $0.beginClosing(.topicClosed)) }
+    let (parked, isFirst) = await perform {
+      ($0.usage.parkedBacklogs.flatMap(TopicParking($0).marks), $0.beginClosing(.topicClosed))
+    }
     guard isFirst else { return }
     await closeQuorum()
     await replicators.stopAll(of: self)
-    await perform { $0.replicators.markCursors(of: $0, isSettled: isSettled) }
+    await perform { $0.replicators.markCursors(of: $0, parked: parked) }
     await drain()
     await perform { $0.writer.stageSnapshot() }
     leave(await perform { $0.log.stored })

@@ -159,13 +159,17 @@ final class ReplicatorHost: @unchecked Sendable {
   // MARK: Settled marks
 
   /// Records in the cursors of the stopped replicators whether the topic may stay unloaded.
-  func markCursors(of topic: Topic, isSettled: Bool) {
+  /// - Parameter parked: the regions that are not settled; nil if the topic must be loaded again.
+  func markCursors(of topic: Topic, parked: [String: TopicParking.Mark]?) {
     let settled: Int64 = topic.sharedPolicies.value.settledMark(
       hasReplicatedSubscriptions: Self.hasReplicatedCursors(topic))
     for region in topic.sharedPolicies.value.plan.remoteClusters {
       guard let cursor = topic.log.cursors[Topic.replicatorCursorName(region)] else { continue }
-      let mark: Int64? = isSettled && factory != nil ? settled : nil
-      if cursor.properties[.settled] != mark { cursor.properties[.settled] = mark }
+      var properties: [String: Int64] = cursor.properties
+      properties[.settled] = parked != nil && parked?[region] == nil && factory != nil ? settled : nil
+      ParkedBacklog.remove(from: &properties)
+      if let mark = parked?[region] { mark.backlog.write(into: &properties, mark: settled, digest: mark.digest) }
+      if cursor.properties != properties { cursor.properties = properties }
     }
   }
 
@@ -178,8 +182,8 @@ final class ReplicatorHost: @unchecked Sendable {
       guard Self.hasReplicatedCursors(topic) || !topic.policies.allowsReplicatedSubscriptions else { return [] }
       let marked: [TopicCursor] = topic.sharedPolicies.value.plan.remoteClusters.sorted()
         .compactMap { topic.log.cursors[Topic.replicatorCursorName($0)] }
-        .filter { $0.properties[.settled] != nil }
-      self.markCursors(of: topic, isSettled: false)
+        .filter { $0.properties[.settled] != nil || ParkedBacklog.isPresent(in: $0.properties) }
+      self.markCursors(of: topic, parked: nil)
       return marked
     }
     do {
@@ -195,12 +199,15 @@ final class ReplicatorHost: @unchecked Sendable {
     }
   }
 
-  /// Deletes the cursors of the regions that were removed from the policy while the topic was unloaded. They have no backlog.
+  /// Deletes the cursors of the regions that were removed from the policy while the topic was unloaded. They have no backlog,
+  /// or one that was parked: a loaded topic would have given that up too.
   func removeSettledCursors(of topic: Topic) async {
     let removed: [String] = await topic.perform { topic in
       topic.log.cursors.compactMap { name, cursor in
-        guard let region = Topic.cluster(ofCursor: name), cursor.properties[.settled] != nil,
-          cursor.backlogEntries == 0, !topic.sharedPolicies.value.plan.remoteClusters.contains(region)
+        guard let region = Topic.cluster(ofCursor: name),
+          cursor.properties[.settled] != nil && cursor.backlogEntries == 0
+            || ParkedBacklog.isPresent(in: cursor.properties),
+          !topic.sharedPolicies.value.plan.remoteClusters.contains(region)
         else { return nil }
         return region
       }
