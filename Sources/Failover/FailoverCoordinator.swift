@@ -36,7 +36,8 @@ package struct FailoverCoordinator: Sendable {
     package var uncollected: [String] = []
   }
 
-  /// How long a step of a planned failover may take, and the collection of a forced one.
+  /// How long a step of a planned failover may take, and the collection of a forced one. A step gets that time again
+  /// whenever fewer unloaded topics are left to check.
   package var stepTimeout: Duration = .seconds(30)
   /// How long to wait for a region that the command can do without.
   package var patience: Duration = .seconds(3)
@@ -235,7 +236,8 @@ package struct FailoverCoordinator: Sendable {
     }
     if discarding {
       for region in home.heldRegions { try survey.require(region) }
-      let failures = try await repeating(in: Set(home.heldRegions), expecting: home, for: stepTimeout) { site in
+      let failures = try await repeating(in: Set(home.heldRegions), expecting: home, for: stepTimeout, extends: true) {
+        site in
         let state = try await site.settle(home, of: namespace)
         return state.pending.isEmpty && state.home == home ? try await site.discardHeld(of: namespace) : state
       }
@@ -268,11 +270,18 @@ package struct FailoverCoordinator: Sendable {
 
   private func collect(_ lost: Set<String>, in target: String, _ survey: FailoverSurvey) async throws -> [String] {
     // The target rejects the messages that an earlier failover holds.
-    try await SurvivorCollection(
+    let origins: Set<String> = lost.subtracting(survey.home.heldRegions)
+    var collection: SurvivorCollection = SurvivorCollection(
       namespace: namespace, target: target,
       sites: sites.filter { survey.states[$0.key] != nil }.compactMapValues(\.refill),
-      deadline: .now() + TimeAmount(stepTimeout), patience: TimeAmount(patience), onEvent: onEvent
-    ).run(lost: lost.subtracting(survey.home.heldRegions))
+      deadline: .now() + TimeAmount(stepTimeout), patience: TimeAmount(patience), onEvent: onEvent)
+    if let site = sites[target] {
+      // The rest of the time is for the topics that must be loaded.
+      let comparison: WatermarkComparison = WatermarkComparison(
+        namespace: namespace, origins: origins, target: site, deadline: .now() + TimeAmount(stepTimeout * 2 / 3))
+      collection.complete = { await comparison.complete($0, in: sites[$1]) }
+    }
+    return try await collection.run(lost: origins)
   }
 
   private func decide(_ next: NamespaceHome, basedOn home: NamespaceHome, in region: String) async throws
@@ -287,7 +296,8 @@ package struct FailoverCoordinator: Sendable {
   /// Returns the regions that a forced failover leaves behind.
   private func step(_ home: NamespaceHome, without lost: Set<String>, _ options: Options) async throws -> Set<String> {
     let failures = try await repeating(
-      in: Set(sites.keys).subtracting(lost), expecting: home, for: options.isForced ? patience : stepTimeout
+      in: Set(sites.keys).subtracting(lost), expecting: home, for: options.isForced ? patience : stepTimeout,
+      extends: !options.isForced
     ) { try await $0.settle(home, of: namespace) }
     if !options.isForced { try Self.requireNone(failures) }
     return Set(failures.keys)
@@ -316,10 +326,12 @@ package struct FailoverCoordinator: Sendable {
   private typealias Call = @Sendable (any FailoverSite) async throws -> FailoverState
 
   /// Calls each region until nothing is pending there. Returns the reasons of those that did not finish in time.
+  /// - Parameter extends: whether progress with unloaded topics starts the time again.
   private func repeating(
-    in regions: Set<String>, expecting home: NamespaceHome, for limit: Duration, _ call: @escaping Call
+    in regions: Set<String>, expecting home: NamespaceHome, for limit: Duration, extends: Bool = false,
+    _ call: @escaping Call
   ) async throws -> [String: String] {
-    let deadline = NIODeadline.now() + TimeAmount(limit)
+    var deadline: ProgressDeadline = ProgressDeadline(TimeAmount(limit), now: .now())
     var regions = regions
     while true {
       let answers = await ask(regions, call)
@@ -330,7 +342,8 @@ package struct FailoverCoordinator: Sendable {
         if !state.pending.isEmpty { failures[region] = state.pending.joined(separator: "; ") }
       }
       try Task.checkCancellation()
-      guard !failures.isEmpty, .now() < deadline else { return failures }
+      let unchecked: Int = extends ? answers.states.values.compactMap(\.uncheckedTopics).reduce(0, &+) : 0
+      guard !failures.isEmpty, !deadline.hasPassed(remaining: unchecked, now: .now()) else { return failures }
       for (region, reason) in failures.sorted(by: { $0.key < $1.key }) {
         try await onEvent(.waiting(region: region, reason: reason))
       }

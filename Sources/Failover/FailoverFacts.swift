@@ -75,6 +75,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var clients: [Client]
   /// Why the lists are incomplete; empty if they are complete.
   package var problems: [String]
+  /// As ``FailoverState/uncheckedTopics``.
+  package var uncheckedTopics: Int?
 
   package init(topics: [Topic], clients: [Client], problems: [String]) {
     (self.topics, self.clients, self.problems) = (topics, clients, problems)

@@ -16,9 +16,15 @@ package protocol FailoverSite: Sendable {
   func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool
   /// Gives an order to the region as a voter of automatic failover.
   func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer
+  /// One answer for each topic, in order, or none if the region cannot tell. It loads no topic.
+  func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks]
 }
 
 extension FailoverSite {
+  package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
+    []
+  }
+
   package func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
     throw FailoverError(.unreachable, "the region cannot be asked as a voter")
   }
@@ -57,6 +63,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var pauses: [String: ReplicationPause]?
   /// Why the request is not carried out yet, in a few sentences; empty when it is.
   package var pending: [String] = []
+  /// The unloaded topics that later requests will check; 0 while they are being listed, and nil if there are none.
+  package var uncheckedTopics: Int?
   /// How many more failovers are possible before the epochs must be reset; nil from a release that cannot reset them.
   package var epochsLeft: Int?
   /// Nil if the region has no vote on the namespace.

@@ -15,6 +15,8 @@ final class FakeRegion: AdminTransport {
     /// The copy of its only subscription, before and after a failover begins.
     var copies: (before: SubscriptionCopyStats, after: SubscriptionCopyStats)?
     var losesActivationAnswer = false
+    /// What the next requests for facts report as unchecked.
+    var unchecked: [Int] = []
     var methods: Set<String> = []
   }
 
@@ -64,7 +66,11 @@ final class FakeRegion: AdminTransport {
       if let copy = state.home.transition == nil ? state.copies?.before : state.copies?.after {
         topic.subscriptions = [.init(name: "s", isReplicated: true, copy: copy)]
       }
-      return FailoverFacts(topics: [topic], clients: [], problems: [])
+      var facts = FailoverFacts(topics: [topic], clients: [], problems: [])
+      if !state.unchecked.isEmpty {
+        (facts.problems, facts.uncheckedTopics) = (["unchecked topics"], state.unchecked.removeFirst())
+      }
+      return facts
     case "decide":
       let decision = try PolicyJSON.decode(FailoverDecision.self, from: request.body ?? [], what: "decision")
       if state.home <= decision.basedOn { state.home = decision.home }

@@ -58,6 +58,14 @@ struct FailoverRoutes {
       let cuts = try request.json([FailoverCut].self, "list of cuts")
       return try .json(await broker.failover.divergence(of: request.namespace, cuts: cuts))
     }
+    routes.post("\(one)/divergence/batch", needs: .administer) { request in
+      let batch: DivergenceRequest = try request.json(DivergenceRequest.self, "batch of topics")
+      return try .json(await broker.failover.answer(batch, in: request.namespace))
+    }
+    routes.post("\(one)/watermarks", needs: .operate) { request in
+      let topics: [TopicName] = try request.json([TopicName].self, "list of topics")
+      return try .json(await broker.failover.savedWatermarks(of: topics, in: request.namespace))
+    }
     routes.get("\(one)/divergence/entries", needs: .administer) { try .json(await entries($0)) }
     // A witness has no namespaces, so it cannot grant anything to applications.
     let isWitness: Bool = services.sources.member?.configuration.isWitness == true

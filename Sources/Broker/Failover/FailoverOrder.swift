@@ -9,10 +9,12 @@ import Topics
 
 /// What every broker of a region does with its own topics of a namespace. The names are on the wire: keep them.
 package enum FailoverOrder: Codable, Sendable {
-  case settle, cuts, discard
+  case settle, discard
   case facts(target: String)
+  /// An earlier release ignores `topics`, and answers for the whole namespace.
+  case cuts(topics: [TopicName]?)
   /// Counts the messages after each topic's cut.
-  case divergence(cuts: NameMap<Position>)
+  case divergence(cuts: NameMap<Position>, topics: [TopicName]?)
 }
 
 /// The result of a ``FailoverOrder`` for some topics.
@@ -26,6 +28,15 @@ struct FailoverPart: Codable, Sendable {
   var clients: [FailoverFacts.Client] = []
   var cuts: [FailoverCut] = []
   var divergence: [TopicDivergence] = []
+  /// The topics whose cuts or divergence are complete. Absent if the broker runs an earlier release.
+  var finished: [TopicName]?
+  /// The unloaded topics that later requests will check.
+  var unchecked: Int?
+  /// True while a broker cannot count them.
+  var isListing: Bool?
+
+  /// For ``FailoverState/uncheckedTopics``.
+  var uncheckedTopics: Int? { isListing == true ? 0 : unchecked }
 
   mutating func add(_ other: FailoverPart) {
     covered += other.covered
@@ -35,17 +46,27 @@ struct FailoverPart: Codable, Sendable {
     clients += other.clients
     cuts += other.cuts
     divergence += other.divergence
+    if let more = other.finished, finished?.append(contentsOf: more) == nil { finished = more }
+    if let more = other.unchecked { unchecked = (unchecked ?? 0) &+ more }
+    isListing = isListing ?? other.isListing
   }
 }
 
 extension FailoverOrder {
-  /// How many topics work at a time. Most of them only wait for the network, but a count reads the log.
-  private var width: Int { if case .divergence = self { 8 } else { 1024 } }
+  /// How many topics work at a time. Most of them only wait for the network.
+  private static let width: Int = 1024
 
   func carryOut(in namespace: NamespaceName, by broker: Broker) async throws -> FailoverPart {
     // From the store: another broker may have written it a moment ago.
     let home = try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
     await broker.policyUpdater.policiesChanged(namespace)
+    switch self {
+    case .cuts(let topics):
+      return try await DivergenceCheck(broker: broker, home: home, cuts: nil).run(on: topics, in: namespace)
+    case .divergence(let cuts, let topics):
+      return try await DivergenceCheck(broker: broker, home: home, cuts: cuts).run(on: topics, in: namespace)
+    case .settle, .discard, .facts: break
+    }
     let (selected, rest): (Set<TopicName>, FailoverPart) = try await select(in: namespace, home, by: broker)
     let names: [TopicName] = selected.filter {
       $0.isPersistent && broker.context.owns($0) && !broker.policies.isBeingDeleted($0)
@@ -54,7 +75,7 @@ extension FailoverOrder {
     var all = await withTaskGroup(of: FailoverPart.self) { group in
       var all = FailoverPart(covered: names)
       for (index, name) in names.enumerated() {
-        if index >= width, let part = await group.next() { all.add(part) }
+        if index >= Self.width, let part = await group.next() { all.add(part) }
         group.addTask {
           do {
             return try await carryOut(on: broker.topics.existingTopic(name), home, until: deadline)
@@ -87,19 +108,11 @@ extension FailoverOrder {
     switch self {
     case .settle: try await topic.settle(home, until: deadline)
     case .facts(let target): part.topics = [await topic.perform { $0.failoverFacts(to: target) }]
-    case .cuts:
-      try await topic.settle(epoch, until: deadline)
-      part.cuts = await topic.perform { $0.failoverCuts }
     case .discard:
       guard home.heldRegions.contains(topic.localCluster) else { throw BrokerError.notReady("the hold has ended") }
       try await topic.settle(epoch, until: deadline)
       try await topic.discardReplicationBacklog()
-    case .divergence(let cuts):
-      try await topic.settle(epoch, until: deadline)
-      let cut = cuts[topic.name.description] ?? .earliest
-      if let active = home.region, let found = try await topic.divergence(from: active, after: cut) {
-        part.divergence = [found]
-      }
+    case .cuts, .divergence: break
     }
     return part
   }

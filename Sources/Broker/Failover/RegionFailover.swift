@@ -13,8 +13,9 @@ import Topics
 /// A region's side of a failover. Any broker answers for the region, by asking all the others.
 ///
 /// Each broker answers for its hash ranges, so the namespace is not listed unless a range is missing.
-package struct RegionFailover: TakeoverSite {
+package struct RegionFailover: TakeoverSite, DivergenceSite {
   private static let reasonsShown: Int = 3
+  private static let mostLookups: Int = 1000
 
   let broker: Broker
 
@@ -111,10 +112,12 @@ package struct RegionFailover: TakeoverSite {
     let part = try await askAllBrokers(.facts(target: target), in: namespace)
     // Pulsar's system topics are never replicated, so they must not stop a failover.
     let topics: [FailoverFacts.Topic] = part.topics.filter { (try? TopicName($0.name))?.isSystemTopic != true }
-    return FailoverFacts(
+    var facts: FailoverFacts = FailoverFacts(
       topics: topics.sorted { $0.name < $1.name },
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
       problems: part.pending)
+    facts.uncheckedTopics = part.uncheckedTopics
+    return facts
   }
 
   // MARK: Automatic failover
@@ -170,22 +173,68 @@ package struct RegionFailover: TakeoverSite {
 
   /// In the region that took over. A topic without a cut had nothing from the lost region.
   package func cuts(of namespace: NamespaceName) async throws -> [FailoverCut] {
-    let home = try await storedHome(of: namespace)
-    guard home.region == local, home.takeover != nil else {
-      throw BrokerError(.preconditionFailed, "Region \(local) has not taken over namespace \(namespace) by force")
-    }
-    return try await requireAllBrokers(.cuts, in: namespace).cuts.sorted { $0.topic < $1.topic }
+    try await requireTakeover(of: namespace)
+    return try await requireAllBrokers(.cuts(topics: nil), in: namespace).cuts.sorted { $0.topic < $1.topic }
   }
 
   /// In a region that was lost.
   package func divergence(of namespace: NamespaceName, cuts: [FailoverCut]) async throws -> [TopicDivergence] {
     _ = try await successor(in: namespace)
+    let order: FailoverOrder = .divergence(cuts: try own(cuts), topics: nil)
+    return try await requireAllBrokers(order, in: namespace).divergence.sorted { $0.topic < $1.topic }
+  }
+
+  package func answer(_ request: DivergenceRequest, in namespace: NamespaceName) async throws -> DivergenceAnswer? {
+    guard request.topics.count <= DivergenceRequest.maximumTopics,
+      request.topics.allSatisfy({ $0.namespace == namespace && $0.isPersistent })
+    else {
+      throw BrokerError.badRequest(
+        "Invalid topics: expected at most \(DivergenceRequest.maximumTopics) persistent ones of namespace \(namespace)")
+    }
+    if request.cuts == nil { try await requireTakeover(of: namespace) } else { _ = try await successor(in: namespace) }
+    var answer: DivergenceAnswer = DivergenceAnswer()
+    if !request.topics.isEmpty { answer = try await check(request, in: namespace) }
+    // Afterwards, because the brokers may have answered for a later epoch.
+    guard try await storedHome(of: namespace).epoch == request.epoch else {
+      throw BrokerError(.preconditionFailed, "Namespace \(namespace) is not in failover epoch \(request.epoch)")
+    }
+    return answer
+  }
+
+  private func check(_ request: DivergenceRequest, in namespace: NamespaceName) async throws -> DivergenceAnswer {
+    let order: FailoverOrder =
+      try request.cuts.map { .divergence(cuts: try own($0), topics: request.topics) } ?? .cuts(topics: request.topics)
+    var answer: DivergenceAnswer = DivergenceAnswer()
+    var open: Set<TopicName> = Set(request.topics)
+    for part in try await parts(of: order, in: namespace) {
+      let finished: [TopicName] = part.finished ?? (part.pending.isEmpty ? part.covered : [])
+      // Two brokers can answer for a topic that has just moved, and an earlier release answers for all topics.
+      let taken: Set<Name> = Set(finished.compactMap { open.remove($0) }.map { Name($0.description) })
+      answer.cuts += part.cuts.filter { taken.contains(Name($0.topic)) }
+      answer.divergence += part.divergence.filter { taken.contains(Name($0.topic)) }
+      answer.problems += part.pending.sorted().prefix(Self.reasonsShown)
+    }
+    answer.unfinished = open.filter { !broker.policies.isBeingDeleted($0) }.sorted()
+    // The lookup assigns an owner.
+    for name in answer.unfinished { _ = try await broker.ownership?.remoteOwner(of: name) }
+    return answer
+  }
+
+  private func requireTakeover(of namespace: NamespaceName) async throws {
+    let home: NamespaceHome = try await storedHome(of: namespace)
+    guard home.region == local, home.takeover != nil else {
+      throw BrokerError(.preconditionFailed, "Region \(local) has not taken over namespace \(namespace) by force")
+    }
+  }
+
+  /// The cuts in this incarnation's logs, by topic.
+  private func own(_ cuts: [FailoverCut]) throws -> NameMap<Position> {
     var own: NameMap<Position> = [:]
     let incarnation = "\(broker.configuration.incarnation)"
     for cut in cuts where cut.region == local && cut.incarnation == incarnation {
       own[cut.topic] = try Self.checked(cut.position)
     }
-    return try await requireAllBrokers(.divergence(cuts: own), in: namespace).divergence.sorted { $0.topic < $1.topic }
+    return own
   }
 
   package func divergentEntries(of topic: TopicName, after position: Position) async throws -> DivergencePage {
@@ -267,9 +316,11 @@ package struct RegionFailover: TakeoverSite {
   }
 
   private func state(of namespace: NamespaceName, after order: FailoverOrder) async throws -> FailoverState {
-    let pending = try await askAllBrokers(order, in: namespace).pending
+    let part: FailoverPart = try await askAllBrokers(order, in: namespace)
     // Read afterwards: if the record has changed meanwhile, the brokers may have confirmed the other one.
-    return state(of: namespace, try await storedHome(of: namespace), pending: pending)
+    var state: FailoverState = state(of: namespace, try await storedHome(of: namespace), pending: part.pending)
+    state.uncheckedTopics = part.uncheckedTopics
+    return state
   }
 
   private func state(of namespace: NamespaceName, _ home: NamespaceHome, pending: [String] = []) -> FailoverState {
@@ -294,9 +345,9 @@ package struct RegionFailover: TakeoverSite {
     return part
   }
 
-  /// A broker that does not answer stays pending until it loses its session, and its topics until they have a new owner.
-  private func askAllBrokers(_ order: FailoverOrder, in namespace: NamespaceName) async throws -> FailoverPart {
-    var all = try await withThrowingTaskGroup(of: FailoverPart.self) { group in
+  /// One from each broker.
+  private func parts(of order: FailoverOrder, in namespace: NamespaceName) async throws -> [FailoverPart] {
+    let all: [FailoverPart] = try await withThrowingTaskGroup(of: FailoverPart.self) { group in
       group.addTask { try await order.carryOut(in: namespace, by: broker) }
       for other in broker.ownership?.others ?? [] {
         group.addTask {
@@ -307,11 +358,18 @@ package struct RegionFailover: TakeoverSite {
           }
         }
       }
-      var all = FailoverPart()
-      for try await part in group { all.add(part) }
+      var all: [FailoverPart] = []
+      for try await part in group { all.append(part) }
       return all
     }
     try broker.ownership?.requireSession()
+    return all
+  }
+
+  /// A broker that does not answer stays pending until it loses its session, and its topics until they have a new owner.
+  private func askAllBrokers(_ order: FailoverOrder, in namespace: NamespaceName) async throws -> FailoverPart {
+    var all: FailoverPart = FailoverPart()
+    for part in try await parts(of: order, in: namespace) { all.add(part) }
     let covered = Set(all.covered)
     let ranges: [HashRange] = all.ranges ?? []
     var uncovered: [TopicName] = []
@@ -321,9 +379,11 @@ package struct RegionFailover: TakeoverSite {
         return !covered.contains(name) && !ranges.contains { $0.contains(hash) }
       }
     }
-    for name in uncovered where !broker.policies.isBeingDeleted(name) {
+    // Evenly spaced lookups reach every bundle that has many topics, and later requests reach the rest.
+    let spacing: Int = uncovered.count / Self.mostLookups + 1
+    for (index, name) in uncovered.enumerated() where !broker.policies.isBeingDeleted(name) {
       // The lookup assigns an owner.
-      _ = try await broker.ownership?.remoteOwner(of: name)
+      if index % spacing == 0 { _ = try await broker.ownership?.remoteOwner(of: name) }
       all.pending.append("\(name): no broker has answered for the topic")
     }
     let more = all.pending.count - Self.reasonsShown

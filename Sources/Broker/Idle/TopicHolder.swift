@@ -63,9 +63,12 @@ package final class TopicHolder: Sendable {
   /// Loads this broker's topics of a namespace, so that their watermarks are known, and keeps them loaded until
   /// ``releaseTopics(except:)``. The namespaces share half of `maxLoadedTopics` equally, and each prefers the topics that
   /// may have the newest messages of the `lost` regions. Throws while too little is known to select them.
-  package func holdTopics(in namespace: NamespaceName, among namespaces: Int, lost: Set<OriginKey>) async throws {
-    let limit: Int =
+  package func holdTopics(
+    in namespace: NamespaceName, among namespaces: Int, lost: Set<OriginKey>, atMost most: Int = .max
+  ) async throws {
+    let share: Int =
       context.configuration.maxLoadedTopics > 0 ? max(1, context.configuration.maxLoadedTopics / 2 / namespaces) : .max
+    let limit: Int = min(share, most)
     guard let listing = indexer.currentListing(of: namespace) else {
       throw BrokerError.notReady("The topics of \(namespace) are being listed")
     }

@@ -36,7 +36,9 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
 
   func run() async throws {
     let mesh = try await options.connect()
-    let results = try await scope.namespaces(in: mesh).results { try await FailoverDivergence(of: $0, in: mesh) }
+    let results = try await scope.namespaces(in: mesh).results { namespace in
+      try await FailoverDivergence(of: namespace, in: mesh) { ProgressLine.step("Checking", "\($1) topics in \($0)") }
+    }
     var all = try results.map { try $0.get() }
     say(Array(all.map(lines).joined(separator: [""])))
     // The hold on a region that never returns must be able to end.

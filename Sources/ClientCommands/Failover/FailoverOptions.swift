@@ -92,6 +92,7 @@ struct FailoverTarget: ParsableArguments {
       var operation: FailoverOperation = FailoverOperation(namespace, to: target.name, in: mesh)
       (operation.isForced, operation.serviceURLs) = (force, serviceURLs)
       (operation.isStrict, operation.application) = (strict, credential)
+      operation.onPlanWait = { ProgressLine.update($0) }
       configure(&operation)
       return operation
     }

@@ -6,8 +6,6 @@ import EventLoops
 package protocol TakeoverSite: FailoverSite {
   /// Returns once every broker has applied `term`, so that no later confirmation counts for the region that served last.
   func fence(_ term: Term, in namespace: NamespaceName) async throws -> FailoverState
-  /// One answer for each topic, in order. It loads none of them.
-  func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks]
 }
 
 /// One attempt at the failover that follows an election. It keeps no state, so it can be interrupted and repeated.
@@ -141,25 +139,9 @@ package struct TakeoverRun: Sendable {
     var collection: SurvivorCollection = SurvivorCollection(
       namespace: namespace, target: winner, sites: sites, deadline: .now() + .seconds(acceptsLoss ? 30 : 120),
       patience: patience, onEvent: { _ in try Task.checkCancellation() })
-    collection.complete = { await complete($0, of: origins, in: $1) }
+    let comparison: WatermarkComparison = WatermarkComparison(namespace: namespace, origins: origins, target: own)
+    collection.complete = { await comparison.complete($0, in: others[$1]) }
     return try await collection.run(lost: origins)
-  }
-
-  /// A topic that is idle in the source can still have messages that the winner lacks, so their snapshots are compared.
-  private func complete(_ topics: [TopicName], of origins: Set<String>, in source: String) async -> Set<TopicName> {
-    guard let site = others[source] else { return [] }
-    var complete: Set<TopicName> = []
-    for start in stride(from: 0, to: topics.count, by: Self.topicsPerCall) {
-      let page: [TopicName] = Array(topics[start...].prefix(Self.topicsPerCall))
-      let copies: [[SavedWatermarks]] = await [own, site].concurrentMap { site in
-        (try? await withTimeout(.seconds(10)) { try await site.savedWatermarks(of: page, in: namespace) }) ?? []
-      }
-      guard copies.allSatisfy({ $0.count == page.count }) else { break }
-      for (index, topic) in page.enumerated() where copies[0][index].covers(copies[1][index], of: origins) {
-        complete.insert(topic)
-      }
-    }
-    return complete
   }
 }
 

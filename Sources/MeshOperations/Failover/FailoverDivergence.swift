@@ -18,7 +18,11 @@ package struct FailoverDivergence: Encodable, Sendable {
   package var lateMessages: NamespaceHome.LateMessages?
   package private(set) var regions: [Region] = []
 
-  package init(of namespace: NamespaceName, in mesh: FailoverMesh) async throws {
+  /// - Parameter onProgress: gets a lost region, and the number of its topics that have been checked.
+  package init(
+    of namespace: NamespaceName, in mesh: FailoverMesh,
+    onProgress: @escaping @Sendable (String, Int) -> Void = { _, _ in }
+  ) async throws {
     let survey = try await mesh.survey(of: namespace)
     let home = survey.home
     (self.namespace, active, lateMessages) = (namespace, home.region, home.takeover?.lateMessages)
@@ -27,12 +31,16 @@ package struct FailoverDivergence: Encodable, Sendable {
       regions = survey.unreachable.sorted { $0.key < $1.key }.map { Region(name: $0.key, problem: $0.value) }
       return
     }
-    let cuts: [FailoverCut] = try await mesh.region(active).client.get(AdminPath.failover(namespace, "cuts"))
+    let successor: RegionClient = try mesh.region(active).client
     for name in takeover.regions {
       do {
         let region = try mesh.region(name).client
         try await fence(region, home)
-        let topics: [TopicDivergence] = try await region.post(AdminPath.failover(namespace, "divergence"), cuts)
+        var scan: DivergenceScan = DivergenceScan(
+          namespace, epoch: home.epoch, active: successor, lost: region, lister: region)
+        scan.onProgress = { onProgress(name, $0) }
+        let topics: [TopicDivergence] =
+          if let found = try await scan.run() { found } else { try await listAtOnce(in: region, cutBy: successor) }
         let listed = topics.filter { $0.messages > 0 || $0.isTrimmed }.sorted { $0.topic < $1.topic }
         regions.append(Region(name: name, topics: listed))
       } catch {
@@ -57,6 +65,12 @@ package struct FailoverDivergence: Encodable, Sendable {
         }
       }
     }
+  }
+
+  /// For a release that cannot answer in batches.
+  private func listAtOnce(in region: RegionClient, cutBy active: RegionClient) async throws -> [TopicDivergence] {
+    let cuts: [FailoverCut] = try await active.get(AdminPath.failover(namespace, "cuts"))
+    return try await region.post(AdminPath.failover(namespace, "divergence"), cuts)
   }
 
   /// A region that is still cut off from the others has not heard of the failover, and its divergence would keep growing.

@@ -34,6 +34,8 @@ package struct FailoverOperation: MeshOperation {
   /// Where clients reach the target, if the operator says so.
   package var serviceURLs: [String] = []
   package var stepTimeout: Duration = .seconds(30)
+  /// Gets what the plan is waiting for.
+  package var onPlanWait: @Sendable (String) -> Void = { _ in }
   /// An error that it throws cancels the failover.
   package var beforeActivation: @Sendable () async throws -> Void = {}
 
@@ -48,7 +50,7 @@ package struct FailoverOperation: MeshOperation {
   package func plan() async throws -> FailoverPlan {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
-      application: application)
+      application: application, patience: stepTimeout, onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.

@@ -30,10 +30,12 @@ package struct FailoverPlan: Encodable, Sendable {
   var hasWarnings: Bool { findings.contains { $0.severity >= .warning } }
 
   /// Changes nothing.
-  /// - Parameter serviceURLs: where clients reach the target, if the operator says so.
+  /// - Parameters:
+  ///   - serviceURLs: where clients reach the target, if the operator says so.
+  ///   - patience: how long a region may make no progress with its unloaded topics. A forced failover does not wait.
   package init(
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
-    application: ClientCredential? = nil
+    application: ClientCredential? = nil, patience: Duration = .seconds(30), onWait: (String) -> Void = { _ in }
   ) async throws {
     let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
@@ -54,6 +56,7 @@ package struct FailoverPlan: Encodable, Sendable {
     var situation: FailoverSituation = FailoverSituation(
       namespace, to: to, isForced: isForced, reports: members.sorted().compactMap { mesh[$0]?.reports })
     var known: [String: FailoverFacts] = [:]
+    let wait: Duration = isForced || refusal != nil ? .zero : patience
     for name in members.sorted() where name != to {
       var facts: FailoverFacts?
       defer { atRisk.append(mesh.risk(of: namespace, from: name, to: to, facts: facts)) }
@@ -62,7 +65,7 @@ package struct FailoverPlan: Encodable, Sendable {
         continue
       }
       do {
-        facts = try await source.facts(of: namespace, to: to)
+        facts = try await source.checkedFacts(of: namespace, to: to, patience: wait, onWait: onWait)
         known[name] = facts
         guard let facts, home.isActive(name), survey.states[name]?.destinations.isEmpty == false else { continue }
         situation.add(.topics(facts), of: name)
@@ -80,7 +83,11 @@ package struct FailoverPlan: Encodable, Sendable {
     }
     let targetFacts: FailoverFacts
     do {
-      targetFacts = try await target.facts(of: namespace, to: to)
+      // The steps check the target's unloaded topics too. Asking about a way back does that before clients are stopped.
+      if wait > .zero, home.region != to, let source = atRisk.first?.region {
+        _ = try await target.checkedFacts(of: namespace, to: source, patience: wait, onWait: onWait)
+      }
+      targetFacts = try await target.checkedFacts(of: namespace, to: to, patience: wait, onWait: onWait)
     } catch let error where isForced {
       targetFacts = FailoverFacts(topics: [], clients: [], problems: ["\(error)"])
     }
@@ -121,14 +128,16 @@ package struct FailoverPlan: Encodable, Sendable {
   /// The topics and subscriptions whose consumers would skip messages, fetched again.
   func skippingSubscriptions(in mesh: FailoverMesh, timeout: Duration) async throws -> [Finding] {
     var situation: FailoverSituation = FailoverSituation(namespace, to: to)
-    let deadline: NIODeadline = .now() + TimeAmount(timeout)
+    var deadline: ProgressDeadline = ProgressDeadline(TimeAmount(timeout), now: .now())
     for name in atRisk.map(\.region) where home.isActive(name) {
       // A region that only receives has nothing to move.
       guard try mesh.region(name).listed.contains(where: { $0.namespace == "\(namespace)" && !$0.destinations.isEmpty })
       else { continue }
       var facts: FailoverFacts = try await mesh.region(name).facts(of: namespace, to: to)
       while let problem = facts.problems.first {
-        guard .now() < deadline else { throw MeshError("failed to check the subscriptions of \(name): \(problem)") }
+        guard !deadline.hasPassed(remaining: facts.uncheckedTopics, now: .now()) else {
+          throw MeshError("failed to check the subscriptions of \(name): \(problem)")
+        }
         try await pause(for: .milliseconds(100))
         facts = try await mesh.region(name).facts(of: namespace, to: to)
       }

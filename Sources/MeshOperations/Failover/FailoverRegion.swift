@@ -1,5 +1,6 @@
 import AdminClient
 import Catalog
+import EventLoops
 import Failover
 import MeshHealth
 
@@ -38,6 +39,22 @@ package struct FailoverRegion: RegionAnswer {
   func facts(of namespace: NamespaceName, to target: String) async throws -> FailoverFacts {
     try await client.get(AdminPath.failover(namespace, "facts"), query: ["to": target])
   }
+
+  /// Asks again while the region is checking its unloaded topics, unless that makes no progress for `patience`.
+  func checkedFacts(
+    of namespace: NamespaceName, to target: String, patience: Duration, onWait: (String) -> Void
+  ) async throws -> FailoverFacts {
+    var deadline: ProgressDeadline = ProgressDeadline(TimeAmount(patience), now: .now())
+    var interval: Duration = .milliseconds(100)
+    while true {
+      let facts: FailoverFacts = try await facts(of: namespace, to: target)
+      guard let left = facts.uncheckedTopics, !deadline.hasPassed(remaining: left, now: .now()) else { return facts }
+      onWait(left > 0 ? "\(left) unloaded topics left in \(name)" : "\(name) is listing its topics")
+      try await pause(for: interval)
+      // Each request uses the loaded topics, which are unloaded only after a second without use.
+      interval = min(interval * 2, .milliseconds(2500))
+    }
+  }
 }
 
 extension FailoverState {
@@ -72,17 +89,30 @@ extension RegionClient: FailoverSite {
   }
 
   package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool {
+    let answer: SchemaPreparation.Answer? = try await postIfKnown(AdminPath.failover(namespace, "schemas"), request)
+    return answer?.isDone ?? true
+  }
+
+  package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
+    try await postIfKnown(AdminPath.failover(namespace, "watermarks"), topics) ?? []
+  }
+
+  /// Nil if the region's release has no such route.
+  private func postIfKnown<Value: Decodable>(_ path: String, _ request: some Encodable) async throws -> Value? {
     let body: [UInt8] = try PolicyJSON.encode(request)
     let reply: [UInt8]
-    do throws(AdminClientError) {
-      reply = try await client.send("POST", AdminPath.failover(namespace, "schemas"), body: body).body
-    } catch {
-      // A release without this route.
+    do throws(AdminClientError) { reply = try await client.send("POST", path, body: body).body } catch {
       guard error.status == 404 || error.status == 405 else { throw failure(error) }
-      return true
+      return nil
     }
-    let answer: SchemaPreparation.Answer = try decode(reply)
-    return answer.isDone
+    let value: Value = try decode(reply)
+    return value
+  }
+}
+
+extension RegionClient: DivergenceSite {
+  package func answer(_ request: DivergenceRequest, in namespace: NamespaceName) async throws -> DivergenceAnswer? {
+    try await postIfKnown(AdminPath.failover(namespace, "divergence", "batch"), request)
   }
 }
 

@@ -23,7 +23,12 @@ final class MissingMessageCounter: Sendable {
     var namespaces: Set<NamespaceName> = []
     /// The lost regions whose watermarks are needed.
     var lost: Set<OriginKey> = []
+    /// Whether some region may lack their messages. Otherwise the report needs only the time of the newest one.
+    var isCompared: Bool = false
     var counts: [Question: (topic: Topic, receivedByMs: Int64?)] = [:]
+
+    /// Whether the topics that were loaded for this work also serve `later`.
+    func covers(_ later: Wanted) -> Bool { later.lost.isSubset(of: lost) && (isCompared || !later.isCompared) }
   }
 
   private struct State {
@@ -35,6 +40,9 @@ final class MissingMessageCounter: Sendable {
 
   /// The interval for loading topics that have moved to this broker, and for retrying a failed count.
   private static let retryInterval: TimeAmount = .seconds(30)
+
+  /// How many topics of a namespace stay loaded if no region can lack their messages.
+  private static let uncomparedTopics: Int = 100
 
   private let broker: Broker
   private let logger: Logger
@@ -49,7 +57,7 @@ final class MissingMessageCounter: Sendable {
   func want(_ wanted: Wanted) {
     broker.holder.releaseTopics(except: wanted.namespaces)
     state.withLockedValue { state in
-      if !wanted.lost.isSubset(of: state.wanted.lost) { state.loadedAt = [:] }
+      if !state.wanted.covers(wanted) { state.loadedAt = [:] }
       state.wanted = wanted
       state.answers = state.answers.filter { wanted.counts[$0.key] != nil }
       state.failedAt = state.failedAt.filter { wanted.counts[$0.key] != nil }
@@ -63,10 +71,12 @@ final class MissingMessageCounter: Sendable {
     for namespace in start.wanted.namespaces where isDue(start.loadedAt[namespace]) {
       var loadedAt: NIODeadline?
       await logger.attempt("load the topics of \(namespace)", level: .debug) {
-        try await broker.holder.holdTopics(in: namespace, among: start.wanted.namespaces.count, lost: start.wanted.lost)
+        try await broker.holder.holdTopics(
+          in: namespace, among: start.wanted.namespaces.count, lost: start.wanted.lost,
+          atMost: start.wanted.isCompared ? .max : Self.uncomparedTopics)
         loadedAt = .now()
       }
-      state.withLockedValue { $0.loadedAt[namespace] = $0.wanted.lost.isSubset(of: start.wanted.lost) ? loadedAt : nil }
+      state.withLockedValue { $0.loadedAt[namespace] = start.wanted.covers($0.wanted) ? loadedAt : nil }
     }
     for (question, source) in start.wanted.counts where start.answers[question] == nil {
       guard !Task.isCancelled else { return }

@@ -339,10 +339,10 @@ import Transport
   @Test func uncheckedTopicsAreUnknownAndDoNotStopAForcedFailover() async throws {
     try await withUnloadedTopic { pair, _ in
       await eventually { await isCaughtUp(pair.eu) }
-      try index(1005, IdleProfile(hasUnknownLag: true), in: pair.eu)
+      try index(2005, IdleProfile(hasUnknownLag: true), in: pair.eu)
       #expect(await pair.eu.replication.lag().namespaces.map(\.behindMessages) == [nil])
       let facts: FailoverFacts = try await pair.eu.broker.failover.facts(of: topic.namespace, to: "us")
-      #expect(facts.problems == ["5 unloaded topics have not been checked"])
+      #expect(facts.problems == ["1005 unloaded topics have not been checked"] && facts.uncheckedTopics == 1005)
       try await failOver(to: pair.eu, from: [])
     }
   }

@@ -38,6 +38,13 @@ import Testing
     #expect(us.home.region == nil && eu.home == us.home)
   }
 
+  @Test(arguments: [false, true]) func onlyAPlannedFailoverWaitsForUnloadedTopics(isForced: Bool) async throws {
+    for region in [us, eu] { region.state.withLockedValue { $0.unchecked = [0, 2000, 1000] } }
+    var operation = try await failover()
+    operation.isForced = isForced
+    #expect(try await operation.plan().lines.joined().contains("unchecked topics") == isForced)
+  }
+
   @Test func aRunRefusesAPlanWithProblems() async throws {
     us.state.withLockedValue { $0.copies = (skipping, skipping) }
     var operation = try await failover()

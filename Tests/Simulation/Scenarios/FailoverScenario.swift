@@ -141,6 +141,14 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
     }
     try old.operateAndWait("list the divergence") { [stage] broker in
       let topics = try await broker.failover.divergence(of: Self.namespace, cuts: cuts.withLockedValue { $0 })
+      var request = DivergenceRequest(
+        epoch: broker.resolver.home(of: Self.namespace).epoch, topics: try topics.map { try TopicName($0.topic) })
+      request.cuts = cuts.withLockedValue { $0 }
+      if let batch = try await broker.failover.answer(request, in: Self.namespace), batch.unfinished.isEmpty,
+        batch.divergence.map(\.messages).sorted() != topics.map(\.messages).sorted()
+      {
+        stage.fail("\(old.name) reports another divergence for a batch of topics")
+      }
       let count = topics.map(\.messages).reduce(0, +)
       if count != 1 { stage.fail("\(old.name) reports \(count) divergent messages instead of 1") }
     }
