@@ -44,7 +44,7 @@ extension FailoverOrder {
     let isUnaffected: Bool = needsNoUnloadedTopic(home, local: local)
     func isUnsettled(_ profile: IdleProfile) -> Bool {
       !isUnaffected
-        && (!profile.isReadyForFailover || profile.replicas.contains { incarnations[$0.key] ?? $0.value != $0.value })
+        && (!isReady(profile, home) || profile.replicas.contains { incarnations[$0.key] ?? $0.value != $0.value })
     }
     func flaw(_ profile: IdleProfile) -> Flaw? {
       guard case .facts(let target) = self, !isUnaffected, home.isActive(local) else { return nil }
@@ -100,6 +100,17 @@ extension FailoverOrder {
       rest.topics = rest.covered.map { settledFacts(of: $0, to: target, by: broker) }
     }
     return (names, rest)
+  }
+
+  /// A backlog for another region than the target does not hold up a failover.
+  private func isReady(_ profile: IdleProfile, _ home: NamespaceHome) -> Bool {
+    let target: String? =
+      switch self {
+      case .settle: home.transition?.to
+      case .facts(let target): target
+      case .discard, .cuts, .divergence: nil
+      }
+    return profile.isReadyForFailover || profile.isReadyExceptParked && target.map { profile.parked[$0] == nil } == true
   }
 
   private func needsNoUnloadedTopic(_ home: NamespaceHome, local: String) -> Bool {

@@ -131,6 +131,10 @@ final class TopicSurvey: Sendable {
       let namespaces = contact.completeThroughMs.keys.compactMap { try? NamespaceName($0) }
       wanted.namespaces.formUnion(namespaces)
       wanted.lost.insert(OriginKey(region: origin.region, incarnation: origin.incarnation))
+      let pair: [String] = [origin.region, broker.policies.localCluster]
+      if holding.state == .replaced || context.book.statuses.contains(where: { !pair.contains($0.status.region) }) {
+        wanted.isCompared = true
+      }
       holding.otherNamespaces = namespaces.filter { !counter.isLoaded($0) }.map(\.description).sorted()
       holding.isComplete = holding.otherNamespaces.isEmpty
       for namespace in namespaces {
