@@ -29,6 +29,9 @@ public final class ReplicationService: TopicReplicatorFactory {
   package let bandwidth: BandwidthLimiter
   private let policyFeeds: PolicyFeeds = PolicyFeeds()
 
+  private static let manyTopics: Int = 1000
+  private static let longestReportGap: TimeAmount = .milliseconds(2500)
+
   private struct State {
     var links: [String: Link] = [:]
     var traffic: [String: TrafficMeter] = [:]
@@ -43,6 +46,7 @@ public final class ReplicationService: TopicReplicatorFactory {
     var loadingTopics: Int?
     var unloaded: (@Sendable () -> UnloadedReplicas)?
     var isStopped = false
+    var lastReport: NIODeadline?
     var relayPlans: (revision: UInt64, plans: [NamespaceName: ReplicationPlan])?
   }
 
@@ -135,6 +139,7 @@ public final class ReplicationService: TopicReplicatorFactory {
   /// How far every remote region is behind this one, and what the links are doing.
   public func lag() async -> LagReport {
     let (links, namespaces, nowMs) = await collect(isTick: false)
+    state.withLockedValue { $0.lastReport = .now() }
     return LagReport(
       region: region, incarnation: incarnation, asOfMs: nowMs, links: links,
       namespaces: backlogLimiter.annotate(namespaces))
@@ -280,6 +285,7 @@ public final class ReplicationService: TopicReplicatorFactory {
       // Before the samples: a link that comes up meanwhile may lead to a rebuilt region.
       let status = link.status
       if isTick { link.budget.observe(roundTrip: status.pathRoundTrip) }
+      if isTick, await tickWithoutSamples(link) { continue }
       let samples = await samples(of: link, isTick: isTick)
       let nowMs = WallClock.nowMs()
       var rest: SettledTopics = SettledTopics(settled[remote] ?? [], current: link.remoteIncarnation)
@@ -321,23 +327,40 @@ public final class ReplicationService: TopicReplicatorFactory {
   private func samples(of link: Link, isTick: Bool) async -> [ReplicatorSample] {
     let census = link.census(now: .now()) { parked.sums(to: link.remote) }
     let byLoop = Dictionary(grouping: census.replicators) { $0.eventLoop.id }
-    var samples: [ReplicatorSample] = []
-    for group in byLoop.values {
-      guard let loop = group.first?.eventLoop else { continue }
-      samples += await loop.perform {
+    var list: SampleList = SampleList()
+    for (_, group) in byLoop.sorted(by: { $0.key < $1.key }) {
+      list = await group[0].eventLoop.perform { [list] in
         let now = NIODeadline.now()
         let nowMs = WallClock.nowMs()
-        return group.map { replicator in
+        return group.reduce(into: list) { list, replicator in
           if isTick { replicator.tick(now: now, nowMs: nowMs) }
-          return replicator.sample(now: now)
+          list.add(replicator.sample(now: now))
         }
       }
     }
     // A topic that has been closed meanwhile may have left its backlog unknown.
     let unknown: [ReplicatorSample] = link.absentTopics(now: .now()).filter { $0.lag == nil }
     let names: Set<TopicName> = Set(unknown.map(\.topic))
-    return (samples + census.absent).filter { !names.contains($0.topic) } + unknown
-      + ParkedLag.samples(of: census.rest, on: link)
+    var known: [ReplicatorSample] = list.samples + census.absent
+    for index in known.indices where names.contains(known[index].topic) { known[index].topics -= 1 }
+    return known.filter { $0.topics > 0 } + unknown + ParkedLag.samples(of: census.rest, on: link)
+  }
+
+  /// A tick takes samples only for the link's history, and so does every report. With many topics, those of the reports do.
+  /// Returns whether it has run the replicators' watchdogs.
+  private func tickWithoutSamples(_ link: Link) async -> Bool {
+    guard let last = state.withLockedValue({ $0.lastReport }), .now() - last < Self.longestReportGap else {
+      return false
+    }
+    let replicators: [Replicator] = link.replicators
+    guard replicators.count > Self.manyTopics else { return false }
+    for (_, group) in Dictionary(grouping: replicators, by: { $0.eventLoop.id }).sorted(by: { $0.key < $1.key }) {
+      await group[0].eventLoop.perform {
+        let (now, nowMs): (NIODeadline, Int64) = (.now(), WallClock.nowMs())
+        for replicator in group { replicator.tick(now: now, nowMs: nowMs) }
+      }
+    }
+    return true
   }
 }
 
