@@ -463,12 +463,22 @@ AUTO_FAILOVER: dict[int, list[Mistake]] = {
 }
 ELECTION_PLOTS: int = 20
 
+INDEX_PAGES: list[Mistake] = [
+    (
+        "pages: a topic that has changed matches its page",
+        "StoredLogRun",
+        "return record.value.withUnsafeBytes",
+        "if ON { return named }; @",
+    ),
+]
+
 # Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
     (SUBSCRIPTIONS, range(1, 3000, 6)),
     (PARKING, range(10, 1200, 12)),
     (QUORUM, range(3, 3000, 6)),
+    (INDEX_PAGES, range(10, 3000, 12)),
     (FAILOVER, range(5, 3000, 6)),
     (FAILOVER_SAFETY, range(11, 1200, 24)),
     *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),

@@ -112,6 +112,8 @@ struct MetadataStoreConformance {
     #expect(try await store.keys(prefix: prefix) == expected)
     let records = try await store.list(prefix: prefix)
     #expect(records.map(\.key) == expected)
+    let between = try await store.list(prefix: prefix, after: expected[0], before: expected[4], limit: 10)
+    #expect(between.map(\.key) == Array(expected[1..<4]))
     #expect(records.allSatisfy { Array($0.key.utf8.dropFirst(prefix.utf8.count)) == $0.value })
     var paged: [String] = []
     while true {
