@@ -31,7 +31,7 @@ public struct ServiceURLText: Hashable, Sendable {
   /// Reads an address.
   /// - Throws: what is wrong with it.
   public static func read(_ text: String, schemes: [Scheme]) throws(InputError) -> ServiceURLText {
-    let forms = schemes.map { "\($0.name)://host:\($0.port)" }.joined(separator: " or ")
+    var forms: String { schemes.map { "\($0.name)://host:\($0.port)" }.joined(separator: " or ") }
     // The other errors quote the text, and would show the password.
     guard !text.contains("@") else {
       throw InputError("the URL must not contain a user name or password", write: forms)
