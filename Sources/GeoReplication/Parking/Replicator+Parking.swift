@@ -21,7 +21,7 @@ extension Replicator: ParkableReplicator {
       state.remote.incarnation != nil || state.lastStored == nil
     else { return false }
     if state.remote.incarnation != nil, state.remote.isNew(link.remoteIncarnation) { return false }
-    return obstacle == .unreachable ? state.stage.flow == nil : state.refusals == 0
+    return obstacle == .unreachable ? state.stage.flow == nil : state.refusals < configuration.failuresUntilBlocked
   }
 
   func park() {

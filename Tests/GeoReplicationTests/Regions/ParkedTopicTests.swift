@@ -61,6 +61,7 @@ import TopicLog
       try await setLinks(of: pair, areUp: false)
       try await publish(in: pair.us)
       let published: NIODeadline = .now()
+      await eventually { await pair.link(from: pair.us)?.behindMessages == 15 }
       let bytes: UInt64 = try #require(await pair.link(from: pair.us)?.behindBytes)
       await waitUntilParked(in: pair.us)
       if restarts {

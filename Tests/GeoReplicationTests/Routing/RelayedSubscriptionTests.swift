@@ -32,7 +32,7 @@ import TopicLog
       try await us.topic.deleteSubscription("s", force: false)
       for copy in try mesh.regions.map(SubscriptionCopy.init) {
         await eventually {
-          try await copy.topic.onLoop { $0.subscriptions.isEmpty && $0.subscriptionSync.isQuiet }
+          try await copy.topic.onLoop { $0.subscriptions.isEmpty && $0.subscriptionSync.isQuiet(except: []) }
         }
       }
     }
