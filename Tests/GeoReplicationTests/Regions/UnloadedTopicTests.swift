@@ -220,10 +220,11 @@ import Transport
       await waitForBacklog(of: 7, in: pair.eu)
       await unloaded(in: pair.us, pair.eu)
 
-      // Acknowledgements that could not be sent keep the topic loaded, and load it after a restart.
+      // Acknowledgements that could not be sent load the topic when the link returns, even after a restart.
       try await setLinks(of: pair, areUp: false)
       try await pair.eu.broker.subscriptions.skip(3, of: "s", on: topic)
-      try await always(seconds: 6) { pair.eu.broker.directory.isLoaded(topic) }
+      await unloaded(in: pair.eu)
+      #expect(pair.eu.broker.inventory.idleInventory()[topic.namespace]?.staleCopies == ["us": 1])
       try await pair.eu.stop()
       try await pair.eu.start()
       try await setLinks(of: pair, areUp: true)
