@@ -126,6 +126,19 @@ import TopicLog
     }
   }
 
+  @Test func aComparisonOfWatermarksLoadsNothingAndEndsAtItsDeadline() async throws {
+    try await withUnloadedTopics { pair in
+      let (us, eu, before) = (pair.us.broker.failover, pair.eu.broker.failover, loads(pair))
+      // Only `us` has a watermark of `eu`, in the first topic.
+      var comparison = WatermarkComparison(namespace: namespace, origins: ["eu"], target: eu)
+      let complete = await comparison.complete(topics, in: us)
+      #expect(!complete.contains(topics[0]) && !complete.isEmpty)
+      #expect(loads(pair) == before)
+      comparison.deadline = .now()
+      #expect(await comparison.complete(topics, in: us).isEmpty)
+    }
+  }
+
   /// Finishes some topics in each request, which takes five seconds.
   private struct Region: DivergenceSite, RefillSite {
     let count: Int
