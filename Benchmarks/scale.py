@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 import scale_connections
 import scale_console
+import scale_costs
 import scale_delayed
 import scale_takeover
 import scale_topics
@@ -30,6 +31,8 @@ class Part(NamedTuple):
 PARTS = {
     "topics-embedded": Part(1_000_000, scale_topics.embedded),
     "topics-etcd": Part(1_000_000, scale_topics.etcd),
+    "costs-embedded": Part(2_000, scale_costs.embedded),
+    "costs-etcd": Part(2_000, scale_costs.etcd),
     "console": Part(1_000_000, scale_console.measure),
     "connections-sockets": Part(150_000, scale_connections.sockets),
     "connections-simulated": Part(150_000, scale_connections.simulated),
