@@ -18,6 +18,7 @@ import scale_connections
 import scale_console
 import scale_costs
 import scale_delayed
+import scale_outage
 import scale_takeover
 import scale_topics
 from scale_run import Run, Stopped, number
@@ -37,6 +38,7 @@ PARTS = {
     "connections-sockets": Part(150_000, scale_connections.sockets),
     "connections-simulated": Part(150_000, scale_connections.simulated),
     "connections-kinds": Part(10_000, scale_connections.kinds),
+    "outage": Part(100_000, scale_outage.measure),
     "takeover": Part(10_000, scale_takeover.measure),
     "delayed": Part(10_000_000, scale_delayed.measure),
 }
