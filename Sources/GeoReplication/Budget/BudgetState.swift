@@ -203,7 +203,8 @@ struct BudgetState: Sendable {
   private func turn(for demand: Demand, isQuiet: Bool) -> Int {
     let usual: Int =
       keepsQueueShort
-      ? min(max(size / 16, 16 << 10), Self.longestContendedTurn) : min(max(size / 16, 32 << 10), Self.longestTurn)
+      ? min(max(size / 16, shortQueue.minimum / 4), Self.longestContendedTurn)
+      : min(max(size / 16, capacity.minimum / 8), Self.longestTurn)
     let share: Int = min(isQuiet ? max(usual, capacity.size / 4) : usual, maximum)
     return max(1, min(demand.backlog, share), demand.entry)
   }

@@ -26,13 +26,15 @@ struct ShortQueueWindow: Sendable {
     var wasExceeded: Bool = false
   }
 
-  private static let minimum: Double = 64 * 1024
+  private static let usualMinimum: Int = 64 << 10
   /// What a backlog may send at once on a path that has not been measured.
   private static let initial: Int = 512 << 10
   private static let probeIntervalMs: Int64 = 5000
 
   private let target: Double
   private(set) var size: Int = initial
+  /// The smallest size. It is lower than usual on a path that has proven slow.
+  private(set) var minimum: Int = usualMinimum
   private var round: Round = Round()
   /// The latency beyond the round trip that sending less does not remove, such as that of the remote's disks.
   private var fixedDelay: Double = 0
@@ -56,6 +58,7 @@ struct ShortQueueWindow: Sendable {
 
   /// - Parameter held: the bytes in flight or reserved, including the acknowledged ones.
   mutating func acknowledged(_ bytes: Int, sentAt: NIODeadline, held: Int, path: PathCapacity, now: NIODeadline) {
+    minimum = min(max(path.safeBurst / 16, 4096), Self.usualMinimum)
     probeIfDue(roundTrip: Double(path.roundTrip.nanoseconds), now: now)
     // A backlog that started without this window has shown how fast the path is.
     if !last.wasFull, held > size + size / 2 { round.wasExceeded = true }
@@ -111,7 +114,7 @@ struct ShortQueueWindow: Sendable {
     let previousDelay: Double = last.delay
     last = (delay, round.wasFull)
     largestSinceProbe = round.wasFull ? max(largestSinceProbe, size) : size
-    let isIdle: Bool = !round.wasFull && Double(round.mostHeld) < Self.minimum
+    let isIdle: Bool = !round.wasFull && round.mostHeld < minimum
     if isIdle || delay < fixedDelay { fixedDelay += (delay - fixedDelay) / (isIdle ? 2 : 8) }
     let queueing: Double = max(0, delay - fixedDelay)
     guard queueing > allowed else { return grow(headroom: max(allowed - queueing, allowed / 4), latency: latency) }
@@ -130,7 +133,7 @@ struct ShortQueueWindow: Sendable {
     size = max(Int(Double(round.mostHeld) * factor), min(size, Self.initial))
   }
 
-  private mutating func scale(by factor: Double) { size = Int(max(Self.minimum, Double(size) * min(1, factor))) }
+  private mutating func scale(by factor: Double) { size = max(minimum, Int(Double(size) * min(1, factor))) }
 
   private mutating func grow(headroom: Double, latency: Double) {
     guard round.wasFull else {
@@ -145,6 +148,6 @@ struct ShortQueueWindow: Sendable {
     let scaled: Double = lastIncrease * min(4, headroom / max(1, round.longest - round.shortest - fixedDelay))
     lastIncrease = max(safe, min(scaled, 2 * Double(size)))
     // The constant lets the windows of brokers that share a path converge.
-    size += Int(lastIncrease) + 8192
+    size += Int(lastIncrease) + minimum / 8
   }
 }

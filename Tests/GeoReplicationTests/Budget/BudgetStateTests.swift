@@ -18,8 +18,8 @@ private struct BudgetWorld {
   var streams: [Stream] = []
   var milliseconds: Int = 0
   var mostHeld: Int = 0
-  private let bytesPerMs: Double
-  private let roundTripMs: Int
+  var bytesPerMs: Double
+  var roundTripMs: Int
   private var pathFreeAt: Double = 0
   private var path: Deque<(stream: Int, bytes: Int, sentAt: NIODeadline, receiptAt: Int)> = []
 
@@ -32,6 +32,8 @@ private struct BudgetWorld {
 
   var now: NIODeadline { .uptimeNanoseconds(UInt64(100_000 + milliseconds) * 1_000_000) }
   var delivered: Int { streams.reduce(0) { $0 + $1.delivered } }
+
+  var queueMs: Int { max(0, Int(pathFreeAt) - milliseconds) }
 
   @discardableResult
   mutating func add(backlog: Int, entry: Int = 0, isAnswered: Bool = true) -> Int {
@@ -52,6 +54,13 @@ private struct BudgetWorld {
         pump(first.stream)
       }
       while let id = budget.grantNext() { pump(id) }
+    }
+  }
+
+  mutating func longestQueueMs(during duration: Int) -> Int {
+    (0..<duration / 10).reduce(queueMs) { longest, _ in
+      run(10)
+      return max(longest, queueMs)
     }
   }
 
@@ -106,6 +115,49 @@ private struct BudgetWorld {
     world.add(backlog: 1 << 30)
     world.run(roundTripMs * 3 / 2)
     #expect(world.budget.held >= 125_000 * roundTripMs)
+  }
+
+  @Test(arguments: [75, 300])
+  func aPathThatWasFastIsFullAtOnceAfterAnOutage(roundTripMs: Int) {
+    var world = BudgetWorld(megabits: 1000, roundTripMs: roundTripMs)
+    world.add(backlog: 200 << 20)
+    world.run(60_000)
+    world.add(backlog: 1 << 30)
+    #expect(world.budget.held >= 125_000 * roundTripMs && world.queueMs <= 3 * roundTripMs)
+  }
+
+  @Test(arguments: [0.25, 1, 2], [2, 75, 300])
+  func aSlowPathKeepsItsQueueShortAlsoAtTheNextDrain(megabits: Double, roundTripMs: Int) {
+    var world = BudgetWorld(megabits: megabits, roundTripMs: roundTripMs)
+    let bytesPerSecond = Int(megabits * 125_000)
+    world.add(backlog: 120 * bytesPerSecond)
+    world.run(90_000)
+    #expect(world.longestQueueMs(during: 20_000) < 1000 + 2 * roundTripMs)
+    #expect(world.delivered > 105 * bytesPerSecond)
+    world.run(60_000)
+    world.add(backlog: 1 << 30)
+    #expect(world.longestQueueMs(during: 20_000) < 1000 + 2 * roundTripMs)
+  }
+
+  @Test func theBudgetFollowsAPathThatChanges() {
+    var world = BudgetWorld(megabits: 1, roundTripMs: 75)
+    world.add(backlog: 1 << 40)
+    world.run(30_000)
+    world.bytesPerMs = 12_500
+    world.run(3000)
+    #expect(world.budget.held >= 12_500 * 75)
+    world.bytesPerMs = 125
+    world.run(150_000)
+    #expect(world.longestQueueMs(during: 10_000) < 1200)
+  }
+
+  @Test func aLongerDelayDoesNotShrinkTheBudgetToNothing() {
+    var world = BudgetWorld(megabits: 100, roundTripMs: 75)
+    world.add(backlog: 1 << 40)
+    world.run(5000)
+    world.roundTripMs = 1500
+    world.run(200_000)
+    #expect(world.budget.size >= 64 << 10)
   }
 
   @Test func theConfiguredLimitAppliesOnAFastPath() {

@@ -21,6 +21,14 @@ import Testing
     #expect(result.lag <= 100 && result.use > 0.85)
   }
 
+  @Test(arguments: [1.0, 4], [2, 75, 300])
+  func aLiveTopicPassesADrainOnASlowPath(megabits: Double, roundTripMs: Int) {
+    var path = draining(PathModel(megabits: megabits, roundTripMs: roundTripMs))
+    path.run(seconds: 20)
+    let result = path.run(seconds: 20)
+    #expect(result.lag <= 250 && result.use > 0.85)
+  }
+
   @Test func aLowerTargetShortensTheLag() {
     var path = draining(PathModel(megabits: 100, roundTripMs: 75, queueDelay: .milliseconds(20)))
     let result = path.run(seconds: 10)
