@@ -24,9 +24,8 @@ import Testing
         stage.world.advanceTime(by: .milliseconds(25))
         waitedMs += 25
       }
-      // The control connection comes first, then the stream's: about eight round trips in all.
       // On an older kernel, the attempt that replaces a stalled connection may wait a second for its SYN to be sent again.
-      let limitMs = max(1025 + 2 * roundTripMs, (isResentSoon ? 300 : 1000) + 8 * roundTripMs)
+      let limitMs = max(1025 + 2 * roundTripMs, isResentSoon ? 0 : 1000 + 5 * roundTripMs)
       #expect(waitedMs > 0 && waitedMs <= limitMs, "\(waitedMs) ms after a cut of \(cutMs) ms")
     }
     #expect(stage.violation == nil)

@@ -116,6 +116,7 @@ final class Link: @unchecked Sendable {
     await eventLoop.perform { [self] in
       heartbeat?.cancel()
       heartbeat = nil
+      onEachLoop { $0.forgetBrokers() }
       perform(state.stop())
     }
   }
@@ -336,6 +337,10 @@ final class Link: @unchecked Sendable {
       }
       shared.withLockedValue { if $0.endpoint?.target != endpoint.target { $0.endpoint = endpoint } }
       var options = (shared.withLockedValue { $0.endpoint } ?? endpoint).options
+      if state.preparesStreams {
+        let lifetime: TimeAmount = .seconds(1) + .nanoseconds(3 * state.pathRoundTrip.nanoseconds)
+        onEachLoop { [options] in $0.prepare(options: options, lifetime: lifetime) }
+      }
       options.shouldHandshake = { [self] in
         guard state.accepted(attempt: attempt) else { return false }
         scheduleOverlappingAttempt()
@@ -455,6 +460,8 @@ final class Link: @unchecked Sendable {
     connection.onPong = { [weak self] echoed, clockMs in
       self?.state.answered(
         number: echoed.map { UInt64(bitPattern: $0) }, remoteClockMs: clockMs, now: .now())
+      // Streams that open now size their first flight by this round trip.
+      self?.publish()
     }
     logger.info("link established", metadata: ["address": "\(connection.address)"])
     perform(actions)

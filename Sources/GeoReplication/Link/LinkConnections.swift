@@ -6,7 +6,7 @@ import Transport
 /// A link's connections on one event loop: one to each of the remote's brokers that own topics of that loop.
 ///
 /// Confined to `eventLoop`. A topic's stream never leaves the topic's loop, and the loops stripe the link. A connection is made
-/// only when a stream asks for it, with one attempt at a time for each broker, and is closed when the broker stops answering.
+/// when a stream asks for it, with one attempt at a time for each broker, and is closed when the broker stops answering.
 final class LinkConnections: @unchecked Sendable {
   /// A connection that is open or being made.
   private final class PooledConnection: @unchecked Sendable {
@@ -29,9 +29,13 @@ final class LinkConnections: @unchecked Sendable {
   private var lastWaiter: UInt64 = 0
   /// The brokers that streams have been connected to, and that have not failed on their own since.
   private var reached: Set<ServiceAddress> = []
+  /// The brokers that were in use when the pool last had a connection.
+  private var recent: [ServiceAddress] = []
+  private let spares: SpareConnections
 
   init(eventLoop: any EventLoop, configuration: ReplicationConfiguration, logger: Logger) {
     (self.eventLoop, self.configuration, self.logger) = (eventLoop, configuration, logger)
+    spares = SpareConnections(eventLoop: eventLoop, logger: logger)
   }
 
   /// The connection to the broker at `address`, made if there is none.
@@ -63,7 +67,9 @@ final class LinkConnections: @unchecked Sendable {
     }
     guard pending == nil else { return promise.futureResult }
     pool[address] = pooled
-    if let next = failures[address]?.nextAttempt, next > .now() {
+    if let spare = spares.take(to: address) {
+      adopt(spare, as: pooled, address)
+    } else if let next = failures[address]?.nextAttempt, next > .now() {
       eventLoop.scheduleTask(deadline: next) { self.connect(pooled, address, options) }
     } else {
       connect(pooled, address, options)
@@ -73,19 +79,34 @@ final class LinkConnections: @unchecked Sendable {
 
   func hasReached(_ address: ServiceAddress) -> Bool { reached.contains(address) }
 
-  /// The region has another address.
-  func forgetBrokers() { reached = [] }
+  /// The region has another address, or the link has stopped.
+  func forgetBrokers() {
+    (reached, recent) = ([], [])
+    spares.discardAll()
+  }
+
+  /// Begins to connect to the brokers that streams are likely to ask for once the link is up.
+  func prepare(options: ConnectionOptions, lifetime: TimeAmount) {
+    for address in recent { spares.prepare(to: address, options: options, lifetime: lifetime) }
+  }
 
   private func connect(_ pooled: PooledConnection, _ address: ServiceAddress, _ options: ConnectionOptions) {
     guard pooled.waiters != nil else { return }
     var options = options
     options.shouldHandshake = { pooled.waiters != nil }
-    PulsarConnection.connect(to: address, options: options, on: eventLoop, logger: logger).whenComplete { result in
+    adopt(PulsarConnection.connect(to: address, options: options, on: eventLoop, logger: logger), as: pooled, address)
+  }
+
+  private func adopt(
+    _ attempt: EventLoopFuture<PulsarConnection>, as pooled: PooledConnection, _ address: ServiceAddress
+  ) {
+    attempt.whenComplete { result in
       switch result {
       case .success(let connection):
         guard pooled.waiters != nil else { return connection.close(.connection("connection is no longer needed")) }
         pooled.open = (connection, ConnectionWatch(timeout: self.configuration.heartbeatTimeout, now: .now()))
         self.reached.insert(address)
+        if !self.recent.contains(address) { self.recent.append(address) }
         self.failures[address] = nil
         connection.onPong = { [weak pooled] number, _ in pooled?.open?.watch.answered(number, now: .now()) }
         connection.closeFuture.whenComplete { _ in if self.pool[address] === pooled { self.pool[address] = nil } }
@@ -118,6 +139,7 @@ final class LinkConnections: @unchecked Sendable {
     eventLoop.assertInEventLoop()
     let (now, nowMs) = (NIODeadline.now(), WallClock.nowMs())
     var lastProgress = NIODeadline.distantPast
+    if !pool.isEmpty { recent.removeAll { pool[$0] == nil } }
     for (address, pooled) in pool {
       guard let connection = pooled.open?.connection, connection.isActive else { continue }
       lastProgress = max(lastProgress, connection.lastProgress)

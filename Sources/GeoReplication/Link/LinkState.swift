@@ -84,7 +84,10 @@ public struct LinkState: Sendable {
   /// The shortest round trip of late.
   public var shortestRoundTrip: TimeAmount? { minimumRoundTrip.value.map { .nanoseconds($0) } }
 
-  /// How long an attempt goes on alone. Entries flow about seven round trips after an attempt that finds the path open: on a
+  /// Whether the streams' connections are made alongside a new attempt. Not while the remote is slow to answer one.
+  var preparesStreams: Bool { pathRoundTrip >= .milliseconds(50) && accepted.isEmpty }
+
+  /// How long an attempt goes on alone. Entries flow within seven round trips after an attempt that finds the path open: on a
   /// long path the next one comes sooner.
   public var patience: TimeAmount {
     .milliseconds(max(250, 1000 - 7 * pathRoundTrip.nanoseconds / 1_000_000))

@@ -1,7 +1,8 @@
 import TestSupport
 import EventLoops
-import GeoReplication
 import Testing
+
+@testable import GeoReplication
 
 @Suite(.oneCore) struct LinkStateTests {
   private let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
@@ -66,6 +67,19 @@ import Testing
   }
 
   /// One that began while nothing passed may hang for long after the path is back.
+  @Test(arguments: [2, 300])
+  func streamsArePreparedOnLongPathsUnlessTheRemoteIsSlowToAnswer(roundTripMs: Int64) {
+    var state = LinkState(heartbeatTimeout: .seconds(5))
+    _ = state.start(now: start)
+    _ = state.connected(attempt: 1, now: start, nowMs: 1000)
+    state.answered(number: nil, remoteClockMs: nil, now: start + .milliseconds(roundTripMs))
+    _ = state.failed(attempt: 1, reason: "reset")
+    _ = state.retry(now: start + .seconds(1))
+    #expect(state.preparesStreams == (roundTripMs == 300))
+    let goesOn = state.accepted(attempt: 2)
+    #expect(goesOn && !state.preparesStreams)
+  }
+
   @Test func attemptsThatHangAreOvertaken() {
     var state = up()
     state.answered(number: 100, remoteClockMs: nil, now: start + .milliseconds(75))
