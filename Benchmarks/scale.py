@@ -18,6 +18,7 @@ import scale_connections
 import scale_console
 import scale_costs
 import scale_delayed
+import scale_failover
 import scale_outage
 import scale_takeover
 import scale_topics
@@ -40,6 +41,9 @@ PARTS = {
     "connections-kinds": Part(10_000, scale_connections.kinds),
     "outage": Part(100_000, scale_outage.measure),
     "takeover": Part(10_000, scale_takeover.measure),
+    "failover": Part(100_000, scale_failover.embedded),
+    "failover-etcd": Part(100_000, scale_failover.etcd),
+    "topics-then-failover": Part(100_000, scale_failover.after_topics),
     "delayed": Part(10_000_000, scale_delayed.measure),
 }
 

@@ -2,6 +2,7 @@
 
 import itertools
 import time
+from collections.abc import Callable
 
 from scale_load import Publisher, Rejected, Session, read_first_messages
 from scale_regions import Broker, Region, command, cpu_cores, join
@@ -21,7 +22,8 @@ def etcd(run: Run) -> None:
     measure(run, brokers=1)
 
 
-def measure(run: Run, brokers: int | None) -> None:
+def measure(run: Run, brokers: int | None, then: Callable[[Region, Region], None] | None = None) -> None:
+    """`then` gets the filled regions at the end."""
     with Region(run, "us", brokers) as us, Region(run, "eu", brokers) as eu:
         us.start()
         eu.start()
@@ -50,6 +52,8 @@ def measure(run: Run, brokers: int | None) -> None:
         # The restart published one more message.
         run.note("backlog in the origin's metrics, messages", origin.metric("pulsar_broker_msg_backlog"))
         run.note("CPU usage of the origin after the restart, cores", cpu_cores(us.servers, min(5, count / 500)))
+        if then:
+            then(us, eu)
 
 
 def cpu_seconds(*regions: Region) -> float:
