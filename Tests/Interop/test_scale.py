@@ -45,6 +45,11 @@ def test_replicated_topics_are_read_remotely_and_serve_after_a_restart(scale):
     assert "restart after SIGKILL to first receipt, s" in found
 
 
+def test_a_namespace_fails_over_and_its_divergence_is_counted(scale):
+    # The part fails if the divergence lacks a message.
+    assert "delivery of the divergence, s" in figures(scale, "failover", 30)
+
+
 @needs_etcd
 def test_every_topic_serves_after_a_takeover(scale):
     found = figures(scale, "takeover", 30, "--set=metadataStoreSessionTimeoutMillis=3000")
