@@ -204,17 +204,26 @@ final class Link: @unchecked Sendable {
   /// Topics that are to be loaded again. What waits in them ages, and does not grow. Those that policies do not replicate
   /// to the remote any more are owed nothing.
   func absentTopics(now: NIODeadline) -> [ReplicatorSample] {
-    shared.withLockedValue { shared in
+    census(now: now) {}.absent
+  }
+
+  /// The running replicators, the absent topics and the result of `body`, all at one moment. A topic that is being loaded or
+  /// parked leaves one of them only after it has entered another, so none is missed.
+  func census<Rest>(now: NIODeadline, _ body: () -> Rest)
+    -> (replicators: [Replicator], absent: [ReplicatorSample], rest: Rest)
+  {
+    let (replicators, topics, rest) = shared.withLockedValue { shared in
       shared.absent = shared.absent.filter { isReplicated($0.key) }
-      return shared.absent
+      return (Array(shared.replicators.values), shared.absent, body())
     }
-    .map { topic, left in
+    let absent: [ReplicatorSample] = topics.map { topic, left in
       var lag = left.lag
       if let messages = lag?.messages, messages > 0 {
         lag?.seconds += Double(max(0, (now - left.at).nanoseconds)) / 1e9
       }
       return ReplicatorSample(absent: topic, lag: lag)
     }
+    return (replicators, absent, rest)
   }
 
   func forgetAbsent(_ topic: TopicName) { shared.withLockedValue { $0.absent[topic] = nil } }
