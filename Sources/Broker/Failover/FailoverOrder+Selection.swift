@@ -121,16 +121,6 @@ extension FailoverOrder {
     }
   }
 
-  /// A parked topic is as good as settled for an order that does not concern the regions that it waits for.
-  private func isReady(_ profile: IdleProfile, _ home: NamespaceHome) -> Bool {
-    guard !profile.parked.isEmpty else { return profile.isReadyForFailover }
-    switch self {
-    case .settle: return profile.isReadyExceptParked && home.transition.flatMap { profile.parked[$0.to] } == nil
-    case .facts(let target): return profile.isReadyExceptParked && profile.parked[target] == nil
-    case .discard, .cuts, .divergence: return false
-    }
-  }
-
   /// Lists the subscriptions only if the target has a copy of each, or of none.
   private func settledFacts(of name: TopicName, to target: String, by broker: Broker) -> FailoverFacts.Topic {
     var facts: FailoverFacts.Topic = FailoverFacts.Topic(name: name.description)
