@@ -168,6 +168,25 @@ struct TopicRecordTests {
     try await next.close()
   }
 
+  @Test("gives the next owner a higher epoch, even if a creation lost its answer and the claim after it failed")
+  func creationThenFailedClaim() async throws {
+    let attempts = NIOLockedValueBox(0)
+    let former = try await TopicLog.open(
+      name: "public/default/persistent/t", firstCursor: "c", provider: ledgers, metadata: metadata,
+      configuration: TopicLogConfiguration(), cache: EntryCacheBudget(limit: 1 << 20), on: testLoops.next(),
+      logger: quiet,
+      confirmRight: { [metadata] in
+        let attempt = attempts.withLockedValue { exchange(&$0, with: $0 + 1) }
+        metadata.state.withLockedValue {
+          ($0.putsWhoseAnswerIsLost, $0.putsThatFail) = (attempt == 0 ? 1 : 0, attempt == 1 ? 1 : 0)
+        }
+      })
+    let next = try await TopicLog.fake(ledgers, metadata)
+    let epoch = try await former.on { former.record.epoch }
+    #expect(try await next.on { next.record.epoch } > epoch)
+    try await next.close()
+  }
+
   @Test("requires a feature while a cursor is in the compacted view")
   func viewTransfer() async throws {
     let former = try await TopicLog.fake(ledgers, metadata)

@@ -158,12 +158,11 @@ final class TopicRecordStore: @unchecked Sendable {
         let claim: MetadataTransaction.Write = .init(
           key: log.keys.topic, value: try record.encoded(), expected: present.map { .exactly($0.version) } ?? .absent)
         recordVersion = try await log.metadata.commit(MetadataTransaction([claim] + (mark.map { [$0] } ?? [])))[0]
-      } catch MetadataError.versionMismatch {
-        guard let now = try await log.metadata.get(log.keys.topic), try decode(now).owner == owner else { continue }
-        // Our own claim, whose answer was lost.
-        recordVersion = now.version
-      } catch MetadataError.storage {
-        guard let now = try await log.metadata.get(log.keys.topic), try decode(now).owner == owner else { continue }
+      } catch MetadataError.versionMismatch, MetadataError.storage {
+        guard let now = try await log.metadata.get(log.keys.topic) else { continue }
+        // Our own claim, whose answer was lost. With a lower epoch, it is only the record that `create` left.
+        let stored: TopicRecord = try decode(now)
+        guard stored.owner == owner, stored.epoch == record.epoch else { continue }
         recordVersion = now.version
       }
       epoch = record.epoch
