@@ -99,6 +99,7 @@ figures-cluster: build ## Measure a multi-process region (ten minutes)
 	@$(MEASURE) Benchmarks/cluster.py
 
 scale: build ## Measure a million topics, 150,000 connections, a takeover and delayed messages (hours; SCALE=--help lists the options)
+	@scripts/setup.sh strace valgrind
 	@scripts/venv.sh
 	@swift build --product Simulator
 	@$(MEASURE) Benchmarks/scale.py $(SCALE)
