@@ -38,6 +38,30 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true]) func aMissedDeletionIsFoundAndHidesNoLaterRecord(isRecreated: Bool) throws {
+    try run { a, b, stage in
+      // These fill the first page. The cluster's record is the newest of all.
+      for index in 0..<1000 { try await b.put("/admin/other/\(index)", []) }
+      let writer = try await PolicyStore.open(metadata: b, localCluster: "us", logger: stage.logger("b"))
+      try await writer.createCluster(
+        "eu", ClusterData(serviceUrl: "http://eu:8080", brokerServiceUrl: "pulsar://eu:6650"))
+      let record = try await b.require("/admin/clusters/eu")
+      let follower = try await PolicyStore.open(metadata: a, localCluster: "us", logger: stage.logger("a"))
+      #expect(follower.clusters() == ["eu"])
+      a.isCut = true
+      try await b.delete(record.key)
+      if isRecreated {
+        a.afterNextPage = {
+          try await b.put(record.key, record.value)
+          try await b.put("/admin/other/last", [])
+        }
+      }
+      a.isCut = false
+      try await pause(for: .seconds(10))
+      #expect(follower.clusters() == (isRecreated ? ["eu"] : []))
+    }
+  }
+
   @Test func aChangeThatCouldNotBeReadIsReadLater() throws {
     try run { a, b, stage in
       let follower = try await PolicyStore.open(metadata: a, localCluster: "us", logger: stage.logger("a"))

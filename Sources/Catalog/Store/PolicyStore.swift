@@ -330,7 +330,7 @@ public final class PolicyStore: Sendable {
         let records = try await metadata.list(prefix: PolicyKey.root)
         forgetVersionsIfRestored()
         for record in records { absorb(record) }
-        forgetAllBut(records)
+        try await forgetAllBut(records)
         return events
       } catch MetadataError.closed {
         return nil
@@ -455,20 +455,34 @@ public final class PolicyStore: Sendable {
     for observer in observers { observer.yield(key.change) }
   }
 
-  private func forgetAllBut(_ records: [MetadataRecord]) {
-    let keys = Set(records.compactMap { PolicyKey(path: $0.key) })
-    let newest = records.map(\.version).max() ?? MetadataVersion(rawValue: 0)
-    var known: [PolicyKey] = state.withLockedValue { state in
-      state.clusters.present.map { PolicyKey.cluster($0.key) } + state.tenants.present.map { .tenant($0.key) }
-        + state.namespaces.present.map { .namespace($0.key) }
-        + state.topicPolicies.present.map { .topicPolicies($0.key) }
-        + state.partitionedTopics.present.map { .partitionedTopic($0.key) }
+  /// The pages of a list are not one snapshot, so each key that it lacks is read again: it may have been re-created meanwhile.
+  private func forgetAllBut(_ records: [MetadataRecord]) async throws {
+    let listed: Set<PolicyKey> = Set(records.compactMap { PolicyKey(path: $0.key) })
+    let newest: MetadataVersion = records.map(\.version).max() ?? MetadataVersion(rawValue: 0)
+    let missing: [(key: PolicyKey, version: MetadataVersion)] = cachedVersions().filter { !listed.contains($0.key) }
+    for (key, version) in missing.sorted(by: { $0.key.path < $1.key.path }) {
+      if let record = try await metadata.get(key.path) {
+        absorb(record)
+      } else {
+        // Both versions were given before this read, so a later record has a higher one.
+        remove(key, version: max(version, newest))
+      }
     }
-    known += state.withLockedValue { $0.linkLimits.present }.map { PolicyKey.linkBandwidth($0.key) }
-    known += state.withLockedValue { $0.residencyRules.present }.map { PolicyKey.enforcedResidency(tenant: $0.key) }
-    known += state.withLockedValue { $0.pauses.present }.map { PolicyKey.pauses(source: $0.key) }
-    known += state.withLockedValue { $0.canaries.present }.map { PolicyKey.canaries(source: $0.key) }
-    known += state.withLockedValue { $0.witnesses.present }.map { PolicyKey.witness($0.key) }
-    for key in known where !keys.contains(key) { remove(key, version: newest) }
+  }
+
+  private func cachedVersions() -> [(key: PolicyKey, version: MetadataVersion)] {
+    state.withLockedValue { state in
+      var all: [(key: PolicyKey, version: MetadataVersion)] = state.clusters.versions(as: PolicyKey.cluster)
+      all += state.linkLimits.versions(as: PolicyKey.linkBandwidth)
+      all += state.tenants.versions(as: PolicyKey.tenant)
+      all += state.residencyRules.versions(as: PolicyKey.enforcedResidency)
+      all += state.namespaces.versions(as: PolicyKey.namespace)
+      all += state.topicPolicies.versions(as: PolicyKey.topicPolicies)
+      all += state.partitionedTopics.versions(as: PolicyKey.partitionedTopic)
+      all += state.pauses.versions(as: PolicyKey.pauses)
+      all += state.canaries.versions(as: PolicyKey.canaries)
+      all += state.witnesses.versions(as: PolicyKey.witness)
+      return all
+    }
   }
 }

@@ -20,6 +20,11 @@ struct VersionedMap<Key: Hashable & Sendable, Value: Equatable & Sendable>: Send
     slots.compactMap { key, slot in slot.value.map { (key, $0) } }
   }
 
+  /// The version of each present key, in no particular order.
+  func versions<Name>(as name: (Key) -> Name) -> [(key: Name, version: MetadataVersion)] {
+    slots.compactMap { key, slot in slot.value == nil ? nil : (name(key), slot.version) }
+  }
+
   /// The store was set back to an older state: whatever is read from now on is news.
   mutating func forgetVersions() {
     slots = slots.filter { $0.value.value != nil }.mapValues {

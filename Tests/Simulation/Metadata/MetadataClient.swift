@@ -10,6 +10,8 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   var failures = 0
   /// While it does, every `put` fails without effect. Reads and leases still work.
   var refusesWrites: Bool = false
+  /// Runs once, between the next page of a list and its answer.
+  var afterNextPage: (@Sendable () async throws -> Void)?
   /// Requests so far.
   private(set) var calls = 0
   private let server: MetadataServer
@@ -82,7 +84,9 @@ final class MetadataClient: MetadataStore, @unchecked Sendable {
   }
 
   func list(prefix: String, after: String?, limit: Int) async throws -> [MetadataRecord] {
-    try await call { $0.list(prefix: prefix, after: after, limit: limit) }
+    let page = try await call { $0.list(prefix: prefix, after: after, limit: limit) }
+    if let action = afterNextPage.take() { try await action() }
+    return page
   }
 
   func keys(prefix: String, after: String?, limit: Int) async throws -> [String] {
