@@ -72,7 +72,9 @@ struct EtcdChange: Sendable {
             write.receive(.sessionEnded)
             continue
           case .refused where error.isFull: throw error
-          case .refused where parts.count > 1 && !write.isUncertain: throw error
+          case .refused where parts.count > 1 && !write.isUncertain:
+            session.give(slot)
+            throw error
           case .refused: throw error.metadataError
           }
         }

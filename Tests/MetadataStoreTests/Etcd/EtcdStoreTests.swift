@@ -62,6 +62,25 @@ import Transport
     }
   }
 
+  @Test func rejectedTransactionsLeaveNoMarkersBehind() async throws {
+    try await EtcdServer.with(flags: ["--max-txn-ops", "2"]) { server in
+      try await closing(try await open([server.port])) { store in
+        let transaction = MetadataTransaction(["/a", "/b"].map { .init(key: $0, value: [], expected: .any) })
+        for _ in 0..<5 {
+          await #expect(throws: MetadataError.self) { try await store.commit(transaction) }
+          try await store.put("/c", [])
+        }
+        let configuration = EtcdConfiguration(endpoints: [.init(host: "127.0.0.1", port: server.port)])
+        let prefix = EtcdKeys(root: configuration.root).sessions
+        var markers = EtcdRangeRequest()
+        (markers.key, markers.rangeEnd) = (Data(prefix), Data(prefix + [255]))
+        let client = try EtcdClient(configuration)
+        #expect(try await client.call(.range, markers).kvs.count == 1)
+        await client.close()
+      }
+    }
+  }
+
   @Test func sharedTransactionsAreMadeOnceWhenAnswersAreLost() async throws {
     try await EtcdServer.with { server in
       let relay = try await TCPRelay.start(to: server.port)
