@@ -344,7 +344,11 @@ final class Link: @unchecked Sendable {
       guard state.isCurrent(attempt: attempt) else {
         return eventLoop.makeFailedFuture(LinkError("cluster address changed while connecting"))
       }
-      shared.withLockedValue { if $0.endpoint?.target != endpoint.target { $0.endpoint = endpoint } }
+      if shared.withLockedValue({ $0.endpoint?.target }) != endpoint.target {
+        shared.withLockedValue { $0.endpoint = endpoint }
+        // `recordChanged` misses a record that this attempt read first, and trust that is not in the record.
+        onEachLoop { $0.forgetBrokers() }
+      }
       var options = (shared.withLockedValue { $0.endpoint } ?? endpoint).options
       if state.preparesStreams {
         let lifetime: TimeAmount = .seconds(1) + .nanoseconds(3 * state.pathRoundTrip.nanoseconds)

@@ -79,7 +79,7 @@ final class LinkConnections: @unchecked Sendable {
 
   func hasReached(_ address: ServiceAddress) -> Bool { reached.contains(address) }
 
-  /// The region has another address, or the link has stopped.
+  /// The region has another address or other credentials, or the link has stopped.
   func forgetBrokers() {
     (reached, recent) = ([], [])
     spares.discardAll()
