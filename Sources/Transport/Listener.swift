@@ -25,7 +25,9 @@ public final class Listener: @unchecked Sendable {
   /// Nil in a simulated network.
   private let socket: Socket?
   private let eventLoop: any EventLoop
-  private let group: any EventLoopGroup
+  /// Connections take their own turns: the group's turn also moves for each task, which can put them all on one loop.
+  private let loops: [any EventLoop]
+  private var nextLoop: Int
   private let tls: TLSContext?
   private let options: Connection.Options
   private let makeOwner: OwnerMaker
@@ -43,10 +45,12 @@ public final class Listener: @unchecked Sendable {
     owner: @escaping OwnerMaker
   ) {
     self.socket = socket
-    self.group = group
     self.tls = tls
     self.options = options
-    eventLoop = group.next()
+    let eventLoop: any EventLoop = group.next()
+    self.eventLoop = eventLoop
+    loops = Array(group.makeIterator())
+    nextLoop = loops.firstIndex { $0 === eventLoop } ?? 0
     reception = options.arrivals.map(Reception.init)
     makeOwner = { [reception] in reception?.receive($0) == false ? nil : owner($0) }
     localAddress = address
@@ -161,7 +165,8 @@ public final class Listener: @unchecked Sendable {
   private func start(_ socket: Socket, _ remote: SocketAddress?) {
     if tls != nil || options.startsTLS, reception?.allowsHandshake(of: remote) == false { return socket.close() }
     socket.setConnectionOptions(remote ?? localAddress)
-    let loop = group.next()
+    let loop: any EventLoop = loops[nextLoop]
+    nextLoop = (nextLoop + 1) % loops.count
     var options = options
     options.handshakeBudget = handshakeBudgets[loop.id] ?? HandshakeBudget(on: loop)
     handshakeBudgets[loop.id] = options.handshakeBudget

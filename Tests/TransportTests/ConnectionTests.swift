@@ -226,6 +226,22 @@ private struct Line {
     try await listener.close().get()
   }
 
+  @Test func connectionsAreSpreadWhoeverElseAsksForLoops() async throws {
+    let own = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+    let loops = NIOLockedValueBox<[Int]>([])
+    let listener = try await Listener.bind(host: "127.0.0.1", port: 0, group: own) { connection in
+      loops.withLockedValue { $0.append(connection.eventLoop.id) }
+      return Recorder()
+    }
+    for count in 1...4 {
+      _ = try await Connection.connect(host: "127.0.0.1", port: listener.port, on: own.next()) { _ in Recorder() }.get()
+      await eventually { loops.withLockedValue { $0.count } == count }
+    }
+    try await own.shutdownGracefully()
+    let ids = loops.withLockedValue { $0 }
+    #expect(zip(ids, ids.dropFirst()).map { $0 != $1 } == [true, true, true])
+  }
+
   /// Every end of a loop closes what lives on it, and tells.
   @Test func theEndOfALoopClosesItsConnections() async throws {
     let own = MultiThreadedEventLoopGroup(numberOfThreads: 1)
