@@ -22,7 +22,7 @@ package final class TopicProvider: Sendable {
   private let indexer: IdleIndexer
   private let policyUpdater: PolicyUpdater
   private let loadQueue: TopicLoadQueue
-  private let topicNumber: ManagedAtomic<Int> = ManagedAtomic(0)
+  private let loopTurns: NIOLockedValueBox<LoopTurns> = NIOLockedValueBox(LoopTurns())
   private let observer: NIOLockedValueBox<Observer> = NIOLockedValueBox(Observer())
 
   init(
@@ -49,9 +49,9 @@ package final class TopicProvider: Sendable {
   }
 
   /// The topic, loaded if it is not. `isReplicator` lets another region's entries create it whatever the rules for
-  /// clients are.
+  /// clients are. `near` is the loop that the topic should be loaded on if the spread of topics allows it.
   func topic(
-    _ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false
+    _ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false, near: (any EventLoop)? = nil
   ) async throws -> LoadedTopic {
     try resolver.requireNotBeingDeleted(name)
     if let loaded = directory.loaded(name) { return loaded }
@@ -59,16 +59,18 @@ package final class TopicProvider: Sendable {
     try await context.ownership?.acquire(name)
     return try await directory.get(name) { [self] in
       try await counters.counting(\.topicLoads) {
-        try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+        try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
       }
     }
   }
 
   /// The topic that a producer or consumer asks for. A client of this region has priority over all other loads. A replicator
   /// has none, because another region reopens all its streams at once after a takeover.
-  func sessionTopic(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false) async throws -> LoadedTopic {
+  func sessionTopic(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool = false, near: (any EventLoop)? = nil)
+    async throws -> LoadedTopic
+  {
     guard !isReplicator, !directory.isLoaded(name) else {
-      return try await topic(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      return try await topic(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
     }
     return try await loadQueue.prioritizing(name) { try await topic(name, createIfMissing: createIfMissing) }
   }
@@ -113,9 +115,12 @@ package final class TopicProvider: Sendable {
   }
 
   /// Loads a topic, and takes it out of the index of unloaded topics. A load that fails may have changed what is stored.
-  func loadIndexed(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+  func loadIndexed(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool, near: (any EventLoop)? = nil)
+    async throws -> LoadedTopic
+  {
     do {
-      let loaded: LoadedTopic = try await load(name, createIfMissing: createIfMissing, isReplicator: isReplicator)
+      let loaded: LoadedTopic = try await load(
+        name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
       idleTopics.forget(name)
       return loaded
     } catch {
@@ -129,12 +134,15 @@ package final class TopicProvider: Sendable {
   }
 
   /// Topics take turns among themselves: the group's own turn also moves for each task and connection, and skips loops in step.
-  private func nextTopicLoop() -> any EventLoop {
+  private func nextTopicLoop(near: (any EventLoop)?) -> any EventLoop {
     let loops = Array(context.group.makeIterator())
-    return loops[topicNumber.wrappingIncrementThenLoad(ordering: .relaxed) % loops.count]
+    let preferred: Int? = loops.firstIndex { $0 === near }
+    return loops[loopTurns.withLockedValue { $0.next(of: loops.count, preferring: preferred) }]
   }
 
-  private func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool) async throws -> LoadedTopic {
+  private func load(_ name: TopicName, createIfMissing: Bool, isReplicator: Bool, near: (any EventLoop)?) async throws
+    -> LoadedTopic
+  {
     let ticket: LoadSchedule.Ticket? = name.isPersistent ? try await loadQueue.enter(name) : nil
     defer { if let ticket { loadQueue.leave(ticket) } }
     let revision = resolver.policyRevision
@@ -145,7 +153,8 @@ package final class TopicProvider: Sendable {
     let record = try await catalog.requireExistence(
       name, namespace, createIfMissing: createIfMissing, isReplicator: isReplicator)
     let effective = try await resolver.effectivePolicies(name, namespace)
-    let loop = nextTopicLoop()
+    // Partitions exist to use several cores, so consecutive ones never share a loop.
+    let loop: any EventLoop = nextTopicLoop(near: name.partition == nil ? near : nil)
     guard name.isPersistent else {
       let topic = NonPersistentTopic(
         name: name, policies: effective, configuration: context.configuration, schemas: context.schemas,

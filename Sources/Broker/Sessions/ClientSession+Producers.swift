@@ -70,8 +70,10 @@ extension ClientSession {
         try await self.broker.creator.preparePartitions(
           of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
+      // A stream shares a loop with its topic, as it does in its origin. That saves each entry a change of threads.
       let topic = try await self.broker.topics.sessionTopic(
-        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator)
+        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator,
+        near: spec.stream == nil ? nil : self.eventLoop)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion {
         try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)

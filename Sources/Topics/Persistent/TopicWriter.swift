@@ -18,6 +18,9 @@ struct TopicWriter: Sendable {
     init(_ progress: ProgressTracker) { self.progress = progress }
   }
 
+  /// Up to this size, a replicated run is passed on before it is confirmed. A larger one would keep its receipt waiting.
+  private static let smallRunBytes: Int = 16 << 10
+
   private let topic: Topic
 
   init(_ topic: Topic) { self.topic = topic }
@@ -284,6 +287,9 @@ struct TopicWriter: Sendable {
       entries: part.count, through: position(part.endIndex - 1), counters: last.counters)
     count(sum, of: producer)
     defer { finishRecovery() }
+    if Int(sum.bytes) <= Self.smallRunBytes, producer.kind != .client || !topic.policies.plan.remoteClusters.isEmpty {
+      producer.port.yieldToReaders()
+    }
 
     if case .stream(let key, _) = producer.kind {
       // A stream's entries are a chain: the last one stands for all.

@@ -19,6 +19,7 @@ package final class SessionPort: @unchecked Sendable {
   let probe: @Sendable () async -> Bool
   private var pending: [PublishReply] = []
   private var isFlushScheduled = false
+  private var isYielding: Bool = false
   /// Whether the connection is gone.
   private(set) var isEnded = false
 
@@ -44,6 +45,25 @@ package final class SessionPort: @unchecked Sendable {
   package func send(_ reply: PublishReply) {
     eventLoop.assertInEventLoop()
     if !mergeIntoLast(reply) { pending.append(reply) }
+    switch reply.outcome {
+    case .receipts, .watermark: if !isYielding { scheduleFlush() }
+    default: scheduleFlush()
+    }
+  }
+
+  /// Puts the next receipts behind the cached reads that their append starts, so that the entries are sent first. The
+  /// receipts still leave in this turn.
+  func yieldToReaders() {
+    eventLoop.assertInEventLoop()
+    guard !isYielding, !isFlushScheduled else { return }
+    isYielding = true
+    eventLoop.execute {
+      self.isYielding = false
+      if !self.pending.isEmpty { self.scheduleFlush() }
+    }
+  }
+
+  private func scheduleFlush() {
     guard !isFlushScheduled else { return }
     isFlushScheduled = true
     // Runs when everything that this turn of the loop confirms has been queued.
