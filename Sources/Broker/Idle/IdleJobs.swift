@@ -17,6 +17,7 @@ final class IdleJobs: Sendable {
   private let topics: TopicProvider
   private let inactiveDeleter: InactiveTopicDeleter
   private let unloader: TopicUnloader
+  private let drains: NIOLockedValueBox<DrainWindow> = NIOLockedValueBox(DrainWindow())
 
   init(
     context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, replication: ReplicationAccess,
@@ -33,6 +34,7 @@ final class IdleJobs: Sendable {
       tasks.addTask { await self.indexer.keepListing() }
       tasks.addTask { await self.indexer.keepWritingPages() }
       tasks.addTask { await self.unloader.keepUnloading() }
+      tasks.addTask { await self.keepWatchingDrains() }
       tasks.addTask { await self.keepDoing(.examine, width: 32, ceiling: 128) { await self.indexer.examine($0) } }
       tasks.addTask { await self.keepDoing(.replicate, width: 128, ceiling: 128) { await self.loadForReplication($0) } }
       tasks.addTask { await self.keepDoing(.visit, width: 16, ceiling: 64) { await self.visit($0, including: []) } }
@@ -71,7 +73,9 @@ final class IdleJobs: Sendable {
           var next: TopicName?
           if slots.withLockedValue({ $0.hasRoom(now: .now()) }) {
             next = queue.next(
-              admits: { namespace in slots.withLockedValue { $0.admits(namespace) } },
+              admits: { namespace in
+                slots.withLockedValue { $0.admits(namespace) } && (job != .replicate || hasRoomToDrain(in: namespace))
+              },
               take: {
                 idleTopics.takeDue(job, in: $0, shard: $1, nowMs: nowMs, retryMs: nowMs + Self.retryMs, down: postponed)
               })
@@ -89,8 +93,14 @@ final class IdleJobs: Sendable {
           guard !Task.isCancelled else { return }
           started += 1
           let ticket: Int = slots.withLockedValue { $0.begin(in: name.namespace, now: .now()) }
+          // A topic whose lag is unknown takes no place, so that the lag is known soon.
+          let isDrain: Bool =
+            job == .replicate
+            && idleTopics[name].map { !$0.profile.parked.isEmpty && !$0.profile.hasUnknownLag } == true
+          if isDrain { drains.withLockedValue { $0.beginLoading(name, now: .now()) } }
           tasks.addTask {
             if self.claim(name, for: job) { await body(name) }
+            if isDrain { self.drains.withLockedValue { $0.endLoading(name) } }
             slots.withLockedValue { $0.end(ticket) }
             ends.signal()
           }
@@ -98,6 +108,32 @@ final class IdleJobs: Sendable {
         await pauseUnlessCancelled(for: .milliseconds(20))
         await idleTopics.changes.wait(since: seen, until: .now() + .seconds(1))
       }
+    }
+  }
+
+  private func hasRoomToDrain(in namespace: NamespaceName) -> Bool {
+    let limit: Int = context.configuration.maxLoadedTopics
+    return drains.withLockedValue { $0.admits(namespace, limit: limit) }
+  }
+
+  private func keepWatchingDrains() async {
+    while !Task.isCancelled {
+      let names: [TopicName] = drains.withLockedValue { $0.loaded }
+      var unsent: [TopicName: Int64] = [:]
+      var byLoop: [Int: [Topic]] = [:]
+      for name in names {
+        unsent[name] = 0
+        if case .persistent(let topic)? = directory.observed(name) {
+          byLoop[topic.eventLoop.id, default: []].append(topic)
+        }
+      }
+      for (_, group) in byLoop.sorted(by: { $0.key < $1.key }) {
+        for (name, entries) in await group[0].eventLoop.perform({ group.map { ($0.name, $0.unattendedBacklog) } }) {
+          unsent[name] = entries
+        }
+      }
+      drains.withLockedValue { $0.report(unsent, now: .now()) }
+      await pauseUnlessCancelled(for: .milliseconds(names.isEmpty ? 1000 : 250))
     }
   }
 

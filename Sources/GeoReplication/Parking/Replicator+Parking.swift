@@ -14,6 +14,10 @@ extension Replicator: ParkableReplicator {
       measuredAtMs: WallClock.nowMs())
   }
 
+  var sendableEntries: Int64 {
+    obstacle != nil || state.isStuck || state.refusals >= configuration.failuresUntilBlocked ? 0 : cursor.backlogEntries
+  }
+
   /// Only a loaded topic reports gaps and faults, and compares its log with that of Apache Pulsar.
   private func isWaiting(behind obstacle: ReplicationObstacle) -> Bool {
     guard state.stage != .notStarted, state.stage != .stopped, state.inFlightCount == 0, state.skipOrder == nil,

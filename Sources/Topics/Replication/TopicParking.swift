@@ -13,6 +13,8 @@ package protocol ParkableReplicator: AnyObject {
   var obstacle: ReplicationObstacle? { get }
   /// Nil unless the backlog is known, and the replicator can do nothing until the obstacle is gone.
   var parkedBacklog: ParkedBacklog? { get }
+  /// The entries that wait to be sent; 0 if an obstacle or a fault of the topic holds them back.
+  var sendableEntries: Int64 { get }
   /// Closes the stream that a pause leaves open, until the topic is used or the pause ends.
   func park()
 }
@@ -70,6 +72,12 @@ struct TopicParking {
 extension Topic {
   /// Whether a region lacks changes of replicated subscriptions. On the topic's loop.
   package func owesReports(to region: String) -> Bool { subscriptionSync.owesReports(to: region) }
+
+  /// The entries that the topic could send, if it has no clients that would keep it loaded anyway. On the topic's loop.
+  package var unattendedBacklog: Int64 {
+    guard idleSinceMs != nil else { return 0 }
+    return replicators.all.reduce(0) { $0 + (($1 as? any ParkableReplicator)?.sendableEntries ?? 0) }
+  }
 }
 
 extension EffectivePolicies {
