@@ -43,8 +43,9 @@ extension FailoverOrder {
     let local: String = broker.policies.localCluster
     let isUnaffected: Bool = needsNoUnloadedTopic(home, local: local)
     func isUnsettled(_ profile: IdleProfile) -> Bool {
-      !isUnaffected
-        && (!isReady(profile, home) || profile.replicas.contains { incarnations[$0.key] ?? $0.value != $0.value })
+      guard !isUnaffected else { return false }
+      let known: [String: UInt64] = profile.replicas.merging(profile.parked.compactMapValues(\.incarnation)) { $1 }
+      return !isReady(profile, home, local: local) || known.contains { incarnations[$0.key] ?? $0.value != $0.value }
     }
     func flaw(_ profile: IdleProfile) -> Flaw? {
       guard case .facts(let target) = self, !isUnaffected, home.isActive(local) else { return nil }
@@ -102,15 +103,22 @@ extension FailoverOrder {
     return (names, rest)
   }
 
-  /// A backlog for another region than the target does not hold up a failover.
-  private func isReady(_ profile: IdleProfile, _ home: NamespaceHome) -> Bool {
-    let target: String? =
-      switch self {
-      case .settle: home.transition?.to
-      case .facts(let target): target
-      case .discard, .cuts, .divergence: nil
-      }
-    return profile.isReadyForFailover || profile.isReadyExceptParked && target.map { profile.parked[$0] == nil } == true
+  /// A parked topic that the order would not change counts as ready. Loading it would not settle it, so with more of them
+  /// than a broker keeps loaded, the order would never end.
+  private func isReady(_ profile: IdleProfile, _ home: NamespaceHome, local: String) -> Bool {
+    guard !profile.isReadyForFailover else { return true }
+    guard profile.isReadyExceptParked else { return false }
+    func isDone(with target: String) -> Bool {
+      guard let wait: IdleParking.Wait = profile.parked[target] else { return true }
+      // Only a loaded topic can vouch for the target's copies of an active region's subscriptions.
+      return !home.isActive(local) && !wait.hasMessages && !wait.owesReports
+    }
+    return switch self {
+    case .settle: home.transition.map { isDone(with: $0.to) } ?? false
+    case .facts(let target): isDone(with: target)
+    case .discard: !profile.parked.values.contains(where: \.hasMessages)
+    case .cuts, .divergence: false
+    }
   }
 
   private func needsNoUnloadedTopic(_ home: NamespaceHome, local: String) -> Bool {

@@ -10,6 +10,7 @@ struct IdleParking {
     /// The incarnation that the backlog was measured against; nil if nothing has been sent to the region.
     let incarnation: UInt64?
     let owesReports: Bool
+    var hasMessages: Bool = true
   }
 
   private let account: any ParkedTopicAccount
@@ -31,7 +32,8 @@ struct IdleParking {
       // A pause holds back only messages.
       if isPaused, backlog.owesReports || backlog.messages == 0 { obstacle = nil }
       record.profile.parked[region] = Wait(
-        obstacle: obstacle, incarnation: incarnation, owesReports: backlog.owesReports)
+        obstacle: obstacle, incarnation: incarnation, owesReports: backlog.owesReports,
+        hasMessages: backlog.messages > 0)
       routes[ParkedTopics.Route(region: region, incarnation: incarnation, isPaused: isPaused)] = backlog
       if obstacle == nil { (record.profile.job, record.dueMs) = (.replicate, 0) }
     }

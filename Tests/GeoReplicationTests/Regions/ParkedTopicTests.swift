@@ -145,6 +145,44 @@ import TopicLog
     }
   }
 
+  @Test func anOrderLoadsOnlyTheParkedTopicsThatItConcerns() async throws {
+    try await GeoMesh.with(["us-eu", "us-ap", "eu-ap"], relays: false, broker: Self.unloadSoon) { mesh in
+      let (us, eu) = (mesh["us"], mesh["eu"])
+      try await mesh.kill("ap")
+      try await publish(in: us)
+      await eventually(within: .seconds(60)) { isParked(in: us) && isParked(in: eu) }
+      func loads(_ order: FailoverOrder, in region: GeoRegion, active: String) async throws -> Int {
+        var home: NamespaceHome = NamespaceHome()
+        home.region = active
+        return try await order.select(in: topics[0].namespace, home, by: region.broker).names.count
+      }
+      #expect(try await loads(.discard, in: us, active: "ap") == 3)
+      #expect(try await loads(.discard, in: eu, active: "ap") == 0)
+      #expect(try await loads(.facts(target: "ap"), in: us, active: "eu") == 3)
+      #expect(try await loads(.facts(target: "ap"), in: eu, active: "eu") == 3)
+      #expect(try await loads(.facts(target: "ap"), in: eu, active: "us") == 0)
+    }
+  }
+
+  @Test func moreParkedTopicsThanMayBeLoadedAllDrain() async throws {
+    let many: [TopicName] = try (0..<20).map { try GeoPair.topic("t\($0)") }
+    try await GeoPair.with(
+      configureUS: {
+        Self.unloadSoon(&$0)
+        $0.maxLoadedTopics = 2
+      }, configureEU: Self.unloadSoon
+    ) { pair in
+      try await setLinks(of: pair, areUp: false)
+      for topic in many { try await TestProducer("us", to: topic, in: pair.us).send(2) }
+      await eventually(within: .seconds(60)) {
+        many.allSatisfy { pair.us.broker.idleTopics[$0]?.profile.parked.isEmpty == false }
+      }
+      try await setLinks(of: pair, areUp: true)
+      await eventually(within: .seconds(90)) { await pair.link(from: pair.us)?.behindMessages == 0 }
+      for topic in many { #expect(try await pair.eu.stored(topic).count == 2) }
+    }
+  }
+
   /// An earlier release leaves the saved backlog in place when it appends.
   @Test func aSavedBacklogIsIgnoredOnceTheLogHasChanged() async throws {
     try await withPair { pair in
