@@ -12,11 +12,14 @@ public enum TopicListMode: Sendable {
 /// Answers which topics exist and which may be created, without loading any. Thread-safe.
 public final class TopicCatalog: Sendable {
   /// etcd's cost for a page grows with the number of keys after it, so pages are large.
-  private static let topicPageSize: Int = 10_000
+  static let topicPageSize: Int = 10_000
   /// For clients that read frames of any size. The limits bound the memory that such lists take.
   private static let longListBytes: Int = 64 << 20
   private static let maxLongLists: Int = 2
+  /// This close to a namespace's limit, its topics are listed, because the counter may lack the latest ones.
+  private static let exactRoom: Int = 250
 
+  let counter: TopicCounter
   private let longLists: NIOLockedValueBox<Int> = NIOLockedValueBox(0)
   private let context: BrokerContext
   private let directory: TopicDirectory
@@ -26,6 +29,7 @@ public final class TopicCatalog: Sendable {
   init(context: BrokerContext, directory: TopicDirectory, resolver: PolicyResolver, peers: PeerClient) {
     (self.context, self.directory) = (context, directory)
     (self.resolver, self.peers) = (resolver, peers)
+    counter = TopicCounter(context: context)
   }
 
   /// Throws unless the topic exists or may be created now. Returns its record, if that had to be read.
@@ -65,6 +69,11 @@ public final class TopicCatalog: Sendable {
     let limit = policies.maxTopicsPerNamespace ?? context.configuration.defaults.maxTopicsPerNamespace
     guard limit > 0 else { return }
     // Without the non-persistent ones of other brokers: a silent broker must not stop this one.
+    if limit - adding > Self.exactRoom, let stored: Int = counter.recentCount(in: namespace),
+      try await stored + knownTopics(in: namespace, mode: .nonPersistent).count <= limit - adding - Self.exactRoom
+    {
+      return
+    }
     let count = try await knownTopics(in: namespace, mode: .all).count
     guard count + adding <= limit else {
       throw BrokerError(.preconditionFailed, "Exceed maximum number of topics in namespace \(namespace): \(limit)")

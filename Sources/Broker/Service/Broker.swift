@@ -298,7 +298,12 @@ public final class Broker: Sendable {
       for await change in changes { await policyUpdater?.policyChanged(change) }
     }
     let deletions: Task<Void, Never> = Task(on: group.next()) { [globalDeleter] in await globalDeleter.keepDeleting() }
-    let maintenance: Task<Void, Never> = Task(on: group.next()) { await jobs.keepIdleTopics() }
+    let maintenance: Task<Void, Never> = Task(on: group.next()) { [counter = catalog.counter] in
+      await withDiscardingTaskGroup { tasks in
+        tasks.addTask { await counter.run() }
+        await jobs.keepIdleTopics()
+      }
+    }
     let homes: Task<Void, Never> = Task(on: group.next()) { [weak self] in
       guard let self else { return }
       await withDiscardingTaskGroup { tasks in

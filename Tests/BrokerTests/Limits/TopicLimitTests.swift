@@ -1,0 +1,30 @@
+import Catalog
+import EventLoops
+import MetadataStore
+import TestSupport
+import Testing
+
+@testable import Broker
+
+@Suite(.oneCore, .virtualTime) struct TopicLimitTests {
+  @Test func theCountFollowsOtherBrokersAndTheLimitStaysExact() async throws {
+    try await TestRegion.with { region in
+      let (catalog, metadata) = (region.broker.catalog, region.broker.context.metadata)
+      let prefix = TopicCatalog.topicKeyPrefix(of: .publicDefault)
+      var policies = NamespacePolicies()
+      policies.maxTopicsPerNamespace = 5000
+      try await metadata.put(prefix + "a", [])
+      try await catalog.requireRoom(in: .publicDefault, policies)
+      await eventually { catalog.counter.recentCount(in: .publicDefault) == 1 }
+      for name in ["b", "b", "c"] { try await metadata.put(prefix + name, []) }
+      await eventually { catalog.counter.recentCount(in: .publicDefault) == 3 }
+      try await metadata.delete(prefix + "a")
+      await eventually { catalog.counter.recentCount(in: .publicDefault) == 2 }
+      try await catalog.requireRoom(in: .publicDefault, policies, adding: 4998)
+      await #expect(throws: BrokerError.self) {
+        try await catalog.requireRoom(in: .publicDefault, policies, adding: 4999)
+      }
+      for name in ["b", "c"] { try await metadata.delete(prefix + name) }
+    }
+  }
+}
