@@ -25,8 +25,19 @@ struct SchemaHandover: Sendable {
     var unconfirmed: [Int64] = []
     /// A checksum of the records that were not replicated to the target, which shows a later change of the policies.
     var omitted: Int64 = 0
+    /// The last keys of some pages. They divide the records into ranges that the last step reads at the same time, so any
+    /// of them may be missing.
+    var bounds: [String]?
   }
 
+  private struct Remainder {
+    var topics: [TopicName] = []
+    var omitted: Int64 = 0
+  }
+
+  private static let readsAtOnce: Int = 16
+  /// Keeps the stored progress small.
+  private static let mostBounds: Int = 512
   private static let pageSize: Int = 250
   private static let mostUnconfirmed: Int = 10_000
   /// An interrupted failover can be continued much later.
@@ -45,6 +56,7 @@ struct SchemaHandover: Sendable {
     (self.namespace, self.target, self.home) = (namespace, target, home)
   }
 
+  private var prefix: String { "\(SchemaStore.root)\(namespace)/" }
   private var key: String { "\(Self.root)\(namespace)/\(target)" }
 
   /// Sends one page of histories. Returns whether there is nothing more to do before clients are stopped.
@@ -80,6 +92,9 @@ struct SchemaHandover: Sendable {
     let refused: Set<TopicName> = try await exchange.offer(topics.sorted(), in: namespace, to: target, isNeeded: true)
     progress.unconfirmed += refused.sorted().map { Self.hash($0) }
     guard progress.unconfirmed.count <= Self.mostUnconfirmed else { return true }
+    if records.count == Self.pageSize, let last = records.last, progress.bounds?.count ?? 0 < Self.mostBounds {
+      progress.bounds = (progress.bounds ?? []) + [last.key]
+    }
     if let last = records.last { progress.lastKey = last.key } else { progress.finishedAtMs = WallClock.nowMs() }
     let bytes: [UInt8] = try PolicyJSON.encode(progress)
     _ = try await metadata.put(key, bytes, expected: .exactly(version))
@@ -92,22 +107,35 @@ struct SchemaHandover: Sendable {
       let finishedAtMs = progress.finishedAtMs, finishedAtMs > WallClock.nowMs() - Self.validityMs
     else { return nil }
     let unconfirmed: Set<Int64> = Set(progress.unconfirmed)
-    var topics: Set<TopicName> = []
-    var omitted: Int64 = 0
-    var records: [MetadataRecord] = []
+    let bounds: [String?] = progress.bounds ?? []
+    let parts: [Remainder] = try await Array(zip([nil] + bounds, bounds + [nil])).concurrentMap(
+      atOnce: Self.readsAtOnce
+    ) {
+      try await remainder(after: $0.0, through: $0.1, since: progress.since, unconfirmed: unconfirmed)
+    }
+    guard parts.reduce(0, { $0 &+ $1.omitted }) == progress.omitted else { return nil }
+    return Set(parts.flatMap(\.topics)).sorted()
+  }
+
+  private func remainder(after first: String?, through last: String?, since: Int64, unconfirmed: Set<Int64>)
+    async throws -> Remainder
+  {
+    var (part, records): (Remainder, [MetadataRecord]) = (Remainder(), [])
     repeat {
-      records = try await page(after: records.last?.key)
+      // "!" sorts before every character of a key.
+      records = try await metadata.list(
+        prefix: prefix, after: records.last?.key ?? first, before: last.map { $0 + "!" }, limit: 2 * Self.pageSize)
       for record in records {
         guard let topic = SchemaStore.topic(at: record.key) else { continue }
-        let isNew: Bool = record.version.rawValue > progress.since
+        let isNew: Bool = record.version.rawValue > since
         if !isReplicated(topic) {
-          if !isNew { omitted &+= Self.hash(topic) }
+          if !isNew { part.omitted &+= Self.hash(topic) }
         } else if isNew || unconfirmed.contains(Self.hash(topic)) {
-          topics.insert(topic)
+          part.topics.append(topic)
         }
       }
-    } while !records.isEmpty
-    return omitted == progress.omitted ? topics.sorted() : nil
+    } while records.count == 2 * Self.pageSize
+    return part
   }
 
   /// Nil if it is damaged, or belongs to another failover.
@@ -119,7 +147,7 @@ struct SchemaHandover: Sendable {
   }
 
   private func page(after last: String?) async throws -> [MetadataRecord] {
-    try await metadata.list(prefix: "\(SchemaStore.root)\(namespace)/", after: last, limit: Self.pageSize)
+    try await metadata.list(prefix: prefix, after: last, limit: Self.pageSize)
   }
 
   private func isReplicated(_ topic: TopicName) -> Bool { exchange.destinations(of: topic).contains(target) }

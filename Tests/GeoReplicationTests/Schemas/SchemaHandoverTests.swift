@@ -49,17 +49,18 @@ import Testing
       coordinator.onEvent = { event in
         guard event == .draining else { return }
         offers.withLockedValue { $0 = [] }
-        try await add("late", in: mesh)
+        // One in each range that the last step reads.
+        for name in ["late", "z"] { try await add(name, in: mesh) }
       }
       var options = FailoverCoordinator.Options()
       options.address = BrokerAddress(
         ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://127.0.0.1:\(mesh["eu"].port)"))
       _ = try await coordinator.run(to: "eu", options)
-      let late = try GeoMesh.topic("late")
+      let late = try ["late", "z"].map { try GeoMesh.topic($0).description }
       let offered = offers.withLockedValue { $0 }
-      #expect(offered == [late.description])
+      #expect(offered == Set(late))
       let stored = try await mesh["eu"].broker.context.schemas.topics(in: mesh.namespace, after: nil)
-      #expect(stored.count == 261)
+      #expect(stored.count == 262)
     }
   }
 
