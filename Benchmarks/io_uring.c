@@ -1,5 +1,5 @@
 // Ways of making one write durable, among them io_uring's, on one disk in one run: they take turns, so that whatever else the
-// machine does falls on all of them. The journal uses the fastest that is safe; see docs/performance.md.
+// machine does falls on all of them. The journal uses the fastest that is safe; see docs/internals/storage.md.
 //
 //   make bench-io-uring DIRECTORY=/data SIZE=131072 COUNT=600
 

@@ -2,7 +2,7 @@
 
 Example: make scale SCALE='--part takeover --size 2000 --time-limit 120'
 
-The exit code is 1 if a measurement did not finish. docs/performance.md describes the method.
+The exit code is 1 if a measurement did not finish. Benchmarks/README.md describes the method.
 """
 
 import argparse

@@ -11,7 +11,9 @@ from processes import run
 from topology import ROOT, Topology
 
 PAGES = sorted(
-    page for pattern in ("*.md", "docs/**/*.md", "docker/**/*.md", "topologies/**/*.md") for page in ROOT.glob(pattern)
+    page
+    for pattern in ("*.md", "docs/**/*.md", "docker/**/*.md", "topologies/**/*.md", "Benchmarks/*.md")
+    for page in ROOT.glob(pattern)
 )
 
 
