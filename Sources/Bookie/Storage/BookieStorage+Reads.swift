@@ -230,7 +230,7 @@ extension BookieStorage {
   /// log, and one read after the other would leave the disk idle in between.
   private func prefetch(behind run: LocationRun, ledgerID: Int64) {
     var room: Int = 2 * configuration.readAheadBytes
-    guard (Self.leastPrefetch..<room / 2).contains(run.byteCount), run.last < .max else { return }
+    guard run.byteCount >= Self.leastPrefetch, run.byteCount < room / 2, run.last < .max else { return }
     var previous: LocationRun? = run
     // Whoever reads these runs is told what is wrong with them.
     try? index.forEachRun(ledgerID: ledgerID, from: run.last + 1) { next throws(BookieError) in
