@@ -48,8 +48,9 @@ public struct BookieInfo: Hashable, Sendable, Codable {
   /// The whole failure domain, never empty. `rack-3`, `/rack-3/` and one with a line end behind it are one place: copies that
   /// should be apart would otherwise lie together.
   public var rack: String {
+    guard let networkLocation else { return Self.defaultRack }
     var names: [Substring] = []
-    for part in (networkLocation ?? "").split(separator: "/") {
+    for part in networkLocation.split(separator: "/") {
       var name = part.drop(while: \.isWhitespace)
       while let last = name.last, last.isWhitespace { name.removeLast() }
       if !name.isEmpty { names.append(name) }

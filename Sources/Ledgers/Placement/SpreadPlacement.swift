@@ -26,6 +26,8 @@ struct SpreadPlacement: Sendable {
     using generator: inout some RandomNumberGenerator
   ) -> [String]? {
     guard candidates.count >= size, size > 0 else { return nil }
+    // One copy on the only bookie leaves nothing to choose or to violate.
+    if candidates.count == 1, writeQuorum == 1 { return [candidates[0].id] }
     let bookies = Dictionary(candidates.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
     // Taking one place after the other can paint itself into a corner; other draws seldom do.
     var best: [String]?
