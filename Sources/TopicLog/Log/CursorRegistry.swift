@@ -196,7 +196,12 @@ final class CursorRegistry: @unchecked Sendable {
   func saveCursors() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for cursor in cursors.values {
-        group.addTask { try await cursor.saveFinally() }
+        if cursor.needsFinalSave {
+          group.addTask { try await cursor.saveFinally() }
+        } else {
+          // It only stops, without waiting, so it needs no task.
+          try await cursor.saveFinally()
+        }
       }
       try await group.waitForAll()
     }
