@@ -47,6 +47,8 @@ public final class ReplicationService: TopicReplicatorFactory {
     var unloaded: (@Sendable () -> UnloadedReplicas)?
     var isStopped = false
     var lastReport: NIODeadline?
+    /// The regions whose replicators a report has ticked in place of the next tick.
+    var tickedEarly: Set<String> = []
     var relayPlans: (revision: UInt64, plans: [NamespaceName: ReplicationPlan])?
   }
 
@@ -326,6 +328,11 @@ public final class ReplicationService: TopicReplicatorFactory {
 
   private func samples(of link: Link, isTick: Bool) async -> [ReplicatorSample] {
     let census = link.census(now: .now()) { parked.sums(to: link.remote) }
+    // Reaching thousands of replicators costs more than ticking them, so one visit does both.
+    let ticks: Bool =
+      isTick
+      || census.replicators.count > Self.manyTopics
+        && state.withLockedValue { $0.tickedEarly.insert(link.remote).inserted }
     let byLoop = Dictionary(grouping: census.replicators) { $0.eventLoop.id }
     var list: SampleList = SampleList()
     for (_, group) in byLoop.sorted(by: { $0.key < $1.key }) {
@@ -333,7 +340,7 @@ public final class ReplicationService: TopicReplicatorFactory {
         let now = NIODeadline.now()
         let nowMs = WallClock.nowMs()
         return group.reduce(into: list) { list, replicator in
-          if isTick { replicator.tick(now: now, nowMs: nowMs) }
+          if ticks { replicator.tick(now: now, nowMs: nowMs) }
           list.add(replicator.sample(now: now))
         }
       }
@@ -347,8 +354,9 @@ public final class ReplicationService: TopicReplicatorFactory {
   }
 
   /// A tick takes samples only for the link's history, and so does every report. With many topics, those of the reports do.
-  /// Returns whether it has run the replicators' watchdogs.
+  /// Returns whether the replicators' watchdogs have run.
   private func tickWithoutSamples(_ link: Link) async -> Bool {
+    if state.withLockedValue({ $0.tickedEarly.remove(link.remote) }) != nil { return true }
     guard let last = state.withLockedValue({ $0.lastReport }), .now() - last < Self.longestReportGap else {
       return false
     }
