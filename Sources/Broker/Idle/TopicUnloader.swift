@@ -97,12 +97,16 @@ final class TopicUnloader: Sendable {
   /// The topics that have not been used since `limitMs`, least recently used first.
   private func candidates(idleSinceMs limitMs: Int64) async -> [Candidate] {
     let held: Set<TopicName> = holder.heldNames
-    let unwanted: [Candidate] = directory.unwanted(sinceMs: limitMs).filter { !held.contains($0.topic.name) }
+    var unwanted: [Candidate] = directory.unwanted(sinceMs: limitMs)
+    if !held.isEmpty { unwanted.removeAll { held.contains($0.topic.name) } }
     let all: [Candidate] = await onLoops(of: unwanted) { $0.topic.idleSinceMs }.compactMap { candidate, usedMs in
       usedMs.map { (candidate.topic, max($0, candidate.idleSinceMs)) }
     }
-    return all.filter { $0.idleSinceMs <= limitMs }.sorted {
-      $0.idleSinceMs == $1.idleSinceMs ? $0.topic.name < $1.topic.name : $0.idleSinceMs < $1.idleSinceMs
+    // Sorting indexes leaves the topics' memory untouched, except for ties.
+    let times: [Int64] = all.map { $0.idleSinceMs }
+    let order: [Int] = times.indices.filter { times[$0] <= limitMs }.sorted {
+      times[$0] == times[$1] ? all[$0].topic.name < all[$1].topic.name : times[$0] < times[$1]
     }
+    return order.map { all[$0] }
   }
 }
