@@ -76,18 +76,21 @@ package final class MeshReporter: MeshReporting {
     PolicyDifference.find(in: namespaces.all(others: [], surveys: []), others: contents().statuses)
   }
 
-  private func part() async -> Part {
+  private func part(isRoutine: Bool = false) async -> Part {
     let contents = contents()
     let linked = replication.channels.compactMap { channel in channel.remoteIncarnation.map { (channel.remote, $0) } }
     let context = TopicSurvey.Context(
       book: contents, linked: Dictionary(linked) { first, _ in first }, unreachable: unreachable.withLockedValue { $0 })
-    return Part(survey: await survey.run(context), book: contents)
+    return Part(survey: isRoutine ? await survey.runUnlessCalm(context) : await survey.run(context), book: contents)
   }
 
   // MARK: MeshReporting
 
-  package func reports() async -> MeshReports {
-    var reports = MeshReports(local: await status())
+  package func reports() async -> MeshReports { await reports(isRoutine: false) }
+
+  /// - Parameter isRoutine: nobody has asked, so the survey may be a few seconds old. The lag is always current.
+  private func reports(isRoutine: Bool) async -> MeshReports {
+    var reports = MeshReports(local: await status(isRoutine: isRoutine))
     reports.others = contents().statuses
     reports.awaited = replication.channels.filter { channel in
       exchange.expectsReport(over: channel)
@@ -152,14 +155,14 @@ package final class MeshReporter: MeshReporting {
 
   // MARK: Status
 
-  private func status() async -> RegionStatus {
+  private func status(isRoutine: Bool = false) async -> RegionStatus {
     let sampledAtMs = WallClock.nowMs()
     let (report, others, isComplete) = await lag.gather()
     let parts = others.compactMap(\.mesh)
     book.withLockedValue { book in for part in parts { book.adopt(part.book, now: .now) } }
     unreachable.withLockedValue { $0 = Set(report.links.filter { $0.state == .down }.map(\.to)) }
     let votes: [VoterReport]? = await VoteReports(broker: broker).reports()
-    let own = await part()
+    let own = await part(isRoutine: isRoutine)
     let surveys = [own.survey] + parts.map(\.survey)
 
     var status = RegionStatus(report: report)
@@ -231,7 +234,7 @@ package final class MeshReporter: MeshReporting {
       // A link to Apache Pulsar, or one that was never up, carries no reports but has a history.
       guard keepsHistory, replication.hasLinks, recorder.isDue(nowMs: WallClock.nowMs()) else { return }
     }
-    let current: MeshReports = await reports()
+    let current: MeshReports = await reports(isRoutine: !arrivals.isWaiting)
     for channel in replication.channels { exchange.send(over: channel, on: group.next()) }
     if keepsHistory { history.withLockedValue { $0.record(current, nowMs: WallClock.nowMs()) } }
   }

@@ -58,8 +58,20 @@ final class TopicSurvey: Sendable {
     }
   }
 
+  /// A survey of many topics that found nothing to report but counts.
+  private struct Calm: Sendable {
+    let result: Result
+    let at: NIODeadline
+    let revision: UInt64
+    let linked: [String: UInt64]
+  }
+
+  private static let manyTopics: Int = 1000
+  private static let calmLifetime: TimeAmount = .seconds(5)
+
   private let broker: Broker
   private let counter: MissingMessageCounter
+  private let calm: NIOLockedValueBox<Calm?> = NIOLockedValueBox(nil)
 
   init(of broker: Broker, logger: Logger) {
     self.broker = broker
@@ -69,7 +81,19 @@ final class TopicSurvey: Sendable {
   /// Does the reading that earlier surveys asked for.
   func catchUp() async { await counter.work() }
 
+  /// Repeats a recent survey of many topics that found nothing, unless the policies or the other regions have changed.
+  func runUnlessCalm(_ context: Context) async -> Result {
+    guard let last: Calm = calm.withLockedValue({ $0 }), .now() - last.at < Self.calmLifetime,
+      last.revision == broker.policies.revision, last.linked == context.linked, context.unreachable.isEmpty,
+      (last.result.origins.map(\.origin) + context.book.contacts.map(\.origin)).allSatisfy({
+        context.linked[$0.region] == $0.incarnation
+      })
+    else { return await run(context) }
+    return last.result
+  }
+
   func run(_ context: Context) async -> Result {
+    let (start, revision): (NIODeadline, UInt64) = (.now(), broker.policies.revision)
     let loaded: TopicDigest = await TopicDigest.of(broker)
     var result = Result()
     var sums: [NamespaceName: IdleInventory] = broker.inventory.idleInventory()
@@ -107,6 +131,11 @@ final class TopicSurvey: Sendable {
     var wanted = MissingMessageCounter.Wanted()
     result.origins = received.sorted { $0.key < $1.key }.map { holding(of: $0.key, $0.value, context, &wanted) }
     counter.want(wanted)
+    let isCalm: Bool =
+      broker.directory.count > Self.manyTopics && loaded.notable.isEmpty && result.unservedCursors.isEmpty
+      && result.inboundGaps == nil && result.origins.allSatisfy { $0.state == .live }
+    let found: Calm? = isCalm ? Calm(result: result, at: start, revision: revision, linked: context.linked) : nil
+    calm.withLockedValue { $0 = found }
     return result
   }
 
