@@ -73,6 +73,8 @@ public struct EffectivePolicies: Hashable, Sendable {
   public var subscriptionExpirationMinutes = 0
   /// The broker's `enableReplicatedSubscriptions`.
   package let allowsReplicatedSubscriptions: Bool
+  /// Whether `applied` has a refill order. Every producer asks, and a lookup there is slow.
+  let hasRefill: Bool
 
   /// What holds for a topic of `namespace` with the topic's own policies, in the region of `configuration`.
   public init(
@@ -85,6 +87,7 @@ public struct EffectivePolicies: Hashable, Sendable {
     self.limits = limits
     offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))
     replicationWeight = applied.replicationWeight
+    hasRefill = applied[PolicyTable.shared.refill] != nil
     allowsReplicatedSubscriptions = configuration.enableReplicatedSubscriptions
     compactionThreshold = applied.compactionThreshold
     replicationQuorum = namespace.replicationQuorum

@@ -7,8 +7,8 @@ import TopicLog
 extension Topic {
   /// The order that refills this copy.
   var inboundRefill: RefillOrder? {
-    guard let order = sharedPolicies.value.applied[PolicyTable.shared.refill], order.purpose == .refill,
-      order.region == localCluster, order.covers(name)
+    guard sharedPolicies.value.hasRefill, let order = sharedPolicies.value.applied[PolicyTable.shared.refill],
+      order.purpose == .refill, order.region == localCluster, order.covers(name)
     else { return nil }
     return order
   }
