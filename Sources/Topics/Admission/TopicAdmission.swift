@@ -20,15 +20,15 @@ struct TopicAdmission {
 
   init(_ policies: EffectivePolicies, topicEpoch: Int64?) {
     _producers = Self.unused.box(
-      ProducerAdmission(maximumProducers: policies.applied.maxProducersPerTopic, topicEpoch: topicEpoch))
-    subscribeThrottle.apply(policies.applied.subscribeRate)
+      ProducerAdmission(maximumProducers: policies.common.maxProducersPerTopic, topicEpoch: topicEpoch))
+    subscribeThrottle.apply(policies.common.subscribeRate)
   }
 
   /// Applies changed limits.
   mutating func apply(_ policies: EffectivePolicies) {
-    let limit = policies.applied.maxProducersPerTopic
+    let limit = policies.common.maxProducersPerTopic
     if producers.maximumProducers != limit { producers.maximumProducers = limit }
-    subscribeThrottle.apply(policies.applied.subscribeRate)
+    subscribeThrottle.apply(policies.common.subscribeRate)
   }
 
   // MARK: Producers
@@ -119,7 +119,7 @@ struct TopicAdmission {
   static func requireConsumerCapacity(of topic: TopicName, count: Int, _ policies: EffectivePolicies)
     throws(BrokerError)
   {
-    let limit = policies.applied.maxConsumersPerTopic
+    let limit = policies.common.maxConsumersPerTopic
     if limit > 0, count >= limit {
       throw BrokerError(.consumerBusy, "Topic \(topic) reached its limit of \(limit) consumers")
     }
@@ -129,7 +129,7 @@ struct TopicAdmission {
   static func requireSubscriptionCapacity(
     of topic: TopicName, count: Int, _ policies: EffectivePolicies
   ) throws(BrokerError) {
-    let limit = policies.applied.maxSubscriptionsPerTopic
+    let limit = policies.common.maxSubscriptionsPerTopic
     if limit > 0, count >= limit {
       throw BrokerError(.notAllowed, "Exceed the maximum number of subscriptions of the topic: \(topic)")
     }

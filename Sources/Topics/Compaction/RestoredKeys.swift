@@ -14,7 +14,7 @@ package enum RestoredKeys {
 
   /// The last such entry of each incarnation, as `incarnation:ledger:entry` with commas between them; nil if there is none.
   package static func announcement(of topic: Topic) -> String? {
-    guard topic.compactor.hasCursor, topic.refillOrder == nil, topic.policies.applied.replicationStartPoint == .earliest
+    guard topic.compactor.hasCursor, topic.refillOrder == nil, topic.policies.common.replicationStartPoint == .earliest
     else { return nil }
     let ends: [String] = topic.watermarks.filter {
       $0.key.region == topic.localCluster && $0.value > OriginPosition.none

@@ -52,7 +52,7 @@ enum EpochEntry {
 
   /// The region whose entries after the last snapshot were mirrored. Entering an epoch takes a snapshot.
   static func mirroredRegion(_ policies: EffectivePolicies, local: String, _ properties: [String: Int64]) -> String? {
-    guard let home = policies.applied[PolicyTable.shared.home] else { return nil }
+    guard let home = policies.common.home else { return nil }
     guard !hasMissedEpoch(before: home, local: local, in: properties) else { return nil }
     guard home.region == local else { return home.region }
     return isSaved(for: home, in: properties) ? nil : home.previous

@@ -24,7 +24,7 @@ final class TopicFence: @unchecked Sendable {
     }
     let isNew = next != home
     home = next
-    trail = topic.sharedPolicies.value.applied[PolicyTable.shared.epochTrail]
+    trail = topic.sharedPolicies.value.common.epochTrail
     let local = topic.localCluster
     topic.writer.mirrorSequenceIDs(of: home.region == local ? nil : home.region)
     updateRejected(local)

@@ -213,9 +213,9 @@ public final class Topic: @unchecked Sendable {
   }
 
   private func enforcePolicies() {
-    producers.apply(policies.applied.publishRate)
+    producers.apply(policies.common.publishRate)
     subscriptions.applyLimits()
-    if let home = sharedPolicies.value.applied[PolicyTable.shared.home] {
+    if let home = sharedPolicies.value.common.home {
       if fence == nil { fence = TopicFence() }
       fence?.apply(home, to: self)
     }

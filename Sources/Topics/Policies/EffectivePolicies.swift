@@ -11,6 +11,10 @@ import TopicLog
 public struct EffectivePolicies: Hashable, Sendable {
   /// Each policy of the table.
   public let applied: AppliedPolicies
+  /// Behind a reference, so that a copy of these policies does not grow with it.
+  private let boxedCommon: Boxed<CommonPolicies>
+  /// The values of `applied` that every topic reads.
+  var common: CommonPolicies { boxedCommon.value }
   /// Which regions.
   public var plan: ReplicationPlan
   /// How many regions must store a message before its receipt; nil for asynchronous replication.
@@ -83,6 +87,7 @@ public struct EffectivePolicies: Hashable, Sendable {
   ) {
     let local = configuration.clusterName
     applied = AppliedPolicies(topic: topic, namespace: namespace, defaults: configuration.defaults, cluster: local)
+    boxedCommon = Boxed(CommonPolicies(applied))
     plan = ReplicationPlan(namespace: namespace, topic: topic, limits: limits, local: local)
     self.limits = limits
     offload = OffloadRules(OffloadPolicy(topic: topic, namespace: namespace, broker: configuration.offload))

@@ -63,7 +63,7 @@ final class ReportInbox: @unchecked Sendable {
       return .refused("the subscription was deleted in \(here)")
     }
     let existing = topic.subscriptions[name].flatMap { $0.isClosed ? nil : $0 }
-    guard progress.isFlagged || existing?.isReplicated == true || topic.policies.applied.replicateSubscriptions else {
+    guard progress.isFlagged || existing?.isReplicated == true || topic.policies.common.replicateSubscriptions else {
       return .refused("the namespace policy replicateSubscriptions is off in \(here)")
     }
     let subscription: Subscription

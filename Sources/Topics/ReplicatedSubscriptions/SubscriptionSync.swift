@@ -68,7 +68,7 @@ struct SubscriptionSync: Sendable {
   func apply(to subscription: Subscription) {
     guard subscription.isDurable else { return }
     let (regions, isDefault) = (
-      topic.sharedPolicies.value.plan.remoteClusters, topic.sharedPolicies.value.applied.replicateSubscriptions
+      topic.sharedPolicies.value.plan.remoteClusters, topic.sharedPolicies.value.common.replicateSubscriptions
     )
     let isRequested: Bool = subscription.isFlaggedReplicated || isDefault && !subscription.isReplicationTurnedOff
     subscription.isReplicated = isRequested && disabledReason == nil
@@ -82,7 +82,7 @@ struct SubscriptionSync: Sendable {
 
   /// What the cursor of a subscription that starts in this region is created with.
   func initialReplication(of name: String, isFlagged: Bool) -> CursorReplication? {
-    guard isFlagged || topic.sharedPolicies.value.applied.replicateSubscriptions, disabledReason == nil,
+    guard isFlagged || topic.sharedPolicies.value.common.replicateSubscriptions, disabledReason == nil,
       !topic.sharedPolicies.value.plan.remoteClusters.isEmpty
     else { return nil }
     let deletion = requireHost().tombstones[name]

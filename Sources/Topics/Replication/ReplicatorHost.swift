@@ -76,7 +76,7 @@ final class ReplicatorHost: @unchecked Sendable {
     guard case .at(let end) = reserved else { return reserved }
     let timeMs: Int64? = await topic.perform {
       $0.log.cursors[Topic.replicatorCursorName(cluster)] == nil
-        ? $0.policies.applied.replicationStartPoint.timeMs : nil
+        ? $0.policies.common.replicationStartPoint.timeMs : nil
     }
     guard let timeMs else { return reserved }
     guard let last = try await topic.lastPosition(beforeStartTime: timeMs) else { return .earliest }
@@ -89,7 +89,7 @@ final class ReplicatorHost: @unchecked Sendable {
     slots[cluster] = Slot()
     let log = topic.log
     let wanted: InitialPosition =
-      topic.policies.applied.replicationStartPoint == .earliest
+      topic.policies.common.replicationStartPoint == .earliest
       ? .earliest : .at(log.position(after: log.lastConfirmed))
     // Decided once: a later attempt must not miss what was published meanwhile.
     let initial = starts[cluster] ?? wanted
@@ -144,7 +144,7 @@ final class ReplicatorHost: @unchecked Sendable {
 
   /// Starts, updates or ends the relay as the policies say.
   func applyRelayPolicies(of topic: Topic) {
-    let order: RefillOrder? = topic.sharedPolicies.value.applied[PolicyTable.shared.refill]
+    let order: RefillOrder? = topic.sharedPolicies.value.common.refill
     refillOrder = order?.covers(topic.name) == true ? order : nil
     if topic.sharedPolicies.value.plan.relay != nil || refillOrder != nil {
       relay = relay ?? (factory as? any TopicRelayFactory)?.makeRelay(topic: topic)

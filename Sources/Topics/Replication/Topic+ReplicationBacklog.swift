@@ -28,7 +28,7 @@ extension Topic {
   }
 
   package var replicationBacklogLimit: ReplicationBacklogLimit? {
-    sharedPolicies.value.applied[PolicyTable.shared.replicationBacklogLimit]
+    sharedPolicies.value.common.replicationBacklogLimit
   }
 
   /// Returns when `region` has stored the entries that this region has for it now. Throws ``BrokerError``.

@@ -85,8 +85,8 @@ extension EffectivePolicies {
   /// topics, and only a loaded topic reports a quorum that its other destinations cannot form.
   func allowsParking(regions: Int) -> Bool {
     regions == 0
-      || plan.relay == nil && applied[PolicyTable.shared.refill] == nil
-        && applied[PolicyTable.shared.replicationBacklogLimit] == nil
+      || plan.relay == nil && common.refill == nil
+        && common.replicationBacklogLimit == nil
         && replicationQuorum?.regions ?? 1 <= plan.remoteClusters.count + 1 - regions
   }
 }

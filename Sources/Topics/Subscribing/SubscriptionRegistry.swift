@@ -258,16 +258,16 @@ package struct SubscriptionRegistry: Sendable {
 
   private func limits() -> SubscriptionConfiguration {
     var limits = topic.configuration.subscriptions
-    limits.maxUnackedMessagesPerConsumer = topic.policies.applied.maxUnackedMessagesPerConsumer
-    limits.maxUnackedMessagesPerSubscription = topic.policies.applied.maxUnackedMessagesPerSubscription
-    limits.maxConsumersPerSubscription = topic.policies.applied.maxConsumersPerSubscription
+    limits.maxUnackedMessagesPerConsumer = topic.policies.common.maxUnackedMessagesPerConsumer
+    limits.maxUnackedMessagesPerSubscription = topic.policies.common.maxUnackedMessagesPerSubscription
+    limits.maxConsumersPerSubscription = topic.policies.common.maxConsumersPerSubscription
     limits.delayedDeliveryEnabled = limits.delayedDeliveryEnabled && topic.policies.isDeliveryDelayed
     return limits
   }
 
   /// Puts changed limits into force.
   func applyLimits() {
-    let isNewRate = DispatchLimiter.apply(topic.policies.applied.dispatchRate, to: &state.dispatchLimiter)
+    let isNewRate = DispatchLimiter.apply(topic.policies.common.dispatchRate, to: &state.dispatchLimiter)
     for subscription in values {
       subscription.apply(limits())
       topic.subscriptionSync.apply(to: subscription)
@@ -280,8 +280,8 @@ package struct SubscriptionRegistry: Sendable {
   private func limitDispatch(of subscription: Subscription) {
     subscription.limits.topic = state.dispatchLimiter
     let rate =
-      topic.policies.applied.dispatchRateBySubscription[subscription.name]
-      ?? topic.policies.applied.subscriptionDispatchRate
+      topic.policies.common.dispatchRateBySubscription[subscription.name]
+      ?? topic.policies.common.subscriptionDispatchRate
     if subscription.limits.apply(own: rate) { subscription.limitsChanged() }
   }
 

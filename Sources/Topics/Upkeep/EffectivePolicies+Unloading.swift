@@ -3,7 +3,7 @@ import Subscriptions
 import TopicLog
 
 extension EffectivePolicies {
-  var failoverEpoch: Int64 { Int64(applied[PolicyTable.shared.home]?.epoch ?? 0) }
+  var failoverEpoch: Int64 { Int64(common.home?.epoch ?? 0) }
 
   /// The bits of a settled mark that do not depend on the epoch.
   static let settledFlags: Int64 = 3
@@ -12,7 +12,7 @@ extension EffectivePolicies {
   /// deduplication, for the topics that cannot enter the epoch later.
   func settledMark(hasReplicatedSubscriptions: Bool) -> Int64 {
     (isDeduplicationEnabled ? failoverEpoch : 0) &* 4 &+ (hasReplicatedSubscriptions ? 2 : 0)
-      &+ (applied.replicateSubscriptions ? 1 : 0)
+      &+ (common.replicateSubscriptions ? 1 : 0)
   }
 
   /// Whether the subscription with these cursor properties is replicated.
@@ -23,7 +23,7 @@ extension EffectivePolicies {
   /// Whether its own flag or the namespace policy asks for replication, even if the broker does not allow it.
   func requestsReplication(_ properties: [String: Int64]) -> Bool {
     properties[.replicated] == 1
-      || applied.replicateSubscriptions && properties[.replicationOff] == nil
+      || common.replicateSubscriptions && properties[.replicationOff] == nil
   }
 
   /// Whether a replicated topic must be loaded, so that the regions can agree on deleting it together with its subscriptions.

@@ -23,7 +23,7 @@ package struct IdleRules: Equatable, Sendable {
     regionLimits = policies.limits
     regionRules = [Set(namespace.residencyDeny), Set(namespace.allowedClusters)]
     offload = policies.offload
-    compactionThreshold = policies.applied.compactionThreshold
+    compactionThreshold = policies.compactionThreshold
     quorum = policies.replicationQuorum
     limits = [
       Int64(policies.messageTTLSeconds), Int64(policies.retentionTimeMinutes), policies.retentionSizeMB,
@@ -33,9 +33,9 @@ package struct IdleRules: Equatable, Sendable {
       policies.settledMark(hasReplicatedSubscriptions: false) & EffectivePolicies.settledFlags,
     ]
     quotas = policies.backlogQuotas
-    let home: NamespaceHome? = policies.applied[PolicyTable.shared.home]
+    let home: NamespaceHome? = policies.common.home
     epoch = [policies.failoverEpoch, home?.sinceMs ?? 0]
-    hasTrail = home.flatMap { policies.applied[PolicyTable.shared.epochTrail]?.leading(to: $0) } != nil
+    hasTrail = home.flatMap { policies.common.epochTrail?.leading(to: $0) } != nil
   }
 
   /// Whether the change from `earlier` means nothing to a topic that ``IdleTopic/sleepsThroughEpochs(_:)``.

@@ -80,7 +80,7 @@ extension IdleTopic {
 
   /// Whether the topic must be loaded before the next failover epoch begins, to bring its sequence IDs up to date.
   package func mustEnterEpoch(_ policies: EffectivePolicies) -> Bool {
-    guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home], home.epoch > 0 else {
+    guard policies.isDeduplicationEnabled, let home = policies.common.home, home.epoch > 0 else {
       return false
     }
     return log.needsOpening || !EpochEntry.isSaved(for: home, in: progress) && !canEnterEpochLater(policies)
@@ -88,8 +88,8 @@ extension IdleTopic {
 
   /// Whether its snapshot and the region's ``EpochTrail`` will give it the same sequence IDs as entering each epoch would.
   private func canEnterEpochLater(_ policies: EffectivePolicies) -> Bool {
-    guard policies.isDeduplicationEnabled, let home = policies.applied[PolicyTable.shared.home],
-      policies.applied[PolicyTable.shared.epochTrail]?.leading(to: home) != nil
+    guard policies.isDeduplicationEnabled, let home = policies.common.home,
+      policies.common.epochTrail?.leading(to: home) != nil
     else { return false }
     return sleepsThroughEpochs(policies)
   }

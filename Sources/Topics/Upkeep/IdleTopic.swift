@@ -88,7 +88,7 @@ package struct IdleTopic: Sendable {
   package func slowWork(_ policies: EffectivePolicies, nowMs: Int64) -> Set<SlowWork> {
     var due: Set<SlowWork> = []
     if log.needsOffload(policies.offload, nowMs: nowMs) { due.insert(.offload) }
-    if CompactionCursor.isDue(in: log, threshold: policies.applied.compactionThreshold) { due.insert(.compaction) }
+    if CompactionCursor.isDue(in: log, threshold: policies.compactionThreshold) { due.insert(.compaction) }
     return due
   }
 
