@@ -438,11 +438,29 @@ import Transport
         try await setLinks(of: pair, areUp: false)
         for name in ["a", "b", "idle"] { try await TestProducer("us", to: GeoPair.topic(name), in: pair.us).send(1) }
         try await pair.us.broker.operations.unloadTopic(topic)
-        try await always(seconds: 10) {
-          await pair.link(from: pair.us)?.behindMessages ?? .max >= 3 && !pair.us.broker.directory.isPresent(topic)
+        let (broker, others) = (pair.us.broker, try ["a", "b"].map(GeoPair.topic))
+        func requireLag() async throws {
+          let behind = await pair.link(from: pair.us)?.behindMessages
+          try #require(behind ?? .max >= 3)
         }
+        try await always(seconds: 10) {
+          // Requests keep the other topics loaded, and so the broker above its limit.
+          for other in others { _ = try await broker.topics.existingTopic(other) }
+          try await requireLag()
+          return broker.directory.count == 2 && !broker.directory.isPresent(topic)
+        }
+        // Parking them makes room to load a topic that was closed before it could be parked.
+        for (seconds, limit) in [(15, 2), (10, 1)] {
+          try await always(seconds: seconds) {
+            try await requireLag()
+            return broker.directory.count <= limit
+          }
+        }
+        #expect(await pair.link(from: pair.us)?.behindMessages == 3)
         try await setLinks(of: pair, areUp: true)
-        await eventually(within: .seconds(60)) { try await pair.eu.stored(topic).count == 1 }
+        for name in others + [topic] {
+          await eventually(within: .seconds(60)) { try await pair.eu.stored(name).count == 1 }
+        }
       })
   }
 
