@@ -2,6 +2,8 @@
 enum Milestone: String, CaseIterable {
   case failedLedger = "failed ledger drills"
   case oldGrantRevoked = "grants from before sync revoked"
+  case parkedBacklog = "backlogs in unloaded topics"
+  case restartWithPages = "restarts with index pages"
 
   case unansweredRequest = "admin requests unanswered"
   case killedCommand = "operation killed"

@@ -71,5 +71,9 @@ final class Stage: LogHandler, @unchecked Sendable {
 
   func log(_ entry: Logger.Entry) {
     note("\(entry.label): \(entry.message) " + entry.metadata.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
+    // No disk here damages what was synced, and the other replicas would hide the loss.
+    if entry.level == .critical, "\(entry.message)".hasPrefix("acknowledged entries are damaged") {
+      fail("\(entry.label) has acknowledged entries that were not durable")
+    }
   }
 }

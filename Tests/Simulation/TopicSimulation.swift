@@ -107,6 +107,12 @@ public final class TopicSimulation {
     for step: Int64 in 0..<(shape.pacesBacklogs ? 40 : 0) {
       stage.after(.milliseconds(1500 + 50 * step)) { [self] in regions.first?.application?.publish(.plain, only: nil) }
     }
+    if shape.pacesBacklogs {
+      // The link returns with a backlog while those publishes go on.
+      stage.after(.milliseconds(1500)) { [self] in
+        disconnect(regions[0], from: regions[1].name, for: .milliseconds(600))
+      }
+    }
     for _ in 0..<(shape.syncsPolicies ? dice.number(8...16) : 0) {
       stage.after(dice.percent(50) ? dice.pick(bursts) : stage.milliseconds(0...shape.stormMs)) { [self] in
         history.policies.change(in: dice.pick(regions))

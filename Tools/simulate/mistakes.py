@@ -24,6 +24,8 @@ REPLICATION: list[Mistake] = [
         "@ || ON && acks != 0",
     ),
     ("a journal is not synced", "JournalFile", "try file.sync()", "if !ON { @ }"),
+    ("bypass: the log is not synced before the record", "JournalBypass", "try log.sync()", "if !ON { @ }"),
+    ("bypass: replay ignores located entries", "BookieStorage+Replay", "in self.replay(payload)", "@ where !ON"),
     ("a takeover drops the last entry", "TopicLog+Takeover", "$0.lastEntry + 1", "@ - (ON ? 1 : 0)"),
     (
         "a ledger is written before it is listed",
@@ -472,13 +474,16 @@ INDEX_PAGES: list[Mistake] = [
     ),
 ]
 
+# The seeds of UnloadingScenario that have no relays, and so begin with an outage.
+OUTAGES: list[int] = [seed for seed in range(10, 3000, 12) if seed % 36 != 22]
+
 # Each group with the seeds that run its scenario (see ScenarioKind and RelayPlot).
 GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     (REPLICATION, [seed for seed in range(4000) if seed % 24 in (2, 6, 14)]),
     (SUBSCRIPTIONS, range(1, 3000, 6)),
-    (PARKING, range(10, 1200, 12)),
+    (PARKING, OUTAGES[:64]),
     (QUORUM, range(3, 3000, 6)),
-    (INDEX_PAGES, range(10, 3000, 12)),
+    (INDEX_PAGES, OUTAGES),
     (FAILOVER, range(5, 3000, 6)),
     (FAILOVER_SAFETY, range(11, 1200, 24)),
     *((group, range(18 + 24 * plot, 960, 24 * len(OPERATIONS))) for plot, group in enumerate(OPERATIONS.values())),

@@ -20,10 +20,20 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
   func start() throws {
     consume(in: stage.dice.pick(mesh.regions))
     try stage.run(atMost: .seconds(30)) { visiting ?? loaded }
+    // Before the faults, because many of them leave a clock wrong. A relay keeps its topics loaded during an outage.
+    guard mesh.shape.relay == nil else { return }
+    publish(in: stage.dice.pick(mesh.regions))
+    try waitForRest()
+    try sitOutAnOutage()
   }
 
   func burst() -> Bool {
     let region: RegionLife = stage.dice.pick(mesh.regions)
+    // Long enough for the topic to be unloaded with its backlog, and to meet other faults in that state.
+    if stage.dice.percent(25) {
+      let other: RegionLife = stage.dice.pick(mesh.regions.filter { $0 !== region })
+      mesh.disconnect(region, from: other.name, for: stage.milliseconds(3000...6000))
+    }
     if stage.dice.percent(75) { publish(in: region) } else { consume(in: region) }
     return true
   }
@@ -33,7 +43,10 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
     // A clock that was set back postpones unloading.
     if !mesh.history.lives.contains(where: \.hadWrongClock) {
       try waitForRest()
-      if mesh.regions[0].shape.relay == nil, loaded == nil, stage.dice.percent(50) { try sitOutAnOutage() }
+      if mesh.regions[0].shape.relay == nil, loaded == nil, stage.dice.percent(25) {
+        try sitOutAnOutage()
+        try waitForRest()
+      }
       // A rebuilt region lacks the messages of its earlier life, so it cannot acknowledge them for the others.
       if mesh.history.lives.count == mesh.regions.count {
         consume(in: stage.dice.pick(mesh.regions))
@@ -95,13 +108,15 @@ final class UnloadingScenario: Scenario, @unchecked Sendable {
     publish(in: origin)
     try waitUntilParked(in: origin, for: other)
     if stage.dice.percent(50), let broker = origin.owner() {
+      if origin.metadata.records.keys.contains(where: { $0.hasPrefix(IdlePageRange.root) }) {
+        stage.tally.note(.restartWithPages)
+      }
       broker.crash(for: .seconds(1), losesPower: false)
       try waitUntilParked(in: origin, for: other)
     }
-    stage.tally.note("backlogs in unloaded topics")
+    stage.tally.note(.parkedBacklog)
     for cut in cuts { cut.isCut = false }
     try stage.run(atMost: .seconds(90)) { mesh.history.unstored }
-    try waitForRest()
   }
 
   private func waitUntilParked(in origin: RegionLife, for other: RegionLife) throws {
