@@ -11,11 +11,14 @@ struct RunReading {
   private(set) var damaged: [LocationRun] = []
 
   /// Reads a run. Damage is what the log does not have, and what the disk does not give even when it is asked again.
+  /// - Parameter isLastChance: whether the caller gives up what is damaged. What the disk does not give is then an error,
+  ///   because it may give it later.
   /// - Throws: if nothing could be asked, for want of memory or files that may be open: that says nothing about the records.
-  init(_ run: LocationRun, ledgerID: Int64, storage: BookieStorage) throws(BookieError) {
+  init(_ run: LocationRun, ledgerID: Int64, storage: BookieStorage, isLastChance: Bool = false) throws(BookieError) {
     self.run = run
     self.ledgerID = ledgerID
-    guard let reader = try Self.asked({ () throws(BookieError) in try storage.logs.reader(run.logID) }) else {
+    guard let reader = try Self.asked(isLastChance, { () throws(BookieError) in try storage.logs.reader(run.logID) })
+    else {
       damaged = [run]
       return
     }
@@ -27,7 +30,7 @@ struct RunReading {
     var piece: (run: LocationRun, entries: BufferList<ByteBuffer>)?
     var bad: LocationRun?
     for item in run.items {
-      let entry = try Self.asked { () throws(BookieError) in
+      let entry = try Self.asked(isLastChance) { () throws(BookieError) in
         try reader.entries([item], ledgerID: ledgerID, at: offset).first
       }
       if let entry = entry ?? nil {
@@ -60,13 +63,14 @@ struct RunReading {
   }
 
   /// What `body` gives, asked more than once if the disk fails; nil if it cannot be had.
-  private static func asked<R>(_ body: () throws(BookieError) -> R) throws(BookieError) -> R? {
-    for _ in 0..<attempts {
+  private static func asked<R>(_ isLastChance: Bool, _ body: () throws(BookieError) -> R) throws(BookieError) -> R? {
+    for attempt in 1...attempts {
       do throws(BookieError) {
         return try body()
       } catch {
         if error.isOfProcess { throw error }
         guard case .io = error else { return nil }
+        if isLastChance, attempt == attempts { throw error }
       }
     }
     return nil

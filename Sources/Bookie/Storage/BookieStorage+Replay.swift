@@ -52,7 +52,7 @@ extension BookieStorage {
       ($0.table[ledgerID]?.isDeleted == true, $0.table.limbo == .through(.max))
     }
     guard !isDeleted else { return true }
-    let reading: RunReading = try RunReading(run, ledgerID: ledgerID, storage: self)
+    let reading: RunReading = try RunReading(run, ledgerID: ledgerID, storage: self, isLastChance: true)
     for piece in reading.whole {
       var segment: EntrySegment = EntrySegment(capacity: 0)
       let entries = zip(piece.run.items, piece.entries).map { item, entry in

@@ -92,6 +92,18 @@ import Testing
     #expect(rig.read(2, 13)?.code == .unknownLedgerState)
   }
 
+  @Test("A log that cannot be read for a while fails the start, and gives up no entry") func unreadable() throws {
+    let rig = try Self.rig()
+    Self.add(rig, [2], 0..<14)
+    rig.disk.readFault = { $0.hasSuffix(".log") ? EIO : nil }
+    var random = SeededRandom(1)
+    #expect(throws: BookieError.self) { try rig.crash(&random) }
+    rig.disk.readFault = nil
+    try rig.open()
+    #expect((0..<14).allSatisfy { rig.has(2, $0) })
+    #expect(rig.storage?.statistics().isInLimbo == false)
+  }
+
   @Test("The journal takes what an entry log fails to", arguments: ["Writing", "Syncing"])
   func fallback(action: String) throws {
     let rig = try Self.rig()

@@ -145,7 +145,7 @@ final class SimulatedServer {
   func restart() {
     guard !bookie.isRunning, !isLost, !isHeld, !isDisposed else { return }
     setClock()
-    let isHealthy = bookie.disk.capacity == .max
+    let isHealthy = bookie.disk.capacity == .max && bookie.disk.failingReads == 0
     do { try bookie.start() } catch {
       let isCutShort = bookie.disk.isDead
       bookie.crash()
