@@ -19,8 +19,8 @@ struct ConnectionWatch: Sendable {
   private let timeout: TimeAmount
   private var answeredAt: NIODeadline
   private var lastCheck: NIODeadline
-  /// The number and the position in the output of each unanswered ping, the oldest first.
-  private var pings: [(number: Int64, writtenBytes: Int)] = []
+  /// The number, the position in the output and the time of each unanswered ping, the oldest first.
+  private var pings: [(number: Int64, writtenBytes: Int, sentAt: NIODeadline)] = []
   /// The position in the output up to which the broker has read.
   private var confirmedBytes = 0
   /// Time during which this process was paused does not count against the broker.
@@ -31,8 +31,8 @@ struct ConnectionWatch: Sendable {
   }
 
   /// Records a ping that is being sent.
-  mutating func pinged(_ number: Int64, writtenBytes: Int) {
-    if pings.count < 64 { pings.append((number, writtenBytes)) }
+  mutating func pinged(_ number: Int64, writtenBytes: Int, now: NIODeadline) {
+    if pings.count < 64 { pings.append((number, writtenBytes, now)) }
   }
 
   /// Records a pong; `number` is nil if the broker does not echo it.
@@ -43,6 +43,14 @@ struct ConnectionWatch: Sendable {
     }
     confirmedBytes = pings[index].writtenBytes
     pings.removeSubrange(...index)
+  }
+
+  /// Whether either direction has stood still since `limit`. TCP resumes each at its own time, so a broker that is heard may
+  /// still receive nothing.
+  func isStalled(_ activity: Activity, since limit: NIODeadline) -> Bool {
+    if activity.lastReceived < limit { return true }
+    guard let oldest = pings.first else { return false }
+    return oldest.sentAt < limit && activity.lastProgress < limit
   }
 
   /// For how long the broker has not answered, if that is too long. To be called at the heartbeat's interval.

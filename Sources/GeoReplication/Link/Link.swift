@@ -485,7 +485,7 @@ final class Link: @unchecked Sendable {
   private func replaceStalledConnections() {
     let limit = NIODeadline.now() - configuration.heartbeatInterval - configuration.heartbeatInterval
     onEachLoop { [self] connections in
-      if connections.closeOpen("the connection stalled and was replaced", where: { $0.lastReceived < limit }) {
+      if connections.closeStalled(since: limit) {
         eventLoop.execute { self.announceUp() }
       }
     }

@@ -143,20 +143,31 @@ final class LinkConnections: @unchecked Sendable {
     for (address, pooled) in pool {
       guard let connection = pooled.open?.connection, connection.isActive else { continue }
       lastProgress = max(lastProgress, connection.lastProgress)
-      let activity = ConnectionWatch.Activity(
-        lastReceived: connection.lastReceived, lastProgress: connection.lastProgress,
-        sendsSignals: connection.sendsSignals, writtenBytes: connection.writtenBytes)
-      if let silence = pooled.open?.watch.check(activity, pathDelay: pathDelay, now: now) {
+      if let silence = pooled.open?.watch.check(Self.activity(of: connection), pathDelay: pathDelay, now: now) {
         let reason = "no answer from broker \(connection.address) for \(silence.nanoseconds / 1_000_000_000) s"
         logger.warning("closed link connection", metadata: ["reason": "\(reason)"])
         noteFailure(of: address)
         connection.close(.connection(reason))
       } else {
-        pooled.open?.watch.pinged(nowMs, writtenBytes: connection.writtenBytes)
+        pooled.open?.watch.pinged(nowMs, writtenBytes: connection.writtenBytes, now: now)
         connection.ping(clockMs: nowMs)
       }
     }
     return lastProgress
+  }
+
+  private static func activity(of connection: PulsarConnection) -> ConnectionWatch.Activity {
+    ConnectionWatch.Activity(
+      lastReceived: connection.lastReceived, lastProgress: connection.lastProgress,
+      sendsSignals: connection.sendsSignals, writtenBytes: connection.writtenBytes)
+  }
+
+  /// Closes the connections that have stood still since `limit`, and returns whether there were any.
+  func closeStalled(since limit: NIODeadline) -> Bool {
+    closeOpen("the connection stalled and was replaced") { connection in
+      let watch: ConnectionWatch? = pool.values.first { $0.open?.connection === connection }?.open?.watch
+      return watch?.isStalled(Self.activity(of: connection), since: limit) == true
+    }
   }
 
   /// Ends all attempts, and closes the connections that `keeps` does not accept. Their streams receive the reason.

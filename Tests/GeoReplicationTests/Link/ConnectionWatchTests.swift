@@ -18,7 +18,7 @@ import Testing
       let activity = ConnectionWatch.Activity(
         lastReceived: isHeard ? now : start, lastProgress: progresses ? now : start, sendsSignals: sendsSignals,
         writtenBytes: queued)
-      defer { watch.pinged(second, writtenBytes: queued) }
+      defer { watch.pinged(second, writtenBytes: queued, now: now) }
       return watch.check(activity, pathDelay: pathDelay, now: now) != nil
     }
   }
@@ -36,6 +36,27 @@ import Testing
   }
 
   @Test func aConnectionThatWorksInOneDirectionOnlyIsClosed() { #expect(death(isHeard: true) == 30) }
+
+  @Test func aConnectionIsStalledUntilBothDirectionsHaveResumed() {
+    var watch = ConnectionWatch(timeout: .seconds(5), now: start)
+    let (limit, now) = (start + .milliseconds(2500), start + .milliseconds(4500))
+    func isStalled(received: NIODeadline, progress: NIODeadline) -> Bool {
+      let activity = ConnectionWatch.Activity(
+        lastReceived: received, lastProgress: progress, sendsSignals: true, writtenBytes: 0)
+      return watch.isStalled(activity, since: limit)
+    }
+    #expect(isStalled(received: start, progress: start))
+    #expect(!isStalled(received: now, progress: start))
+    for second in Int64(1)...4 { watch.pinged(second, writtenBytes: 0, now: start + .seconds(second)) }
+    #expect(isStalled(received: now, progress: start))
+    // The pings wait behind data that the broker is reading.
+    #expect(!isStalled(received: now, progress: now))
+    // This ping had arrived before the outage.
+    watch.answered(1, now: now)
+    #expect(isStalled(received: now, progress: start))
+    watch.answered(2, now: now)
+    #expect(!isStalled(received: now, progress: start))
+  }
 
   @Test func aPauseOfThisProcessDoesNotCount() { #expect(death(seconds: [1, 2] + Array(40...50)) == 45) }
 
