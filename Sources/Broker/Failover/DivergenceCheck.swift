@@ -70,6 +70,8 @@ struct DivergenceCheck: Sendable {
 
   private func load(_ name: TopicName) async throws -> FailoverPart {
     let topic: Topic = try await broker.topics.existingTopic(name)
+    // Only of this topic: a scan has hundreds of batches, and the broker thousands of loaded topics.
+    await broker.policyUpdater.refresh(.persistent(topic))
     // It does not wait for a failover in progress.
     var epoch: NamespaceHome = home
     epoch.transition = nil

@@ -59,13 +59,12 @@ extension FailoverOrder {
   func carryOut(in namespace: NamespaceName, by broker: Broker) async throws -> FailoverPart {
     // From the store: another broker may have written it a moment ago.
     let home = try await broker.policies.policies(for: namespace).home ?? NamespaceHome()
-    await broker.policyUpdater.policiesChanged(namespace)
     switch self {
     case .cuts(let topics):
       return try await DivergenceCheck(broker: broker, home: home, cuts: nil).run(on: topics, in: namespace)
     case .divergence(let cuts, let topics):
       return try await DivergenceCheck(broker: broker, home: home, cuts: cuts).run(on: topics, in: namespace)
-    case .settle, .discard, .facts: break
+    case .settle, .discard, .facts: await broker.policyUpdater.policiesChanged(namespace)
     }
     let (selected, rest): (Set<TopicName>, FailoverPart) = try await select(in: namespace, home, by: broker)
     let names: [TopicName] = selected.filter {
