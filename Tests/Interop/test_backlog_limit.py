@@ -175,6 +175,9 @@ def test_an_earlier_release_reads_the_gap_the_report_and_the_data(tmp_path):
         lag = subprocess.run([earlier, "lag", "--json", "--admin-url", us.admin_url], capture_output=True, timeout=30)
         assert json.loads(lag.stdout)["links"][0]["lag"]["gaps"] == 1
         us.kill()
+        # The large messages bypassed the journal, so the rollback needs a clean stop.
+        start(us)
+        us.stop()
         start(us, binary=earlier)
         eventually(lambda: reasons(us, "eu", "gaps") == ["skipped"])
     finally:
