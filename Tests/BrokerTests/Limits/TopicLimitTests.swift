@@ -6,7 +6,8 @@ import Testing
 
 @testable import Broker
 
-@Suite(.oneCore, .virtualTime) struct TopicLimitTests {
+// In real time, because the test store relays watches of topics outside the event loops.
+@Suite(.oneCore) struct TopicLimitTests {
   @Test func theCountFollowsOtherBrokersAndTheLimitStaysExact() async throws {
     try await TestRegion.with { region in
       let (catalog, metadata) = (region.broker.catalog, region.broker.context.metadata)
