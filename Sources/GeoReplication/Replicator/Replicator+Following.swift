@@ -192,7 +192,7 @@ extension Replicator {
   private func pass(_ entries: LogEntries, from watermark: Watermark?) {
     guard let first = entries.first else { return }
     let before: (cursor: Position, lag: LagState.Figures?) = (state.acknowledged, lag(now: .now()))
-    chain.reading(from: first.position)
+    chain.reading(from: first.position, entryBefore: topic.log.position(before:))
     if let watermark {
       let facts: ReplicatorState.EntryFacts = EntryFilter.place(of: first)
       let own: Watermark = Watermark(position: facts.position, storedAtMs: facts.storedAtMs)

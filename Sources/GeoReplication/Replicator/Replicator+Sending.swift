@@ -99,7 +99,7 @@ extension Replicator {
     var outcome = Outcome.done
     // The cursor moves once over all of them, not at every one.
     var skipped: Position?
-    if let first = entries.first { chain.reading(from: first.position) }
+    if let first = entries.first { chain.reading(from: first.position, entryBefore: topic.log.position(before:)) }
     var index: Int = 0
     while index < entries.count {
       let entry: LogEntry = entries[index]

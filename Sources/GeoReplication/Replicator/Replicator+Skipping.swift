@@ -47,7 +47,7 @@ extension Replicator {
       [weak self] result in
       guard let self, isCurrent() else { return }
       guard case .success(let entries) = result, !entries.isEmpty else { return completion() }
-      chain.reading(from: first)
+      chain.reading(from: first, entryBefore: topic.log.position(before:))
       for entry in entries {
         guard case .skip(let facts) = decide(filter.judge(entry), entry) else { break }
         audit.passed(facts.position)

@@ -36,8 +36,10 @@ struct ChainNotes: Sendable {
   }
 
   /// Entries are read from `first` on. Any that an earlier stream has read come again.
-  mutating func reading(from first: Position) {
-    start = start ?? Self.before(first)
+  ///
+  /// - Parameter entryBefore: finds the log's previous entry, so that the step to a new ledger is not taken for a hole.
+  mutating func reading(from first: Position, entryBefore: (Position) -> Position? = { _ in nil }) {
+    start = start ?? entryBefore(first) ?? Self.before(first)
     if let last = skipped.last, last.position >= first { skipped.removeAll { $0.position >= first } }
     lastLocalMessages = nil
   }

@@ -51,6 +51,14 @@ extension ChainNotes {
     #expect(ChainNotes(from: 0).notes(at(8), 10, gaps: gaps) == [])
   }
 
+  @Test func aFirstReadAtTheStartOfALedgerLeavesNoHole() {
+    let last = Position(ledgerID: 6, entryID: 1)
+    var chain = ChainNotes(properties: [:])
+    chain.reading(from: at(0)) { _ in last }
+    #expect(chain.notes(last, 0) == [])
+    #expect(chain.notes(Position(ledgerID: 6, entryID: 0), 0) == ["*=1"])
+  }
+
   @Test func notesThatDoNotFitBecomeOneForEveryRegion() {
     var chain = ChainNotes(from: 0)
     chain.skip(1, after: 0, for: String(repeating: "r", count: 200))
