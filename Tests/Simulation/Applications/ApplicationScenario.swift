@@ -308,8 +308,20 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     let regions: [String] = admin.members.filter { $0 == leader || dice.percent(story.has(.trimming) ? 85 : 30) }
     try admin.compact((0..<shop.partitions).map(witness.topic), in: regions)
     guard story.has(.trimming) else { return }
+    if regions != admin.members { admin.onFailoverOutput = { [unowned self] in resumeTables(namedIn: $0) } }
     try conclude()
     try stage.wait(.milliseconds(2500))
+  }
+
+  /// Does what a refused failover asks for. In a region without a view, a table that has been disconnected counts as a consumer
+  /// of the log, which would skip what the target has trimmed.
+  private func resumeTables(namedIn lines: [String]) {
+    for consumer in shop.consumers where consumer.readsCompacted && consumer.appetite != .max {
+      if lines.contains(where: { $0.contains(" \(consumer.name) on ") && $0.contains("starts after messages") }) {
+        stage.note("OPERATOR lets \(consumer.name) catch up")
+        consumer.appetite = .max
+      }
+    }
   }
 
   /// A new partition has an operator's subscription with its settings.

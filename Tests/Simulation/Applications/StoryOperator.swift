@@ -83,14 +83,21 @@ final class StoryOperator: @unchecked Sendable {
 
   // MARK: Failovers
 
+  /// Gets the text of the problem that stops a failover's plan, and of each step that a failover reports.
+  var onFailoverOutput: ([String]) -> Void = { _ in }
+
   func failOver(to target: String, isForced: Bool = false, onStep: @escaping @Sendable () -> Void = {}) throws {
     try admin.complete("fail over to \(target)\(isForced ? " by force" : "")") { [self] regions in
       var operation: FailoverOperation = try await failover(to: target, regions)
       operation.isForced = isForced
       let plan: FailoverPlan = try await operation.plan()
-      if let problem = plan.findings.first(where: { $0.severity == .critical }) { throw Violation("\(problem.lines)") }
-      _ = try await operation.run(plan) { [stage] progress in
+      if let problem = plan.findings.first(where: { $0.severity == .critical }) {
+        onFailoverOutput(problem.lines)
+        throw Violation("\(problem.lines)")
+      }
+      _ = try await operation.run(plan) { [self] progress in
         stage.note("OPERATOR: \(progress.lines)")
+        onFailoverOutput(progress.lines)
         if progress.event == .draining || progress.event == .activating { onStep() }
       }
     }
