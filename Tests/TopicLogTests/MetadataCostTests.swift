@@ -45,6 +45,7 @@ struct MetadataCostTests {
   func life() async throws {
     try await withBroker { broker in
       let log = try await broker.open(isNew: true)
+      #expect(try await log.on { log.cursors["dedup"]?.stats.lastLedgerSwitchTimestampMs ?? 0 } > 0)
       let replicator = try await log.openCursorBeforeEntries("repl", initial: .earliest, properties: [:])
       _ = try await log.openCursor("s", initial: .earliest)
       #expect(broker.metadata.take() == ["write topics cursors", "write cursors"])

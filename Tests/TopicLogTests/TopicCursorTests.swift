@@ -210,7 +210,7 @@ struct TopicCursorTests {
   @Test("without bookies, the metadata store gets no more of it than it takes")
   func largeBitmaps() async throws {
     let log = try await TopicLog.fake(ledgers, metadata)
-    let store = CursorStore(cursor: "s", log: log, version: nil, ledger: nil, createdAtMs: 1)
+    let store = CursorStore(cursor: "s", log: log, version: nil, ledger: nil, createdAtMs: 1, writtenAtMs: 0)
     let large = CursorSnapshot.with {
       $0.acknowledged = [.with { ($0.ledgerID, $0.first, $0.last) = (1, 2, 3) }]
       $0.bitmaps = [.with { $0.chunks = .init([UInt8](repeating: 1, count: 3 << 20)) }]

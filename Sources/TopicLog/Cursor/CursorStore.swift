@@ -27,9 +27,11 @@ final class CursorStore: @unchecked Sendable {
   /// The ledger that the record names.
   @Rare private var listedLedger: Int64?
   private(set) var lastEntry: Int64 = -1
-  private(set) var lastSwitchMs: Int64 = 0
+  private(set) var lastSwitchMs: Int64
 
-  init(cursor: String, log: TopicLog, version: MetadataVersion?, ledger: Int64?, createdAtMs: Int64) {
+  init(cursor: String, log: TopicLog, version: MetadataVersion?, ledger: Int64?, createdAtMs: Int64, writtenAtMs: Int64)
+  {
+    lastSwitchMs = writtenAtMs
     self.cursor = cursor
     self.log = log
     self.version = version

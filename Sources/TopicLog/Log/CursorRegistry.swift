@@ -82,11 +82,12 @@ final class CursorRegistry: @unchecked Sendable {
   }
 
   private func makeDurableCursor(
-    _ name: String, state: CursorState, record: (version: MetadataVersion, ledger: Int64?, createdAtMs: Int64)?
+    _ name: String, state: CursorState,
+    record: (version: MetadataVersion, ledger: Int64?, createdAtMs: Int64, writtenAtMs: Int64)?
   ) -> TopicCursor {
     let store = CursorStore(
       cursor: name, log: log, version: record?.version, ledger: record?.ledger,
-      createdAtMs: record?.createdAtMs ?? WallClock.nowMs())
+      createdAtMs: record?.createdAtMs ?? WallClock.nowMs(), writtenAtMs: record?.writtenAtMs ?? 0)
     return TopicCursor(name: name, log: log, state: state, store: store)
   }
 
@@ -152,7 +153,9 @@ final class CursorRegistry: @unchecked Sendable {
     }
     return makeDurableCursor(
       name, state: CursorState(snapshot, in: log.chain),
-      record: (record.version, saved.hasCursorLedgerID ? saved.cursorLedgerID : nil, saved.createdAtMs))
+      record: (
+        record.version, saved.hasCursorLedgerID ? saved.cursorLedgerID : nil, saved.createdAtMs, saved.writtenAtMs
+      ))
   }
 
   /// The last snapshot in a cursor ledger. Nil if the ledger is lost: then the older state in the metadata store holds,
