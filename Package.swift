@@ -124,6 +124,8 @@ let targets: [Target] = [
   floor("Statistics", ["Catalog", "Election", "JSONCoding", "LogModel", "Transport"] + ground, cold),
   floor("Offload", ["Checksums", "Ledgers", "MetadataStore", "ObjectStore", "TopicLog"] + ground, early),
 
+  floor("Transactions", ["Access", "Catalog", "LogModel", "Protobuf", "PulsarWire"] + ground, cold),
+
   // Floor 8
   floor("Verification", ["COpenSSL", "Catalog", "LogModel", "PulsarWire", "Statistics"] + ground, cold),
   floor("Failover", ["Catalog", "Election", "LogModel", "Statistics"] + ground, cold),
@@ -248,6 +250,7 @@ let targets: [Target] = [
   tests("BookieWire", ground),
   tests("Catalog", ["Election", "JSONCoding", "MetadataStore", "Topics"] + ground),
   tests("Access", ["Catalog", "Credentials", "JSONCoding", "Transport"] + ground),
+  tests("Transactions", ["Catalog", "LogModel", "PulsarWire"] + ground),
   tests("Ownership", ["Catalog", "MetadataStore"] + ground),
   tests("Console", ["Bytes", "HTTP"]),
   tests("Proxy", ["PulsarWire", "Transport"] + ground),

@@ -19,6 +19,10 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   public var localEpoch: UInt32 = 0
   /// The highest epoch in the log, if the entry was stored after entries of a later epoch than its own. Otherwise 0.
   public var overtakenBy: UInt32 = 0
+  /// The transaction that the entry belongs to.
+  public var transaction: TransactionID?
+  /// Whether the entry belongs to a transaction and arrived after a failover had judged it, so that it is never shown.
+  public var isVoid: Bool = false
 
   /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
   public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
@@ -78,6 +82,13 @@ extension BrokerEntryMetadataView {
       case 8026: metadata.topic = try reader.byteString().text
       case 8032: metadata.localEpoch = try reader.uint32()
       case 8040: metadata.overtakenBy = try reader.uint32()
+      case 8048:
+        metadata.transaction = TransactionID(
+          coordinator: try reader.varint(), number: metadata.transaction?.number ?? 0)
+      case 8056:
+        metadata.transaction = TransactionID(
+          coordinator: metadata.transaction?.coordinator ?? 0, number: try reader.varint())
+      case 8064: metadata.isVoid = try reader.bool()
       default: try reader.skip(tag)
       }
     }
@@ -94,6 +105,10 @@ extension BrokerEntryMetadataView {
     if let topic { size += ProtobufSize.field(8026, topic) }
     if localEpoch != 0 { size += ProtobufSize.field(8032, UInt64(localEpoch)) }
     if overtakenBy != 0 { size += ProtobufSize.field(8040, UInt64(overtakenBy)) }
+    if let transaction {
+      size += ProtobufSize.field(8048, transaction.coordinator) + ProtobufSize.field(8056, transaction.number)
+      if isVoid { size += ProtobufSize.field(8064, true) }
+    }
     return size
   }
 
@@ -109,5 +124,10 @@ extension BrokerEntryMetadataView {
     if let topic { writer.field(8026, topic) }
     if localEpoch != 0 { writer.field(8032, UInt64(localEpoch)) }
     if overtakenBy != 0 { writer.field(8040, UInt64(overtakenBy)) }
+    if let transaction {
+      writer.field(8048, transaction.coordinator)
+      writer.field(8056, transaction.number)
+      if isVoid { writer.field(8064, true) }
+    }
   }
 }

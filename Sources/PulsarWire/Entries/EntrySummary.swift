@@ -7,6 +7,8 @@ package struct EntrySummary {
   package private(set) var localMessages: UInt64 = 0
   package private(set) var localBytes: UInt64 = 0
   package private(set) var localEpoch: UInt32 = 0
+  /// Whether the entry is a message or a record of a transaction.
+  package private(set) var isTransactional: Bool = false
   private var stamp: MessageFacts.Place = MessageFacts.Place()
 
   /// Nil for an entry that is malformed or unusual. ``EntryHeader`` reads those, or says what is wrong.
@@ -24,6 +26,9 @@ package struct EntrySummary {
           guard !hasOrigin else { return nil }
           stamp = MessageFacts.Place(try reader.range())
         case 8032: localEpoch = try reader.uint32()
+        case 8056:
+          isTransactional = true
+          try reader.skip(tag)
         default: try reader.skip(tag)
         }
       }
@@ -59,7 +64,7 @@ package struct OrdinaryEntry {
     var reader: ProtobufReader = .init(UnsafeRawBufferPointer(rebasing: entry[summary.layout.metadata]))
     do { try facts.read(&reader) } catch { return nil }
     let version: Range<Int> = facts.schemaVersionPlace.range ?? 0..<0
-    guard !facts.hasReplicateTo, !facts.hasTransaction, facts.markerType == nil,
+    guard !summary.isTransactional, !facts.hasReplicateTo, !facts.hasTransaction, facts.markerType == nil,
       facts.isReplicated == summary.hasOrigin, version.isEmpty || version.count == 8
     else { return nil }
     bytes = entry

@@ -27,6 +27,8 @@ public final class TopicLog: @unchecked Sendable {
   private static let configurations = LastBox<TopicLogConfiguration>()
   /// Nothing at or behind this position is trimmed, whatever the cursors say; nil: no such limit.
   @Rare public var trimFloor: Position?
+  /// Nil unless the log has had transactions.
+  package var visibility: (any EntryVisibility)?
   /// Makes the header of the first entry of each ledger out of its own: what tells whose ledger it is.
   public var firstHeader: ((ByteBuffer) -> ByteBuffer)?
   /// Called once, on the loop, when the log ends other than by `close`, `terminate` or `delete`: open it again elsewhere.
@@ -155,6 +157,12 @@ public final class TopicLog: @unchecked Sendable {
   public var lastConfirmed: Position {
     eventLoop.assertInEventLoop()
     return chain.lastConfirmed
+  }
+
+  /// The last position that readers may pass: ``lastConfirmed``, unless a transaction is undecided. It need not name an entry.
+  package var lastVisible: Position {
+    guard let first = visibility?.firstUndecided else { return lastConfirmed }
+    return Position(ledgerID: first.ledgerID, entryID: first.entryID - 1)
   }
 
   /// The first entry that still exists, or nil.

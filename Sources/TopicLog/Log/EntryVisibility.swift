@@ -1,0 +1,8 @@
+/// Decides which stored entries of a log its readers may show. Confined to the log's loop.
+package protocol EntryVisibility: AnyObject {
+  /// The first message of an undecided transaction; nil if there is none. Neither it nor a later entry is visible.
+  var firstUndecided: Position? { get }
+
+  /// Whether a stored entry before ``firstUndecided`` is never shown: a transaction's record, or an aborted or void message.
+  func hides(_ entry: UnsafeRawBufferPointer) -> Bool
+}

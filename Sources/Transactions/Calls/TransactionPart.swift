@@ -1,0 +1,52 @@
+import Catalog
+import PulsarWire
+
+/// What one topic has of a transaction that is undecided there. Topics report it to the coordinator.
+package struct TransactionPart: Codable, Hashable, Sendable {
+  /// The marker of the latest epoch that the topic has.
+  package struct Marker: Codable, Hashable, Sendable {
+    package var outcome: TransactionOutcome
+    package var epoch: Int
+    package var region: String
+    /// How many topics must have it in this region.
+    package var participants: Int
+
+    package init(outcome: TransactionOutcome, epoch: Int, region: String, participants: Int) {
+      (self.outcome, self.epoch, self.region, self.participants) = (outcome, epoch, region, participants)
+    }
+  }
+
+  /// Whether the topic has all the entries that precede the marker.
+  package enum Contents: String, Codable, Sendable {
+    case whole
+    /// Entries of an earlier region may still arrive.
+    case awaited
+    /// A gap has swallowed an entry, or the transaction acknowledges a message of a void one.
+    case broken
+  }
+
+  package var id: TransactionID
+  package var topic: TopicName
+  /// The region and the failover epoch of its first entry here.
+  package var region: String
+  package var epoch: Int
+  /// Whether that entry was written to this very log by this region's coordinator or clients.
+  package var isLocal: Bool
+  /// Nil if the topic has missed it.
+  package var begin: TransactionRecord.Begin?
+  package var marker: Marker?
+  package var messages: Int = 0
+  package var hasIntents: Bool = false
+  package var contents: Contents = .whole
+  /// Whether it acknowledges messages of a transaction that is still undecided here.
+  package var awaitsInputs: Bool = false
+  /// The latest epoch that the topic has entered. No entry of an earlier epoch can change the part any more, if this
+  /// region is the active one.
+  package var enteredEpoch: Int = 0
+  /// The other regions that the topic is replicated to.
+  package var destinations: [String] = []
+
+  package init(id: TransactionID, topic: TopicName, region: String, epoch: Int, isLocal: Bool) {
+    (self.id, self.topic, self.region, self.epoch, self.isLocal) = (id, topic, region, epoch, isLocal)
+  }
+}

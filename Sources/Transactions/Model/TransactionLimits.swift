@@ -1,0 +1,15 @@
+/// The fixed limits of transactions. `docs/reference/limits.md` lists them.
+package enum TransactionLimits {
+  /// Clients read the count once, and keep it after a failover. It is therefore the same in every region.
+  package static let coordinators: Int = 4
+  /// Topics and partitions in one transaction.
+  package static let participants: Int = 1000
+  /// Bytes that a topic spends on its undecided transactions before it refuses more from its clients.
+  package static let openBytesPerTopic: Int = 1 << 20
+  /// The same for transactions from other regions, whose streams then wait. It exceeds what an origin can have open.
+  package static let replicatedBytesPerTopic: Int = 2 << 20
+  /// Bytes that a topic spends on the aborted transactions in its log before it refuses new transactions.
+  package static let abortedBytesPerTopic: Int = 1 << 20
+  /// The items of one call between coordinators, topics and regions.
+  package static let batch: Int = 1000
+}
