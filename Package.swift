@@ -139,7 +139,7 @@ let targets: [Target] = [
     "Topics",
     [
       "Access", "Catalog", "Compaction", "Election", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf",
-      "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Transport", "Verification",
+      "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Transactions", "Transport", "Verification",
     ] + ground, early),
 
   // Floor 10
@@ -148,7 +148,7 @@ let targets: [Target] = [
     [
       "Access", "Catalog", "Checksums", "Credentials", "Election", "Failover", "Inputs", "JSONCoding", "Ledgers",
       "LinkWire", "MetadataStore", "Ownership", "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions",
-      "TopicLog", "Topics", "Transport", "Verification",
+      "TopicLog", "Topics", "Transactions", "Transport", "Verification",
     ] + ground, cold),
 
   floor(

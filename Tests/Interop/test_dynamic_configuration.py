@@ -18,7 +18,7 @@ def cluster(tmp_path_factory):
         tmp_path_factory.mktemp("dynamic"),
         retentionCheckIntervalInSeconds=1,
         maxProducersPerTopic=5,
-        transactionCoordinatorEnabled=True,
+        enablePackagesManagement=True,
     ) as up:
         yield up
 
@@ -115,7 +115,7 @@ def test_bad_changes_are_refused(cluster, path):
 
 
 def test_ignored_input_is_logged_and_printed(cluster):
-    warning = "transactionCoordinatorEnabled is ignored: transactions are not supported"
+    warning = "enablePackagesManagement is ignored: package management is not supported"
     check = ["config", "check", "--role", "broker", "--config", cluster.directory / "broker.json"]
     assert warning in cluster.log(0) and warning in run(*check) and warning in run(*check, "--strict", code=1)
     for _ in range(3):

@@ -52,6 +52,7 @@ public final class Broker: Sendable {
   package let inventory: BrokerInventory
   package let holder: TopicHolder
   let topicListFeeds: TopicListFeeds
+  package let transactions: RegionTransactions
   let canaryTopics: CanaryTopics = CanaryTopics()
   private let healthTopic: HealthTopic
   private let tasks: NIOLockedValueBox<[Task<Void, Never>]> = NIOLockedValueBox([])
@@ -115,6 +116,7 @@ public final class Broker: Sendable {
       context: context, directory: directory, idleTopics: idleTopics, catalog: catalog, indexer: indexer,
       topics: topics, inventory: inventory)
     topicListFeeds = TopicListFeeds(context: context, catalog: catalog, queries: queries)
+    transactions = RegionTransactions(context: context)
     healthTopic = HealthTopic(of: ownership?.name, loader: context.loader, on: group.next())
     // Weak, because the deleter holds `topics`.
     topics.handleInactiveTopics { [weak inactiveDeleter] in inactiveDeleter?.topicBecameInactive($0) }

@@ -10,12 +10,11 @@ extension KeyClassification {
     "subscriptionKeySharedEnable", "exposingBrokerEntryMetadataToClientEnabled",
     "createTopicToRemoteClusterForReplication", "functionWorkerWebServiceURL", "functionWorkerWebServiceURLTLS",
     "enableBrokerSideSubscriptionPatternEvaluation", "subscriptionPatternMaxLength",
-    "compactionServiceFactoryClassName", "enableReplicatedSubscriptions",
+    "compactionServiceFactoryClassName", "enableReplicatedSubscriptions", "transactionCoordinatorEnabled",
+    "maxActiveTransactionsPerCoordinator",
   ]
 
   private static let featureWarnings: [KeyPromise] = [
-    KeyPromise(
-      "transactionCoordinatorEnabled", only: .no, "transactions are not supported, so clients that enable them fail"),
     KeyPromise(
       "functionsWorkerEnabled", only: .no,
       "the broker has no built-in functions worker; run functions and connectors as separate processes "

@@ -35,14 +35,14 @@ extension KeyClassification {
       """
     ),
     (
-      "Transactions are not supported.",
+      "Transactions keep their state in the topics' own logs, and batch their writes without a delay.",
       """
       transactionMetadataStoreProviderClassName transactionBufferProviderClassName
       transactionPendingAckStoreProviderClassName numTransactionReplayThreadPoolSize
       transactionBufferSnapshotMaxTransactionCount transactionBufferSnapshotMinTimeInMillis
       transactionBufferSnapshotSegmentSize transactionBufferSegmentedSnapshotEnabled
       transactionBufferClientMaxConcurrentRequests transactionBufferClientOperationTimeoutInMills
-      maxActiveTransactionsPerCoordinator transactionPendingAckLogIndexMinLag transactionLogBatchedWriteEnabled
+      transactionPendingAckLogIndexMinLag transactionLogBatchedWriteEnabled
       transactionLogBatchedWriteMaxRecords transactionLogBatchedWriteMaxSize
       transactionLogBatchedWriteMaxDelayInMillis transactionPendingAckBatchedWriteEnabled
       transactionPendingAckBatchedWriteMaxRecords transactionPendingAckBatchedWriteMaxSize

@@ -11,6 +11,7 @@ extension StandaloneConfiguration {
     topicSettings,
     policySettings, backlogSettings,
     rateSettings, deliverySettings, ledgerSettings, offloadSettings, clientSettings, functionSettings,
+    transactionSettings,
   ].flatMap { $0 }
 
   private static let doorSettings: [RegionSetting] =
@@ -21,6 +22,19 @@ extension StandaloneConfiguration {
   private static let functionSettings: [RegionSetting] = FunctionsWorkerSettings.settings.map {
     $0.of(\StandaloneConfiguration.functionsWorker)
   }
+
+  private static let transactionSettings: [RegionSetting] = [
+    .flag("transactionCoordinatorEnabled", \.broker.transactionCoordinatorEnabled, "Let clients use transactions."),
+    .limit(
+      "maxActiveTransactionsPerCoordinator", \.broker.maxActiveTransactionsPerCoordinator,
+      "Maximum number of unfinished transactions at each of the region's four coordinators; 0 means no limit."),
+    .limit(
+      "maxActiveTransactionsPerRole", \.broker.maxActiveTransactionsPerRole,
+      "Maximum number of unfinished transactions of one authenticated role at each coordinator; 0 means no limit."),
+    .duration(
+      "maxTransactionTimeoutSeconds", \.broker.maxTransactionTimeout, .seconds(1), 1,
+      "Longest timeout, in seconds, that a client may set for a transaction."),
+  ]
 
   /// How bookies are used.
   private static let clientSettings: [RegionSetting] = BookkeeperClientSettings.settings.map {

@@ -22,6 +22,7 @@ enum SharedSettings {
     backlogQuotaDefaultLimitBytes backlogQuotaDefaultLimitSecond backlogQuotaDefaultRetentionPolicy replicationStartAt
     isAllowAutoUpdateSchemaEnabled isSchemaValidationEnforced schemaCompatibilityStrategy delayedDeliveryEnabled
     forceDeleteNamespaceAllowed forceDeleteTenantAllowed publicServiceUrls enableReplicatedSubscriptions
+    transactionCoordinatorEnabled
     """.split(whereSeparator: \.isWhitespace).map(String.init)
   /// Lists whose order does not matter.
   static let listKeys: [String] = [

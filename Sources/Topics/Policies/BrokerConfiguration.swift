@@ -187,6 +187,14 @@ public struct BrokerConfiguration: Sendable {
   /// How long the messages of a later epoch wait for the earlier ones of a region that does not answer
   /// (`failoverOrderWaitSeconds`).
   public var failoverOrderWait: Duration = .seconds(30)
+  /// Whether clients may use transactions (`transactionCoordinatorEnabled`).
+  public var transactionCoordinatorEnabled: Bool = false
+  /// Unfinished transactions of one coordinator, 0 for no limit (`maxActiveTransactionsPerCoordinator`).
+  public var maxActiveTransactionsPerCoordinator: Int = 10_000
+  /// Those of one authenticated role at one coordinator, 0 for no limit.
+  public var maxActiveTransactionsPerRole: Int = 5000
+  /// The longest timeout that a client may give a transaction (`maxTransactionTimeoutSeconds`).
+  public var maxTransactionTimeout: Duration = .seconds(86_400)
   /// How long a graceful stop waits for topics to close.
   public var shutdownTimeout: Duration = .seconds(5)
 

@@ -42,7 +42,7 @@ import Testing
       }
     }
     #expect(
-      try region(["transactionCoordinatorEnabled": "true", "systemTopicEnabled": "false"]).fileWarnings.count == 2)
+      try region(["functionsWorkerEnabled": "true", "systemTopicEnabled": "false"]).fileWarnings.count == 2)
   }
 
   @Test func anInvalidValueOfAFormerlyIgnoredKeyIsTolerated() throws {
