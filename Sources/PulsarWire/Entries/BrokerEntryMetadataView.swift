@@ -23,6 +23,8 @@ public struct BrokerEntryMetadataView: Hashable, Sendable {
   public var transaction: TransactionID?
   /// Whether the entry belongs to a transaction and arrived after a failover had judged it, so that it is never shown.
   public var isVoid: Bool = false
+  /// Whether the entry's transaction is replicated before it is decided, so that each region applies all or none of it.
+  public var isAtomic: Bool = false
 
   /// The failover epoch in which the entry was published, in any region; 0 before the first failover, or if it is not known.
   public var publishEpoch: Int { Int(origin?.publishEpoch ?? localEpoch) }
@@ -89,6 +91,7 @@ extension BrokerEntryMetadataView {
         metadata.transaction = TransactionID(
           coordinator: metadata.transaction?.coordinator ?? 0, number: try reader.varint())
       case 8064: metadata.isVoid = try reader.bool()
+      case 8072: metadata.isAtomic = try reader.bool()
       default: try reader.skip(tag)
       }
     }
@@ -108,6 +111,7 @@ extension BrokerEntryMetadataView {
     if let transaction {
       size += ProtobufSize.field(8048, transaction.coordinator) + ProtobufSize.field(8056, transaction.number)
       if isVoid { size += ProtobufSize.field(8064, true) }
+      if isAtomic { size += ProtobufSize.field(8072, true) }
     }
     return size
   }
@@ -128,6 +132,7 @@ extension BrokerEntryMetadataView {
       writer.field(8048, transaction.coordinator)
       writer.field(8056, transaction.number)
       if isVoid { writer.field(8064, true) }
+      if isAtomic { writer.field(8072, true) }
     }
   }
 }

@@ -79,6 +79,7 @@ public final class Topic: @unchecked Sendable {
   var backlog: BacklogMonitor { BacklogMonitor(self) }
   package var maintenance: TopicMaintenance { TopicMaintenance(self) }
   var usage: TopicUsage { TopicUsage(self) }
+  package var transactions: TopicTransactions { TopicTransactions(self) }
 
   var writerState: TopicWriter.State
   var entryCheckState: EntryCheck.State = EntryCheck.State()

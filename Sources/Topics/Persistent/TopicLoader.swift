@@ -8,6 +8,7 @@ import MetadataStore
 import PulsarWire
 import Telemetry
 import TopicLog
+import Transactions
 
 /// Opens a topic's log and learns from it everything that the topic must know before it serves.
 package struct TopicLoader: Sendable {
@@ -29,6 +30,11 @@ package struct TopicLoader: Sendable {
   /// The deletions of topics in all regions.
   package var deletions: GlobalDeletionStore { services.deletions }
   package var leases: NamespaceLeases { services.leases }
+  /// Takes the topics' reports of undecided transactions. Nil if the broker runs no coordinators.
+  package var transactionReporter: (any TransactionReporter)? {
+    get { services.transactionReporter.withLockedValue { $0 } }
+    nonmutating set { services.transactionReporter.withLockedValue { $0 = newValue } }
+  }
   private let services: TopicServices
   package let logger: Logger
 

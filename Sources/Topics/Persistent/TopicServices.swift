@@ -3,6 +3,7 @@ import EventLoops
 import MetadataStore
 import Schemas
 import Telemetry
+import Transactions
 
 /// What all persistent topics of a broker share, so that each needs only one reference to it.
 final class TopicServices: Sendable {
@@ -13,6 +14,7 @@ final class TopicServices: Sendable {
   let deletions: GlobalDeletionStore
   let leases: NamespaceLeases = NamespaceLeases()
   let publishTimes: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
+  let transactionReporter: NIOLockedValueBox<(any TransactionReporter)?> = NIOLockedValueBox(nil)
 
   init(configuration: BrokerConfiguration, metadata: any MetadataStore, schemas: SchemaRegistry, logger: Logger) {
     self.configuration = LiveConfiguration(configuration)

@@ -35,8 +35,11 @@ package struct PublishRun: Sendable {
     fileprivate(set) var hasReplicateTo: Bool = false
     /// Whether it may be a batch from which compaction has removed messages.
     fileprivate(set) var mayBeCompacted: Bool = false
+    /// Whether its SEND names a transaction.
+    var isTransactional: Bool { transaction != .max }
     /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
     fileprivate(set) var isPlain = true
+    fileprivate var transaction: UInt32 = .max
     fileprivate var metadata = 0..<0
     fileprivate var step: Int32?
     fileprivate var fault: Int32?
@@ -54,6 +57,7 @@ package struct PublishRun: Sendable {
   private var origins: [OriginStamp] = []
   private var steps: [OriginStep] = []
   private var faults: [Fault] = []
+  private var transactions: [TransactionID] = []
   /// Bytes of all bodies, as the topic counts them when it answers.
   package private(set) var byteCount = 0
   /// Messages in all entries.
@@ -216,6 +220,8 @@ package struct PublishRun: Sendable {
   var footprint: Int { byteCount + count * MemoryLayout<Send>.stride + 256 }
 
   func fault(of send: Send) -> Fault? { send.fault.map { faults[Int($0)] } }
+
+  func transaction(of send: Send) -> TransactionID? { send.isTransactional ? transactions[Int(send.transaction)] : nil }
 
   /// Identifies an entry when it is sent again. Its first bytes include its checksum and its sequence ID.
   func fingerprint(of send: Send) -> Int {

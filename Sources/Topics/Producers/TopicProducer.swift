@@ -34,6 +34,8 @@ package struct ProducerSpec: Sendable {
   package var isDeduplicated: Bool = true
   /// Whether a stream's entries name their failover epochs.
   package var namesEpochs: Bool = true
+  /// The client's role, which its transactions must belong to. Empty without authentication.
+  package var role: String = ""
 
   package init(
     producerID: UInt64, life: UInt64 = 0, requestID: UInt64, name: String, isNameChosen: Bool, epoch: UInt64,
