@@ -3630,6 +3630,7 @@ public struct ProtoCommandGetOrCreateSchemaResponse: Message {
   }
 }
 
+/// What all requests have in common, as BaseCommand holds it. Its other fields are those of one of the messages below.
 public struct ProtoCommandTransactionRequest: Message {
   public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
   public var hasRequestID: Bool { _requestID != nil }
@@ -3655,6 +3656,260 @@ public struct ProtoCommandTransactionRequest: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint64(8, _requestID)
+  }
+}
+
+public struct ProtoCommandTcClientConnectRequest: Message {
+  public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
+  public var hasRequestID: Bool { _requestID != nil }
+  public mutating func clearRequestID() { _requestID = nil }
+  public var tcID: UInt64 { get { _tcID ?? 0 } set { _tcID = newValue } }
+  public var hasTcID: Bool { _tcID != nil }
+  public mutating func clearTcID() { _tcID = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _requestID: UInt64?
+  private var _tcID: UInt64?
+
+  public var missingField: String? {
+    if _requestID == nil { return "CommandTcClientConnectRequest.request_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _requestID = try reader.uint64()
+      case 16: _tcID = try reader.uint64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint64(16, _tcID)
+    writer.uint64(8, _requestID)
+  }
+}
+
+public struct ProtoCommandNewTxn: Message {
+  public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
+  public var hasRequestID: Bool { _requestID != nil }
+  public mutating func clearRequestID() { _requestID = nil }
+  /// Pulsar calls it txn_ttl_seconds, but clients send milliseconds.
+  public var timeoutMs: UInt64 { get { _timeoutMs ?? 0 } set { _timeoutMs = newValue } }
+  public var hasTimeoutMs: Bool { _timeoutMs != nil }
+  public mutating func clearTimeoutMs() { _timeoutMs = nil }
+  public var tcID: UInt64 { get { _tcID ?? 0 } set { _tcID = newValue } }
+  public var hasTcID: Bool { _tcID != nil }
+  public mutating func clearTcID() { _tcID = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _requestID: UInt64?
+  private var _timeoutMs: UInt64?
+  private var _tcID: UInt64?
+
+  public var missingField: String? {
+    if _requestID == nil { return "CommandNewTxn.request_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _requestID = try reader.uint64()
+      case 16: _timeoutMs = try reader.uint64()
+      case 24: _tcID = try reader.uint64()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.uint64(24, _tcID)
+    writer.uint64(16, _timeoutMs)
+    writer.uint64(8, _requestID)
+  }
+}
+
+public struct ProtoCommandAddPartitionToTxn: Message {
+  public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
+  public var hasRequestID: Bool { _requestID != nil }
+  public mutating func clearRequestID() { _requestID = nil }
+  public var txnidLeastBits: UInt64 { get { _txnidLeastBits ?? 0 } set { _txnidLeastBits = newValue } }
+  public var hasTxnidLeastBits: Bool { _txnidLeastBits != nil }
+  public mutating func clearTxnidLeastBits() { _txnidLeastBits = nil }
+  public var txnidMostBits: UInt64 { get { _txnidMostBits ?? 0 } set { _txnidMostBits = newValue } }
+  public var hasTxnidMostBits: Bool { _txnidMostBits != nil }
+  public mutating func clearTxnidMostBits() { _txnidMostBits = nil }
+  public var partitions: [String] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _requestID: UInt64?
+  private var _txnidLeastBits: UInt64?
+  private var _txnidMostBits: UInt64?
+
+  public var missingField: String? {
+    if _requestID == nil { return "CommandAddPartitionToTxn.request_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _requestID = try reader.uint64()
+      case 16: _txnidLeastBits = try reader.uint64()
+      case 24: _txnidMostBits = try reader.uint64()
+      case 34: self.partitions.append(try reader.byteString().text)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.partitions.reversed() { writer.string(34, value) }
+    writer.uint64(24, _txnidMostBits)
+    writer.uint64(16, _txnidLeastBits)
+    writer.uint64(8, _requestID)
+  }
+}
+
+public struct ProtoSubscription: Message {
+  public var topic: String { get { _topic ?? "" } set { _topic = newValue } }
+  public var hasTopic: Bool { _topic != nil }
+  public mutating func clearTopic() { _topic = nil }
+  public var subscription: String { get { _subscription ?? "" } set { _subscription = newValue } }
+  public var hasSubscription: Bool { _subscription != nil }
+  public mutating func clearSubscription() { _subscription = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _topic: String?
+  private var _subscription: String?
+
+  public var missingField: String? {
+    if _topic == nil { return "Subscription.topic" }
+    if _subscription == nil { return "Subscription.subscription" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _topic = try reader.byteString().text
+      case 18: _subscription = try reader.byteString().text
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.string(18, _subscription)
+    writer.string(10, _topic)
+  }
+}
+
+public struct ProtoCommandAddSubscriptionToTxn: Message {
+  public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
+  public var hasRequestID: Bool { _requestID != nil }
+  public mutating func clearRequestID() { _requestID = nil }
+  public var txnidLeastBits: UInt64 { get { _txnidLeastBits ?? 0 } set { _txnidLeastBits = newValue } }
+  public var hasTxnidLeastBits: Bool { _txnidLeastBits != nil }
+  public mutating func clearTxnidLeastBits() { _txnidLeastBits = nil }
+  public var txnidMostBits: UInt64 { get { _txnidMostBits ?? 0 } set { _txnidMostBits = newValue } }
+  public var hasTxnidMostBits: Bool { _txnidMostBits != nil }
+  public mutating func clearTxnidMostBits() { _txnidMostBits = nil }
+  public var subscription: [ProtoSubscription] = []
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _requestID: UInt64?
+  private var _txnidLeastBits: UInt64?
+  private var _txnidMostBits: UInt64?
+
+  public var missingField: String? {
+    if _requestID == nil { return "CommandAddSubscriptionToTxn.request_id" }
+    for value in self.subscription { if let missing = value.missingField { return missing } }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _requestID = try reader.uint64()
+      case 16: _txnidLeastBits = try reader.uint64()
+      case 24: _txnidMostBits = try reader.uint64()
+      case 34: try reader.message(&self.subscription)
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    for value in self.subscription.reversed() { writer.message(34, value) }
+    writer.uint64(24, _txnidMostBits)
+    writer.uint64(16, _txnidLeastBits)
+    writer.uint64(8, _requestID)
+  }
+}
+
+public enum ProtoTxnAction: Int, CaseIterable, Sendable {
+  case commit = 0
+  case abort = 1
+}
+
+public struct ProtoCommandEndTxn: Message {
+  public var requestID: UInt64 { get { _requestID ?? 0 } set { _requestID = newValue } }
+  public var hasRequestID: Bool { _requestID != nil }
+  public mutating func clearRequestID() { _requestID = nil }
+  public var txnidLeastBits: UInt64 { get { _txnidLeastBits ?? 0 } set { _txnidLeastBits = newValue } }
+  public var hasTxnidLeastBits: Bool { _txnidLeastBits != nil }
+  public mutating func clearTxnidLeastBits() { _txnidLeastBits = nil }
+  public var txnidMostBits: UInt64 { get { _txnidMostBits ?? 0 } set { _txnidMostBits = newValue } }
+  public var hasTxnidMostBits: Bool { _txnidMostBits != nil }
+  public mutating func clearTxnidMostBits() { _txnidMostBits = nil }
+  public var txnAction: ProtoTxnAction { get { _txnAction ?? .commit } set { _txnAction = newValue } }
+  public var hasTxnAction: Bool { _txnAction != nil }
+  public mutating func clearTxnAction() { _txnAction = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _requestID: UInt64?
+  private var _txnidLeastBits: UInt64?
+  private var _txnidMostBits: UInt64?
+  private var _txnAction: ProtoTxnAction?
+
+  public var missingField: String? {
+    if _requestID == nil { return "CommandEndTxn.request_id" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: _requestID = try reader.uint64()
+      case 16: _txnidLeastBits = try reader.uint64()
+      case 24: _txnidMostBits = try reader.uint64()
+      case 32: if let value: ProtoTxnAction = try reader.enumeration(tag, &unknownFields) { _txnAction = value }
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.enumeration(32, _txnAction)
+    writer.uint64(24, _txnidMostBits)
+    writer.uint64(16, _txnidLeastBits)
     writer.uint64(8, _requestID)
   }
 }
