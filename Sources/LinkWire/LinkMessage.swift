@@ -25,6 +25,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case owedEntries = 21
   case election = 25
   case failover = 26
+  case coordinator = 27
 }
 
 /// A request that one region sends to another over a link.

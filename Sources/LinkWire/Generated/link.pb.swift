@@ -599,6 +599,51 @@ public struct LinkFailover: Message {
   }
 }
 
+/// From a transaction coordinator to the one with the same number in another region. Reply: Coordinator.
+public struct LinkCoordinator: Message {
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  public var coordinator: UInt32 { get { _coordinator ?? 0 } set { _coordinator = newValue } }
+  public var hasCoordinator: Bool { _coordinator != nil }
+  public mutating func clearCoordinator() { _coordinator = nil }
+  /// The call or its answer, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _coordinator: UInt32?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Coordinator.namespace" }
+    if _coordinator == nil { return "Coordinator.coordinator" }
+    if _body == nil { return "Coordinator.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Coordinator.namespace")
+      case 16: _coordinator = try reader.uint32()
+      case 26: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(26, _body)
+    writer.uint32(16, _coordinator)
+    writer.string(10, _namespace)
+  }
+}
+
 /// Asks for the receiver's public keys, CAs and CRLs. Refused unless the namespace shares credentials with the sender.
 public struct LinkCredentials: Message {
   public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }

@@ -12,4 +12,6 @@ package struct BrokerSession: Codable, Equatable, Sendable {
   package var listeners: BrokerListeners
   /// Whether it is shutting down, and takes no more bundles.
   package var isLeaving = false
+  /// Absent if it runs a release without transactions.
+  package var hasTransactions: Bool?
 }

@@ -72,7 +72,8 @@ final class Membership: Sendable {
     let restorations = metadata.restorations
     let present = try await watch.read(key)
     if let other: BrokerSession = try present?.decoded(), other.process != process { return }
-    let session = BrokerSession(id: Self.newID(), broker: name, process: process, listeners: listeners)
+    let session = BrokerSession(
+      id: Self.newID(), broker: name, process: process, listeners: listeners, hasTransactions: true)
     let lease = try await metadata.grantLease(ttl: timeout)
     guard try await watch.write(key, PolicyJSON.encode(session), over: present?.version, lease: lease) else { return }
     state.withLockedValue { $0 = Term(session: session, lease: lease, restorations: restorations) }
