@@ -15,8 +15,20 @@ package struct TransactionCaller: Codable, Hashable, Sendable {
   package var role: String
   /// A superuser may end the transactions of others.
   package var isSuperuser: Bool
+  /// Set for another region's shared credential, which stands for its role only in these namespaces. Sorted.
+  package var scope: [NamespaceName]?
 
-  package init(role: String, isSuperuser: Bool = false) { (self.role, self.isSuperuser) = (role, isSuperuser) }
+  package init(role: String, isSuperuser: Bool = false, scope: [NamespaceName]? = nil) {
+    (self.role, self.isSuperuser, self.scope) = (role, isSuperuser, scope)
+  }
+
+  /// Whether it may add to or end a transaction of `owner` that has topics in `namespaces`.
+  package func mayUse(transactionOf owner: String, in namespaces: some Sequence<NamespaceName>) -> Bool {
+    if isSuperuser { return true }
+    guard role.utf8.elementsEqual(owner.utf8) else { return false }
+    guard let scope else { return true }
+    return namespaces.allSatisfy(scope.contains)
+  }
 }
 
 /// Takes the reports of topics to their coordinators, wherever those run. Thread-safe.
