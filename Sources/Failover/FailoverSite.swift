@@ -39,6 +39,8 @@ package struct FailoverDecision: Codable, Hashable, Sendable {
   package var basedOn: NamespaceHome
   /// True if the command will leave the activation to the voters of automatic failover.
   package var asksVoters: Bool?
+  /// True for an activation if the survivors had stopped confirming, and the target has all that they had confirmed.
+  package var isCollected: Bool?
 
   package init(_ home: NamespaceHome, basedOn: NamespaceHome) { (self.home, self.basedOn) = (home, basedOn) }
 }
@@ -69,6 +71,8 @@ package struct FailoverState: Codable, Hashable, Sendable {
   package var epochsLeft: Int?
   /// Nil if the region has no vote on the namespace.
   package var auto: AutoFailoverState?
+  /// True if the region runs transaction coordinators.
+  package var hasTransactions: Bool?
 
   package init(namespace: String, region: String, home: NamespaceHome, address: BrokerAddress, destinations: [String]) {
     (self.namespace, self.region, self.home) = (namespace, region, home)

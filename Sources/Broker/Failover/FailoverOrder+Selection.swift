@@ -117,6 +117,8 @@ extension FailoverOrder {
     case .settle: home.transition.map { isDone(with: $0.to) } ?? false
     case .facts(let target): isDone(with: target)
     case .discard: !profile.parked.values.contains(where: \.hasMessages)
+    // A topic with an undecided transaction is never parked.
+    case .transactions: true
     case .cuts, .divergence: false
     }
   }
@@ -125,7 +127,7 @@ extension FailoverOrder {
     switch self {
     case .settle: home.transition == nil
     case .facts(let target): target == local
-    case .discard, .cuts, .divergence: false
+    case .discard, .cuts, .divergence, .transactions: false
     }
   }
 

@@ -15,6 +15,8 @@ package enum FailoverOrder: Codable, Sendable {
   case cuts(topics: [TopicName]?)
   /// Counts the messages after each topic's cut.
   case divergence(cuts: NameMap<Position>, topics: [TopicName]?)
+  /// An earlier release refuses it.
+  case transactions(survey: TransactionSurvey)
 }
 
 /// The result of a ``FailoverOrder`` for some topics.
@@ -34,6 +36,7 @@ struct FailoverPart: Codable, Sendable {
   var unchecked: Int?
   /// True while a broker cannot count them.
   var isListing: Bool?
+  var transactions: TransactionSurvey.Page?
 
   /// For ``FailoverState/uncheckedTopics``.
   var uncheckedTopics: Int? { isListing == true ? 0 : unchecked }
@@ -49,6 +52,7 @@ struct FailoverPart: Codable, Sendable {
     if let more = other.finished, finished?.append(contentsOf: more) == nil { finished = more }
     if let more = other.unchecked { unchecked = (unchecked ?? 0) &+ more }
     isListing = isListing ?? other.isListing
+    if let more = other.transactions, transactions?.add(more) == nil { transactions = more }
   }
 }
 
@@ -64,7 +68,9 @@ extension FailoverOrder {
       return try await DivergenceCheck(broker: broker, home: home, cuts: nil).run(on: topics, in: namespace)
     case .divergence(let cuts, let topics):
       return try await DivergenceCheck(broker: broker, home: home, cuts: cuts).run(on: topics, in: namespace)
-    case .settle, .discard, .facts: await broker.policyUpdater.policiesChanged(namespace)
+    case .transactions(let survey) where survey.epoch != home.epoch:
+      throw BrokerError.notReady("Namespace \(namespace) is not in failover epoch \(survey.epoch)")
+    case .settle, .discard, .facts, .transactions: await broker.policyUpdater.policiesChanged(namespace)
     }
     let (selected, rest): (Set<TopicName>, FailoverPart) = try await select(in: namespace, home, by: broker)
     let names: [TopicName] = selected.filter {
@@ -89,6 +95,7 @@ extension FailoverOrder {
       return all
     }
     all.add(rest)
+    all.transactions?.limit()
     if case .facts = self {
       for session in broker.sessions.openSessions {
         all.clients += await session.eventLoop.perform { session.failoverClients(in: namespace) }
@@ -111,6 +118,10 @@ extension FailoverOrder {
       guard home.heldRegions.contains(topic.localCluster) else { throw BrokerError.notReady("the hold has ended") }
       try await topic.settle(epoch, until: deadline)
       try await topic.discardReplicationBacklog()
+    case .transactions(let survey):
+      try await topic.settle(epoch, until: deadline)
+      part.transactions = survey.page(of: try await topic.undecidedTransactions())
+      if part.transactions == nil { throw BrokerError.notReady("the topic has not entered epoch \(survey.epoch)") }
     case .cuts, .divergence: break
     }
     return part

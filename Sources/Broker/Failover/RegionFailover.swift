@@ -6,9 +6,11 @@ import EventLoops
 import Failover
 import LinkWire
 import Ownership
+import PulsarWire
 import Telemetry
 import TopicLog
 import Topics
+import Transactions
 
 /// A region's side of a failover. Any broker answers for the region, by asking all the others.
 ///
@@ -52,7 +54,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
       of: namespace,
       try await store(
         decision.home, of: namespace, basedOn: decision.basedOn, isCopy: decision.home == decision.basedOn,
-        asksVoters: decision.asksVoters == true))
+        asksVoters: decision.asksVoters == true, entry: decision.isCollected == true ? .collected : nil))
   }
 
   package func settle(_ home: NamespaceHome, of namespace: NamespaceName) async throws -> FailoverState {
@@ -118,6 +120,23 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
       problems: part.pending)
     facts.uncheckedTopics = part.uncheckedTopics
     return facts
+  }
+
+  /// The undecided parts in all topics of the namespace, by ID and topic, except this region's own parts of `epoch`.
+  /// Throws unless every topic has entered that epoch and has answered. A repeated call gets further.
+  /// - Parameter coordinator: nil for the transactions of all coordinators.
+  package func transactionParts(in namespace: NamespaceName, epoch: Int, coordinator: Int? = nil) async throws
+    -> [TransactionPart]
+  {
+    var question: TransactionSurvey = TransactionSurvey(epoch: epoch, coordinator: coordinator)
+    var all: [TransactionPart] = []
+    repeat {
+      let page: TransactionSurvey.Page? = try await requireAllBrokers(.transactions(survey: question), in: namespace)
+        .transactions
+      all += page?.complete ?? []
+      question.after = page?.last
+    } while question.after != nil
+    return all
   }
 
   // MARK: Automatic failover
@@ -271,7 +290,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
   @discardableResult
   func store(
     _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil,
-    learnedFrom peer: String? = nil, isCopy: Bool = false, asksVoters: Bool = false
+    learnedFrom peer: String? = nil, isCopy: Bool = false, asksVoters: Bool = false, entry: EpochTrail.Entry? = nil
   ) async throws -> NamespaceHome {
     while let vote = broker.context.votes.vote(of: namespace), !vote.mandate.isDisabled {
       try next.validate()
@@ -282,26 +301,29 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
         throw PolicyError(.preconditionFailed, "Cannot change the failover state: \(refusal)")
       }
       // Based on the record that was judged.
-      let home: NamespaceHome = try await write(next, of: namespace, basedOn: present, from: peer, isCopy: isCopy)
+      let home: NamespaceHome = try await write(
+        next, of: namespace, basedOn: present, from: peer, isCopy: isCopy, entry: entry)
       if home >= next { return home }
     }
-    return try await write(next, of: namespace, basedOn: base, from: peer, isCopy: isCopy)
+    return try await write(next, of: namespace, basedOn: base, from: peer, isCopy: isCopy, entry: entry)
   }
 
   /// For the changes that the voters have decided.
   @discardableResult
   func storeForVoters(
-    _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil, isCopy: Bool = false
+    _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome? = nil, isCopy: Bool = false,
+    entry: EpochTrail.Entry? = nil
   ) async throws -> NamespaceHome {
-    try await write(next, of: namespace, basedOn: base, from: nil, isCopy: isCopy, source: "automatic failover")
+    try await write(
+      next, of: namespace, basedOn: base, from: nil, isCopy: isCopy, entry: entry, source: "automatic failover")
   }
 
   private func write(
     _ next: NamespaceHome, of namespace: NamespaceName, basedOn base: NamespaceHome?, from peer: String?, isCopy: Bool,
-    source: String = "admin API"
+    entry: EpochTrail.Entry?, source: String = "admin API"
   ) async throws -> NamespaceHome {
     let (home, isChanged) = try await broker.policies.advanceHome(
-      of: namespace, to: next, basedOn: base, isCopy: isCopy)
+      of: namespace, to: next, basedOn: base, isCopy: isCopy, entry: entry)
     guard isChanged else { return home }
     broker.context.logger.info(
       "failover state changed",
@@ -331,6 +353,7 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     state.pending = pending
     state.epochsLeft = home.epochsLeft
     if broker.initialConfiguration.publicAddress != nil { state.isAddressPublic = true }
+    if broker.transactions.isEnabled { state.hasTransactions = true }
     if broker.clientGate.isClosed { state.isClosed = true }
     let pauses: [String: ReplicationPause] = broker.policies.pausedDestinations(of: namespace)
     state.pauses = pauses.isEmpty ? nil : pauses

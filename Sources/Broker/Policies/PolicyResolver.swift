@@ -2,6 +2,7 @@ import Catalog
 import PulsarWire
 import Telemetry
 import Topics
+import Transactions
 
 /// Answers what the policies say about a namespace or a topic. It changes nothing. Thread-safe.
 package final class PolicyResolver: Sendable {
@@ -79,6 +80,14 @@ package final class PolicyResolver: Sendable {
   }
 
   package func homeEpoch(of namespace: NamespaceName) -> Int { home(of: namespace).epoch }
+
+  /// What a transaction coordinator must know about the namespace's failovers.
+  package func transactionStanding(of namespace: NamespaceName) -> NamespaceStanding {
+    // The vote first: a finished takeover must not be paired with the record from before it.
+    let vote: NamespaceVote? = context.votes.vote(of: namespace)
+    return NamespaceStanding(
+      context.policies.cachedPolicies(for: namespace), vote: vote, in: context.policies.localCluster)
+  }
 
   func destinations(of namespace: NamespaceName) -> Set<String> {
     context.policies.replicationPlan(in: namespace)?.remoteClusters ?? []

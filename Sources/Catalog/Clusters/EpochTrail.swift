@@ -16,19 +16,51 @@ package struct EpochTrail: Codable, Hashable, Sendable {
     package static func < (a: Start, b: Start) -> Bool { (a.epoch, a.sinceMs) < (b.epoch, b.sinceMs) }
   }
 
+  /// How an epoch began, as far as this region knows.
+  package enum Entry: String, Codable, Sendable {
+    /// The active region got everything that the others had.
+    case drained
+    /// It got everything that a synchronous quorum had confirmed.
+    case collected
+    case forced
+  }
+
   private let latest: Start
   /// After this epoch began, the region has missed none, and has not been left behind.
   private let unbrokenSince: Start
+  /// Both are nil if an earlier release has written the trail.
+  private let entry: Entry?
+  private let lastForcedEpoch: Int?
 
   /// The trail of `local` when it replaces the record `old` with `new`.
-  package static func extending(_ trail: EpochTrail?, from old: NamespaceHome, to new: NamespaceHome, in local: String)
-    -> EpochTrail?
-  {
+  /// - Parameter entry: what the writer knows and the records do not show.
+  package static func extending(
+    _ trail: EpochTrail?, from old: NamespaceHome, to new: NamespaceHome, in local: String, entry: Entry? = nil
+  ) -> EpochTrail? {
     guard Start(new) != Start(old) else { return trail }
-    if new.takeover?.regions.contains(local) == true || new.skipsEpoch(after: Int64(old.epoch), in: local) {
-      return EpochTrail(latest: Start(new), unbrokenSince: Start(new))
-    }
-    return EpochTrail(latest: Start(new), unbrokenSince: trail?.leading(to: old)?.unbrokenSince ?? Start(old))
+    let isBroken: Bool =
+      new.takeover?.regions.contains(local) == true || new.skipsEpoch(after: Int64(old.epoch), in: local)
+    let isNext: Bool = new.previous == old.region && (new.epoch == old.epoch + 1 || new.idEpoch == 0)
+    // An active region that begins an epoch by itself may have lost its data.
+    let isRestart: Bool = new.region != local && new.region == new.previous && new.idEpoch > 0
+    let isDrained: Bool = new.takeover == nil && new.region != nil && new.epoch > old.epoch && !isRestart
+    return EpochTrail(
+      latest: Start(new), unbrokenSince: isBroken ? Start(new) : trail?.leading(to: old)?.unbrokenSince ?? Start(old),
+      entry: entry ?? (isDrained ? .drained : .forced),
+      lastForcedEpoch: isNext ? lastUndrainedEpoch(of: old, trail) : new.epoch - 1)
+  }
+
+  /// How the epoch of `home` began, and the latest earlier epoch that is not known to have begun with a drain.
+  package static func beginning(of home: NamespaceHome, _ trail: EpochTrail?) -> (entry: Entry, lastForcedEpoch: Int) {
+    guard home.epoch > 0 else { return (.drained, 0) }
+    let known: EpochTrail? = trail?.leading(to: home)
+    return (known?.entry ?? .forced, known?.lastForcedEpoch ?? home.epoch - 1)
+  }
+
+  /// The latest epoch, including that of `home`, that is not known to have begun with a drain.
+  package static func lastUndrainedEpoch(of home: NamespaceHome, _ trail: EpochTrail?) -> Int {
+    let (entry, lastForced): (Entry, Int) = beginning(of: home, trail)
+    return entry == .drained ? lastForced : home.epoch
   }
 
   /// Nil if the trail ends elsewhere, because an earlier release has stored `home`.

@@ -80,7 +80,7 @@ extension PolicyStore {
         (policies.home, policies.migrated) = (home, false)
         if policies.refill?.purpose == .failover { policies.refill = nil }
       }
-      if let home = policies.home, home != present.home {
+      if let home = policies.home, home != present.home, policies.epochTrail?.leading(to: home) == nil {
         policies.epochTrail = EpochTrail.extending(
           present.epochTrail, from: present.home ?? NamespaceHome(), to: home, in: localCluster)
       }

@@ -6,6 +6,7 @@ import Failover
 import Statistics
 import Subscriptions
 import TopicLog
+import Transactions
 
 /// What a failover needs from a replicator. On the topic's loop.
 package protocol DrainableReplicator: AnyObject {
@@ -58,6 +59,14 @@ extension Topic {
     let reason = replicator.stallReason.map { " (\($0))" } ?? ""
     guard let backlog = replicator.unconfirmedBacklog else { return "the backlog to \(target) is unknown\(reason)" }
     return backlog.messages == 0 ? nil : "\(backlog.messages) messages have not reached \(target)\(reason)"
+  }
+
+  /// Throws if the topic has closed, because it may have forgotten them then.
+  package func undecidedTransactions() async throws -> [TransactionPart] {
+    try await onLoop { topic in
+      try topic.requireOpen()
+      return topic.transactions.parts
+    }
   }
 
   private func drainable(to region: String) -> (any DrainableReplicator)? {

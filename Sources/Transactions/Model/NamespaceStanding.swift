@@ -14,7 +14,12 @@ package struct NamespaceStanding: Hashable, Sendable {
   package var activeRegion: String?
   /// Whether a failover or an election is in progress.
   package var isFrozen: Bool
+  /// Whether this region is the target of that failover or the winner of that election.
+  package var isTarget: Bool = false
+  /// Judge a part by ``entry(after:)``, because it may be older than the epoch before.
   package var entry: Entry
+  /// The latest epoch before this one that is not known to have begun with a drain.
+  package var lastForcedEpoch: Int = 0
   package var hasSynchronousQuorum: Bool
 
   package init(
@@ -24,4 +29,8 @@ package struct NamespaceStanding: Hashable, Sendable {
     (self.epoch, self.activeRegion, self.isFrozen) = (epoch, activeRegion, isFrozen)
     (self.entry, self.hasSynchronousQuorum) = (entry, hasSynchronousQuorum)
   }
+
+  /// How much of an earlier epoch's transactions is known to have reached the active region. A drain does not bring
+  /// back what an earlier failover left behind.
+  package func entry(after earlierEpoch: Int) -> Entry { earlierEpoch < lastForcedEpoch ? .forced : entry }
 }

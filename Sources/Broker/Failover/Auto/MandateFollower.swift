@@ -102,7 +102,9 @@ final class MandateFollower: Sendable {
     do {
       switch step {
       case .adopt(let home): try await broker.failover.storeForVoters(home, of: namespace, isCopy: true)
-      case .store(let home): try await broker.failover.storeForVoters(home, of: namespace, basedOn: present)
+      // An epoch that only outranks another region's record has drained nothing.
+      case .store(let home):
+        try await broker.failover.storeForVoters(home, of: namespace, basedOn: present, entry: .forced)
       case .report(let home): await broker.elector.report(.homeChanged(home), in: namespace)
       case .handOver(let region):
         rest(.seconds(4))
