@@ -63,6 +63,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
 
   // MARK: The progress cursor
 
+  /// When a gap of skipped entries was last recorded or extended.
+  case lastSkipMs = "meridian.skipped.atMs"
   case homeEpoch = "meridian.home/epoch"
   case homeSinceMs = "meridian.home/since"
   case cutLedger = "meridian.home/*/ledger"

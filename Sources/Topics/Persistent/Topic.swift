@@ -17,7 +17,7 @@ import TopicLog
 public final class Topic: @unchecked Sendable {
 
   /// The cursor that holds the snapshot of ``TopicProgress``.
-  static let progressCursorName = "pulsar.dedup"
+  package static let progressCursorName = "pulsar.dedup"
   /// What every replicator's cursor begins with; behind it follows the remote cluster.
   static let replicatorPrefix = "pulsar.repl"
 

@@ -88,10 +88,10 @@ extension Topic {
   @discardableResult
   package func noteGaps(_ gaps: [ReplicationGap], from region: String) -> Bool {
     var known = ReplicationGaps(properties: progressCursor.properties, region: region)
-    var isNew = false
+    var (isNew, isSkip): (Bool, Bool) = (false, false)
     for gap in gaps {
       let count: Int64 = known.count
-      if known.add(gap) { isNew = true }
+      if known.add(gap) { (isNew, isSkip) = (true, isSkip || gap.reason == .skipped) }
       // A gap that keeps growing is logged once.
       guard known.count > count else { continue }
       logger.error(
@@ -105,6 +105,7 @@ extension Topic {
     guard isNew else { return false }
     var properties = progressCursor.properties
     known.write(into: &properties, region: region)
+    if isSkip { properties[.lastSkipMs] = WallClock.nowMs() }
     progressCursor.properties = properties
     return true
   }
