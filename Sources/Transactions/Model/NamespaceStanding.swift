@@ -21,6 +21,8 @@ package struct NamespaceStanding: Hashable, Sendable {
   /// The latest epoch before this one that is not known to have begun with a drain.
   package var lastForcedEpoch: Int = 0
   package var hasSynchronousQuorum: Bool
+  /// The active region of the epoch before, if there was one. It may have judged what this region has not heard of.
+  package var previousRegion: String?
 
   package init(
     epoch: Int = 0, activeRegion: String? = nil, isFrozen: Bool = false, entry: Entry = .drained,
