@@ -114,7 +114,7 @@ let targets: [Target] = [
   ),
   floor("Ownership", ["CZlib", "Catalog", "MetadataStore"] + ground, links: ["z"], cold),
   floor("AdminClient", ["AdminAPI", "Catalog", "Credentials", "HTTP", "Inputs", "Transport"] + ground, cold),
-  floor("TopicLog", ["Ledgers", "LogModel", "MetadataStore", "Protobuf"] + ground, exclude: ["Protos"]),
+  floor("TopicLog", ["Ledgers", "LogModel", "MetadataStore", "Protobuf", "PulsarWire"] + ground, exclude: ["Protos"]),
 
   // Floor 7
   floor("PulsarClient", ["PulsarWire", "Transport", "Inputs", "Checksums", "Compression", "Protobuf"] + ground),

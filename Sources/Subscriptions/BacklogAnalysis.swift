@@ -11,12 +11,12 @@ package struct BacklogAnalysis: Sendable {
   /// Whether a limit ended the scan before the end of the backlog.
   package private(set) var isAborted: Bool = false
 
-  /// Reads the unacknowledged entries from `start` to the current end of the log. Throws ``SubscriptionError``.
+  /// Reads the unacknowledged entries from `start` to the last visible one, without markers. Throws ``SubscriptionError``.
   package init(
     of subscription: Subscription, from start: Position, maxEntries: Int = 10_000, timeout: TimeAmount = .seconds(20)
   ) async throws {
     let (log, cursor): (TopicLog, TopicCursor) = (subscription.log, subscription.cursor)
-    let (end, deadline): (Position, NIODeadline) = await log.eventLoop.perform { (log.lastConfirmed, .now() + timeout) }
+    let (end, deadline): (Position, NIODeadline) = await log.eventLoop.perform { (log.lastVisible, .now() + timeout) }
     var done: Position = await log.eventLoop.perform { start > end ? end : log.position(before: start) ?? .earliest }
     while true {
       let (next, isLate): (Position, Bool) = await log.eventLoop.perform { [done] in
@@ -26,7 +26,7 @@ package struct BacklogAnalysis: Sendable {
       isAborted = isLate || entries >= maxEntries
       guard !isAborted else { return }
       let page: [Entry] = try await Self.read(cursor, from: next, count: min(500, maxEntries - entries))
-      for entry in page where !entry.isAcknowledged && entry.position <= end {
+      for entry in page where entry.isBacklog && entry.position <= end {
         entries += 1
         messages += entry.messages
         (first, last) = (first ?? entry.position, entry.position)
@@ -35,18 +35,19 @@ package struct BacklogAnalysis: Sendable {
     }
   }
 
-  private typealias Entry = (position: Position, messages: Int, isAcknowledged: Bool)
+  private typealias Entry = (position: Position, messages: Int, isBacklog: Bool)
 
   private static func read(_ cursor: TopicCursor, from start: Position, count: Int) async throws -> [Entry] {
     let promise: EventLoopPromise<[Entry]> = cursor.log.eventLoop.makePromise(of: [Entry].self)
     cursor.log.eventLoop.execute {
-      cursor.log.read(from: start, maxEntries: count, maxBytes: 1 << 20, readAhead: false) { result in
+      cursor.log.readVisible(from: start, maxEntries: count, maxBytes: 1 << 20, readAhead: false) { result in
         switch result {
         case .failure(let error): promise.fail(Subscription.translated(error))
         case .success(let page):
           promise.succeed(
-            page.map {
-              ($0.position, EntryFacts($0.payload, needsKey: false).messages, cursor.isAcknowledged($0.position))
+            page.map { entry in
+              let facts: EntryFacts = EntryFacts(entry.payload, needsKey: false)
+              return (entry.position, facts.messages, !facts.isMarker && !cursor.isAcknowledged(entry.position))
             })
         }
       }

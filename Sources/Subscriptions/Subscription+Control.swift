@@ -9,6 +9,7 @@ extension Subscription {
   /// Makes `position` the next one to be delivered. Consumers are disconnected first; they come back by themselves.
   /// - Parameter ackSet: for a position within a batch: the messages of it that are to be delivered.
   package func seek(to position: Position, ackSet: [Int64]? = nil) async throws {
+    if isDurable { try await requireOutcomes(before: position) }
     let target = try await eventLoop.submit { () throws -> Position in
       try self.beginReset()
       return self.resolve(position)
@@ -23,12 +24,28 @@ extension Subscription {
       let found = try await log.findPosition { EntryTime.storedMs($0.payload) < timeMs }
       let compaction: TopicCompaction? = await eventLoop.perform { self.compacted?.compaction }
       let inView: Position? = try await compaction?.firstPosition { EntryTime.storedMs($0.payload) < timeMs }
-      let target = try await eventLoop.submit { self.resolve(found ?? .latest) }.get()
+      let target = try await eventLoop.submit {
+        self.resolve(found.flatMap { self.log.isHeldBack(before: $0) ? nil : $0 } ?? .latest)
+      }.get()
       try await finishReset(to: target, wanted: inView ?? target, ackSet: nil)
     } catch {
       try await eventLoop.submit { self.endReset() }.get()
       throw Self.translated(error)
     }
+  }
+
+  /// A reset to a message acknowledges all before it. Stopping earlier instead would repeat messages without saying so.
+  private func requireOutcomes(before position: Position) async throws {
+    do {
+      guard await eventLoop.perform({ self.log.isHeldBack(before: position) && position <= self.log.lastConfirmed }),
+        try await !log.awaitOutcomes(before: position)
+      else { return }
+    } catch {
+      throw Self.translated(error)
+    }
+    throw SubscriptionError.notAllowed(
+      "Cannot move subscription \(name) to \(position): an earlier message belongs to an open transaction. "
+        + "Try again when the transaction has ended.")
   }
 
   private func beginReset() throws(SubscriptionError) {
@@ -74,18 +91,18 @@ extension Subscription {
   /// Turns "earliest" and "latest" into places of this log.
   private func resolve(_ position: Position) -> Position {
     if position.ledgerID < 0 { return log.firstPosition ?? log.position(after: log.lastConfirmed) }
-    if position > log.lastConfirmed { return log.position(after: log.lastConfirmed) }
+    if position > log.lastConfirmed { return log.position(after: max(log.lastVisible, cursor.markDelete)) }
     return position.entryID < 0 ? Position(ledgerID: position.ledgerID, entryID: 0) : position
   }
 
   // MARK: Skip, expire, peek
 
-  /// Acknowledges everything that is in the log now.
+  /// Acknowledges everything that is in the log now, up to the first undecided message.
   package func skipAll() async throws {
     try await eventLoop.submit {
       try self.requireOpen()
       let before = self.cursor.markDelete
-      self.cursor.acknowledgeCumulative(self.log.lastConfirmed)
+      self.cursor.acknowledgeCumulative(self.log.lastVisible)
       CompactedStart.set(nil, of: self.cursor)
       if self.activeCompacted != nil { self.rewind() }
       self.replica?.acknowledged(markDeleteBefore: before, isCumulative: true)
@@ -99,7 +116,7 @@ extension Subscription {
   @discardableResult
   package func skip(_ count: Int) async throws -> Int {
     try await eventLoop.submit { try self.requireNextInLog() }.get()
-    let (position, skipped) = try await unacknowledged(number: count)
+    let (position, skipped) = try await unacknowledgedMessage(number: count)
     guard let position else { return 0 }
     try await advance(to: position, isEviction: false)
     return skipped
@@ -147,7 +164,7 @@ extension Subscription {
   private func expire(through find: @escaping @Sendable (TopicLog) -> Position?) async throws -> Int64 {
     try await eventLoop.submit {
       try self.requireOpen()
-      let border = find(self.log)
+      let border = find(self.log).map { min($0, self.log.lastVisible) }
       self.counters.lastExpireMs = self.wallClockMs()
       guard let border, border > self.cursor.markDelete else { return 0 }
       let before = (position: self.cursor.markDelete, backlog: self.cursor.backlogEntries)
@@ -162,15 +179,27 @@ extension Subscription {
 
   /// The `number`th unacknowledged entry, counted from 1; nil if there are fewer.
   package func peek(_ number: Int) async throws -> LogEntry? {
-    let (position, found) = try await unacknowledged(number: number)
+    let (position, found) = try await unacknowledgedMessage(number: number)
     guard let position, found == number else { return nil }
     let promise = eventLoop.makePromise(of: LogEntry?.self)
     eventLoop.execute {
-      self.log.read(from: position, maxEntries: 1, maxBytes: self.configuration.dispatcherMaxReadSizeBytes) {
+      self.log.readVisible(from: position, maxEntries: 1, maxBytes: self.configuration.dispatcherMaxReadSizeBytes) {
         promise.completeWith($0.map(\.first).mapError { Self.translated($0) })
       }
     }
     return try await promise.futureResult.get()
+  }
+
+  /// As ``unacknowledged(number:)``, without counting the records and aborted messages of transactions.
+  private func unacknowledgedMessage(number: Int) async throws -> (Position?, Int) {
+    guard number > 0, await eventLoop.perform({ self.log.visibility != nil && self.state == .open }) else {
+      return try await unacknowledged(number: number)
+    }
+    do {
+      return try await VisibleMessages(of: log).first(number, unacknowledgedBy: cursor)
+    } catch {
+      throw Self.translated(error)
+    }
   }
 
   /// Walks to the `number`th unacknowledged entry, in steps that leave the loop to others.
@@ -186,8 +215,9 @@ extension Subscription {
         try self.requireOpen()
         var (last, found) = (previous, count)
         var position = start ?? self.log.position(after: self.cursor.markDelete)
+        let end: Position = self.log.lastVisible
         for _ in 0..<stepsInOneGo {
-          guard position <= self.log.lastConfirmed else { return (nil, last, found) }
+          guard position <= end else { return (nil, last, found) }
           if !self.cursor.isAcknowledged(position) {
             last = position
             found += 1

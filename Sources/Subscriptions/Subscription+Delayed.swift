@@ -24,7 +24,7 @@ extension Subscription {
     isRefillingDelayed = true
     let (first, last): (Position, Position) = (range.lowerBound, range.upperBound)
     let remaining: Int = first.ledgerID == last.ledgerID ? Int(last.entryID - first.entryID) + 1 : .max
-    log.read(
+    log.readVisible(
       from: first, maxEntries: min(remaining, max(1, configuration.maxCatchUpReadBatchSize)),
       maxBytes: configuration.dispatcherMaxReadSizeBytes
     ) { [weak self] result in

@@ -209,7 +209,7 @@ extension Subscription {
   private func readMore() {
     let demand = usesShared ? shared.demand : single.demand
     guard demand > 0, !isRetryScheduled, !usesShared || shared.mayReadAhead else { return }
-    guard let request = readAhead.request(demand: demand, lastConfirmed: log.lastConfirmed) else { return }
+    guard let request = readAhead.request(demand: demand, lastVisible: log.lastVisible) else { return }
     if let compacted = activeCompacted {
       let horizon: Position = compacted.compaction.view.horizon
       return compacted.reader.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
@@ -221,7 +221,8 @@ extension Subscription {
         if case .success(let entries) = result, entries.isEmpty { reachedEnd(ofViewAt: horizon) }
       }
     }
-    log.read(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) { [weak self] result in
+    log.readVisible(from: request.from, maxEntries: request.maxEntries, maxBytes: request.maxBytes) {
+      [weak self] result in
       self?.received(result, for: request)
     }
   }
@@ -248,7 +249,7 @@ extension Subscription {
     let runs = replays.begin(positions)
     let epoch = replays.epoch
     for (index, run) in runs.enumerated() {
-      log.read(
+      log.readVisible(
         from: run.first, maxEntries: run.count, maxBytes: configuration.dispatcherMaxReadSizeBytes
       ) { [weak self] result in
         self?.receivedReplay(result, run: run, index: index, epoch: epoch)

@@ -49,6 +49,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   var readAhead: ReadAhead
   /// Nil until a consumer asks for `readCompacted`.
   var compacted: CompactedDelivery?
+  /// Nil unless the subscription is durable and the log has had transactions.
+  private var sweep: HiddenEntrySweep?
   var replays = ReplayReads()
   var isDispatching = false
   var isRoundScheduled = false
@@ -97,7 +99,11 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     eventLoop.assertInEventLoop()
     cursor.isActive = false
     if !cursor.isDurable { cursor.onOvertaken = { [weak self] in self?.overtaken(through: $0) } }
-    listener = log.addAppendListener { self.dispatch() }
+    listener = log.addAppendListener {
+      self.dispatch()
+      self.sweepSoon()
+    }
+    sweepSoon()
   }
 
   /// Whether the position survives a restart.
@@ -240,6 +246,13 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     compacted?.rewind()
     cursor.readPosition = readAhead.next
     replays.cancel()
+    sweepSoon()
+  }
+
+  private func sweepSoon() {
+    guard log.visibility != nil, isDurable else { return }
+    if sweep == nil { sweep = HiddenEntrySweep(of: self) }
+    sweep?.schedule()
   }
 
   package func detach(_ consumer: SubscriptionConsumer) -> Bool {

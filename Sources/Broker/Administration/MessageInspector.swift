@@ -47,7 +47,7 @@ package struct LogBrowser: Sendable {
 
   package func last(atOrBefore start: Position) async -> Step {
     await topic.perform { topic in
-      let start: Position = min(start, topic.log.lastConfirmed)
+      let start: Position = min(start, topic.log.lastVisible)
       return (topic.log.contains(start) ? start : topic.log.position(before: start)).map(Step.entry) ?? .end
     }
   }
@@ -58,7 +58,7 @@ package struct LogBrowser: Sendable {
       if let name, cursor == nil { throw BrokerError.subscriptionNotFound(name, topic.name) }
       var next: Position = max(start, cursor?.markDelete ?? start)
       for _ in 0..<1000 {
-        guard next <= topic.log.lastConfirmed, let found = topic.log.firstPosition(atOrAfter: next) else { return .end }
+        guard let found = topic.log.firstPosition(atOrAfter: next), found <= topic.log.lastVisible else { return .end }
         guard cursor?.isAcknowledged(found) == true else { return .entry(found) }
         next = topic.log.position(after: found)
       }
@@ -66,10 +66,8 @@ package struct LogBrowser: Sendable {
     }
   }
 
-  /// Nil if the entry has been trimmed.
-  package func entry(at position: Position) async throws -> LogEntry? {
-    try await topic.read(from: position, maxEntries: 1).first.flatMap { $0.position == position ? $0 : nil }
-  }
+  /// Nil if the entry has been trimmed, or is a transaction's record or an aborted message.
+  package func entry(at position: Position) async throws -> LogEntry? { try await topic.visibleEntry(at: position) }
 }
 
 /// Reads stored messages and their positions without moving a cursor. Thread-safe.
@@ -90,7 +88,15 @@ public final class MessageInspector: Sendable {
     let missing = BrokerError(
       .messageNotFound, "Message not found: the backlog of \(subscription) has no entry \(number)")
     if let cluster = Topic.cluster(ofCursor: subscription) {
-      guard let position = try await topic.replicationBacklogPosition(number, to: cluster) else { throw missing }
+      guard var position = try await topic.replicationBacklogPosition(number, to: cluster) else { throw missing }
+      let cursor: TopicCursor? = await topic.perform {
+        $0.log.visibility == nil ? nil : $0.log.cursors[Topic.replicatorCursorName(cluster)]
+      }
+      if let cursor {
+        let found = try await VisibleMessages(of: topic.log).first(number, unacknowledgedBy: cursor)
+        guard found.count == number, let visible = found.position else { throw missing }
+        position = visible
+      }
       return try await message(at: position, of: name)
     }
     do {
@@ -107,8 +113,14 @@ public final class MessageInspector: Sendable {
   public func message(at position: Position, of name: TopicName) async throws -> PeekedMessage {
     let topic = try await topics.existingTopic(name)
     let position = try await idResolver.requireLocal(position, in: topic)
-    guard let entry = try await topic.read(from: position, maxEntries: 1).first, entry.position == position else {
-      throw BrokerError(.messageNotFound, "Message not found: \(name) has no entry at \(position)")
+    guard let entry = try await topic.visibleEntry(at: position) else {
+      let reason: String = await topic.perform { topic in
+        guard topic.log.contains(position) else { return "\(name) has no entry at \(position)" }
+        return position > topic.log.lastVisible
+          ? "an open transaction holds back entry \(position) of \(name)"
+          : "entry \(position) of \(name) is an aborted message or a transaction marker"
+      }
+      throw BrokerError(.messageNotFound, "Message not found: \(reason)")
     }
     return try Self.peeked(entry)
   }
@@ -116,16 +128,26 @@ public final class MessageInspector: Sendable {
   /// The `number`th entry, from 1, counted from the oldest or from the newest that is stored. Throws `messageNotFound`.
   public func examineMessage(_ number: Int, fromLatest: Bool, of name: TopicName) async throws -> PeekedMessage {
     let topic = try await topics.existingTopic(name)
-    let position = try await topic.onLoop { topic -> Position? in
+    guard let position = try await Self.position(max(1, number), fromLatest: fromLatest, in: topic) else {
+      throw BrokerError(.messageNotFound, "Could not examine messages: \(name) is empty")
+    }
+    return try await message(at: position, of: name)
+  }
+
+  /// The furthest message if there are fewer than `number`.
+  private static func position(_ number: Int, fromLatest: Bool, in topic: Topic) async throws -> Position? {
+    if await topic.perform({ $0.log.visibility != nil }) {
+      let messages: VisibleMessages = VisibleMessages(of: topic.log)
+      return try await (fromLatest ? messages.last(number) : messages.first(number)).position
+    }
+    return try await topic.onLoop { topic -> Position? in
       let total = Int(clamping: topic.log.totalEntries)
       guard total > 0, let first = topic.log.firstPosition else { return nil }
-      let steps = fromLatest ? max(0, total - max(1, number)) : min(max(1, number), total) - 1
+      let steps = fromLatest ? max(0, total - number) : min(number, total) - 1
       var position = first
       for _ in 0..<steps { position = topic.log.position(after: position) }
       return position
     }
-    guard let position else { throw BrokerError(.messageNotFound, "Could not examine messages: \(name) is empty") }
-    return try await message(at: position, of: name)
   }
 
   /// The first entry stored at or after a time; nil if there is none.

@@ -9,7 +9,10 @@ package enum LastMessageSearch {
   package static func run(in compaction: TopicCompaction) async throws -> CompactedView.LastMessage? {
     let log: TopicLog = compaction.log
     return try await withTaskExecutorPreference(log.eventLoop) {
-      var (end, count): (Position?, Int) = (log.lastConfirmed, 1)
+      var (end, count): (Position?, Int) = (log.lastVisible, 1)
+      if log.visibility != nil, log.lastVisible > compaction.view.horizon {
+        end = try await VisibleMessages(of: log).lastPosition()
+      }
       // The view is asked first, because the log's last entry may be in tiered storage.
       while let last: Position = end, last > compaction.view.horizon, log.contains(last) {
         var first: Position = last

@@ -23,7 +23,7 @@ final class SupersessionSearch: @unchecked Sendable {
 
   /// - Parameter first: the entries at the start of the range. A compaction may have removed them since they were read.
   func run(beginningWith first: LogEntries) async throws -> SupersededMessages {
-    let end: Position = compaction.log.lastConfirmed
+    let end: Position = compaction.log.lastVisible
     var (entries, bytes): (LogEntries, Int) = (first, 0)
     while !entries.isEmpty {
       try await NIOThreadPool.singleton.runIfActive { [entries] in self.found.addCandidates(entries) }

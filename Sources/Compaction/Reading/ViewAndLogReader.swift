@@ -1,7 +1,7 @@
 import EventLoops
 import TopicLog
 
-/// Reads the stored entries of the current view up to its horizon, and then those of the log.
+/// Reads the stored entries of the current view up to its horizon, and then the visible ones of the log.
 ///
 /// Confined to the log's loop.
 final class ViewAndLogReader: @unchecked Sendable {
@@ -22,7 +22,7 @@ final class ViewAndLogReader: @unchecked Sendable {
       return
     }
     idleScanner = nil
-    log.read(from: from, maxEntries: maxEntries, maxBytes: maxBytes) { [self] result in
+    log.readVisible(from: from, maxEntries: maxEntries, maxBytes: maxBytes) { [self] result in
       guard from <= compaction.view.horizon else { return completion(result) }
       // A compaction finished meanwhile, so the log may have been trimmed under the read.
       read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, completion: completion)

@@ -28,7 +28,7 @@ struct PassTurn: Sendable {
     let deadline: NIODeadline = .now() + patience
     let read: Task<LogEntries, any Error> = Task(on: log.eventLoop) {
       try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<LogEntries, any Error>) in
-        log.read(from: position, maxEntries: maxEntries, maxBytes: maxBytes) {
+        log.readVisible(from: position, maxEntries: maxEntries, maxBytes: maxBytes) {
           continuation.resume(with: $0.mapError { $0 as any Error })
         }
       }

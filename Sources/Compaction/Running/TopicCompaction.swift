@@ -88,7 +88,7 @@ package final class TopicCompaction: @unchecked Sendable {
 
   // MARK: Commands
 
-  /// Compacts everything that is in the log now. Returns when the request is durable: a new owner resumes it.
+  /// Compacts everything that is visible in the log now. Returns when the request is durable: a new owner resumes it.
   /// A run that the broker started by itself is extended.
   package func request() async throws {
     try await withTaskExecutorPreference(log.eventLoop) {
@@ -186,10 +186,10 @@ package final class TopicCompaction: @unchecked Sendable {
     // was interrupted, or if it was an ordinary subscription in an earlier release.
     let isNew: Bool = state.run == nil
     if isNew { cursor?.rewind(to: view.horizon.successor) }
-    state.request(through: log.lastConfirmed, nowMs: WallClock.nowMs())
+    state.request(through: log.lastVisible, nowMs: WallClock.nowMs())
     if isNew, order == .eventTime || host?.hasOtherRegions == true {
       let expired: Position = state.tombstones.begin(
-        through: log.lastConfirmed, mayExpire: mayExpireTombstones,
+        through: log.lastVisible, mayExpire: mayExpireTombstones,
         retentionMs: configuration.tombstoneRetention.components.seconds * 1000, nowMs: WallClock.nowMs())
       state.run?.tombstonesExpireThrough = expired
       state.run?.order = configuration.order
@@ -207,7 +207,11 @@ package final class TopicCompaction: @unchecked Sendable {
 
   /// Returns the patience for the next pass.
   private func runPass(patience: TimeAmount) async throws -> TimeAmount {
-    guard state.run != nil else { return patience }
+    guard let target: Position = state.run?.target else { return patience }
+    // After a reload, a pass would take the first undecided message for its end, and publish a view without the rest.
+    if log.isHeldBack(before: target.successor), try await !log.awaitOutcomes(before: target.successor) {
+      throw CompactionError.undecided
+    }
     do {
       try await slots.withSlot(for: SlotOwner(path: log.name)) { slot in
         try await compact(PassTurn(log: log, slot: slot, patience: patience))

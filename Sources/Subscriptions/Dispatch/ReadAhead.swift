@@ -44,8 +44,8 @@ struct ReadAhead {
   }
 
   /// What to read, if anything, so that consumers with `demand` permits need not wait. Marks the read as begun.
-  mutating func request(demand: Int, lastConfirmed: Position) -> Request? {
-    guard demand > 0, !isReading, next <= lastConfirmed, bufferedBytes < maxBytes else { return nil }
+  mutating func request(demand: Int, lastVisible: Position) -> Request? {
+    guard demand > 0, !isReading, next <= lastVisible, bufferedBytes < maxBytes else { return nil }
     let wanted = min(batch, entries(forMessages: demand) - count)
     guard wanted > 0, count <= batch / 2 else { return nil }
     isReading = true

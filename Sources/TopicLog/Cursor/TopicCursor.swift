@@ -1,3 +1,4 @@
+import Bytes
 import EventLoops
 import MetadataStore
 import Telemetry
@@ -22,6 +23,9 @@ public final class TopicCursor: @unchecked Sendable {
   /// Called with the last entry of what is about to be trimmed, before it counts as acknowledged: only for a cursor that
   /// is not durable, since the others hold back what they need.
   public var onOvertaken: ((Position) -> Void)?
+
+  /// Called when an acknowledgement has moved the mark-delete position. It must not change the cursor.
+  @Rare package var onAdvance: (@Sendable () -> Void)?
 
   private var state: CursorState
   private let store: CursorStore?
@@ -205,6 +209,7 @@ public final class TopicCursor: @unchecked Sendable {
         violating: .growingPositions,
         "cursor \(name) moved from \(before) to \(mark) in a log that ends at \(log.chain.lastConfirmed)")
     }
+    if let onAdvance, mark != before { onAdvance() }
     saveSoon()
   }
 

@@ -39,7 +39,7 @@ final class CursorRegistry: @unchecked Sendable {
       let task = Task(on: log.eventLoop) { [log] in
         defer { withExtendedLifetime(log) {} }
         defer { self.cursorsBeingMade.removeValue(forKey: name) }
-        var state = CursorState(initial, properties: properties, in: self.log.chain)
+        var state = CursorState(self.resolve(initial), properties: properties, in: self.log.chain)
         state.setReplication(replication)
         let cursor = self.makeDurableCursor(name, state: state, record: nil)
         try await cursor.create()
@@ -81,6 +81,16 @@ final class CursorRegistry: @unchecked Sendable {
     if let cursor = try await recoverCursor(record) { cursors[cursor.name] = cursor }
   }
 
+  /// The messages of an open transaction are published by its commit, so a cursor that starts at the end gets them.
+  private func resolve(_ initial: InitialPosition) -> InitialPosition {
+    guard let first: Position = log.visibility?.firstUndecided else { return initial }
+    switch initial {
+    case .earliest: return initial
+    case .latest: return .at(first)
+    case .at(let position): return position.ledgerID == .max ? .at(first) : initial
+    }
+  }
+
   private func makeDurableCursor(
     _ name: String, state: CursorState,
     record: (version: MetadataVersion, ledger: Int64?, createdAtMs: Int64, writtenAtMs: Int64)?
@@ -93,7 +103,7 @@ final class CursorRegistry: @unchecked Sendable {
 
   func makeNonDurableCursor(name: String, start: InitialPosition) -> TopicCursor {
     log.eventLoop.assertInEventLoop()
-    let cursor = TopicCursor(name: name, log: log, state: CursorState(start, in: log.chain), store: nil)
+    let cursor = TopicCursor(name: name, log: log, state: CursorState(resolve(start), in: log.chain), store: nil)
     if log.endReason == nil, cursors[name]?.isDurable != true { cursors[name] = cursor }
     return cursor
   }

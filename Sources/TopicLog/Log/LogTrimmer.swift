@@ -52,9 +52,10 @@ final class LogTrimmer: @unchecked Sendable {
 
   private func trimmable() -> [Int64] {
     guard trimHolds == 0 else { return [] }
-    let due: [Int64] = passedLedgers(floor: log.trimFloor, retention: log.configuration.retention)
+    let floor: Position = min(log.trimFloor ?? .latest, log.visibility?.firstUndecided ?? .latest)
+    let due: [Int64] = passedLedgers(floor: floor, retention: log.configuration.retention)
     guard truncatedLedger >= 0 else { return due }
-    let truncated: [Int64] = passedLedgers(floor: log.trimFloor).filter { $0 <= truncatedLedger }
+    let truncated: [Int64] = passedLedgers(floor: floor).filter { $0 <= truncatedLedger }
     return truncated.count > due.count ? truncated : due
   }
 

@@ -7,6 +7,7 @@ extension TopicLog {
   /// Reads entries from `from` (inclusive) on, over ledger borders and gaps: at least one if any exists there, at most
   /// `maxEntries`, and no more than fit `maxBytes` beyond the first. `[]` when at the end.
   ///
+  /// It includes aborted and undecided messages: use `readVisible` for anything that clients or operators see.
   /// `completion` is called on the loop, never before this method has returned.
   public func read(
     from: Position, maxEntries: Int, maxBytes: Int,

@@ -27,8 +27,12 @@ public final class TopicLog: @unchecked Sendable {
   private static let configurations = LastBox<TopicLogConfiguration>()
   /// Nothing at or behind this position is trimmed, whatever the cursors say; nil: no such limit.
   @Rare public var trimFloor: Position?
-  /// Nil unless the log has had transactions.
-  package var visibility: (any EntryVisibility)?
+  /// Nil unless the log has had transactions. Set it before the first entry of one is appended.
+  package var visibility: (any EntryVisibility)? {
+    didSet { if oldValue == nil, visibility != nil { visibilityChanged() } }
+  }
+  /// What ``VisibleMessages/lastPosition()`` has found out.
+  @Rare var lastMessage: VisibleMessages.Last?
   /// Makes the header of the first entry of each ledger out of its own: what tells whose ledger it is.
   public var firstHeader: ((ByteBuffer) -> ByteBuffer)?
   /// Called once, on the loop, when the log ends other than by `close`, `terminate` or `delete`: open it again elsewhere.
@@ -47,6 +51,7 @@ public final class TopicLog: @unchecked Sendable {
   /// Why the log takes no calls any more.
   var endReason: TopicLogError?
   var isClosing: Bool = false
+  private var isVisibilityNoticeScheduled: Bool = false
   /// For metrics. Whoever appends counts that in.
   public var activity: LogActivity = LogActivity()
   private var maintenance: RepeatedTask?
@@ -153,16 +158,18 @@ public final class TopicLog: @unchecked Sendable {
 
   // MARK: Positions
 
-  /// The last entry that is stored; `Position.earliest` if nothing was ever written. It may have been trimmed since.
+  /// The last entry that is durable; `Position.earliest` if nothing was ever written. It may have been trimmed since, and
+  /// an undecided transaction may keep it from readers.
   public var lastConfirmed: Position {
     eventLoop.assertInEventLoop()
     return chain.lastConfirmed
   }
 
-  /// The last position that readers may pass: ``lastConfirmed``, unless a transaction is undecided. It need not name an entry.
+  /// The last entry that readers may pass: ``lastConfirmed``, or the one before the first undecided message. It may be
+  /// hidden or trimmed. After a reload it can be earlier than before, and than the cursors, until the outcomes are known again.
   package var lastVisible: Position {
     guard let first = visibility?.firstUndecided else { return lastConfirmed }
-    return Position(ledgerID: first.ledgerID, entryID: first.entryID - 1)
+    return position(before: first) ?? trimmedThrough
   }
 
   /// The first entry that still exists, or nil.
@@ -252,6 +259,17 @@ public final class TopicLog: @unchecked Sendable {
   public func addAppendListener(_ listener: @escaping () -> Void) -> ListenerID {
     eventLoop.assertInEventLoop()
     return listeners.add(endReason == nil ? listener : {})
+  }
+
+  /// A transaction was decided. Calls the append listeners once, in a later turn of the loop.
+  package func visibilityChanged() {
+    eventLoop.assertInEventLoop()
+    guard !isVisibilityNoticeScheduled else { return }
+    isVisibilityNoticeScheduled = true
+    eventLoop.execute { [self] in
+      isVisibilityNoticeScheduled = false
+      for listener in listeners.all { listener.call() }
+    }
   }
 
   /// Removes a listener.

@@ -20,12 +20,15 @@ extension Topic {
   package func lastMessageID() async throws -> MessageIDData {
     let partition = Int32(name.partition ?? -1)
     let none = MessageIDData(ledgerID: -1, entryID: -1, partition: partition)
-    let last = try await onLoop { topic -> Position? in
-      let last = topic.log.lastConfirmed
-      return topic.log.contains(last) ? last : nil
+    var (last, hasTransactions): (Position?, Bool) = try await onLoop { topic in
+      let last = topic.log.lastVisible
+      return (topic.log.contains(last) ? last : nil, topic.log.visibility != nil)
     }
+    if hasTransactions { last = try await VisibleMessages(of: log).lastPosition() }
     // Trimmed meanwhile, the answer is empty or begins with a later one.
-    guard let last, let entry = try await read(from: last, maxEntries: 1).first else { return none }
+    guard let last, let entry = try await log.visibleEntries(from: last, maxEntries: 1, maxBytes: .max).first,
+      !hasTransactions || !entry.isMarker
+    else { return none }
     var id = MessageIDData(
       ledgerID: entry.position.ledgerID, entryID: entry.position.entryID, partition: partition)
     guard let header = try? EntryHeader.parse(entry.payload),
@@ -36,7 +39,15 @@ extension Topic {
     return id
   }
 
-  /// Reads entries from anywhere.
+  /// The entry at a position; nil if there is none, or if a transaction keeps it from readers.
+  package func visibleEntry(at position: Position) async throws -> LogEntry? {
+    guard let entry = try await log.visibleEntries(from: position, maxEntries: 1, maxBytes: .max).first,
+      entry.position == position
+    else { return nil }
+    return entry.isMarker ? await perform { $0.log.visibility == nil ? entry : nil } : entry
+  }
+
+  /// Reads entries as they are stored, aborted and undecided ones included.
   package func read(from: Position, maxEntries: Int, maxBytes: Int = 5 * 1024 * 1024) async throws -> LogEntries {
     let promise = eventLoop.makePromise(of: LogEntries.self)
     eventLoop.execute {

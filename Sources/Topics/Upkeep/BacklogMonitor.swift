@@ -90,12 +90,14 @@ struct BacklogMonitor: Sendable {
     }
   }
 
-  /// Moves subscriptions forward until the rest fits, by half of what they have at a time.
+  /// Moves subscriptions forward until the rest fits, by half of what they have at a time, and no further than the
+  /// first undecided message.
   func evict(keeping limit: Int64) async throws {
     while true {
       let slow = try await topic.onLoop { topic in
         topic.subscriptions.durable.filter {
-          $0.backlogEntries > 0 && topic.log.sizeInBytes(from: topic.log.position(after: $0.markDelete)) >= limit
+          let next: Position = topic.log.position(after: $0.markDelete)
+          return $0.backlogEntries > 0 && next <= topic.log.lastVisible && topic.log.sizeInBytes(from: next) >= limit
         }.map { ($0, Int(clamping: $0.backlogEntries / 2 + 1)) }
       }
       guard !slow.isEmpty else { return }

@@ -23,23 +23,23 @@ import TopicLog
   }
 
   private func ask(_ ahead: inout ReadAhead, demand: Int) throws -> ReadAhead.Request {
-    let request = ahead.request(demand: demand, lastConfirmed: end)
+    let request = ahead.request(demand: demand, lastVisible: end)
     return try #require(request)
   }
 
   @Test func readsOnlyOnDemandAndOnceAtATime() throws {
     var ahead = make()
-    #expect(ahead.request(demand: 0, lastConfirmed: end) == nil)
-    #expect(ahead.request(demand: 5, lastConfirmed: .earliest) == nil)
+    #expect(ahead.request(demand: 0, lastVisible: end) == nil)
+    #expect(ahead.request(demand: 5, lastVisible: .earliest) == nil)
     let request = try ask(&ahead, demand: 5)
     #expect(request.maxEntries == 5)
     #expect(request.maxBytes == 10_000)
-    #expect(ahead.request(demand: 5, lastConfirmed: end) == nil)
+    #expect(ahead.request(demand: 5, lastVisible: end) == nil)
     #expect(ahead.received(entries(0..<5), for: request) == true)
     #expect(ahead.next == Position(ledgerID: 1, entryID: 5))
     #expect(ahead.frontier == Position(ledgerID: 1, entryID: 0))
     // Everything that is wanted is there.
-    #expect(ahead.request(demand: 5, lastConfirmed: end) == nil)
+    #expect(ahead.request(demand: 5, lastVisible: end) == nil)
     ahead.removeFirst(5)
     #expect(ahead.bufferedBytes == 0)
     #expect(ahead.frontier == ahead.next)
@@ -49,9 +49,9 @@ import TopicLog
     var ahead = make()
     let request = try ask(&ahead, demand: 1_000)
     #expect(ahead.received(entries(0..<4, bytes: 3_000), for: request) == true)
-    #expect(ahead.request(demand: 1_000, lastConfirmed: end) == nil)
+    #expect(ahead.request(demand: 1_000, lastVisible: end) == nil)
     ahead.removeFirst(1)
-    #expect(ahead.request(demand: 1_000, lastConfirmed: end)?.maxBytes == 1_000)
+    #expect(ahead.request(demand: 1_000, lastVisible: end)?.maxBytes == 1_000)
   }
 
   @Test func batchesGrowWhileCatchingUp() throws {
@@ -67,7 +67,7 @@ import TopicLog
     #expect(sizes == [100, 200, 400, 400])
     let request = try ask(&ahead, demand: 5_000)
     #expect(ahead.received(entries(1_100..<1_101), for: request) == true)
-    #expect(ahead.request(demand: 5_000, lastConfirmed: end)?.maxEntries == 100)
+    #expect(ahead.request(demand: 5_000, lastVisible: end)?.maxEntries == 100)
   }
 
   @Test func answersFromBeforeARewindAreIgnored() throws {
