@@ -5,7 +5,9 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   /// The link version that this release announces. Extensions after version 2 are capabilities, not versions.
   public static let linkVersion: UInt32 = 2
   /// Every kind that this release can send, and all extensions of streams.
-  public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init)).union(streams)
+  public static let all = LinkCapabilities(LinkMessageKind.allCases.map(LinkCapabilities.init)).union([
+    streams, .transactions,
+  ])
   /// A SEND may carry a run of entries. The extensions of streams are numbered from the highest bit down.
   package static let runs: LinkCapabilities = LinkCapabilities(rawValue: 1 << 63)
   /// Frames may be compressed with zstd.
@@ -14,7 +16,9 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let canary: LinkCapabilities = LinkCapabilities(rawValue: 1 << 61)
   /// A stream may carry the entries of a compacted view.
   package static let compactedViews: LinkCapabilities = LinkCapabilities(rawValue: 1 << 60)
-  /// The extensions of streams. Every broker of this release accepts them.
+  /// A stream may carry the entries of undecided transactions. Only a receiver with transactions enabled announces it.
+  package static let transactions: LinkCapabilities = LinkCapabilities(rawValue: 1 << 59)
+  /// The extensions of streams that every broker of this release accepts.
   package static let streams: LinkCapabilities = [.runs, .compression, .canary, .compactedViews]
 
   /// As in `MeridianPeer.capabilities`.

@@ -48,6 +48,11 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case sentViewEntry = "meridian.view.entry"
   case missingLedger = "meridian.missing.*.ledger"
   case missingEntry = "meridian.missing.*.entry"
+  /// Up to here, the region gets only the messages of committed transactions.
+  case historyLedger = "meridian.txn.history.ledger"
+  case historyEntry = "meridian.txn.history.entry"
+  case transactionsSent = "meridian.txn.sent"
+  case leadingMessages = "meridian.txn.leading"
 
   // MARK: A replicator's cursor at the source, and the progress cursor at the destination
 

@@ -30,6 +30,8 @@ struct ReceiptGate: Sendable {
     }
 
     var kind: Kind = .message
+    /// For a transactional entry under a synchronous quorum, the gate's ``ReceiptGate/round``; otherwise 0.
+    var round: UInt32 = 0
     var position: Position = .earliest
     var sender: Sender
     var sequence: Int64 = 0
@@ -38,7 +40,14 @@ struct ReceiptGate: Sendable {
     var since: NIODeadline = .distantPast
   }
 
-  enum Verdict: Sendable { case release, fail }
+  enum Verdict: Sendable {
+    case release, fail
+    /// The failure of a transactional entry.
+    case unvouched
+  }
+
+  /// A round that has always ended, for an inherited entry of an earlier epoch.
+  static let endedRound: UInt32 = 1
 
   /// How many entries of an earlier owner are in memory at a time.
   static let inheritanceBatch: Int = 1000
@@ -56,6 +65,10 @@ struct ReceiptGate: Sendable {
   /// Acknowledged within the maximum lag, and not safe yet.
   private var atRisk: Deque<Entry> = []
   private var held: Deque<Entry> = []
+  /// The records of transactions that somebody waits for. They hold no receipt back.
+  private var records: Deque<Entry> = []
+  /// A new failover epoch and a weaker quorum each end a round. Its transactional entries then fail.
+  private var currentRound: UInt32 = endedRound + 1
   private var settled: Position
   private var failures: [Int: Int64]
   /// The message of each producer of which a chunk has failed.
@@ -82,7 +95,19 @@ struct ReceiptGate: Sendable {
   var heldCount: Int { held.count }
   var hasTooFewRegions: Bool { copies.count < activation.wanted.regions - 1 }
   /// Since when receipts are held; nil if none are.
-  var holdingSince: NIODeadline? { isInheriting ? createdAt : held.first?.since }
+  var holdingSince: NIODeadline? { isInheriting ? createdAt : oldestHeld?.since }
+  /// The rule for new receipts. A standby can be elected at any time, so under a lease there is no grace for catching up.
+  var rule: ReplicationQuorum? { copies.fence == nil ? activation.enforced : activation.wanted }
+  /// What a transactional entry is held with; 0 unless the rule is synchronous.
+  var round: UInt32 { rule?.maxLagMs == 0 ? currentRound : 0 }
+  /// The oldest entry that waits for regions to vouch for it.
+  var awaitedVouch: Position? {
+    records.first?.position ?? (inherited.first ?? held.first).flatMap { $0.round == 0 ? nil : $0.position }
+  }
+  private var oldestHeld: Entry? {
+    guard let record = records.first else { return held.first }
+    return held.first.flatMap { $0.since <= record.since ? $0 : nil } ?? record
+  }
   private var isInheriting: Bool { unread != nil || !inherited.isEmpty }
   /// Whether one inherited entry stands in for the whole unrecorded log.
   private var awaitsUnrecorded: Bool { unrecorded != nil && !inherited.isEmpty }
@@ -95,8 +120,8 @@ struct ReceiptGate: Sendable {
 
   /// The regions that keep receipts held, or the quorum from taking effect.
   var awaitedRegions: [String] {
-    if holdingSince != nil, let oldest = inherited.first ?? atRisk.first ?? held.first {
-      return copies.awaited(for: oldest.position, audience: oldest.audience)
+    if holdingSince != nil, let oldest = inherited.first ?? atRisk.first ?? oldestHeld {
+      return copies.awaited(for: oldest.position, audience: oldest.audience, needsVouch: oldest.round != 0)
     }
     return activation.target.map { copies.awaited(for: $0, audience: nil) } ?? []
   }
@@ -118,7 +143,14 @@ struct ReceiptGate: Sendable {
 
   mutating func apply(_ quorum: ReplicationQuorum, regions: Set<String>, head: Position, now: NIODeadline) {
     copies.setRegions(regions)
-    if quorum != activation.wanted { activation.want(quorum, head: head, now: now) }
+    guard quorum != activation.wanted else { return }
+    if let rule, rule.weakened(to: quorum) != rule { currentRound += 1 }
+    activation.want(quorum, head: head, now: now)
+  }
+
+  mutating func apply(_ standing: RegionCopies.Standing) {
+    if standing.epoch != copies.standing.epoch { currentRound += 1 }
+    copies.standing = standing
   }
 
   /// - Parameter fence: nil if the namespace needs no lease.
@@ -146,6 +178,12 @@ struct ReceiptGate: Sendable {
     held.append(entry)
   }
 
+  /// Waits until a synchronous quorum vouches for a transaction's record. ``nextRecord()`` returns the ticket.
+  mutating func hold(recordAt position: Position, ticket: Int64, now: NIODeadline) {
+    let round: UInt32 = max(round, Self.endedRound)
+    records.append(Entry(round: round, position: position, sender: Sender(""), sequence: ticket, since: now))
+  }
+
   /// The position after which the log must be read for ``inherit(_:through:)``; nil if nothing is needed now.
   var nextInheritance: Position? { inherited.isEmpty ? unread?.after : nil }
 
@@ -161,6 +199,7 @@ struct ReceiptGate: Sendable {
     if held.isEmpty { held = [] }
     if atRisk.isEmpty { atRisk = [] }
     if inherited.isEmpty { inherited = [] }
+    if records.isEmpty { records = [] }
   }
 
   // MARK: Verdicts
@@ -168,20 +207,46 @@ struct ReceiptGate: Sendable {
   /// The verdict on the oldest held entry; nil if it must wait. After each event, call it until it returns nil.
   mutating func next() -> Verdict? {
     guard !isSuspended else { return nil }
-    // A standby can be elected at any time, so there is no grace for a topic that is still catching up.
-    guard let quorum = copies.fence == nil ? activation.enforced : activation.wanted else {
-      return held.popFirst().map { _ in .release }
-    }
+    guard let quorum = rule else { return held.popFirst().map { $0.round == 0 ? .release : .unvouched } }
     settle(quorum)
     // How long ago another broker stored an entry is not known for certain, so the maximum lag does not apply to it.
     guard !isInheriting, let entry = held.first, let verdict = judge(entry, quorum) else { return nil }
     held.removeFirst()
-    return conclude(entry, verdict)
+    let result: Verdict = conclude(entry, verdict)
+    return result == .fail && entry.round != 0 ? .unvouched : result
+  }
+
+  /// Like ``next()``, for records.
+  mutating func nextRecord() -> (ticket: Int64, isVouched: Bool)? {
+    guard let record = records.first else { return nil }
+    let fate: RegionCopies.Fate = rule.map { self.fate(of: record, $0) } ?? .lost
+    guard fate == .lost || fate == .safe && !isSuspended else { return nil }
+    records.removeFirst()
+    return (record.sequence, fate == .safe)
+  }
+
+  /// The verdicts on all held entries when the quorum is removed. Transactional entries and their duplicates fail.
+  ///
+  /// - Parameter hasTransactions: whether the part of the log that is still unread may have transactional entries.
+  mutating func dissolve(hasTransactions: Bool) -> [Verdict] {
+    var failed: Set<Sender> = Set(inherited.lazy.filter { $0.round != 0 }.map(\.sender))
+    let doubtsAll: Bool = hasTransactions && unread != nil
+    return exchange(&held, with: []).map { entry in
+      if entry.round != 0 { failed.insert(entry.sender) }
+      let isDoubtful: Bool = entry.kind == .duplicate && (doubtsAll || failed.contains(entry.sender))
+      return entry.round != 0 || isDoubtful ? .unvouched : .release
+    }
+  }
+
+  private func fate(of entry: borrowing Entry, _ quorum: ReplicationQuorum) -> RegionCopies.Fate {
+    guard entry.round == 0 || entry.round == currentRound else { return .lost }
+    return copies.fate(
+      of: entry.position, audience: entry.audience, regions: quorum.regions, needsVouch: entry.round != 0)
   }
 
   private mutating func settle(_ quorum: ReplicationQuorum) {
     while let entry = inherited.first ?? atRisk.first {
-      let fate = copies.fate(of: entry.position, audience: entry.audience, regions: quorum.regions)
+      let fate: RegionCopies.Fate = fate(of: entry, quorum)
       guard fate != .waiting else { return }
       settled = entry.position
       if inherited.popFirst() == nil {
@@ -199,7 +264,7 @@ struct ReceiptGate: Sendable {
     if entry.kind == .duplicate {
       return failures[entry.sender.bucket].map { entry.sequence <= $0 } == true ? .fail : .release
     }
-    let fate = copies.fate(of: entry.position, audience: entry.audience, regions: quorum.regions)
+    let fate: RegionCopies.Fate = fate(of: entry, quorum)
     if fate != .waiting, atRisk.isEmpty {
       settled = entry.position
       return fate == .safe ? .release : .fail
@@ -233,9 +298,11 @@ struct ReceiptGate: Sendable {
 
 extension ReceiptGate.Entry {
   /// A stored entry.
-  init(at position: Position, of sender: ReceiptGate.Sender, _ ids: ProducerDeduplication.Sequence, audience: [String]?)
-  {
+  init(
+    at position: Position, of sender: ReceiptGate.Sender, _ ids: ProducerDeduplication.Sequence, audience: [String]?,
+    round: UInt32 = 0
+  ) {
     let kind: Kind = ids.chunk.map { Int($0.index) + 1 >= Int($0.count) ? .lastChunk : .chunk } ?? .message
-    self.init(kind: kind, position: position, sender: sender, sequence: ids.last, audience: audience)
+    self.init(kind: kind, round: round, position: position, sender: sender, sequence: ids.last, audience: audience)
   }
 }

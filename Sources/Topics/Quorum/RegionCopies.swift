@@ -10,6 +10,14 @@ struct RegionCopies: Sendable {
     case lost
   }
 
+  /// What the local failover record means for transactional entries.
+  struct Standing: Equatable, Sendable {
+    var epoch: Int = 0
+    var isActive: Bool = true
+    /// Of the failover in progress.
+    var target: String?
+  }
+
   private struct Tally {
     var regions: Int = 0
     var stored: Int = 0
@@ -25,11 +33,16 @@ struct RegionCopies: Sendable {
     var hasReported: Bool = false
     var promised: Term?
     var role: QuorumFence.Role = .counted
+    var vouched: VouchedRange = VouchedRange()
 
     func isAwaited(for position: Position) -> Bool { position > passed || role == .uncounted }
 
     func stores(_ position: Position) -> Bool {
       position <= watermark && position > start && !gaps.contains { $0.contains(position) }
+    }
+
+    func canVouch(for position: Position, in epoch: Int) -> Bool {
+      position > vouched.after && vouched.epoch <= epoch && (position <= vouched.through || !vouched.isUnsupported)
     }
   }
 
@@ -40,6 +53,8 @@ struct RegionCopies: Sendable {
   var fence: QuorumFence? {
     didSet { for index in copies.indices { assignRole(at: index) } }
   }
+
+  var standing: Standing = Standing()
 
   init(starts: [String: Position] = [:]) { self.starts = starts }
 
@@ -67,6 +82,7 @@ struct RegionCopies: Sendable {
     if !starts.isEmpty { starts = starts.filter { $0.value > settled } }
     copies[index].hasReported = true
     copies[index].passed = progress.passed
+    copies[index].vouched = progress.vouched
     copies[index].watermark = progress.watermark ?? .earliest
     if copies[index].promised != progress.promised {
       copies[index].promised = progress.promised
@@ -86,16 +102,21 @@ struct RegionCopies: Sendable {
     return copies.map(\.region).filter(replicateTo.contains)
   }
 
-  /// - Parameter regions: the quorum, including the local region.
-  func fate(of position: Position, audience: [String]?, regions: Int) -> Fate {
+  /// - Parameters:
+  ///   - regions: the quorum, including the local region.
+  ///   - needsVouch: whether the entry belongs to a transaction, so that storing it is not enough.
+  func fate(of position: Position, audience: [String]?, regions: Int, needsVouch: Bool = false) -> Fate {
+    guard !needsVouch || standing.isActive else { return .lost }
+    let needsOwnVouch: Bool = needsVouch && !hasTargetVouched(for: position)
     var needed: Int = min(regions - 1, audience?.count ?? .max)
     var (standbys, outsiders, hasExcluded): (Tally, Tally, Bool) = (Tally(), Tally(), false)
     func add(_ copy: borrowing Copy, to tally: inout Tally) {
       tally.regions += 1
+      guard !needsVouch || copy.canVouch(for: position, in: standing.epoch) else { return }
       if copy.isAwaited(for: position) {
         tally.waiting += 1
       } else if copy.stores(position) {
-        tally.stored += 1
+        if needsOwnVouch, position > copy.vouched.through { tally.waiting += 1 } else { tally.stored += 1 }
       }
     }
     for copy in copies where audience?.contains(copy.region) != false {
@@ -114,14 +135,22 @@ struct RegionCopies: Sendable {
     return possible >= needed || copies.count < regions - 1 ? .waiting : .lost
   }
 
+  /// The target of a failover judges by what it has. Once it has the entry, it no longer matters when others got it.
+  private func hasTargetVouched(for position: Position) -> Bool {
+    guard let target = standing.target, let copy = copies.first(where: { $0.region == target }) else { return false }
+    return copy.canVouch(for: position, in: standing.epoch) && position <= copy.vouched.through && copy.stores(position)
+  }
+
   /// Whether enough cursors for a quorum of `regions` have reached `position`.
   func havePassed(_ position: Position, regions: Int) -> Bool {
     copies.count(where: { $0.passed >= position }) >= regions - 1
   }
 
-  /// The regions that are still to get an entry.
-  func awaited(for position: Position, audience: [String]?) -> [String] {
-    copies.filter { $0.role != .excluded && $0.isAwaited(for: position) && audience?.contains($0.region) != false }
-      .map(\.region)
+  /// The regions that are still to get an entry, or to vouch for it.
+  func awaited(for position: Position, audience: [String]?, needsVouch: Bool = false) -> [String] {
+    copies.filter {
+      $0.role != .excluded && ($0.isAwaited(for: position) || needsVouch && position > $0.vouched.through)
+        && audience?.contains($0.region) != false
+    }.map(\.region)
   }
 }

@@ -18,6 +18,7 @@ public struct ReplicatorProgress: Sendable {
   package var promised: Int64?
   /// Whether the region has lost entries that it had confirmed, and has not got all of them again.
   package var hasLostEntries: Bool = false
+  package var vouched: VouchedRange = VouchedRange()
 
   /// A report of its parts.
   public init(region: String, passed: Position, watermark: Position?, gaps: [ReplicationGap] = [], reason: String = "")

@@ -27,6 +27,9 @@ final class TopicQuorum: @unchecked Sendable {
   /// The record in the cursor, and the quorum of the last one that is durable.
   private var written: QuorumRecord?
   private var durable: ReplicationQuorum?
+  /// Who waits for the gate's records, by ticket.
+  private var waiters: [Int64: (Bool) -> Void] = [:]
+  private var lastTicket: Int64 = 0
   private var failedReceipts: Int64 = 0
   private var isSaving: Bool = false
   private var isReading: Bool = false
@@ -40,6 +43,7 @@ final class TopicQuorum: @unchecked Sendable {
       quorum, regions: topic.policies.plan.remoteClusters, saved: saved, head: topic.writer.position,
       hasLocalEntries: topic.writer.counters.localMessages > 0, now: .now())
     gate.apply(QuorumFence(topic.lease.terms), now: .now())
+    gate.apply(Self.standing(of: topic))
   }
 
   /// Judges the held receipts by the namespace's present permit.
@@ -57,6 +61,15 @@ final class TopicQuorum: @unchecked Sendable {
     advance()
   }
 
+  /// The topic's failover record has changed. It takes effect with the next ``advance()``.
+  func homeChanged() { if let topic { gate.apply(Self.standing(of: topic)) } }
+
+  private static func standing(of topic: Topic) -> RegionCopies.Standing {
+    guard let home = topic.fence?.home else { return RegionCopies.Standing() }
+    return RegionCopies.Standing(
+      epoch: home.epoch, isActive: home.isActive(topic.localCluster), target: home.transition?.to)
+  }
+
   /// Takes the progress of the replicators, and sends the receipts that it allows.
   func advance() {
     guard let topic, !isEnded else { return }
@@ -66,8 +79,10 @@ final class TopicQuorum: @unchecked Sendable {
       gate.update(progress, head: topic.writer.position, now: now)
       // Only a stream tells what the region has promised.
       if gate.copies.fence?.permit != nil, progress.promised == nil, gate.holdingSince != nil { replicator.wake() }
+      if let position = gate.awaitedVouch, position > progress.vouched.through { replicator.wake() }
     }
     release()
+    while let (ticket, isVouched) = gate.nextRecord() { waiters.removeValue(forKey: ticket)?(isVouched) }
     inherit(from: topic)
     saveSoon(topic)
   }
@@ -94,7 +109,9 @@ final class TopicQuorum: @unchecked Sendable {
     for (receipt, pending) in zip(receipts, part) {
       let send = run.sends[Int(pending.indexInRun)]
       let audience = send.hasReplicateTo ? gate.copies.audience(of: run.metadata(of: send).replicateTo) : nil
-      gate.hold(.init(at: receipt.position, of: answers.sender, send.sequence, audience: audience), now: now)
+      let round: UInt32 = send.isTransactional ? gate.round : 0
+      gate.hold(
+        .init(at: receipt.position, of: answers.sender, send.sequence, audience: audience, round: round), now: now)
     }
     answers.add(receipts.count)
     batches.append(Batch(producer: producer, answers: answers, receipts: receipts[...]))
@@ -120,7 +137,7 @@ final class TopicQuorum: @unchecked Sendable {
         released += 1
       } else {
         send(exchange(&released, with: 0))
-        failFirst()
+        failFirst(verdict)
       }
     }
     send(released)
@@ -145,11 +162,14 @@ final class TopicQuorum: @unchecked Sendable {
     }
   }
 
-  private func failFirst() {
+  private func failFirst(_ verdict: ReceiptGate.Verdict) {
     let batch = take(1)
     var (first, highest) = (batch.receipts.first?.sequenceID ?? 0, batch.receipts.first?.highestSequenceID ?? 0)
     if case .receipt(let sequenceID, let last, _) = batch.outcome { (first, highest) = (sequenceID, last) }
-    let text = "The message is stored in this region, but its replication was skipped: it cannot reach the quorum"
+    let text: String =
+      verdict == .unvouched
+      ? "The replication quorum cannot confirm this message of a transaction: abort the transaction and try again"
+      : "The message is stored in this region, but its replication was skipped: it cannot reach the quorum"
     let reply = RejectionReply(
       BrokerError(.notAllowed, text), first: first, highest: highest,
       to: ClientFamily(version: batch.producer.spec.clientVersion), resends: false)
@@ -162,6 +182,33 @@ final class TopicQuorum: @unchecked Sendable {
       .closedAndFailed(sequenceID: reply.sequenceID, reply.code, text), answers: 1, to: batch.producer)
     batch.answers.abandon(batch.producer)
     topic?.producers.disconnect(batch.producer)
+  }
+
+  // MARK: Transactions
+
+  /// Whether every receipt waits for other regions, here and under the next owner.
+  var isSynchronous: Bool {
+    !isEnded && gate.round != 0
+      && (gate.copies.fence != nil || gate.activation.established?.maxLagMs == 0 && durable?.maxLagMs == 0)
+  }
+
+  /// Waits until a synchronous quorum has vouched for the stored record of a transaction.
+  ///
+  /// `completion` may be called at once. It gets false if the quorum cannot be reached, is weakened or is not synchronous,
+  /// if the failover epoch changes, or if the topic closes.
+  func awaitVouched(_ position: Position, completion: @escaping (Bool) -> Void) {
+    guard !isEnded else { return completion(false) }
+    // A change of the lease does not reach a topic that is still being loaded.
+    if waiters.isEmpty { leaseChanged() }
+    lastTicket += 1
+    waiters[lastTicket] = completion
+    gate.hold(recordAt: position, ticket: lastTicket, now: .now())
+    // Later ones wait behind the first.
+    if waiters.count == 1 { advance() }
+  }
+
+  private func failWaiters() {
+    for (_, completion) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { completion(false) }
   }
 
   // MARK: Producers
@@ -219,9 +266,13 @@ final class TopicQuorum: @unchecked Sendable {
     guard header.brokerEntryMetadata?.origin == nil, !metadata.isReplicated, metadata.markerType == nil else {
       return nil
     }
+    var round: UInt32 = 0
+    if let broker = header.brokerEntryMetadata, broker.transaction != nil, broker.isAtomic, gate.round != 0 {
+      round = broker.publishEpoch < gate.copies.standing.epoch ? ReceiptGate.endedRound : gate.round
+    }
     return ReceiptGate.Entry(
       at: entry.position, of: ReceiptGate.Sender(metadata.producerName), .init(metadata.facts, highest: nil),
-      audience: gate.copies.audience(of: metadata.replicateTo))
+      audience: gate.copies.audience(of: metadata.replicateTo), round: round)
   }
 
   private func saveSoon(_ topic: Topic) {
@@ -261,7 +312,8 @@ final class TopicQuorum: @unchecked Sendable {
 
   /// Whether receipts are held that a working link would release in a moment.
   var expectsRelease: Bool {
-    gate.heldCount > 0 && gate.holdingSince.map { NIODeadline.now() - $0 < HeldAnswers.closingTimeout } == true
+    gate.heldCount + waiters.count > 0
+      && gate.holdingSince.map { NIODeadline.now() - $0 < HeldAnswers.closingTimeout } == true
   }
 
   /// The topic is closing: held messages stay unanswered.
@@ -270,14 +322,25 @@ final class TopicQuorum: @unchecked Sendable {
     isEnded = true
     if !topic.lifecycle.isDeleted { write(to: topic) }
     while let batch = batches.popFirst() { batch.answers.abandon(batch.producer) }
+    failWaiters()
   }
 
-  /// An operator has removed the policy: every held receipt is sent.
+  /// An operator has removed the policy: every held receipt is sent, except those of transactions.
   func remove() {
     guard let topic, !isEnded else { return }
     isEnded = true
-    send(gate.heldCount)
+    var released: Int = 0
+    for verdict in gate.dissolve(hasTransactions: topic.transactions.isUsed) {
+      guard verdict != .release else {
+        released += 1
+        continue
+      }
+      send(exchange(&released, with: 0))
+      failFirst(verdict)
+    }
+    send(released)
     for producer in topic.producers.values { producer.held = nil }
+    failWaiters()
   }
 
   // MARK: Status

@@ -2,6 +2,7 @@ import Compaction
 import Bytes
 import Catalog
 import EventLoops
+import Synchronization
 import TopicLog
 
 /// The replicators of one topic, from the making of their cursors to their end. Confined to the topic's loop; `async` members hop there.
@@ -25,6 +26,14 @@ final class ReplicatorHost: @unchecked Sendable {
   private var starts: [String: InitialPosition] = [:]
   /// Every replicator that was started and has not ended. Read with every append.
   private(set) var all: [any TopicReplicator] = []
+
+  private let vouchValue: Atomic<UInt32> = Atomic(1)
+
+  /// See ``Topic/vouch``. Thread-safe.
+  var vouch: Vouch {
+    get { Vouch(rawValue: vouchValue.load(ordering: .acquiring)) }
+    set { vouchValue.store(newValue.rawValue, ordering: .releasing) }
+  }
 
   /// The regions that have a replicator, or are getting one.
   var clusters: Set<String> { Set(slots.keys) }
@@ -55,6 +64,11 @@ final class ReplicatorHost: @unchecked Sendable {
     guard case (let reserved, var properties)? = await topic.perform({ self.reserve(cluster, of: $0) }) else { return }
     let initial: InitialPosition = try await Self.applyStartTime(to: reserved, cluster, of: topic)
     LateStart(initial)?.write(into: &properties)
+    if let history = properties[.historyLedger, .historyEntry], case .at(let first) = initial {
+      // The region never vouches for what the cursor leaves out.
+      properties[.historyLedger, .historyEntry] = max(
+        history, Position(ledgerID: first.ledgerID, entryID: first.entryID - 1))
+    }
     let cursor = try await topic.log.openCursorBeforeEntries(
       Topic.replicatorCursorName(cluster), initial: initial, properties: properties)
     if properties[.sentViewLedger] != nil { try await topic.log.saveViewTransfer() }
@@ -99,6 +113,7 @@ final class ReplicatorHost: @unchecked Sendable {
     if case .earliest = initial, topic.history.viewThrough != nil, topic.localCounters.messages > 0 {
       properties[.sentViewLedger, .sentViewEntry] = .earliest
     }
+    properties[.historyLedger, .historyEntry] = topic.transactionHistoryEnd
     return (initial, properties)
   }
 
