@@ -6,7 +6,7 @@ package struct Principal: Hashable, Sendable, CustomStringConvertible {
   /// Where a credential that another region has issued is valid.
   package struct Guest: Hashable, Sendable {
     package let region: String
-    var namespaces: Set<NamespaceName>
+    package var namespaces: Set<NamespaceName>
   }
 
   /// Nil for a stranger.
@@ -28,6 +28,12 @@ package struct Principal: Hashable, Sendable, CustomStringConvertible {
   package var guest: Guest?
 
   package init(role: String? = nil, address: String = "") { (self.role, self.address) = (role.map(Name.init), address) }
+
+  /// Whether it is one of this region's superusers, and so is the proxy that acts on its behalf.
+  package func isSuperuser(in settings: AccessConfiguration) -> Bool {
+    guard guest == nil, let role else { return false }
+    return settings.superUsers.has(role.text) && settings.superUsers.has((proxy ?? role).text)
+  }
 
   /// For refusals and logs.
   package var description: String {

@@ -92,6 +92,10 @@ struct Route: Sendable {
       // As above.
       try? TopicName(domain: domain, namespace: namespace, localName: $0)
     }
+    // Every authenticated client finds the transaction coordinators, whatever its grants.
+    let findsBroker: Bool =
+      pattern.hasSuffix(":topic/partitions") || pattern.hasPrefix("/lookup/") && pattern.hasSuffix(":topic")
+    if action == .lookUp, findsBroker, permission.topic?.isCoordinatorAssignment == true { return Permission(.probe) }
     return permission
   }
 }

@@ -23,6 +23,11 @@ struct LookupRoutes {
     let one = "/lookup/v2/topic/\(domain.rawValue)/:tenant/:namespace/:topic"
     routes.get(one, needs: .lookUp) { request in
       let (topic, listener) = (try request.topic(domain), services.listener(of: request))
+      if let coordinator = try services.coordinatorLookup(of: topic, for: request) {
+        let isOutside: Bool = services.usedPublicAddress(of: request) != nil
+        return try Self.answer(
+          await isOutside ? coordinator.addressFromOutside() : coordinator.address(listener: listener))
+      }
       let remote = try await services.sources.member?.router.remoteLookup(
         topic, listener: listener, userAgent: request.headers["User-Agent"] ?? "", isTLS: request.isTLS,
         hasAuthorization: request.headers["Authorization"] != nil)
@@ -42,10 +47,7 @@ struct LookupRoutes {
             topic, listener: listener, isAuthoritative: request.flag("authoritative"))
         }
       }
-      return try .json(
-        Answer(
-          brokerUrl: address.serviceURL, brokerUrlTls: address.serviceURLTLS, httpUrl: address.webServiceURL,
-          httpUrlTls: address.webServiceURLTLS, nativeUrl: address.serviceURL))
+      return try Self.answer(address)
     }
     routes.get("\(one)/bundle", needs: .lookUp) { request in
       let policies = try await services.policies.policies(for: try request.namespace)
@@ -53,4 +55,10 @@ struct LookupRoutes {
     }
   }
 
+  private static func answer(_ address: BrokerAddress) throws -> AdminResponse {
+    try .json(
+      Answer(
+        brokerUrl: address.serviceURL, brokerUrlTls: address.serviceURLTLS, httpUrl: address.webServiceURL,
+        httpUrlTls: address.webServiceURLTLS, nativeUrl: address.serviceURL))
+  }
 }

@@ -90,6 +90,9 @@ struct TopicRoutes {
     let domain = domain
     routes.get("\(one)/partitions", needs: .lookUp) { request in
       let topic = try request.topic(domain)
+      if let coordinators = try services.coordinatorLookup(of: topic, for: request) {
+        return try .json(PartitionsAnswer(PartitionedTopicMetadata(partitions: coordinators.partitions)))
+      }
       let create = try request.flag("checkAllowAutoCreation")
       // Admin tools do not send this parameter.
       if request.query["checkAllowAutoCreation"] != nil,

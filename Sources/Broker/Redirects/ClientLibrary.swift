@@ -27,6 +27,9 @@ struct ClientLibrary: Sendable {
     family == .meridian || family != .other && !release.lexicographicallyPrecedes([3, 2])
   }
 
+  /// Whether it sends a request again after `TransactionCoordinatorNotFound`.
+  var repeatsCoordinatorRequests: Bool { family == .java || family == .meridian }
+
   /// These clients give up at once only after `NotAllowedError`.
   var retriesInvalidTopicName: Bool { family == .cPlusPlus }
 

@@ -51,6 +51,10 @@ public final class ClientRouter: Sendable {
     let owner: BrokerListeners = try await counters.counting(\.lookups) {
       try await ownerListeners(of: name, isAuthoritative: isAuthoritative)
     }
+    return outsideAddress(of: owner)
+  }
+
+  func outsideAddress(of owner: BrokerListeners) -> BrokerAddress {
     guard let outside = PublicAddress(context.configuration.publicAddress) else { return owner.standard }
     guard let ownership = context.ownership else { return outside.oneHost }
     return outside.route(to: owner, isOnlyBroker: ownership.others.isEmpty)

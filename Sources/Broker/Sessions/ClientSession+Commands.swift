@@ -113,6 +113,8 @@ extension ClientSession {
     case .getSchema: handle(command.getSchema)
     case .getOrCreateSchema: handle(command.getOrCreateSchema)
     case .meridianLink: handle(command.meridianLink)
+    case .tcClientConnectRequest, .newTxn, .addPartitionToTxn, .addSubscriptionToTxn, .endTxn:
+      if broker.transactions.isEnabled { CoordinatorRequests(self).handle(command) } else { refuse(command) }
     case .connect: abort("client sent CONNECT twice")
     case .authResponse: handle(command.authResponse)
     case .success, .error: break
@@ -122,7 +124,8 @@ extension ClientSession {
 
   /// Answers a request that this broker does not serve, in the form that its client waits for.
   private func refuse(_ command: ProtoBaseCommand) {
-    let text = BrokerError.noTransactions.message
+    let text: String =
+      broker.transactions.isEnabled ? "A transaction ends only with END_TXN" : BrokerError.noTransactions.message
     var response = ProtoCommandTransactionResponse()
     response.error = .notAllowedError
     response.message = text

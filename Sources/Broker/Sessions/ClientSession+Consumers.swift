@@ -161,6 +161,7 @@ extension ClientSession {
 
   @_optimize(speed)
   func handle(_ ack: AckCommand) {
+    guard ack.txnLeastBits == 0, ack.txnMostBits == 0 else { return TransactionalAck.handle(ack, on: self) }
     guard case .open(let topic, _, let consumer, let sink, let outbox) = consumers[ack.consumerID] else {
       if let requestID = ack.requestID {
         send(ackResponse(ack.consumerID, requestID, BrokerError(.consumerNotFound, "The consumer is closed")))
@@ -175,13 +176,6 @@ extension ClientSession {
           self.send(self.ackResponse(ack.consumerID, requestID, error.map { BrokerError($0) }))
         }
       }
-    }
-    guard ack.txnLeastBits == 0, ack.txnMostBits == 0 else {
-      if let requestID = ack.requestID {
-        send(
-          ackResponse(ack.consumerID, requestID, .noTransactions))
-      }
-      return
     }
     let shown = sink.ids
     let ids = ack.messageIDs.map { id in

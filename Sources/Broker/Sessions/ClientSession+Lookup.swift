@@ -12,10 +12,12 @@ extension ClientSession {
     let requestID = command.requestID
     let autoCreates = command.hasMetadataAutoCreationEnabled ? command.metadataAutoCreationEnabled : true
     // Zero partitions tell a client that there are no transactions. That is no secret, so it needs no grant.
-    let isCoordinator: Bool = command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
+    let coordinators: CoordinatorLookup? = CoordinatorLookup(command.topic, at: broker)
+    let isCoordinator: Bool =
+      coordinators != nil || command.topic == "persistent://pulsar/system/transaction_coordinator_assign"
     runLookup(needing: isCoordinator ? Permission(.probe) : Permission(.lookUp, try TopicName(command.topic))) {
       [queries] () -> Int in
-      guard !isCoordinator else { return 0 }
+      guard !isCoordinator else { return coordinators?.partitions ?? 0 }
       let topic: TopicName = try TopicName(command.topic)
       if let count = try await queries?.partitions(of: topic, allowAutoCreation: autoCreates) { return count }
       return try await self.broker.creator.partitions(of: topic, allowAutoCreation: autoCreates)
@@ -38,6 +40,7 @@ extension ClientSession {
 
   func handle(_ command: ProtoCommandLookupTopic) {
     if let response = checkAccess(command) { return send(ProtoBaseCommand(response)) }
+    if let coordinator = CoordinatorLookup(command.topic, at: broker) { return answer(command, by: coordinator) }
     guard broker.leases.isInUse, let topic = try? TopicName(command.topic),
       broker.router.awaitsElection(in: topic.namespace), !mayBeReplicator
     else { return answer(command) }
@@ -57,9 +60,18 @@ extension ClientSession {
     send(ProtoBaseCommand(response))
   }
 
+  private func answer(_ command: ProtoCommandLookupTopic, by coordinator: CoordinatorLookup) {
+    runLookup(needing: Permission(.probe)) {
+      let listener: String? = command.advertisedListenerName.isEmpty ? self.listener : command.advertisedListenerName
+      let address: BrokerAddress = try await coordinator.address(listener: listener)
+      return (address, isNewElsewhere: false)
+    } then: { session, result in
+      session.respond(to: command, with: result)
+    }
+  }
+
   private func answer(_ command: ProtoCommandLookupTopic) {
     if let response = redirect(command) { return send(ProtoBaseCommand(response)) }
-    let requestID = command.requestID
     runLookup(needing: permission(toLookUp: try TopicName(command.topic))) {
       let (topic, ownership) = (try TopicName(command.topic), self.broker.ownership)
       let wasFree = ownership.map { !$0.owns(topic) && $0.successor(of: topic) == nil } ?? false
@@ -69,27 +81,33 @@ extension ClientSession {
         isAuthoritative: command.authoritative)
       return (address, isNewElsewhere: wasFree && ownership?.successor(of: topic) != nil)
     } then: { session, result in
-      var response = ProtoCommandLookupTopicResponse()
-      response.requestID = requestID
-      switch result {
-      case .success(let (owner, isNewElsewhere)):
-        let address: BrokerAddress = session.publicAddress(for: command.topic) ?? owner
-        // As in Pulsar, a broker that has just been chosen confirms it itself.
-        let redirects = isNewElsewhere && !command.authoritative && session.client?.isProxied == false
-        response.response = redirects ? .redirect : .connect
-        response.authoritative = true
-
-        response.brokerServiceURL = address.serviceURL
-        response.brokerServiceURLTls = address.serviceURLTLS
-        guard session.keepsItsAddress(for: command.topic) else { break }
-        response.proxyThroughServiceURL = true
-        // The URL then only identifies the broker, whether or not the client speaks TLS.
-        if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
-        if address.serviceURLTLS.isEmpty { response.brokerServiceURLTls = address.serviceURL }
-      case .failure(let error): return session.fail(command, with: error)
-      }
-      session.send(ProtoBaseCommand(response))
+      session.respond(to: command, with: result)
     }
+  }
+
+  private func respond(
+    to command: ProtoCommandLookupTopic, with result: Result<(BrokerAddress, isNewElsewhere: Bool), any Error>
+  ) {
+    var response = ProtoCommandLookupTopicResponse()
+    response.requestID = command.requestID
+    switch result {
+    case .success(let (owner, isNewElsewhere)):
+      let address: BrokerAddress = publicAddress(for: command.topic) ?? owner
+      // As in Pulsar, a broker that has just been chosen confirms it itself.
+      let redirects = isNewElsewhere && !command.authoritative && client?.isProxied == false
+      response.response = redirects ? .redirect : .connect
+      response.authoritative = true
+
+      response.brokerServiceURL = address.serviceURL
+      response.brokerServiceURLTls = address.serviceURLTLS
+      guard keepsItsAddress(for: command.topic) else { break }
+      response.proxyThroughServiceURL = true
+      // The URL then only identifies the broker, whether or not the client speaks TLS.
+      if address.serviceURL.isEmpty { response.brokerServiceURL = address.serviceURLTLS }
+      if address.serviceURLTLS.isEmpty { response.brokerServiceURLTls = address.serviceURL }
+    case .failure(let error): return fail(command, with: error)
+    }
+    send(ProtoBaseCommand(response))
   }
 
   /// Whether the client should keep using the address that it connected to, which may be a mapped port of a standalone broker.

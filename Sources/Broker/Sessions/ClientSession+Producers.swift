@@ -129,6 +129,7 @@ extension ClientSession {
       hasPositionReceipts: client?.features.supportsReplDedupByLidAndEid ?? false, address: address,
       clientVersion: client?.version ?? "", supportsPartialProducer: client?.features.supportsPartialProducer ?? false)
     spec.namesEpochs = LinkCapabilities(rawValue: client?.features.meridian.capabilities ?? 0).supports(.orderTurn)
+    spec.role = identity.principal.transactionRole
     spec.isDeduplicated = broker.resolver.canDeduplicate(spec)
     return spec
   }

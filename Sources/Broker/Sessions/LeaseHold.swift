@@ -17,6 +17,7 @@ struct LeaseHold {
     let lease: NamespaceLease
     let deadline: NIODeadline = .now() + .milliseconds(LeaseStanding.permitWait)
     var replies: [PublishReply] = []
+    var acks: [TransactionalAck] = []
     var deliveries: [(batch: Deliveries, epoch: UInt64?, sink: SessionConsumerSink)] = []
   }
 
@@ -52,6 +53,13 @@ struct LeaseHold {
     return true
   }
 
+  /// Returns whether the confirmation of a stored acknowledgement must wait.
+  func keeps(_ ack: TransactionalAck, in topic: LoadedTopic) -> Bool {
+    guard !session.isClosed, mustWait(topic) else { return false }
+    waiting[topic.name.namespace]?.acks.append(ack)
+    return true
+  }
+
   private func mustWait(_ topic: LoadedTopic) -> Bool {
     if !waiting.isEmpty, waiting[topic.name.namespace] != nil { return true }
     guard !topic.lease.isHeld else { return false }
@@ -78,6 +86,9 @@ struct LeaseHold {
   private func release(_ namespace: NamespaceName) {
     guard let held = waiting.removeValue(forKey: namespace) else { return }
     session.receive(held.replies)
+    for ack in held.acks {
+      ack.release(held.lease.isHeld ? nil : BrokerError.notReady("This region has lost the lease of \(namespace)"))
+    }
     for (batch, epoch, sink) in held.deliveries { session.deliver(batch, epoch: epoch, to: sink) }
   }
 

@@ -13,6 +13,7 @@ enum TopicRequest: Sendable {
   case flow(SubscriptionConsumer, permits: Int)
   case acknowledge(SubscriptionConsumer, [Acknowledgement], AckReply?)
   case acknowledgeCumulative(LoadedTopic, SubscriptionConsumer, Acknowledgement, AckReply?)
+  case acknowledgeInTransaction(TransactionalAck, Topic, subscription: String, SubscriptionConsumer)
   case redeliver(SubscriptionConsumer, [Position])
   /// Starts the epoch, unless it has begun. A `redeliver` of all messages must follow in the same batch.
   case advanceEpoch(SessionConsumerSink, UInt64)
@@ -22,6 +23,7 @@ enum TopicRequest: Sendable {
   var weight: Int {
     switch self {
     case .acknowledge(_, let ids, _): max(1, ids.count)
+    case .acknowledgeInTransaction(let ack, _, _, _): ack.weight
     case .redeliver(_, let positions): max(1, positions.count)
     case .publish(_, _, let run): run.count
     default: 1
@@ -96,6 +98,8 @@ final class TopicOutbox: @unchecked Sendable {
         if case .persistent(let topic) = topic, topic.isForeign(id.position) { id.position = .earliest }
         let error = consumer.acknowledgeCumulative(id)
         reply?(error)
+      case .acknowledgeInTransaction(let ack, let topic, let subscription, let consumer):
+        ack.perform(in: topic, subscription: subscription, by: consumer)
       case .redeliver(let consumer, let positions): consumer.redeliver(positions)
       case .advanceEpoch(let sink, let epoch): sink.epoch = sink.epoch.map { max($0, epoch) }
       case .sinkBecameWritable(let consumer): consumer.sinkBecameWritable()

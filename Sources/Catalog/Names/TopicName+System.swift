@@ -14,6 +14,11 @@ extension TopicName {
       && namespace.description == "pulsar/system"
   }
 
+  /// Whether this is the topic whose partitions stand for the transaction coordinators, or one of those partitions.
+  package var isCoordinatorAssignment: Bool {
+    isSystemTopic && partitionedTopic.description == "persistent://pulsar/system/transaction_coordinator_assign"
+  }
+
   /// Why a client may not publish here; nil if it may. Its messages would be hidden from lists and from verification.
   package var publishRefusal: BrokerError? {
     guard isSystemTopic else { return nil }

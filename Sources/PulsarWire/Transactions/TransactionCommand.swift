@@ -86,12 +86,12 @@ package enum TransactionCommand: Hashable, Sendable {
     return command
   }
 
-  /// - Parameter opened: the ID of a new transaction.
+  /// - Parameter id: in place of the request's, which has none for a new transaction.
   package func response(
-    to requestID: UInt64, opened: TransactionID? = nil, failure: (code: ProtoServerError, message: String)? = nil
+    to requestID: UInt64, id: TransactionID? = nil, failure: (code: ProtoServerError, message: String)? = nil
   ) -> ProtoBaseCommand {
     var body: ProtoCommandTransactionResponse = ProtoCommandTransactionResponse()
-    let id: TransactionID = opened ?? id
+    let id: TransactionID = id ?? self.id
     (body.requestID, body.txnidLeastBits, body.txnidMostBits) = (requestID, id.number, id.coordinator)
     if let failure { (body.error, body.message) = failure }
     var command: ProtoBaseCommand = ProtoBaseCommand()
