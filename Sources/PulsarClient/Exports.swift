@@ -8,6 +8,7 @@
 @_exported import struct PulsarWire.ProtoSchema
 @_exported import enum PulsarWire.ProtoProducerAccessMode
 @_exported import enum PulsarWire.ProtoServerError
+@_exported import struct PulsarWire.TransactionID
 @_exported import struct Telemetry.Logger
 @_exported import struct Transport.BackoffPolicy
 @_exported import struct Transport.TLSConfiguration

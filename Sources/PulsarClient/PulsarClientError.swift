@@ -54,7 +54,8 @@ public enum PulsarClientError: Error, CustomStringConvertible, Sendable, Equatab
       switch code {
       case .authenticationError, .authorizationError, .topicNotFound, .topicTerminatedError, .incompatibleSchema,
         .notAllowedError, .consumerAssignError, .consumerBusy, .producerBusy, .producerFenced, .invalidTopicName,
-        .producerBlockedQuotaExceededException, .subscriptionNotFound:
+        .producerBlockedQuotaExceededException, .subscriptionNotFound, .invalidTxnStatus, .transactionConflict,
+        .transactionNotFound:
         false
       default: true
       }

@@ -21,6 +21,7 @@ public final class PulsarClient: Sendable {
   private let regions: NIOLockedValueBox<RegionList>
   let group: any EventLoopGroup
   let logger: Logger
+  let coordinators: CoordinatorConnections = CoordinatorConnections()
   private let pool: ConnectionPool
   private let ids = NIOLockedValueBox<UInt64>(0)
   private let closers = NIOLockedValueBox<[UInt64: @Sendable () async -> Void]>([:])

@@ -398,7 +398,8 @@ extension ProtoBaseCommand {
     case .getOrCreateSchemaResponse: getOrCreateSchemaResponse.requestID
     case .meridianLinkResponse: meridianLinkResponse.requestID
     case .ackResponse: ackResponse.hasRequestID ? ackResponse.requestID : nil
-    default: nil
+    case .tcClientConnectResponse: tcClientConnectResponse.requestID
+    default: transactionResponse?.requestID
     }
   }
 }

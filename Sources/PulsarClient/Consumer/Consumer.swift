@@ -1,4 +1,5 @@
 import EventLoops
+import PulsarWire
 import Telemetry
 
 /// Receives the messages of a subscription, from all partitions of a topic; made by
@@ -174,6 +175,45 @@ public final class Consumer: Sendable {
   /// The message and all before it on its partition are done; returns when the broker has confirmed that it knows.
   public func acknowledgeCumulativeAndWait(_ id: MessageID) async throws {
     try await knownPartition(of: id).confirmed { .acknowledgeCumulative(id, $0) }
+  }
+
+  /// The message is done if the transaction commits; returns when the broker has stored that.
+  ///
+  /// - Throws: ``PulsarClientError``, with `transactionConflict` if the message is already acknowledged or belongs to another
+  ///   transaction. The transaction then cannot commit.
+  public func acknowledge(_ message: ReceivedMessage, in transaction: Transaction) async throws {
+    try await acknowledge([message.id], isCumulative: false, in: transaction)
+  }
+
+  /// The messages are done if the transaction commits. That takes one request for each partition.
+  public func acknowledge(_ messages: [ReceivedMessage], in transaction: Transaction) async throws {
+    try await acknowledge(messages.map(\.id), isCumulative: false, in: transaction)
+  }
+
+  /// The message and all before it on its partition are done if the transaction commits. Only one transaction at a time can do
+  /// this. Not for shared subscriptions.
+  public func acknowledgeCumulative(_ message: ReceivedMessage, in transaction: Transaction) async throws {
+    try await acknowledge([message.id], isCumulative: true, in: transaction)
+  }
+
+  private func acknowledge(_ ids: [MessageID], isCumulative: Bool, in transaction: Transaction) async throws {
+    try await transaction.perform {
+      var (subscriptions, requests): ([TransactionCommand.Subscription], [TransactionAcknowledgement]) = ([], [])
+      for (_, ids) in Dictionary(grouping: ids, by: \.partition).sorted(by: { $0.key < $1.key }) {
+        let partition: PartitionConsumer = try knownPartition(of: ids[0])
+        let request: TransactionAcknowledgement = TransactionAcknowledgement(
+          ids, isCumulative: isCumulative, by: partition)
+        transaction.note(request)
+        requests.append(request)
+        subscriptions.append(TransactionCommand.Subscription(topic: partition.topic, name: subscription))
+      }
+      try await transaction.add(subscriptions: subscriptions)
+      if requests.count == 1 { return try await requests[0].send(in: transaction.id) }
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        for request in requests { group.addTask { try await request.send(in: transaction.id) } }
+        try await group.waitForAll()
+      }
+    }
   }
 
   /// The message could not be handled: it is to be delivered again, after the configured delay. In exclusive and

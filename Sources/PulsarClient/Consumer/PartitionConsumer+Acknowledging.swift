@@ -137,7 +137,7 @@ extension PartitionConsumer {
     }
   }
 
-  private func redeliver(_ entries: [AckTracker.Entry]) {
+  func redeliver(_ entries: [AckTracker.Entry]) {
     guard case .open(let connection) = state else { return }
     sendAcknowledgements()
     var command = ProtoCommandRedeliverUnacknowledgedMessages()

@@ -253,6 +253,17 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
     scheduleConnect()
   }
 
+  /// Begins again with the oldest message that is not acknowledged. After a request to redeliver, later messages that are on
+  /// their way would still come first, and a cumulative acknowledgement of one would cover the others.
+  func resubscribe() {
+    if case .open(let connection) = state {
+      sendAcknowledgements()
+      sendClose(connection, connection.makeID())
+      reconnect(.connection("a transaction that acknowledged cumulatively was not committed"))
+    }
+    queue.drop(index)
+  }
+
   func scheduleConnect() {
     guard !isConnectPending else { return }
     isConnectPending = true

@@ -80,6 +80,7 @@ extension PartitionProducer {
     var metadata = MessageMetadata(producerName: name, sequenceID: first.sequence, publishTimeMs: WallClock.nowMs())
     metadata.numMessagesInBatch = Int32(count)
     metadata.highestSequenceID = batchLastSequence
+    if let transaction { (metadata.txnMostBits, metadata.txnLeastBits) = (transaction.coordinator, transaction.number) }
     metadata.key = first.message.rawKey
     metadata.orderingKey = first.message.orderingKey
     send(
@@ -184,7 +185,8 @@ extension PartitionProducer {
     PulsarFrameEncoder.encode(
       SendCommand(
         producerID: id, sequenceID: sequence, numMessages: chunk == nil ? Int32(count) : 1,
-        highestSequenceID: last == sequence ? nil : last, isChunk: chunk != nil), payloadLength: size,
+        highestSequenceID: last == sequence ? nil : last, isChunk: chunk != nil,
+        txnLeastBits: metadata.txnLeastBits ?? 0, txnMostBits: metadata.txnMostBits ?? 0), payloadLength: size,
       into: &frames.bytes)
     EntryEncoder.encode(metadata, payload: payload, frontSize: front, into: &frames.bytes)
     if !isLarge { frames.bytes.writeImmutableBuffer(payload) }

@@ -38,6 +38,10 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
   var unsent: SentEntry.Frames?
   /// Of the message that is sent by itself.
   var single = MessageMetadata(producerName: "", sequenceID: 0, publishTimeMs: 0)
+  /// Of the messages that are being enqueued. No batch outlasts it.
+  private(set) var transaction: TransactionID? {
+    didSet { (single.txnMostBits, single.txnLeastBits) = (transaction?.coordinator, transaction?.number) }
+  }
   var batch = BatchBuilder()
   var batchFirst: (sequence: UInt64, message: Message)?
   var batchLastSequence: UInt64 = 0
@@ -110,6 +114,53 @@ final class PartitionProducer: ConnectionProducer, @unchecked Sendable {
     }
     if schedules { eventLoop.execute { self.drainInbox() } }
     return isTaken
+  }
+
+  /// Takes the messages of a transaction, as there is room for them; any thread. Returns their receipts.
+  func submit(_ messages: [Message], in transaction: TransactionID) async -> [EventLoopFuture<MessageID>] {
+    let receipts: [EventLoopPromise<MessageID>] = messages.map { _ in eventLoop.makePromise(of: MessageID.self) }
+    var next: Int = 0
+    while next < messages.count {
+      let taken: Range<Int> = next..<next + reserve(messages[next...])
+      next = taken.upperBound
+      if !taken.isEmpty {
+        eventLoop.execute { self.enqueue(zip(messages[taken], receipts[taken]), in: transaction) }
+      }
+      if next < messages.count { await waitForRoom(messages[next].payload.readableBytes) }
+    }
+    return receipts.map(\.futureResult)
+  }
+
+  /// Returns for how many of the first messages there was room.
+  private func reserve(_ messages: ArraySlice<Message>) -> Int {
+    room.withLockedValue { room in
+      for (count, message) in messages.enumerated() {
+        let bytes: Int = message.payload.readableBytes
+        guard room.messages < configuration.maxPendingMessages,
+          room.messages == 0 || room.bytes + bytes <= configuration.maxPendingBytes
+        else { return count }
+        room.messages += 1
+        room.bytes += bytes
+      }
+      return messages.count
+    }
+  }
+
+  private func enqueue(_ messages: some Sequence<(Message, EventLoopPromise<MessageID>)>, in id: TransactionID) {
+    // Plain messages that were submitted before go first, in a batch of their own.
+    drainInbox()
+    sendBatch()
+    transaction = id
+    for (message, receipt) in messages {
+      enqueue(message) { result in
+        switch result {
+        case .success(let id): receipt.succeed(id)
+        case .failure(let error): receipt.fail(error)
+        }
+      }
+    }
+    sendBatch()
+    transaction = nil
   }
 
   func drainInbox() {

@@ -105,6 +105,36 @@ public final class Producer: Sendable {
     }
   }
 
+  /// Publishes a message in a transaction; returns when it is stored. Consumers get it after the commit.
+  ///
+  /// - Throws: ``PulsarClientError``. The transaction then cannot commit.
+  @discardableResult
+  public func send(_ message: Message, in transaction: Transaction) async throws -> MessageID {
+    try await send([message], in: transaction)[0]
+  }
+
+  /// Publishes messages in a transaction; returns their IDs when all are stored. They are batched with each other only, and
+  /// do not wait for the batching delay.
+  @discardableResult
+  public func send(_ messages: [Message], in transaction: Transaction) async throws -> [MessageID] {
+    try await transaction.perform {
+      let routes: [PartitionProducer] = messages.map(route)
+      let groups: [[Int]] = Dictionary(grouping: messages.indices) { routes[$0].partition }
+        .sorted { $0.key < $1.key }.map(\.value)
+      try await transaction.add(topics: groups.map { routes[$0[0]].topic })
+      var receipts: [(index: Int, id: EventLoopFuture<MessageID>)] = []
+      for group in groups {
+        let ids: [EventLoopFuture<MessageID>] = await routes[group[0]].submit(
+          group.map { messages[$0] }, in: transaction.id)
+        receipts += zip(group, ids).map { (index: $0, id: $1) }
+      }
+      var ids: [MessageID] = Array(repeating: .earliest, count: messages.count)
+      // From the last, which is stored after the others of its partition: the task is then suspended once for each.
+      for receipt in receipts.reversed() { ids[receipt.index] = try await receipt.id.get() }
+      return ids
+    }
+  }
+
   /// Hands a message over without waiting, for generators of load: many are passed on in one step.
   ///
   /// - Parameters:

@@ -111,8 +111,9 @@ struct AckTracker {
       batches.remove(at: index)
       partial.remove(entry)
       done.append(entry)
-    } else if acknowledgesIndexes {
-      partial.insert(entry)
+    } else {
+      batches.values[index].hasPlainAcknowledgement = true
+      if acknowledgesIndexes { partial.insert(entry) }
     }
     return done.count + partial.count >= maxGroupSize
   }
@@ -137,6 +138,7 @@ struct AckTracker {
       batches[entry] = nil
       cumulative = MessageIDData(ledgerID: id.ledgerID, entryID: id.entryID)
     } else {
+      bits.hasPlainAcknowledgement = true
       batches[entry] = bits
       if acknowledgesIndexes {
         cumulative = MessageIDData(
@@ -146,6 +148,54 @@ struct AckTracker {
         // Everything before the batch is done; the batch itself is not yet.
         cumulative = MessageIDData(ledgerID: id.ledgerID, entryID: id.entryID - 1)
       }
+    }
+  }
+
+  /// The IDs of an ACK in a transaction. They name only these messages, so that transactions can share a batch.
+  func transactionalIDs(_ ids: [MessageID], isCumulative: Bool) -> [MessageIDData] {
+    var whole: Set<Entry> = []
+    var parts: [Entry: (size: Int32, left: BatchBits)] = [:]
+    for id in ids {
+      guard id.batchIndex >= 0 else {
+        whole.formUnion(isCumulative ? [id.entry] : entries(of: id))
+        continue
+      }
+      var part: (size: Int32, left: BatchBits) = parts[id.entry] ?? (id.batchSize, BatchBits(count: Int(id.batchSize)))
+      if isCumulative {
+        part.left.removeAll(through: Int(id.batchIndex))
+      } else {
+        _ = part.left.remove(Int(id.batchIndex))
+      }
+      parts[id.entry] = part
+    }
+    return whole.union(parts.keys).sorted().map { entry in
+      guard !whole.contains(entry), let part = parts[entry], !part.left.isEmpty else {
+        return MessageIDData(ledgerID: entry.ledgerID, entryID: entry.entryID)
+      }
+      return MessageIDData(
+        ledgerID: entry.ledgerID, entryID: entry.entryID, batchSize: part.size, ackSet: part.left.ackSet)
+    }
+  }
+
+  /// A transaction that has acknowledged these messages is committed. They are not told again: a plain acknowledgement would
+  /// reach a region in which the transaction is void.
+  mutating func committed(_ ids: [MessageID], isCumulative: Bool) {
+    for id in ids {
+      let entry: Entry = id.entry
+      if isCumulative {
+        batches = batches.filter { $0.key >= entry }
+        chunks = chunks.filter { $0.key >= entry }
+        partial = partial.filter { $0 >= entry }
+      }
+      chunks[entry] = nil
+      guard var bits = batches[entry] else { continue }
+      if isCumulative { bits.removeAll(through: Int(id.batchIndex)) } else { _ = bits.remove(Int(id.batchIndex)) }
+      guard id.batchIndex < 0 || bits.isEmpty else {
+        batches[entry] = bits
+        continue
+      }
+      forget(batch: entry)
+      if bits.hasPlainAcknowledgement { done.append(entry) }
     }
   }
 

@@ -1,6 +1,8 @@
 /// The messages of a batch that are still wanted, 64 to a word, as ACK and MESSAGE carry them.
 struct BatchBits: Equatable {
   private(set) var words: [UInt64]
+  /// Whether a message was acknowledged outside a transaction, which the broker may not know yet.
+  var hasPlainAcknowledgement: Bool = false
 
   /// All of `count` messages.
   init(count: Int) {
