@@ -31,6 +31,7 @@ struct TopicVerification: Sendable {
       return report
     }
     try await settle()
+    try await awaitOutcomes()
     report.schemas = survey.schemaDifferences
     scans = try await ask(survey.members) { [self] in try await scan($0, $1, progress) }
     (report.topics, report.regions) = (1, scans.keys.sorted())
@@ -50,7 +51,9 @@ struct TopicVerification: Sendable {
       trimmed.formUnion(comparison.trimmedRegions)
     }
     let origins: Int = Set(buckets.map(\.origin)).count
-    if survey.needsTables(origins: origins) || scans.values.contains(where: { !$0.compactedThrough.isEmpty }) {
+    if survey.heldBack.isEmpty,
+      survey.needsTables(origins: origins) || scans.values.contains(where: { !$0.compactedThrough.isEmpty })
+    {
       trimmed.subtract(try await compareTables())
     }
     for region in trimmed where !report.origins.contains(where: { $0.regions[region] != nil }) {
@@ -69,6 +72,19 @@ struct TopicVerification: Sendable {
       survey.copies = try await copies(in: Array(survey.copies.keys))
       if isLastRound, survey.isSettled || .now() >= deadline { return }
       backoff = min(backoff + backoff, .seconds(1))
+    }
+  }
+
+  private mutating func awaitOutcomes() async throws {
+    survey.fixStoredEnds()
+    var backoff: TimeAmount = .milliseconds(50)
+    while !survey.heldBack.isEmpty, .now() < deadline {
+      try await pause(for: min(backoff, deadline - .now()))
+      survey.copies = try await copies(in: Array(survey.copies.keys))
+      backoff = min(backoff + backoff, .seconds(1))
+    }
+    for region in survey.heldBack {
+      omit(region, "its newest messages are in flight, because a transaction is undecided; repeat the command later")
     }
   }
 

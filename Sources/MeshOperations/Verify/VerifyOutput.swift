@@ -64,10 +64,18 @@ package struct VerifyOutput {
       switch report.verdict {
       case .equal: "EQUAL" + (report.late.isEmpty ? "" : ", except for the order of late messages")
       case .different: "DIFFERENT"
-      case .explained: "EXPLAINED by recorded gaps"
+      case .explained: "EXPLAINED by \(explanations)"
       case .notCompared: "NOT COMPARED" + (report.comparedMessages > 0 ? " in full" : "")
       }
     return lines + ["Verdict: \(verdict)"]
+  }
+
+  private var explanations: String {
+    let causes: [(kind: VerifyReport.Difference.Kind, text: String)] = [
+      (.gap, "recorded gaps"), (.void, "void transactions"),
+    ]
+    return causes.filter { cause in report.differences.contains { $0.kind == cause.kind } }.map(\.text).joined(
+      separator: " and ")
   }
 
   private func describe(_ difference: VerifyReport.Difference) -> [String] {
@@ -83,6 +91,7 @@ package struct VerifyOutput {
       case .missingKey: "lacks \(counted(difference.messages, "key")) of the compacted topic"
       case .differentValue: "has an outdated value for \(counted(difference.messages, "key")) of the compacted topic"
       case .gap: "lacks \(messages) in a recorded gap"
+      case .void: "does not show \(messages), whose transaction is void there"
       }
     let first: VerifyReport.Difference.Message = difference.first
     let details: [String?] = [

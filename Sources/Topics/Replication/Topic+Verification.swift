@@ -16,7 +16,8 @@ extension Topic: DigestSource {
   /// On the topic's loop.
   package var verifiedCopy: TopicCopy {
     var copy: TopicCopy = TopicCopy(origin: localOrigin, plan: policies.plan)
-    (copy.exists, copy.end, copy.entries) = (true, log.lastConfirmed, Int(log.totalEntries))
+    (copy.exists, copy.end, copy.entries) = (true, log.lastVisible, Int(log.totalEntries))
+    copy.storedEnd = copy.end < log.lastConfirmed ? log.lastConfirmed : nil
     (copy.retention, copy.inboundGaps) = (currentRetention, inboundGaps.mapValues(\.records))
     copy.hasCompactedHistory = compactor.hasCursor && log.trimmedThrough > .earliest
     copy.table = TopicCopy.Table(
@@ -43,13 +44,19 @@ extension Topic: DigestSource {
   package func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry] {
     try await withCheckedThrowingContinuation { continuation in
       eventLoop.execute { [log] in
-        guard position < log.lastConfirmed else { return continuation.resume(returning: []) }
+        guard position < log.lastVisible else { return continuation.resume(returning: []) }
         // Reading ahead would push the entries that consumers need out of the cache.
-        log.read(from: log.position(after: position), maxEntries: maxEntries, maxBytes: maxBytes, readAhead: false) {
+        log.readVisible(
+          from: log.position(after: position), maxEntries: maxEntries, maxBytes: maxBytes, readAhead: false
+        ) {
           continuation.resume(with: $0.map { Array($0) }.mapError { BrokerError.wrap($0) as any Error })
         }
       }
     }
+  }
+
+  package func isHeldBack(through position: Position) async -> Bool {
+    await perform { $0.log.lastVisible < min(position, $0.log.lastConfirmed) }
   }
 
   package func tableReader() async -> TableReader {

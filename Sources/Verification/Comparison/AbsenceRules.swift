@@ -7,6 +7,8 @@ struct AbsenceRules: Sendable {
     case notOwed
     case unknownDuty
     case beyondRetention
+    /// The region may store the entry after an undecided transaction.
+    case heldBack
     /// The region need not retain the entry, but has trimmed nothing, so it may never have had it.
     case unprovenDelivery
     case difference(VerifyReport.Difference.Kind, reason: String?)
@@ -20,6 +22,12 @@ struct AbsenceRules: Sendable {
   private let hasAdvanced: Bool
   private let hasTopic: Bool
   private let compactedThrough: Position
+  private let origin: MessageOrigin
+  private let isOrigin: Bool
+  private let hidden: HiddenMessages
+  /// The region's later entries of the origin could not be read.
+  private let readThrough: Position
+  private let lastReleased: Position
   private var start: Position
   private var retention: RetentionState
 
@@ -30,6 +38,9 @@ struct AbsenceRules: Sendable {
     (isOriginAlive, hasTopic) = (survey.copies[origin.region]?.origin == origin, survey.copies[region]?.exists == true)
     (start, retention) = (scan.starts[origin] ?? .latest, scan.retention)
     compactedThrough = scan.compactedThrough[origin] ?? .earliest
+    (self.origin, hidden, lastReleased) = (origin, scan.hidden, survey.lastReleased(by: origin))
+    isOrigin = region == origin.region
+    readThrough = survey.heldBack.contains(region) ? scan.ends[origin] ?? .earliest : .latest
   }
 
   /// The region has trimmed the entries before `position` since it was scanned.
@@ -40,6 +51,7 @@ struct AbsenceRules: Sendable {
   /// Nil unless the same holds for all entries of the digest.
   func absence(of digest: OriginDigest) -> Absence? {
     let (first, last): (Position, Position) = (digest.first.position, digest.last.position)
+    guard !hidden.overlaps(min(first, last)...max(first, last), of: origin) else { return nil }
     let borders: [Position] = gaps.flatMap {
       [
         Position(ledgerID: $0.fromLedgerId, entryID: $0.fromEntryId),
@@ -52,7 +64,13 @@ struct AbsenceRules: Sendable {
 
   func absence(at place: EntryPlace) -> Absence {
     guard duty != .notOwed else { return .notOwed }
+    if hidden.overlaps(place.position...place.position, of: origin) {
+      // Nothing explains that another region shows what its origin has aborted.
+      return isOrigin
+        ? .difference(.missing, reason: "their transaction was aborted there") : .difference(.void, reason: nil)
+    }
     let isAhead: Bool = place.position > watermark
+    if !isAhead, place.position > readThrough { return .heldBack }
     let isBacklog: Bool = isAhead && place.position > stream?.passed ?? .latest
     // A topic that was deleted as inactive has forgotten its watermarks, but a living origin knows what it delivered.
     let wasDelivered: Bool = !isAhead || (isOriginAlive && watermark == .earliest)
@@ -67,7 +85,9 @@ struct AbsenceRules: Sendable {
     if place.position <= compactedThrough { return .beyondRetention }
     if isReleased { return isExpired || hasTrimmed ? .beyondRetention : .unprovenDelivery }
     guard duty == .owed else { return .unknownDuty }
-    if isAhead, hasAdvanced { return .difference(.catchingUp, reason: stream?.problem) }
+    if isAhead, hasAdvanced || isBacklog && place.position > lastReleased {
+      return .difference(.catchingUp, reason: stream?.problem)
+    }
     if isBacklog { return .difference(.stalled, reason: stream?.problem) }
     guard hasTopic else { return .difference(.missing, reason: "the topic does not exist there") }
     return .difference(.missing, reason: !isAhead && place.position < start ? "within its retention" : nil)

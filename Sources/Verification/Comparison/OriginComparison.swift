@@ -105,6 +105,7 @@ struct OriginComparison: Sendable {
           omit(
             region,
             "it lacks older messages from \(origin.region) but has trimmed nothing, so it may never have received them")
+        case .heldBack: isUnproven = true
         case .beyondRetention:
           isTrimmed = true
           trimmedRegions.insert(region)

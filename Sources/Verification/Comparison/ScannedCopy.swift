@@ -5,6 +5,9 @@ struct ScannedCopy: Sendable {
   private(set) var buckets: [DigestBucket: [OriginDigest]] = [:]
   /// The lowest position of each origin that the region retains.
   private(set) var starts: [MessageOrigin: Position] = [:]
+  /// The highest position of each origin that was read.
+  private(set) var ends: [MessageOrigin: Position] = [:]
+  private(set) var hidden: HiddenMessages = HiddenMessages()
   private(set) var misplaced: [MessageOrigin: OriginDigest] = [:]
   /// The region has received each origin's entries up to here from a compacted view.
   private(set) var compactedThrough: [MessageOrigin: Position] = [:]
@@ -21,7 +24,9 @@ struct ScannedCopy: Sendable {
     for digest in page.digests {
       buckets[digest.bucket, default: []].merge(digest)
       starts[digest.origin] = min(starts[digest.origin] ?? .latest, digest.first.position)
+      ends[digest.origin] = max(ends[digest.origin] ?? .earliest, digest.last.position)
     }
+    for run in page.hidden ?? [] { hidden.add(run) }
     misplaced.merge(page.misplaced.map { ($0.origin, $0) }) { first, _ in first }
     for window in page.windows { compactedThrough[window.origin] = window.compactedThrough }
     newerMessages += page.newerMessages

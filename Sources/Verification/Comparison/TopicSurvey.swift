@@ -15,6 +15,8 @@ struct TopicSurvey: Sendable {
   private let initial: [String: TopicCopy]
   /// The latest state, by region.
   var copies: [String: TopicCopy]
+  /// How far each region's log must be read; empty before ``fixStoredEnds()``.
+  private var storedEnds: [String: Position] = [:]
 
   init(_ copies: [String: TopicCopy]) {
     (initial, self.copies) = (copies, copies)
@@ -51,6 +53,19 @@ struct TopicSurvey: Sendable {
         return passed >= end && watermark >= min(end, stream.confirmed ?? .earliest)
       }
     }
+  }
+
+  /// All messages of the comparison have arrived that will. Transactions that begin later do not delay it.
+  mutating func fixStoredEnds() { storedEnds = copies.mapValues { $0.storedEnd ?? $0.end } }
+
+  /// The regions in which an undecided transaction holds back messages of the comparison.
+  var heldBack: [String] {
+    members.filter { copies[$0]?.storedEnd != nil && copies[$0]?.end ?? .earliest < storedEnds[$0] ?? .earliest }
+  }
+
+  /// The origin's later messages waited for a transaction at the start, so they may not have been sent yet.
+  func lastReleased(by origin: MessageOrigin) -> Position {
+    initial[origin.region].flatMap { $0.origin == origin && $0.storedEnd != nil ? $0.end : nil } ?? .latest
   }
 
   func duty(of region: String, _ origin: MessageOrigin) -> Duty {

@@ -17,10 +17,14 @@ package struct VerifyReport: Encodable, Sendable {
       /// They did not arrive in time, but earlier ones did.
       case catchingUp
       case gap
+      /// The region stores them, but has not applied their transaction.
+      case void
       /// Keys of a compacted topic that have no value in the region, or another one.
       case missingKey, differentValue
 
-      package var verdict: Verdict { self == .gap ? .explained : self == .catchingUp ? .notCompared : .different }
+      package var verdict: Verdict {
+        self == .gap || self == .void ? .explained : self == .catchingUp ? .notCompared : .different
+      }
     }
 
     package struct Message: Encodable, Sendable {

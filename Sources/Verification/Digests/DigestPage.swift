@@ -49,6 +49,8 @@ package struct DigestPage: Codable, Sendable {
   var digests: [OriginDigest] = []
   /// For each origin, the first entry that does not come after all earlier ones.
   var misplaced: [OriginDigest] = []
+  /// Nil if the page has no aborted or void messages.
+  var hidden: [HiddenMessages.Run]?
   /// For the next request.
   var windows: [DigestRequest.Window]
   /// The position after which the next page starts; nil on the last page.

@@ -1,5 +1,6 @@
 import PulsarWire
 import Bytes
+import Catalog
 import EventLoops
 import LogModel
 
@@ -7,8 +8,10 @@ import LogModel
 package protocol DigestSource: Sendable {
   /// The origin of the entries without a stamp.
   var localOrigin: MessageOrigin { get }
-  /// At least one entry, unless the log ends at `position`.
+  /// At least one entry, unless the log ends at `position`. An aborted or void message is a marker of type 0.
   func entries(after position: Position, maxEntries: Int, maxBytes: Int) async throws -> [LogEntry]
+  /// Whether an undecided transaction keeps the log from being read through this position.
+  func isHeldBack(through position: Position) async -> Bool
   func tableReader() async -> TableReader
   /// The keys and values of an entry in order, with nil for a deletion; nil if its keys cannot be read. Thread-safe.
   func tableUpdates(in entry: EntryHeader) -> [(key: ByteBuffer, value: ByteBuffer?)]?
@@ -27,9 +30,15 @@ let hashing: NIOThreadPool = {
 }()
 
 extension DigestSource {
+  package func isHeldBack(through position: Position) async -> Bool { false }
+
   /// Reads one page, which is limited in bytes, digests and time.
   package func digestPage(_ request: DigestRequest) async throws -> DigestPage {
     try request.validate()
+    // The end of the visible log would look like the end of the region's messages.
+    guard await !isHeldBack(through: request.through) else {
+      throw BrokerError.notReady("The topic was reloaded and is waiting for the outcome of a transaction: try again")
+    }
     if let shard = request.table { return try await tablePage(request, shard) }
     let deadline: NIODeadline = .now() + .seconds(1)
     let maxBytes: Int = request.export == nil ? request.maxBytes : min(request.maxBytes, 1 << 20)

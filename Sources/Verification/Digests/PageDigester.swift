@@ -24,6 +24,7 @@ final class PageDigester: @unchecked Sendable {
   /// One for each window.
   private var lanes: [Lane]
   private var schemas: [ByteBuffer: (sum: Fingerprint, isRemoved: Bool)] = [:]
+  private var hidden: [HiddenMessages.Run] = []
   private var head: ByteBuffer = ByteBuffer()
 
   init(_ request: DigestRequest, of log: any DigestSource) {
@@ -34,11 +35,12 @@ final class PageDigester: @unchecked Sendable {
     lanes = request.windows.map { Lane(region: $0.origin.region, incarnation: UInt64($0.origin.incarnation)) }
   }
 
-  var digestCount: Int { lanes.reduce(page.digests.count) { $0 + $1.open.count } }
+  var digestCount: Int { lanes.reduce(page.digests.count + hidden.count) { $0 + $1.open.count } }
 
   var result: DigestPage {
     var result: DigestPage = page
     result.digests += lanes.flatMap(\.open)
+    result.hidden = hidden.isEmpty ? nil : hidden
     return result
   }
 
@@ -61,7 +63,10 @@ final class PageDigester: @unchecked Sendable {
   private func add(_ entry: LogEntry) throws -> ByteBuffer? {
     let header: EntryHeader = try EntryHeader.parse(entry.payload)
     let metadata: MessageMetadataView = try MessageMetadataView(header.metadata)
-    guard metadata.facts.markerType == nil else { return nil }
+    guard metadata.facts.markerType == nil else {
+      if metadata.facts.markerType == 0, request.bucket == nil { noteHidden(header, at: entry.position) }
+      return nil
+    }
     let messages: Int = metadata.facts.messageCount(inBytes: entry.payload.readableBytes - header.producerBytesOffset)
     let stamp: OriginStamp? = header.brokerEntryMetadata?.origin
     if stamp.map({ $0.incarnation == 0 }) ?? metadata.facts.isReplicated {
@@ -110,6 +115,20 @@ final class PageDigester: @unchecked Sendable {
     if request.export != nil { digest.data = Data(entry.payload.readableBytesView).base64EncodedString() }
     if request.bucket == nil { merge(digest, into: lane) } else { page.digests.append(digest) }
     return nil
+  }
+
+  private func noteHidden(_ header: EntryHeader, at local: Position) {
+    let stamp: OriginStamp? = header.brokerEntryMetadata?.origin
+    let origin: MessageOrigin =
+      stamp.map { MessageOrigin(region: $0.region, incarnation: $0.incarnation) } ?? log.localOrigin
+    let position: Position = EntryPlace(header, at: local).position
+    if let run: HiddenMessages.Run = hidden.last, run.origin == origin, run.last.ledgerID == position.ledgerID,
+      run.last.entryID &+ 1 == position.entryID
+    {
+      hidden[hidden.count - 1].last = position
+    } else {
+      hidden.append(HiddenMessages.Run(origin: origin, first: position, last: position))
+    }
   }
 
   private func fingerprint(_ entry: EntryHeader, at position: Position, schema: Fingerprint) throws -> Fingerprint {

@@ -41,7 +41,10 @@ package struct TopicCopy: Codable, Sendable {
   package var hasCompactedHistory: Bool = false
   /// Nil if the region's release cannot list its table.
   package var table: Table?
+  /// The last entry that can be read.
   package var end: Position = .earliest
+  /// The last stored entry, if an undecided transaction holds back the entries after `end`.
+  package var storedEnd: Position?
   package var entries: Int = 0
   /// For the local origin, this includes the end of the log.
   package var watermarks: [Watermark] = []

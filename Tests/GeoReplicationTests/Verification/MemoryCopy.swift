@@ -13,6 +13,8 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
   var log: [ByteBuffer] = []
   /// The trimmed entries that the compacted view keeps.
   var view: [Int] = []
+  /// The index of the first message of an undecided transaction.
+  var firstUndecided: Int?
   var schemas: [[UInt8]: String] = [:]
   var beforePage: (MemoryCopy, DigestRequest) throws -> Void = { _, _ in }
   var beforeSurvey: (MemoryCopy) throws -> Void = { _ in }
@@ -70,6 +72,17 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
 
   func damage(_ index: Int) { log[index].setInteger(UInt8(ascii: "!"), at: log[index].writerIndex - 1) }
 
+  /// Leaves what readers get of an aborted or void message, or with another type, of a transaction's record.
+  func hide(_ index: Int, as type: Int32 = 0) throws {
+    var entry = log[index].subslice(0..<(try EntryHeader.parse(log[index]).producerBytesOffset))
+    var metadata = MessageMetadata(producerName: "", sequenceID: 0, publishTimeMs: 0)
+    metadata.markerType = type
+    EntryEncoder.encode(metadata, payload: ByteBuffer(), into: &entry)
+    log[index] = entry
+  }
+
+  func isHeldBack(through end: Position) async -> Bool { firstUndecided.map { position($0) <= end } ?? false }
+
   func trim(_ count: Int) {
     (state.retention.trimmedThrough, state.retention.isExhausted) = (position(count - 1), true)
   }
@@ -77,6 +90,8 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
   func copy(of topic: TopicName) throws -> TopicCopy {
     try beforeSurvey(self)
     (state.end, state.entries) = (log.isEmpty ? .earliest : position(log.count - 1), log.count)
+    state.storedEnd = firstUndecided == nil ? nil : state.end
+    if let firstUndecided { state.end = position(firstUndecided - 1) }
     state.watermarks = marks.map { .init($0, $1) }
     return state
   }
@@ -94,7 +109,7 @@ final class MemoryCopy: VerifySite, DigestSource, @unchecked Sendable {
   func entries(after: Position, maxEntries: Int, maxBytes: Int) -> [LogEntry] {
     var (entries, bytes) = ([LogEntry](), 0)
     for index in log.indices.dropFirst(Int(max(after, state.retention.trimmedThrough).entryID + 1)) {
-      guard entries.count < maxEntries, bytes < maxBytes else { break }
+      guard entries.count < maxEntries, bytes < maxBytes, index < firstUndecided ?? .max else { break }
       entries.append(LogEntry(position: position(index), payload: log[index], cumulativeLength: 0))
       bytes += log[index].readableBytes
     }
