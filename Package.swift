@@ -277,7 +277,7 @@ let targets: [Target] = [
       "Access", "Bookie", "Broker", "Catalog", "Election", "Failover", "Ledgers", "MetadataStore", "PulsarClient",
       "PulsarWire",
       "JSONCoding", "LinkWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
-      "Topics", "Transport", "Verification",
+      "Topics", "Transactions", "Transport", "Verification",
     ] + ground),
   tests(
     "Admin",
