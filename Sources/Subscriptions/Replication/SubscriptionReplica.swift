@@ -365,10 +365,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     try await prepare()
     let own = record.start ?? [:]
     let start = own.lowered(to: progress.start)
-    guard start != own, mayRewind else { return false }
+    guard start != own else { return false }
+    let unused: Position = try await lastBeforeMessages()
+    guard mayRewind(unusedThrough: unused) else { return false }
     let last = try await index.lastPosition(within: start)
     let inView: Position? = try await ViewSearch(index).first(beyond: start)
-    guard try await translate(), mayRewind else { return false }
+    guard try await translate(), mayRewind(unusedThrough: unused) else { return false }
     let acknowledged = record.acknowledged
     try restart(progress.generation, start: start, after: last, inView: inView, revision: revision)
     record.addEarly(acknowledged, from: index.local.region)
@@ -376,10 +378,20 @@ package final class SubscriptionReplica: @unchecked Sendable {
     return true
   }
 
+  /// How far the cursor can move from its anchor without a consumer, over the records and aborted messages of transactions.
+  private func lastBeforeMessages() async throws -> Position {
+    let (log, anchor): (TopicLog, Position) = (index.log, record.anchor)
+    guard log.visibility != nil else { return anchor }
+    let end: Position = log.lastVisible
+    let first: Position? = try await VisibleMessages(of: log).first(1, after: anchor).position
+    return log.trimmedThrough > anchor ? anchor : max(anchor, first?.preceding ?? end)
+  }
+
   /// A consumer that acknowledges cumulatively would discard the older messages, and then acknowledge them in every region.
-  private var mayRewind: Bool {
+  private func mayRewind(unusedThrough: Position) -> Bool {
     guard let subscription, !acknowledgementStyle.cumulative else { return false }
-    let isUnused = subscription.counters.out.totalMessages == 0 && cursor.markDelete == record.anchor
+    let isAtStart: Bool = cursor.markDelete >= record.anchor && cursor.markDelete <= unusedThrough
+    let isUnused = subscription.counters.out.totalMessages == 0 && isAtStart
     return subscription.usesShared || acknowledgementStyle.individual || isUnused
   }
 

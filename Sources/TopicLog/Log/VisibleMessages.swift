@@ -20,9 +20,11 @@ package struct VisibleMessages: Sendable {
   package init(of log: TopicLog) { self.log = log }
 
   /// The `number`th message, from 1, that the cursor has not acknowledged; without a cursor, that the log has.
-  package func first(_ number: Int, unacknowledgedBy cursor: TopicCursor? = nil) async throws -> Found {
+  package func first(_ number: Int, after start: Position = .earliest, unacknowledgedBy cursor: TopicCursor? = nil)
+    async throws -> Found
+  {
     try await log.eventLoop.run {
-      var (found, done, size): (Found, Position, Int) = ((nil, 0), .earliest, min(number, Self.pageEntries))
+      var (found, done, size): (Found, Position, Int) = ((nil, 0), start, min(number, Self.pageEntries))
       let end: Position = log.lastVisible
       while found.count < number {
         try Task.checkCancellation()

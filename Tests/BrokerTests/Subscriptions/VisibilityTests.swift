@@ -19,7 +19,8 @@ import Testing
   private func with(_ texts: [String], undecided: Int? = nil, _ body: Body) async throws {
     try await SubscriptionHarness.with(entriesPerLedger: 2) { harness in
       let visibility = await FakeVisibility(for: harness.log)
-      let positions = try await harness.append(texts.map(Self.entry))
+      var positions: [Position] = []
+      for text in texts { positions += try await harness.append([Self.entry(text)]) }
       await visibility.hold(from: undecided.map { positions[$0] })
       try await body(harness, visibility, positions)
     }
@@ -150,6 +151,7 @@ import Testing
       let subscription = try await harness.open()
       #expect(try await subscription.peek(2)?.position == at[3])
       #expect(try await subscription.peek(4) == nil)
+      #expect(try await VisibleMessages(of: harness.log).first(1, after: at[0]).position == at[3])
       #expect(try await BacklogAnalysis(of: subscription, from: .earliest).messages == 3)
       #expect(try await subscription.skip(2) == 2)
       #expect(try await subscription.peek(1)?.position == at[4])
