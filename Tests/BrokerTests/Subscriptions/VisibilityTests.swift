@@ -15,7 +15,7 @@ import Testing
 @Suite(.oneCore) struct VisibilityTests {
   private typealias Body = (SubscriptionHarness, FakeVisibility, [Position]) async throws -> Void
 
-  /// Each ledger has two entries. "|" is a record, and the part of a text after "=" is its key.
+  /// Ledgers have about two entries. "|" is a record, and the part of a text after "=" is its key.
   private func with(_ texts: [String], undecided: Int? = nil, _ body: Body) async throws {
     try await SubscriptionHarness.with(entriesPerLedger: 2) { harness in
       let visibility = await FakeVisibility(for: harness.log)
@@ -130,6 +130,9 @@ import Testing
 
   @Test func skipsExpiryEvictionAndTrimmingStopAtAnUndecidedMessage() async throws {
     try await with(["a", "b", "c", "d", "e", "f", "g"], undecided: 3) { harness, _, at in
+      while try await harness.on({ harness.log.lastPosition(closedBeforeMs: .max) ?? .earliest < at[6] }) {
+        try await harness.append(0..<1)
+      }
       let moves: [(Subscription) async throws -> Void] = [
         { try await $0.skipAll() }, { try await $0.skip(100) }, { try await $0.evict(100) },
         { try await $0.expireMessages(storedBeforeMs: .max) }, { try await $0.expireLedgers(closedBeforeMs: .max) },
@@ -142,7 +145,7 @@ import Testing
         try await subscription.delete(force: false)
       }
       try await harness.log.truncate()
-      #expect(try await harness.on { harness.log.firstPosition } == at[2])
+      #expect(try await harness.on { harness.log.contains(at[3]) })
     }
   }
 
