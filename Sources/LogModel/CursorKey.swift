@@ -15,6 +15,10 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case idFloorTakeover = "meridian.ids.takeover"
   case compactedLedger = "meridian.compacted.ledger"
   case compactedEntry = "meridian.compacted.entry"
+  /// Changes with every reset, so that older transactions acknowledge nothing.
+  case resetToken = "meridian.intents.token"
+  /// Present once the subscription has taken part in an atomic transaction.
+  case hasIntents = "meridian.intents.atomic"
 
   // MARK: The compaction cursor
 
@@ -75,6 +79,9 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case cutLedger = "meridian.home/*/ledger"
   case cutEntry = "meridian.home/*/entry"
   case logEpoch = "meridian.log.epoch"
+  case missedIntentLedger = "meridian.intents.missed.ledger"
+  case missedIntentEntry = "meridian.intents.missed.entry"
+  case missedIntentEpoch = "meridian.intents.missed.epoch"
   case admittedEpoch = "meridian.order.*"
   case quorumRegions = "meridian.quorum.regions"
   case quorumMaxLagMs = "meridian.quorum.maxLagMs"

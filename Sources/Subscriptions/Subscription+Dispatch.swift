@@ -13,7 +13,7 @@ extension Subscription {
       needsAnotherRound = true
       return
     }
-    guard state == .open, !consumers.isEmpty, limitTimer == nil else { return }
+    guard state == .open, !consumers.isEmpty, limitTimer == nil, transactions?.holdsDispatch != true else { return }
     isDispatching = true
     needsAnotherRound = false
     askSinks()
@@ -160,10 +160,16 @@ extension Subscription {
       return nil
     }
     if facts.mayBeCompacted, !skipCompactedOut(of: entries[index], messages: facts.messages) { return nil }
+    if let transactions, transactions.pending.isPending(position) {
+      return transactions.deliverable(index, of: entries, messages: facts.messages).map {
+        Offer(facts: facts, messages: $0.setBits, isPartlyAcknowledged: true)
+      }
+    }
     guard let remaining = cursor.remainingBatchBits(position) else {
       return Offer(facts: facts, messages: facts.messages, isPartlyAcknowledged: false)
     }
-    return Offer(facts: facts, messages: max(1, remaining.setBits), isPartlyAcknowledged: true)
+    // Another region's transaction can leave bits set beyond the batch.
+    return Offer(facts: facts, messages: max(1, min(remaining.setBits, facts.messages)), isPartlyAcknowledged: true)
   }
 
   @inline(__always)
@@ -177,7 +183,9 @@ extension Subscription {
     }
     if offer.isPartlyAcknowledged {
       let position = entries.label(at: index).position
-      consumer.outgoing.ackSets[position] = cursor.remainingBatchBits(position)
+      consumer.outgoing.ackSets[position] =
+        transactions?.deliverable(index, of: entries, messages: offer.facts.messages)
+        ?? cursor.remainingBatchBits(position)
     }
     consumer.outgoing.append(
       index, of: entries, offer.facts, messages: offer.messages, redeliveryCount: redeliveryCount)
@@ -262,7 +270,7 @@ extension Subscription {
   ) {
     let answers = replays.received(try? result.get(), run: run, index: index, epoch: epoch)
     if case .failure(let error) = result, epoch == replays.epoch { retry(after: error) }
-    guard let answers, state == .open else { return }
+    guard let answers, state == .open, transactions?.holdsDispatch != true else { return }
     askSinks()
     let wasDispatching = isDispatching
     isDispatching = true

@@ -35,7 +35,11 @@ extension Subscription {
     isReplicated: Bool? = nil, replication: CursorReplication? = nil
   ) async throws -> TopicCursor {
     do {
-      var saved: [String: Int64] = await log.eventLoop.perform { CompactedStart.properties(for: initial, in: log) }
+      var saved: [String: Int64] = await log.eventLoop.perform {
+        var saved: [String: Int64] = CompactedStart.properties(for: initial, in: log)
+        saved[.resetToken] = newResetToken(in: log)
+        return saved
+      }
       if isReplicated == true { saved[.replicated] = 1 }
       let cursor = try await log.openCursor(name, initial: initial, properties: saved, replication: replication)
       guard !properties.isEmpty else { return cursor }

@@ -34,6 +34,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   package var isReplicated: Bool
   /// Set once the subscription has been replicated to or from another region.
   package var replica: SubscriptionReplica?
+  /// Set once a transaction has acknowledged one of its messages.
+  package var transactions: SubscriptionTransactions?
   /// Called when the last consumer of the subscription left by its own will, not by a seek: a topic deletes a
   /// non-durable subscription then.
   package var onLastConsumerLeft: ((Subscription) -> Void)?
@@ -246,6 +248,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     compacted?.rewind()
     cursor.readPosition = readAhead.next
     replays.cancel()
+    transactions?.rewound()
     sweepSoon()
   }
 

@@ -271,6 +271,11 @@ package struct SharedDispatcher: Sendable {
     return messages
   }
 
+  /// Takes back an entry that was pending in a transaction.
+  mutating func deliverAgain(_ item: ReplayQueue.Item) {
+    if pending[item.position] == nil { replay.insert(item) }
+  }
+
   /// A consumer asks for everything that it has again.
   mutating func redeliverAll(from key: ConsumerKey) -> Int { takeBackAll(from: key, countRedelivery: true) }
 

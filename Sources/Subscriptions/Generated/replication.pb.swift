@@ -188,11 +188,21 @@ struct CodedReport: Message {
   var skippedView: Bool = false
   /// The highest level of message ids that was acknowledged cumulatively in any region. See MessageIDLevel.
   var idFloor: Int64 = 0
+  /// Set if the acknowledgements may include those of atomic transactions, whose intents lie within it. See ReportBarrier.
+  var barrier: CodedMessages { get { _barrier?.value ?? CodedMessages() } set { _barrier = Boxed(newValue) } }
+  var hasBarrier: Bool { _barrier != nil }
+  mutating func clearBarrier() { _barrier = nil }
+  /// With a barrier: how far the sender's own stream to the receiver has come.
+  var delivered: CodedMessages { get { _delivered?.value ?? CodedMessages() } set { _delivered = Boxed(newValue) } }
+  var hasDelivered: Bool { _delivered != nil }
+  mutating func clearDelivered() { _delivered = nil }
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
   private var _start: Boxed<CodedMessages>?
   private var _acknowledged: Boxed<CodedMessages>?
+  private var _barrier: Boxed<CodedMessages>?
+  private var _delivered: Boxed<CodedMessages>?
 
   mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
     while let tag = try reader.tag() {
@@ -209,6 +219,8 @@ struct CodedReport: Message {
       case 80: self.readsView = try reader.bool()
       case 88: self.skippedView = try reader.bool()
       case 160: self.idFloor = try reader.int64()
+      case 170: try reader.message(&_barrier)
+      case 178: try reader.message(&_delivered)
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -217,6 +229,8 @@ struct CodedReport: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.message(178, _delivered)
+    writer.message(170, _barrier)
     if self.idFloor != 0 { writer.int64(160, self.idFloor) }
     if self.skippedView { writer.bool(88, self.skippedView) }
     if self.readsView { writer.bool(80, self.readsView) }
@@ -229,6 +243,96 @@ struct CodedReport: Message {
     writer.message(26, _generation)
     if self.deletedEpoch != 0 { writer.int64(16, self.deletedEpoch) }
     if !self.subscription.isEmpty { writer.string(10, self.subscription) }
+  }
+}
+
+/// The acknowledgements of a transaction, in an entry of the topic's log.
+struct CodedIntent: Message {
+  /// 1.
+  var version: UInt32 = 0
+  /// The cursor's meridian.intents.token.
+  var resetToken: Int64 = 0
+  /// Whole entries of the writer's log, as in Messages.Origin.bounds.
+  var bounds: [UInt64] = []
+  var parts: [CodedIntent.Part] = []
+  var cumulativeEnd: CodedPosition { get { _cumulativeEnd?.value ?? CodedPosition() } set { _cumulativeEnd = Boxed(newValue) } }
+  var hasCumulativeEnd: Bool { _cumulativeEnd != nil }
+  mutating func clearCumulativeEnd() { _cumulativeEnd = nil }
+  /// A Report of the same messages, if other regions are to apply them.
+  var report: Data = Data()
+  var unknownFields = UnknownFields()
+  init() {}
+  private var _cumulativeEnd: Boxed<CodedPosition>?
+
+  mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 8: self.version = try reader.uint32()
+      case 16: self.resetToken = try reader.int64()
+      case 24: self.bounds.append(try reader.uint64())
+      case 26:
+        var list = try reader.nested()
+        while !list.isAtEnd { self.bounds.append(try list.uint64()) }
+      case 34: try reader.message(&self.parts)
+      case 42: try reader.message(&_cumulativeEnd)
+      case 50: self.report = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    if !self.report.isEmpty { writer.bytes(50, self.report) }
+    writer.message(42, _cumulativeEnd)
+    for value in self.parts.reversed() { writer.message(34, value) }
+    if !self.bounds.isEmpty {
+      let end = writer.count
+      for value in self.bounds.reversed() { writer.uint64(value) }
+      writer.delimit(26, end)
+    }
+    if self.resetToken != 0 { writer.int64(16, self.resetToken) }
+    if self.version != 0 { writer.uint32(8, self.version) }
+  }
+
+  struct Part: Message {
+    var position: CodedPosition { get { _position?.value ?? CodedPosition() } set { _position = Boxed(newValue) } }
+    var hasPosition: Bool { _position != nil }
+    mutating func clearPosition() { _position = nil }
+    /// The messages in the batch, or more.
+    var size: UInt32 = 0
+    /// Bit i is set if the transaction acknowledges message i.
+    var messages: [UInt64] = []
+    var unknownFields = UnknownFields()
+    init() {}
+    private var _position: Boxed<CodedPosition>?
+
+    mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+      while let tag = try reader.tag() {
+        switch tag {
+        case 10: try reader.message(&_position)
+        case 16: self.size = try reader.uint32()
+        case 25: self.messages.append(try reader.fixed64())
+        case 26:
+          var list = try reader.nested()
+          while !list.isAtEnd { self.messages.append(try list.fixed64()) }
+        default: try reader.keep(tag, &unknownFields)
+        }
+      }
+    }
+
+    /// From the last field to the first: a length is known when it is written.
+    func encode(into writer: inout MessageWriter) {
+      writer.write(unknownFields)
+      if !self.messages.isEmpty {
+        let end = writer.count
+        for value in self.messages.reversed() { writer.fixed64(value) }
+        writer.delimit(26, end)
+      }
+      if self.size != 0 { writer.uint32(16, self.size) }
+      writer.message(10, _position)
+    }
   }
 }
 

@@ -77,6 +77,35 @@ struct MessageSet: Hashable, Sendable {
     }
   }
 
+  /// Removes the messages of another set, and returns those that this one had.
+  mutating func remove(_ other: MessageSet) -> MessageSet {
+    var removed: MessageSet = MessageSet()
+    for (origin, set) in other.entries {
+      for span in set.spans {
+        for part in entries[origin]?.remove(span) ?? [] {
+          removed.insert(origin, after: part.after, through: part.last)
+        }
+      }
+      for (position, remaining) in batches[origin] ?? [:] where set.contains(position) {
+        removed.insert(origin, batch: position, remaining: remaining)
+      }
+      removeBatches(of: origin, where: set.contains)
+    }
+    for (origin, parts) in other.batches {
+      for (position, theirs) in parts {
+        let isWhole: Bool =
+          entries[origin]?.remove(PositionSpan(after: position.preceding, last: position)).isEmpty == false
+        guard let own: [Int64] = isWhole ? [] : batches[origin]?[position] else { continue }
+        let size: Int = 64 * max(own.count, theirs.count)
+        let (remaining, spared): (BatchPart, BatchPart) = (BatchPart(own, size: size), BatchPart(theirs, size: size))
+        batches[origin, default: [:]][position] = remaining.union(spared.complement).words
+        removed.insert(origin, batch: position, remaining: remaining.union(spared).words)
+      }
+    }
+    entries = entries.filter { !$0.value.isEmpty }
+    return removed
+  }
+
   /// Drops the oldest spans of each origin that has more than `count`.
   mutating func keepNewest(spans count: Int, of isLimited: (OriginKey) -> Bool = { _ in true }) {
     for (origin, set) in entries where set.spans.count > count && isLimited(origin) {

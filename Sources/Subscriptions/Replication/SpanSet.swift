@@ -58,6 +58,21 @@ struct SpanSet: Hashable, Sendable {
     if first.last == position { spans.removeFirst() } else { spans[0].after = max(first.after, position) }
   }
 
+  /// Removes the positions of a span, and returns those that the set had.
+  mutating func remove(_ span: PositionSpan) -> [PositionSpan] {
+    let hit: ArraySlice<PositionSpan> = spans[firstIndex(reaching: span.after)...].drop { $0.last == span.after }
+      .prefix { $0.after < span.last }
+    guard let first = hit.first, let last = hit.last else { return [] }
+    let removed: [PositionSpan] = hit.map {
+      PositionSpan(after: max($0.after, span.after), last: min($0.last, span.last))
+    }
+    let rest: [PositionSpan] = [
+      PositionSpan(after: first.after, last: span.after), PositionSpan(after: span.last, last: last.last),
+    ]
+    spans.replaceSubrange(hit.indices, with: rest.filter { $0.after < $0.last })
+    return removed
+  }
+
   /// Removes and returns up to `count` of the lowest spans.
   @discardableResult
   mutating func removeFirst(_ count: Int) -> SpanSet {

@@ -34,6 +34,13 @@ package struct SubscriptionReport: Hashable, Sendable {
     var readsView: Bool = false
     var skippedView: Bool = false
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
+    package var barrier: ReportBarrier?
+
+    package var withoutAcknowledgements: Progress {
+      var rest: Progress = self
+      rest.acknowledged = MessageSet()
+      return rest
+    }
   }
 
   package enum Content: Hashable, Sendable {
@@ -65,6 +72,10 @@ package struct SubscriptionReport: Hashable, Sendable {
       throw InvalidReport("an epoch is out of range")
     }
     subscription = coded.subscription
+    let barrier: ReportBarrier? =
+      coded.hasBarrier
+      ? ReportBarrier(intents: try MessageSet(coded.barrier).ends, delivered: try MessageSet(coded.delivered).ends)
+      : nil
     content =
       coded.deletedEpoch > 0
       ? .deleted(epoch: coded.deletedEpoch)
@@ -73,7 +84,7 @@ package struct SubscriptionReport: Hashable, Sendable {
           generation: try SubscriptionGeneration(coded.generation), start: try MessageSet(coded.start).ends,
           acknowledged: try MessageSet(coded.acknowledged), isFlagged: coded.isFlagged, isResync: coded.isResync,
           properties: Array(coded.properties), wantsSave: coded.wantsSave, readsView: coded.readsView,
-          skippedView: coded.skippedView, idFloor: MessageIDLevel(rawValue: coded.idFloor)))
+          skippedView: coded.skippedView, idFloor: MessageIDLevel(rawValue: coded.idFloor), barrier: barrier))
   }
 
   package var encoded: [UInt8] { coded.encoded }
@@ -89,6 +100,10 @@ package struct SubscriptionReport: Hashable, Sendable {
       (coded.isFlagged, coded.isResync, coded.wantsSave) = (progress.isFlagged, progress.isResync, progress.wantsSave)
       (coded.readsView, coded.skippedView) = (progress.readsView, progress.skippedView)
       coded.idFloor = progress.idFloor.rawValue
+      if let barrier: ReportBarrier = progress.barrier {
+        coded.barrier = MessageSet(through: barrier.intents).coded
+        coded.delivered = MessageSet(through: barrier.delivered).coded
+      }
     }
     return coded
   }

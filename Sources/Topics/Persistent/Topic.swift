@@ -88,6 +88,7 @@ public final class Topic: @unchecked Sendable {
   var orderState: TopicOrder.State = TopicOrder.State()
   var subscriptionState: SubscriptionRegistry.State = SubscriptionRegistry.State()
   var syncState: SubscriptionSync.State = SubscriptionSync.State()
+  var acknowledgementState: TransactionAcknowledgements.State?
   var compactorState: TopicCompactor.State = TopicCompactor.State()
   var backlogState: BacklogMonitor.State = BacklogMonitor.State()
   var maintenanceState: TopicMaintenance.State = TopicMaintenance.State()

@@ -8,10 +8,94 @@ final class ReportInbox: @unchecked Sendable {
   /// A report that needs a longer search of the log is answered with `busy`, and the search goes on.
   private static let timeout: TimeAmount = .seconds(3)
 
+  /// How long a report waits for its barrier. A stream that lags by less never keeps reports from being applied.
+  private static let barrierTimeout: TimeAmount = .seconds(60)
+  /// Takes the place of a region in `turns`. No region has this name.
+  private static let intents: String = ""
+
   /// The last report of each subscription that is being applied, and the regions that have one in line.
   private var turns: NameMap<(last: Task<Void, Never>, regions: Set<String>)> = [:]
+  /// By subscription, the regions that have a report waiting for its barrier.
+  private var early: NameMap<Set<String>> = [:]
 
   func receive(_ report: SubscriptionReport, from region: String, in topic: Topic) -> EventLoopFuture<SubscriptionReply>
+  {
+    if case .progress(let progress) = report.content, let barrier: ReportBarrier = progress.barrier {
+      topic.transactionAcknowledgements.hear(barrier, from: region)
+      guard topic.transactionAcknowledgements.hasArrived(barrier, from: region) else {
+        return receive(report, after: barrier, from: region, in: topic)
+      }
+    }
+    return enqueue(report, from: region, in: topic)
+  }
+
+  /// Waits outside the subscription's line, so that intents and other reports pass.
+  private func receive(_ report: SubscriptionReport, after barrier: ReportBarrier, from region: String, in topic: Topic)
+    -> EventLoopFuture<SubscriptionReply>
+  {
+    let (name, loop): (String, any EventLoop) = (report.subscription, topic.eventLoop)
+    guard early[name]?.contains(region) != true else { return loop.makeSucceededFuture(.busy) }
+    early[name] = (early[name] ?? []).union([region])
+    let promise: EventLoopPromise<SubscriptionReply> = loop.makePromise()
+    Task(on: loop) { [self] in
+      let begun: NIODeadline = .now()
+      var (open, delayMs): (EventLoopPromise<SubscriptionReply>?, Int64) = (promise, 2)
+      while !topic.transactionAcknowledgements.hasArrived(barrier, from: region), topic.state != .closed,
+        .now() < begun + Self.barrierTimeout
+      {
+        if .now() > begun + .milliseconds(500) { open.take()?.succeed(.busy) }
+        await pauseUnlessCancelled(for: .milliseconds(delayMs))
+        delayMs = min(2 * delayMs, 250)
+      }
+      early[name]?.remove(region)
+      if early[name]?.isEmpty == true { early[name] = nil }
+      guard topic.transactionAcknowledgements.hasArrived(barrier, from: region) else {
+        open?.succeed(.busy)
+        return
+      }
+      enqueue(report, from: region, in: topic).whenComplete { [open] in open?.completeWith($0) }
+    }
+    return promise.futureResult
+  }
+
+  /// Applies committed intents. Returns false if that must be tried again. One call at a time, in a task on the loop.
+  func apply(_ batch: ReplicatedIntents.Batch, to name: String, in topic: Topic) async -> Bool {
+    let earlier = turns[name]
+    let task: Task<Bool, Never> = Task(on: topic.eventLoop) { [self] in
+      await earlier?.last.value
+      defer { leave(name, Self.intents) }
+      return await Self.apply(batch, to: name, in: topic)
+    }
+    turns[name] = (Task(on: topic.eventLoop) { _ = await task.value }, (earlier?.regions ?? []).union([Self.intents]))
+    return await task.value
+  }
+
+  private static func apply(_ batch: ReplicatedIntents.Batch, to name: String, in topic: Topic) async -> Bool {
+    guard
+      !topic.policies.plan.residencyDenied.contains(batch.region)
+        || SubscriptionReport(name, .progress(batch.progress)).isLimited(toMessagesOf: batch.region)
+    else { return true }
+    do {
+      switch try await apply(batch.progress, to: name, from: batch.region, in: topic) {
+      // It is refused if the subscription was deleted or reset since, or is not replicated to this region.
+      case .applied, .refused: return true
+      case .busy, .resync: return false
+      }
+    } catch {
+      topic.logger.debug(
+        "failed to apply the acknowledgements of transactions",
+        metadata: ["subscription": "\(name)", "reason": "\(error)"])
+      return (error as? BrokerError).map { [.notAllowed, .badRequest].contains($0.kind) } ?? false
+    }
+  }
+
+  private func leave(_ name: String, _ region: String) {
+    turns[name]?.regions.remove(region)
+    if turns[name]?.regions.isEmpty == true { turns[name] = nil }
+  }
+
+  private func enqueue(_ report: SubscriptionReport, from region: String, in topic: Topic)
+    -> EventLoopFuture<SubscriptionReply>
   {
     let (name, loop) = (report.subscription, topic.eventLoop)
     let earlier = turns[name]
@@ -22,8 +106,7 @@ final class ReportInbox: @unchecked Sendable {
     let task = Task(on: loop) { [self] in
       await earlier?.last.value
       let reply = await Self.apply(report, from: region, in: topic)
-      turns[name]?.regions.remove(region)
-      if turns[name]?.regions.isEmpty == true { turns[name] = nil }
+      leave(name, region)
       timer.cancel()
       open.withLockedValue { $0.take() }?.succeed(reply)
     }
@@ -77,7 +160,8 @@ final class ReportInbox: @unchecked Sendable {
         isReplicated: progress.isFlagged, replication: replication)
     }
     let replica = try topic.subscriptionSync.replica(of: subscription, flags: progress.isFlagged)
-    let reply = try await replica.receive(progress, from: region, epoch: Int(topic.policies.failoverEpoch))
+    let admitted = topic.transactionAcknowledgements.admissible(progress, from: region, for: subscription)
+    let reply = try await replica.receive(admitted, from: region, epoch: Int(topic.policies.failoverEpoch))
     return existing == nil && !progress.isResync ? .resync : reply
   }
 

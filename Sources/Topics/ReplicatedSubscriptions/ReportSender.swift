@@ -80,8 +80,12 @@ final class ReportSender: @unchecked Sendable {
     let reply: SubscriptionReply
     do {
       let replicated: Position = topic.runningReplicators[region]?.progress?.passed ?? .earliest
-      let report: SubscriptionReport = try await replica.reporter.report(
+      var report: SubscriptionReport = try await replica.reporter.report(
         of: replica, for: region, bytes: bytes, replicated: replicated)
+      if case .progress(var progress) = report.content, let subscription = topic.subscriptions[report.subscription] {
+        progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, replicated: replicated)
+        report.content = .progress(progress)
+      }
       reply = await exchange(report, of: topic)
     } catch {
       reply = error is SubscriptionError ? .busy : .refused("failed to prepare the report: \(error)")

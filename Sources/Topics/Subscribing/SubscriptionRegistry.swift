@@ -218,6 +218,7 @@ package struct SubscriptionRegistry: Sendable {
       self[name] = subscription
       if isReplicated == false { subscription.setReplicationFlag(false) }
       topic.subscriptionSync.apply(to: subscription)
+      topic.transactionAcknowledgements.opened(subscription)
       limitDispatch(of: subscription)
       if topic.lifecycle.isTerminated { subscription.topicTerminated() }
       return subscription
@@ -233,6 +234,7 @@ package struct SubscriptionRegistry: Sendable {
       isReplicated: cursor.properties[.replicated] == 1 && topic.policies.allowsReplicatedSubscriptions,
       wallClockMs: { WallClock.nowMs() })
     self[name] = subscription
+    topic.transactionAcknowledgements.opened(subscription)
     if topic.lifecycle.isTerminated { subscription.topicTerminated() }
   }
 

@@ -1,4 +1,6 @@
 import Access
+import Bytes
+import Catalog
 import PulsarWire
 import Subscriptions
 import TopicLog
@@ -20,27 +22,176 @@ struct StoredIntent: Hashable, Sendable {
 
 /// The part of a topic that connects transactions with its subscriptions. Used on the topic's loop.
 package struct TransactionAcknowledgements: Sendable {
+  /// Created on first use.
+  final class State {
+    fileprivate let writer: IntentWriter = IntentWriter()
+    fileprivate let saver: IntentSaver = IntentSaver()
+    fileprivate lazy var receiver: IntentReceiver = IntentReceiver(saver: saver)
+    fileprivate var barriers: BarrierCheck = BarrierCheck()
+    /// See ``ReportBarrier``. It starts at the end of the log, because the intents of earlier loads are not known.
+    fileprivate var applied: OriginVector
+    /// What was told about subscriptions whose cursors are open, but which the topic does not have yet.
+    fileprivate var deferred: [Name: [(Topic) -> Void]] = [:]
+    fileprivate var hasWarned: Bool = false
+
+    fileprivate init(applied: OriginVector) { self.applied = applied }
+  }
+
   private let topic: Topic
 
   init(_ topic: Topic) { self.topic = topic }
+
+  private var state: State {
+    if let state: State = topic.acknowledgementState { return state }
+    let state: State = State(applied: watermarks.merging([local: topic.log.lastConfirmed], uniquingKeysWith: max))
+    topic.acknowledgementState = state
+    return state
+  }
+
+  private var local: OriginKey { OriginKey(region: topic.localCluster, incarnation: topic.incarnation) }
+  private var watermarks: OriginVector {
+    topic.watermarks.mapValues { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) }
+  }
+  private var activeRegion: String? { topic.sharedPolicies.value.common.home?.region }
+
+  // MARK: From clients
 
   /// Acknowledges messages with the commit. `completion` gets a ``TransactionError`` or a ``BrokerError``, or nil.
   package func acknowledge(
     _ ids: [Acknowledgement], isCumulative: Bool, by consumer: SubscriptionConsumer, of subscription: Subscription,
     in id: TransactionID, role: String, completion: @escaping ((any Error)?) -> Void
-  ) {}
+  ) {
+    do {
+      let begin: TransactionRecord.Begin = try topic.transactions.admit(intentOf: id, role: role)
+      guard !ids.isEmpty else { return completion(nil) }
+      let (claim, ticket): (AcknowledgementClaim, UInt64) = try subscription.requireTransactions().propose(
+        ids, isCumulative: isCumulative, by: consumer, in: id)
+      let request: IntentWriter.Request = IntentWriter.Request(
+        id: id, role: role, isAtomic: begin.isAtomic, subscription: subscription, resetToken: subscription.resetToken,
+        claim: claim, tickets: [ticket], completions: [completion])
+      state.writer.write(request, to: topic)
+    } catch ClaimRefusal.conflict(let reason) {
+      completion(TransactionError(.conflict, reason))
+    } catch ClaimRefusal.notAllowed(let reason) {
+      completion(TransactionError(.notAllowed, reason))
+    } catch {
+      completion(error)
+    }
+  }
+
+  // MARK: From the log
 
   /// An intent is durable, or was found when the topic was loaded. Each is told once, and before the topic serves.
-  func stored(_ intent: StoredIntent, of id: TransactionID) {}
+  func stored(_ intent: StoredIntent, of id: TransactionID) {
+    let name: Name = intent.intent.subscription
+    guard !isOpening(name) else {
+      return state.deferred[name, default: []].append { $0.transactionAcknowledgements.stored(intent, of: id) }
+    }
+    guard let body: IntentBody = body(of: intent, id) else { return }
+    if intent.origin == nil {
+      durable(name)?.requireTransactions().store(body, of: id)
+    } else if let progress: SubscriptionReport.Progress = body.progress {
+      state.receiver.store(progress, of: id, for: name, in: topic)
+    }
+  }
 
   /// A transaction with intents has ended. Committed ones that were not saved are told again after a load.
   /// - Parameter saved: called in a later turn, and only after a commit, when the intents are no longer needed.
   func ended(
     _ id: TransactionID, _ outcome: TransactionOutcome, intents: [StoredIntent], saved: @escaping () -> Void
-  ) {}
+  ) {
+    let names: [Name] = Set(intents.map(\.intent.subscription)).sorted()
+    if let name: Name = names.first(where: isOpening) {
+      return state.deferred[name, default: []].append {
+        $0.transactionAcknowledgements.ended(id, outcome, intents: intents, saved: saved)
+      }
+    }
+    for intent in intents { end(intent, of: id, outcome) }
+    for name in names { durable(name)?.transactions?.end(id) }
+    let isForeign: Bool = intents.contains { $0.origin != nil }
+    if isForeign { state.receiver.apply(in: topic, saved: outcome == .committed ? saved : nil) }
+    if outcome == .committed { state.saver.save(names, of: topic, then: isForeign ? [] : [saved]) }
+  }
+
+  private func end(_ intent: StoredIntent, of id: TransactionID, _ outcome: TransactionOutcome) {
+    guard outcome == .committed || intent.origin != nil else { return }
+    if outcome == .void { missedIntents(at: intent.position, epoch: intent.epoch) }
+    guard let body: IntentBody = body(of: intent, id) else { return }
+    let (name, origin): (Name, OriginKey) = (intent.intent.subscription, intent.origin ?? local)
+    if outcome == .committed, intent.isAtomic {
+      state.applied[origin] = max(state.applied[origin] ?? .earliest, intent.originPosition)
+    }
+    if intent.origin == nil, let subscription: Subscription = durable(name) {
+      if intent.isAtomic { subscription.requireBarrier() }
+      subscription.requireTransactions().commit(body)
+    } else if intent.origin != nil, let progress: SubscriptionReport.Progress = body.progress {
+      state.receiver.end(id, outcome, progress, from: origin.region, for: name, in: topic)
+    }
+  }
 
   /// An intent of `epoch` was stored as void at `position`, or the entry there follows a gap in a stream.
-  func missedIntents(at position: Position, epoch: Int) {}
+  func missedIntents(at position: Position, epoch: Int) {
+    MissedIntents(position: position, epoch: Int64(epoch)).add(to: &topic.progressCursor.properties)
+  }
+
+  /// The topic has a durable subscription, which has no consumers yet.
+  func opened(_ subscription: Subscription) {
+    guard let state: State = topic.acknowledgementState else { return }
+    state.receiver.inform(Name(subscription.name), in: topic)
+    for call in state.deferred.removeValue(forKey: Name(subscription.name)) ?? [] { call(topic) }
+  }
+
+  private func durable(_ name: Name) -> Subscription? {
+    topic.subscriptions[name.text].flatMap { $0.isDurable && !$0.isClosed ? $0 : nil }
+  }
+
+  private func isOpening(_ name: Name) -> Bool {
+    topic.subscriptions[name.text] == nil && topic.log.cursors[name.text]?.isDurable == true
+  }
+
+  private func body(of intent: StoredIntent, _ id: TransactionID) -> IntentBody? {
+    do { return try IntentBody(decoding: intent.intent.body) } catch {
+      topic.logger.error(
+        "failed to read the acknowledgements of a transaction; their messages will be delivered again",
+        metadata: ["transaction": "\(id)", "position": "\(intent.position)", "reason": "\(error)"])
+      return nil
+    }
+  }
+
+  // MARK: Reports
+
+  /// Must be read after the report's acknowledgements.
+  /// - Parameter replicated: the cursor of the replicator to the receiver.
+  func barrier(of subscription: Subscription, replicated: Position) -> ReportBarrier? {
+    guard subscription.cursor.properties[.hasIntents] != nil else { return nil }
+    return ReportBarrier(intents: state.applied, local: local, replicated: replicated)
+  }
+
+  func hear(_ barrier: ReportBarrier, from region: String) { state.barriers.hear(barrier, from: region) }
+
+  /// Whether the topic has every intent whose acknowledgements a report may include.
+  func hasArrived(_ barrier: ReportBarrier, from region: String) -> Bool {
+    state.barriers.hasArrived(
+      barrier, from: region, active: activeRegion, local: topic.localCluster, watermarks: watermarks)
+  }
+
+  /// The part of a report that may be applied, once its barrier has arrived.
+  func admissible(_ progress: SubscriptionReport.Progress, from region: String, for subscription: Subscription)
+    -> SubscriptionReport.Progress
+  {
+    guard progress.barrier != nil else { return progress }
+    guard let missed: MissedIntents = MissedIntents(properties: topic.progressCursor.properties),
+      missed.distrusts(
+        region, markDelete: subscription.markDelete, active: activeRegion, epoch: topic.policies.failoverEpoch)
+    else { return state.receiver.filter(progress, from: region, for: Name(subscription.name)) }
+    if !state.hasWarned {
+      state.hasWarned = true
+      topic.logger.warning(
+        "ignoring reported acknowledgements until the subscription has passed a void or lost transaction",
+        metadata: ["subscription": "\(subscription.name)", "region": "\(region)", "position": "\(missed.position)"])
+    }
+    return progress.withoutAcknowledgements
+  }
 }
 
 extension Topic {
