@@ -156,7 +156,7 @@ let targets: [Target] = [
     [
       "Access", "AdminClient", "Catalog", "Compaction", "Credentials", "Election", "Failover", "JSONCoding", "LinkWire",
       "MetadataStore", "Protobuf", "PulsarClient", "PulsarWire", "Schemas", "Statistics", "TopicLog", "Topics",
-      "Transport",
+      "Transactions", "Transport",
     ] + ground, exclude: ["Protos"], early),
 
   // Floor 11

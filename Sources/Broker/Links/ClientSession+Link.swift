@@ -11,7 +11,9 @@ extension ClientSession {
     peer.region = broker.configuration.clusterName
     peer.incarnation = broker.configuration.incarnation
     peer.linkVersion = min(LinkCapabilities.linkVersion, other.linkVersion)
-    peer.capabilities = broker.linkInbox.capabilities.union(.streams).rawValue & other.capabilities
+    var own: LinkCapabilities = broker.linkInbox.capabilities.union(.streams)
+    if broker.initialConfiguration.transactionCoordinatorEnabled { own.insert(.transactions) }
+    peer.capabilities = own.rawValue & other.capabilities
     return peer
   }
 
@@ -19,6 +21,14 @@ extension ClientSession {
   func promisedTerm(in topic: LoadedTopic) -> Int64 {
     guard broker.leases.isInUse, case .persistent(let topic) = topic else { return 0 }
     return topic.lease.terms.promised
+  }
+
+  /// Goes out with each watermark, like ``promisedTerm(in:)``.
+  func vouch(in topic: LoadedTopic) -> Vouch {
+    guard broker.initialConfiguration.transactionCoordinatorEnabled, case .persistent(let topic) = topic else {
+      return .withheld
+    }
+    return topic.vouch
   }
 
   func handle(_ command: ProtoCommandMeridianLink) {

@@ -165,6 +165,9 @@ extension ClientSession {
       success.producerReady = grant.isReady || ready != nil
       if let resume = grant.resume, resume.ledgerID >= 0 { success.meridianResume = resume.proto }
       if spec.stream != nil, case let term = promisedTerm(in: topic), term != 0 { success.meridianPromised = term }
+      if spec.stream != nil, case let word = vouch(in: topic), word != .withheld {
+        success.meridianVouch = word.rawValue
+      }
       send(ProtoBaseCommand(success))
       if !spec.isFromReplicator { noteOpened(.producer, spec.producerID, in: namespace) }
     }

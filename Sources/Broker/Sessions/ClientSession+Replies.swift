@@ -59,7 +59,9 @@ extension ClientSession {
     case .watermark(let sequenceID, let stamp):
       var command = SendReceiptCommand(producerID: reply.producerID, sequenceID: sequenceID, watermark: stamp)
       // A stream that is still being opened ignores receipts. Its answer has the watermark.
-      if case .open(_, let topic, _, _) = state { command.promised = promisedTerm(in: topic) }
+      if case .open(_, let topic, _, _) = state {
+        (command.promised, command.vouch) = (promisedTerm(in: topic), vouch(in: topic).rawValue)
+      }
       PulsarFrameEncoder.encode(command, into: &buffer)
     case .failed(let sequenceID, let error, let message):
       encode(.sendError(reply.producerID, sequenceID: sequenceID, error, message), into: &buffer)

@@ -144,10 +144,15 @@ struct CodedGrant: Message {
     var isPaused: Bool = false
     /// A bandwidth limit applies to the direct stream, so relays do not take over when it waits.
     var isLimited: Bool = false
+    /// Up to here, the region gets only the messages of committed transactions.
+    var history: CodedPosition { get { _history?.value ?? CodedPosition() } set { _history = Boxed(newValue) } }
+    var hasHistory: Bool { _history != nil }
+    mutating func clearHistory() { _history = nil }
     var unknownFields = UnknownFields()
     init() {}
     private var _stored: Boxed<CodedPosition>?
     private var _done: Boxed<CodedPosition>?
+    private var _history: Boxed<CodedPosition>?
 
     mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
       while let tag = try reader.tag() {
@@ -172,6 +177,7 @@ struct CodedGrant: Message {
           self.gaps[key] = value
         case 64: self.isPaused = try reader.bool()
         case 72: self.isLimited = try reader.bool()
+        case 82: try reader.message(&_history)
         default: try reader.keep(tag, &unknownFields)
         }
       }
@@ -180,6 +186,7 @@ struct CodedGrant: Message {
     /// From the last field to the first: a length is known when it is written.
     func encode(into writer: inout MessageWriter) {
       writer.write(unknownFields)
+      writer.message(82, _history)
       if self.isLimited { writer.bool(72, self.isLimited) }
       if self.isPaused { writer.bool(64, self.isPaused) }
       for (key, value) in self.gaps.sorted(by: MessageWriter.isBehind) {
@@ -208,6 +215,9 @@ struct CodedMarks: Message {
   var problems: [CodedMarks.Problem] = []
   /// The relayed streams that wait for a bandwidth limit.
   var limits: [CodedMarks.Problem] = []
+  var supportsTransactions: Bool = false
+  /// As meridian_vouch in CommandSendReceipt, for all the watermarks.
+  var vouch: UInt32 = 0
   var unknownFields = UnknownFields()
   init() {}
   private var _region: Boxed<CodedOrigin>?
@@ -220,6 +230,8 @@ struct CodedMarks: Message {
       case 26: try reader.message(&self.marks)
       case 34: try reader.message(&self.problems)
       case 42: try reader.message(&self.limits)
+      case 48: self.supportsTransactions = try reader.bool()
+      case 56: self.vouch = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -228,6 +240,8 @@ struct CodedMarks: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.vouch != 0 { writer.uint32(56, self.vouch) }
+    if self.supportsTransactions { writer.bool(48, self.supportsTransactions) }
     for value in self.limits.reversed() { writer.message(42, value) }
     for value in self.problems.reversed() { writer.message(34, value) }
     for value in self.marks.reversed() { writer.message(26, value) }

@@ -29,7 +29,11 @@ package struct ReplicatorStatus: Sendable {
 extension ReplicationService {
   /// Whether a replicator must deliver an entry. It skips markers, and messages from or for other regions.
   package static func isReplicated(_ entry: LogEntry, to remote: String) -> Bool {
-    if case .skip = EntryFilter(remote: remote).judge(entry) { false } else { true }
+    switch EntryFilter(remote: remote).judge(entry) {
+    case .skip: false
+    case .send(_, _, let metadata): metadata.markerType == nil
+    case .held, .blocked: true
+    }
   }
 
   /// This broker's replicators, including those of topics that were closed with a backlog. Visits each loop once per link.

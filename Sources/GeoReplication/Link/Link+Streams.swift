@@ -121,12 +121,12 @@ extension Link {
   ///   - gaps: the gap records, for a region that does not support them as a link message.
   ///   - onlyExisting: whether the remote must not make the topic.
   ///   - origin: whose entries the stream relays; nil for those of this region.
-  ///   - onPromise: gets the election term that the remote has promised, before the result is known.
+  ///   - onAnswer: gets the election term that the remote has promised and its vouch, before the result is known.
   /// - Returns: the position up to which the remote has everything; `nil` if it has nothing or does not say.
   func openStream(
     of topic: TopicName, partitions: Int, gaps: ReplicationGaps? = nil, onlyExisting: Bool = false,
     isCompacted: Bool = false, restored: String? = nil, origin: OriginKey? = nil, producerID: UInt64,
-    epoch: UInt64, on connection: PulsarConnection, onPromise: (@Sendable (Int64) -> Void)? = nil
+    epoch: UInt64, on connection: PulsarConnection, onAnswer: (@Sendable (Int64, Vouch) -> Void)? = nil
   ) -> EventLoopFuture<OriginStamp?> {
     var command = ProtoCommandProducer()
     command.topic = topic.description
@@ -162,7 +162,7 @@ extension Link {
       ProtoBaseCommand(command), id: command.requestID, timeout: configuration.requestTimeout
     ).map { answer in
       let success = answer.producerSuccess
-      onPromise?(success.meridianPromised)
+      onAnswer?(success.meridianPromised, Vouch(rawValue: success.meridianVouch))
       return success.hasMeridianResume ? OriginStamp(success.meridianResume) : nil
     }
   }

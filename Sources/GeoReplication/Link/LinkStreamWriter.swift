@@ -91,13 +91,16 @@ final class LinkStreamWriter: @unchecked Sendable {
   /// Adds an entry. It is sent by the next flush.
   func write(
     _ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, isOpaque: Bool,
-    origin: OriginStamp?
+    origin: OriginStamp?, transaction: TransactionID? = nil
   ) {
     guard !isClosed else { return }
     // A large entry is compressed or passed through regardless of its neighbors.
     if parts.payload.readableBytes > RunFrameBuilder.copyLimit { writeFrames() }
     compression?.add(bytes: parts.readableBytes, isOpaque: isOpaque)
-    guard !frames.append(parts, sequenceID: sequenceID, messages: messages, isChunk: isChunk, origin: origin) else {
+    guard
+      !frames.append(
+        parts, sequenceID: sequenceID, messages: messages, isChunk: isChunk, origin: origin, transaction: transaction)
+    else {
       return
     }
     writeFrames(followedBy: parts.payload)

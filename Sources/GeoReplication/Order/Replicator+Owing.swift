@@ -9,7 +9,7 @@ extension Replicator: OwingSender {
     guard mayRewind || unconfirmedBacklog?.messages != 0 else { return [] }
     wake()
     let isStalled: Bool =
-      obstructingPause != nil
+      obstructingPause != nil || transactionObstacle != nil
       || (following.isIndirect ? sample(now: .now()).isBlocked : state.stage.flow == nil || state.refusals > 0)
     var holding: OwedEntries.Holding = OwedEntries.Holding(
       .init(region: link.region, incarnation: link.incarnation), last: topic.log.lastConfirmed,

@@ -44,6 +44,10 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   let mode: Mode
   /// The election term that the remote last said it has promised. Nil if it has no elections, or has not answered.
   private(set) var promised: Int64?
+  /// What the remote said when it accepted the stream.
+  private(set) var vouch: Vouch = .withheld
+  /// Whether the remote accepts entries with the IDs of their transactions.
+  let carriesTransactions: Bool
   private let hasElections: Bool
   private weak var source: (any OutboundSource)?
   private let resume: @Sendable () -> Void
@@ -82,6 +86,7 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
       mode = connection.server.featureFlags.supportsReplDedupByLidAndEid ? .position : .ordered
     }
     hasElections = connection.linkCapabilities.supports(.election)
+    carriesTransactions = connection.linkCapabilities.contains(.transactions)
     writer.onRoom = resume
     connection.register(self, id: writer.producerID)
   }
@@ -104,6 +109,11 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
 
   /// A broker of an earlier release reports no term, although the other brokers of its region may have voted.
   func notePromise(_ term: Int64) { if hasElections { promised = term } }
+
+  func noteAnswer(promised term: Int64, _ vouch: Vouch) {
+    notePromise(term)
+    if carriesTransactions { self.vouch = vouch }
+  }
 
   /// - Parameter isComplete: tells a Meridian region that it has every entry of this region.
   func close(isComplete: Bool = false) {
@@ -220,12 +230,20 @@ final class OutboundStream: ConnectionProducer, @unchecked Sendable {
   /// Adds a prepared entry to the batch. Returns false if the audit has stopped the source instead.
   func write(
     _ parts: MetadataRewriter.Parts, _ metadata: MessageMetadataView, stamped stamp: OriginStamp?,
-    as sent: OutboundEntry
+    as sent: OutboundEntry, in transaction: TransactionID? = nil
   ) -> Bool {
+    guard transaction == nil || carriesTransactions else {
+      source?.stop(
+        violating: ReplicationAudit.Violation(
+          invariant: .permittedRegion,
+          detail: "entry \(sent.position) of a transaction was about to be sent to a region that would show it at once")
+      )
+      return false
+    }
     guard account(for: sent) else { return false }
     writer.write(
       parts, sequenceID: metadata.sequenceID, messages: sent.messages, isChunk: metadata.isChunk,
-      isOpaque: metadata.facts.isOpaque, origin: stamp)
+      isOpaque: metadata.facts.isOpaque, origin: stamp, transaction: transaction)
     return true
   }
 

@@ -25,6 +25,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   private var window: LinkWindow
   private var isReading: Bool = false
   private var isStopped: Bool = false
+  /// How far the log was trimmed when the last read began.
+  private var trimmedBeforeRead: Position = .earliest
   private var isEager: Bool = false
   /// Whether another relay has delivered the origin's entries last.
   private var hasRival: Bool = false
@@ -45,6 +47,18 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   }
 
   private var isBackingOff: Bool { failure.map { $0.retryAt > .now() } ?? false }
+
+  /// Only a stream tells that the destination does not support transactions.
+  private var transactionRule: TransactionRule {
+    TransactionRule(
+      peer: stream?.carriesTransactions == false ? .incapable : .capable, historyThrough: state.permit.history)
+  }
+
+  /// The entry whose transaction the lane waits for.
+  private var undecided: TransactionRule.Entry? {
+    guard case .undecided(let entry)? = state.halt else { return nil }
+    return entry
+  }
 
   /// Whether a refill waits for a living origin to learn what the destination has lost.
   var awaitsRewind: Bool { isDisputed && state.permit.restores && state.permit.isOnlyPath }
@@ -169,6 +183,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Reads on, if there is a reason to and the stream has room.
   func pump() {
     guard !isStopped else { return }
+    if let entry = undecided, transactionRule.treatment(of: entry, in: topic) != .wait { state.endWait() }
     if let stream {
       // Once the flow is closed, another path may have delivered the entries that this stream left unconfirmed.
       if state.flow == .open, let violation = stream.violation(movingCursorTo: state.place.scan.read) {
@@ -177,6 +192,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       // Another relay may hold what this one lacks, and the destination prefers an open stream.
       let yields: Bool =
         state.flow == .open && state.oldestSentAt == nil && state.halt ?? .awaitingGrant != .awaitingGrant
+        && undecided == nil
       if yields || state.flow == .closed { close() }
       if yields { onOffer() }
     }
@@ -198,6 +214,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       state.pass(end)
       return false
     }
+    trimmedBeforeRead = topic.log.trimmedThrough
     guard let stream else {
       isReading = true
       history.read(from: first, maxEntries: configuration.maxReadEntries, maxBytes: 256 << 10, readAhead: false) {
@@ -261,8 +278,21 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       return true
     }
     let entry: OrdinaryEntry? = summary.flatMap { OrdinaryEntry(bytes, $0) }
-    let regions: [String]? = entry == nil ? try MessageMetadataView(header().metadata).replicateTo : nil
-    switch state.judge(stamp, replicateTo: regions, at: position) {
+    var regions: [String]?
+    var transaction: (entry: TransactionRule.Entry, treatment: TransactionRule.Treatment)?
+    if entry == nil {
+      let header: EntryHeader = try header()
+      let metadata: MessageMetadataView = try MessageMetadataView(header.metadata)
+      regions = metadata.replicateTo
+      if let part = TransactionRule.Entry(
+        header, metadata, at: Watermark(stamp).position, isInView: position <= trimmedBeforeRead)
+      {
+        // The topic forgets that a transaction was aborted once its entries are trimmed.
+        guard part.isInView || position > topic.log.trimmedThrough else { return false }
+        transaction = (part, transactionRule.treatment(of: part, in: topic))
+      }
+    }
+    switch state.judge(stamp, replicateTo: regions, at: position, transaction: transaction) {
     case .passed: return true
     case .halted:
       upcoming = state.permit.passage == .none ? [] : try addressed(among: entries, from: position)
@@ -276,7 +306,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
       guard let stream else { return false }
       guard let entry, stream.canExtendRun(with: entry, stamped: stamp) else {
         let header: EntryHeader = try header()
-        return try send(stamp, header, MessageMetadataView(header.metadata), at: position, on: stream, now: now)
+        let id: TransactionID? = transaction?.treatment == .sendWithID ? transaction?.entry.id : nil
+        return try send(stamp, header, MessageMetadataView(header.metadata), at: position, in: id, on: stream, now: now)
       }
       let sent: OutboundEntry = noteSent(stamp, at: position, bytes: entry.size, messages: entry.messages, now: now)
       return stream.extendRun(with: entry, stamped: stamp, as: sent)
@@ -310,7 +341,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Returns false if the entry was not sent, usually because it waits for its schema.
   private func send(
     _ stamp: OriginStamp, _ header: EntryHeader, _ metadata: MessageMetadataView, at local: Position,
-    on stream: OutboundStream, now: NIODeadline
+    in transaction: TransactionID?, on stream: OutboundStream, now: NIODeadline
   ) throws -> Bool {
     let parts: MetadataRewriter.Parts?
     do { parts = try stream.prepare(header, metadata) } catch {
@@ -320,7 +351,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     let bytes: Int = header.entry.readableBytes - header.producerBytesOffset
     let messages: Int = metadata.facts.messageCount(inBytes: bytes)
     let sent: OutboundEntry = noteSent(stamp, at: local, bytes: bytes, messages: messages, now: now)
-    return stream.write(parts, metadata, stamped: stamp, as: sent)
+    return stream.write(parts, metadata, stamped: stamp, as: sent, in: transaction)
   }
 
   // MARK: Reports
@@ -351,9 +382,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     }
     let obstacle: String? = unreachable ?? persistent ?? haltReason
     stats.state = obstacle != nil ? .blocked : state.flow == .open ? .sending : .standby
-    (stats.reason, stats.backlogBytes) = (
-      obstacle ?? failure?.reason ?? stream?.turn?.obstacle ?? stream?.bandwidthLimit ?? "", backlogBytes
-    )
+    let delay: String? = undecided?.id.holdReason ?? stream?.turn?.obstacle ?? stream?.bandwidthLimit
+    (stats.reason, stats.backlogBytes) = (obstacle ?? failure?.reason ?? delay ?? "", backlogBytes)
     return stats
   }
 
@@ -362,7 +392,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     switch state.halt {
     case .denied, .diverged, .awaitingGrant, .awaitingOrigin, .barrier(_, .nothing): return nil
     case .paused where state.permit.pausedBy != topic.localCluster: return nil
-    case .paused, .barrier, .offering, nil:
+    case .paused, .barrier, .offering, .undecided, nil:
       guard stats.state != .caughtUp, !isDisputed else { return nil }
       return OwedEntries.Holding(
         .init(route.origin), last: Watermark(topic.end(of: route.origin).stamp).position,
@@ -384,7 +414,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     case .diverged: return "\(here) and \(to) hold different messages of \(origin), which was restored from a backup"
     case .paused: return "replication to \(to) is paused in \(state.permit.pausedBy ?? here)"
     case .denied: return "the residency rules or allowed clusters in \(here) exclude \(to)"
-    case .barrier, .offering, nil: return nil
+    case .barrier, .offering, .undecided, nil: return nil
     }
   }
 }

@@ -85,7 +85,8 @@ final class RelayLanes {
       return switch lane.state.halt {
       case .denied: .nothing
       case .offering, .barrier, .awaitingOrigin: .create
-      case .awaitingGrant, .diverged, .paused, nil: lane.state.isCaughtUp && !needsCheck(lane, table) ? .nothing : .load
+      case .awaitingGrant, .diverged, .paused, .undecided, nil:
+        lane.state.isCaughtUp && !needsCheck(lane, table) ? .nothing : .load
       }
     }.max() ?? .nothing
   }

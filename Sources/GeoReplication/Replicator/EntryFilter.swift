@@ -9,6 +9,8 @@ struct EntryFilter {
     case skip(ReplicatorState.EntryFacts)
     /// The region gets it.
     case send(ReplicatorState.EntryFacts, EntryHeader, MessageMetadataView)
+    /// It belongs to a transaction, and may not be sent yet. Only the ``TransactionRule`` says so.
+    case held(ReplicatorState.EntryFacts)
     /// It cannot be understood. Nothing behind it may be sent, as it may be a message that is owed.
     case blocked(String)
   }
@@ -16,7 +18,7 @@ struct EntryFilter {
   /// The region that is sent to.
   let remote: String
 
-  /// Judges an entry.
+  /// Judges an entry. One of a transaction must then pass the ``TransactionRule``.
   func judge(_ entry: LogEntry) -> Verdict {
     do {
       let header = try EntryHeader.parse(entry.payload)
@@ -30,7 +32,7 @@ struct EntryFilter {
       // It came over a link. Only its origin sends it on.
       if broker.origin != nil { return .skip(facts) }
       let metadata = try MessageMetadataView(header.metadata)
-      if metadata.isReplicated || metadata.markerType != nil { return .skip(facts) }
+      if metadata.isReplicated || metadata.markerType != nil && broker.transaction == nil { return .skip(facts) }
       if let regions = metadata.replicateTo, !regions.isEmpty, !regions.contains(remote) { return .skip(facts) }
       facts.bytes = entry.payload.readableBytes - header.producerBytesOffset
       facts.messages = metadata.facts.messageCount(inBytes: facts.bytes)

@@ -12,6 +12,6 @@ extension Replicator: DrainableReplicator {
 
   var stallReason: String? {
     obstructingPause?.summary ?? stream?.turn?.obstacle
-      ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : nil)
+      ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : transactionObstacle?.reason)
   }
 }

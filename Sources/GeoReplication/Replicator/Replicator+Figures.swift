@@ -55,6 +55,11 @@ extension Replicator {
       enteredBytesPerSecond: entered.bytes)
     if let obstacle = stream?.turn?.obstacle { sample.reason = obstacle }
     describePath(in: &sample, now: now)
+    if let (reason, isFault) = transactionObstacle,
+      sample.reason.isEmpty || following.isIndirect && following.contradicted == nil
+    {
+      (sample.reason, sample.limiter, sample.isBlocked) = (reason, .connection, isFault)
+    }
     describePause(in: &sample)
     if let stream, figures.limiter != .none { sample.bandwidthLimit = stream.bandwidthLimit }
     // A fault or a pause takes precedence.

@@ -59,7 +59,7 @@ extension Replicator {
       incarnation: state.remote.incarnation, stored: state.lastStored ?? .earliest,
       done: owesRestored ? .earliest : firstUnread?.predecessor ?? max(state.acknowledged, topic.log.lastConfirmed),
       isDirect: stream != nil,
-      gaps: state.remote.gaps, isLimited: stream?.isBandwidthLimited == true)
+      gaps: state.remote.gaps, isLimited: stream?.isBandwidthLimited == true, history: transactionHistory)
   }
 
   private func save(_ skips: [ReplicationGap]) {
@@ -122,7 +122,10 @@ extension Replicator {
   func relayChanged() {
     guard stream == nil else { return pump() }
     guard let relay, !following.isBusy else { return }
-    if firstUnread == nil { following.lastProgress = .now() }
+    if firstUnread == nil || reviewTransactionHold() { following.lastProgress = .now() }
+    notePeerCapability()
+    // The owed entry may be a record that has become history, or that the region has turned out not to support.
+    if let transactions, transactions.isNewRule(transactionRule) { following.owed = nil }
     // Marks from before the current epoch may predate a loss that the replicator has dealt with.
     guard let marks = relay.table.marks[link.remote], let mark = marks.marks[localOrigin],
       mark.epoch == relay.currentEpoch
@@ -139,6 +142,10 @@ extension Replicator {
       state.follow(nil, incarnation: incarnation)
       saveProperties()
       relay.schedule()
+    }
+    if marks.hasTransactions, mark.watermark != following.contradicted {
+      confirmations.note(marks.vouch, through: mark.watermark.position)
+      topic.replicatorAdvanced()
     }
     // The region files gaps by the origin's name, so those of an earlier incarnation lie outside this log.
     for gap in mark.gaps.records where gap.through >= firstUnread ?? .latest && gap.through < mark.watermark.position {
@@ -271,7 +278,8 @@ extension Replicator {
       {
         state.forgetStored()
       }
-      prepareResuming(at: position, owed: owed)
+      prepareResuming(at: position, owed: owed, of: incarnation)
+      confirmations.note(.withheld, through: watermark.position)
       // A higher watermark of a rebuilt region is compared with the log before it moves the cursor.
       let known: Position? = position.map { min($0, state.lastStored ?? $0, state.acknowledged) }
       let inView: Position? = continuingInView(at: known, of: incarnation)

@@ -89,8 +89,9 @@ extension Replicator {
   }
 
   /// Applies the result of ``findOwed(by:hasEntries:)``, just before the state resumes.
-  func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?) {
+  func prepareResuming(at watermark: Position?, owed: ReplicatorState.Owed?, of incarnation: UInt64?) {
     following.orderID = refillID ?? 0
+    defer { noteHistory(isEmpty: watermark == nil, incarnation: incarnation) }
     if let watermark { return noteGapInView(after: watermark) }
     if owed == nil { state.forgetStored() }
     if case .history? = owed, refillID != nil { state.oweHistory() }
@@ -116,7 +117,8 @@ extension Replicator {
   private func opened(
     _ stream: OutboundStream, at watermark: Position?, owed: ReplicatorState.Owed? = .backlog(.deleted)
   ) {
-    prepareResuming(at: watermark, owed: owed)
+    prepareResuming(at: watermark, owed: owed, of: stream.connection.peer?.incarnation)
+    notePeerCapability()
     if let watermark { state.noteSent(through: min(watermark, lastSentAnywhere)) }
     let inView: Position? = continuingInView(at: watermark, of: stream.connection.peer?.incarnation)
     stream.opened(at: watermark)

@@ -12,6 +12,7 @@ extension Replicator {
     progress.promised = confirmations.promised(for: state.lastStored)
     progress.hasLostEntries =
       confirmations.areOwedAgain(after: state.acknowledged) && topic.history.first(after: state.acknowledged) != nil
+    progress.vouched = vouchedRange
     return progress
   }
 }

@@ -6,6 +6,7 @@ import Protobuf
 import Telemetry
 import TopicLog
 import Topics
+import Transactions
 import Transport
 
 extension Replicator {
@@ -46,9 +47,14 @@ extension Replicator {
   func noteSkipped(_ entry: LogEntry, _ facts: ReplicatorState.EntryFacts) {
     chain.skip(facts, lastSent: state.lastSent) { [topic] in
       guard let header = try? EntryHeader.parse(entry.payload), header.brokerEntryMetadata?.origin == nil,
-        let metadata = try? MessageMetadataView(header.metadata), !metadata.isReplicated,
-        let named = metadata.replicateTo
+        let metadata = try? MessageMetadataView(header.metadata), !metadata.isReplicated
       else { return [] }
+      if let broker = header.brokerEntryMetadata, let id = broker.transaction {
+        // A relay must be able to explain a watermark that names the entry.
+        if broker.isAtomic { return [MissingEntries.transactional] }
+        if case .hidden = topic.transactions.replication(of: id, isAtomic: false) { return [] }
+      }
+      guard let named = metadata.replicateTo else { return [] }
       let plan = topic.policies.plan
       let known: [String] = named.filter { plan.remoteClusters.contains($0) || plan.relay?.contains($0) == true }
       return Set(known).subtracting([topic.localCluster]).sorted() + [topic.localCluster]
@@ -68,6 +74,7 @@ extension Replicator {
     if isInView || isSavedInView { properties[.sentViewLedger, .sentViewEntry] = isInView ? state.acknowledged : nil }
     if isInView != isSavedInView { topic.log.saveViewTransferSoon() }
     isSavedInView = isInView
+    transactions?.sent.write(into: &properties)
     chain.write(to: &properties, cursor: state.acknowledged, lastStored: state.lastStored)
   }
 

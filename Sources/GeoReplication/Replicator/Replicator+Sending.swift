@@ -20,8 +20,9 @@ extension Replicator {
   func pump() {
     eventLoop.assertInEventLoop()
     refreshPause()
+    let isHeld: Bool = reviewTransactionHold()
     guard let stream else { return }
-    if !startRead(on: stream) { stream.withdraw() }
+    if isHeld || !startRead(on: stream) { stream.withdraw() }
     if stream.mode != .watermark { topic.advanceMarkers(stored: state.acknowledged, in: link.remote) }
   }
 
@@ -110,6 +111,7 @@ extension Replicator {
         noteSkipped(entry, facts)
         if state.skip(facts) { skipped = facts.position }
       case .blocked(let reason): outcome = .blocked(reason)
+      case .held: outcome = .waiting
       case .send where pauseWatch.isPaused: (pausedAfter, outcome) = (state.lastRead, .waiting)
       case .send(let facts, let header, let metadata):
         outcome = send(facts, header, metadata, on: stream, under: grantEpoch, now: now)
@@ -207,11 +209,13 @@ extension Replicator {
       origin?.grantEpoch = grantEpoch
       origin?.publishEpoch = header.brokerEntryMetadata?.localEpoch ?? 0
       origin?.missing = chain.missing(
-        between: previous, and: position, gaps: state.remote.gaps, isFirst: facts.localMessages == facts.messages)
+        between: previous, and: position, gaps: state.remote.gaps,
+        isFirst: facts.localMessages == UInt64(clamping: facts.messages) + (transactions?.sent.leadingMessages ?? 0))
     }
     let sent: OutboundEntry = OutboundEntry(
       position: position, messages: facts.messages, bytes: facts.bytes, isPermitted: isLocal)
-    guard stream.write(parts, metadata, stamped: origin, as: sent) else { return .waiting }
+    let transaction: TransactionID? = facts.keepsTransaction ? header.brokerEntryMetadata?.transaction : nil
+    guard stream.write(parts, metadata, stamped: origin, as: sent, in: transaction) else { return .waiting }
     return .done
   }
 }

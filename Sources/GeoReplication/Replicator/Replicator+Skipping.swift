@@ -60,13 +60,14 @@ extension Replicator {
     }
   }
 
-  /// What becomes of an entry after operators had their say.
-  func decide(_ verdict: EntryFilter.Verdict, _ entry: LogEntry) -> EntryFilter.Verdict {
+  /// What becomes of an entry after its transaction and operators had their say.
+  func decide(_ filtered: EntryFilter.Verdict, _ entry: LogEntry) -> EntryFilter.Verdict {
+    let verdict: EntryFilter.Verdict = applyTransactionRule(to: filtered)
     guard state.skipOrder != nil || state.remote.gaps.count > 0 else { return verdict }
     let facts: ReplicatorState.EntryFacts
     switch verdict {
     case .skip: return verdict
-    case .send(let known, _, _): facts = known
+    case .send(let known, _, _), .held(let known): facts = known
     case .blocked: facts = EntryFilter.place(of: entry)
     }
     return state.skipsByOrder(entry.position) ? .skip(facts) : verdict

@@ -56,6 +56,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   /// Whether no stream is opened, so that a paused topic can be unloaded.
   var isParked: Bool = false
   var confirmations: Confirmations = Confirmations()
+  /// Nil unless the topic has had transactions.
+  var transactions: TransactionSender?
 
   init(topic: Topic, link: Link, cursor: TopicCursor, configuration: ReplicationConfiguration, logger: Logger) {
     self.topic = topic
@@ -75,6 +77,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     audit = CursorAudit(cursor: inView ?? cursor.markDelete)
     let saved: ReplicatorRecord = ReplicatorRecord(properties: cursor.properties, region: link.remote)
     chain = ChainNotes(properties: cursor.properties)
+    let sent: SentTransactions = SentTransactions(properties: cursor.properties)
+    if sent != SentTransactions() { transactions = TransactionSender(sent) }
     let nowMs = WallClock.nowMs()
     state = ReplicatorState(
       markDelete: inView ?? cursor.markDelete, lastStored: saved.lastStored, head: topic.log.lastConfirmed,
@@ -154,6 +158,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
     let stall: String? = stream?.checkForStall(oldestSentAt: state.firstInFlight?.sentAt, now: now)
     perform(stall.map { state.stalled(reason: $0) } ?? [])
     unparkIfNeeded()
+    noteEndedTransactions()
     repeatIdleReport(now: now)
     if isToPulsar { topic.tickMarkers() }
     lookAtOldest()
@@ -237,7 +242,8 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
           of: topic.name, partitions: partitions, gaps: stream.gapDelivery == .onOpen ? state.remote.gaps : nil,
           onlyExisting: state.stage.isReportingIdle, isCompacted: topic.isCompacted && topic.localCounters.messages > 0,
           restored: state.remote.isNew(connection.peer?.incarnation) ? RestoredKeys.announcement(of: topic) : nil,
-          producerID: stream.producerID, epoch: epoch, on: connection, onPromise: { stream.notePromise($0) }
+          producerID: stream.producerID, epoch: epoch, on: connection,
+          onAnswer: { stream.noteAnswer(promised: $0, $1) }
         ).whenComplete { [weak self] result in
           guard let self, isOpening(epoch), self.stream === stream else { return stream.close() }
           switch result {
@@ -256,6 +262,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
             owner = connection
             confirmations.confirmed(
               through: stamp.map { Position(ledgerID: $0.ledgerID, entryID: $0.entryID) }, promised: stream.promised)
+            confirmations.note(stream.vouch, through: stamp.map(Watermark.init)?.position ?? .earliest)
             stream.takeTurns(after: stamp)
             verify(stamp, of: stream)
           }
@@ -317,6 +324,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
         watermark.incarnation == link.incarnation
       else { return }
       position = Position(ledgerID: watermark.ledgerID, entryID: watermark.entryID)
+      if stream.carriesTransactions { confirmations.note(Vouch(rawValue: receipt.vouch), through: position) }
       // A receipt that overtakes the answer to the opening has no term.
       if state.stage.flow != nil {
         stream.notePromise(receipt.promised)

@@ -41,6 +41,8 @@ extension ReplicatorState {
     public var localMessages: UInt64
     /// Bytes that entered the topic in this region up to and including this entry.
     public var localBytes: UInt64
+    /// Whether it is sent with the ID of its transaction.
+    var keepsTransaction: Bool = false
 
     /// The facts of one entry.
     public init(

@@ -2169,6 +2169,9 @@ public struct ProtoCommandProducerSuccess: Message {
   public var meridianPromised: Int64 { get { _meridianPromised ?? 0 } set { _meridianPromised = newValue } }
   public var hasMeridianPromised: Bool { _meridianPromised != nil }
   public mutating func clearMeridianPromised() { _meridianPromised = nil }
+  public var meridianVouch: UInt32 { get { _meridianVouch ?? 0 } set { _meridianVouch = newValue } }
+  public var hasMeridianVouch: Bool { _meridianVouch != nil }
+  public mutating func clearMeridianVouch() { _meridianVouch = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _requestID: UInt64?
@@ -2179,6 +2182,7 @@ public struct ProtoCommandProducerSuccess: Message {
   private var _producerReady: Bool?
   private var _meridianResume: Boxed<ProtoMeridianOrigin>?
   private var _meridianPromised: Int64?
+  private var _meridianVouch: UInt32?
 
   public var missingField: String? {
     if _requestID == nil { return "CommandProducerSuccess.request_id" }
@@ -2197,6 +2201,7 @@ public struct ProtoCommandProducerSuccess: Message {
       case 48: _producerReady = try reader.bool()
       case 8002: try reader.message(&_meridianResume)
       case 8008: _meridianPromised = try reader.int64()
+      case 8016: _meridianVouch = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2205,6 +2210,7 @@ public struct ProtoCommandProducerSuccess: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint32(8016, _meridianVouch)
     writer.int64(8008, _meridianPromised)
     writer.message(8002, _meridianResume)
     writer.bool(48, _producerReady)
@@ -2329,6 +2335,10 @@ public struct ProtoCommandSendReceipt: Message {
   public var meridianPromised: Int64 { get { _meridianPromised ?? 0 } set { _meridianPromised = newValue } }
   public var hasMeridianPromised: Bool { _meridianPromised != nil }
   public mutating func clearMeridianPromised() { _meridianPromised = nil }
+  /// The receiver's failover epoch plus one, if it vouches for the transactional entries up to the watermark.
+  public var meridianVouch: UInt32 { get { _meridianVouch ?? 0 } set { _meridianVouch = newValue } }
+  public var hasMeridianVouch: Bool { _meridianVouch != nil }
+  public mutating func clearMeridianVouch() { _meridianVouch = nil }
   public var unknownFields = UnknownFields()
   public init() {}
   private var _producerID: UInt64?
@@ -2337,6 +2347,7 @@ public struct ProtoCommandSendReceipt: Message {
   private var _highestSequenceID: UInt64?
   private var _meridianWatermark: Boxed<ProtoMeridianOrigin>?
   private var _meridianPromised: Int64?
+  private var _meridianVouch: UInt32?
 
   public var missingField: String? {
     if _producerID == nil { return "CommandSendReceipt.producer_id" }
@@ -2354,6 +2365,7 @@ public struct ProtoCommandSendReceipt: Message {
       case 32: _highestSequenceID = try reader.uint64()
       case 8002: try reader.message(&_meridianWatermark)
       case 8008: _meridianPromised = try reader.int64()
+      case 8016: _meridianVouch = try reader.uint32()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -2362,6 +2374,7 @@ public struct ProtoCommandSendReceipt: Message {
   /// From the last field to the first: a length is known when it is written.
   public func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    writer.uint32(8016, _meridianVouch)
     writer.int64(8008, _meridianPromised)
     writer.message(8002, _meridianWatermark)
     writer.uint64(32, _highestSequenceID)

@@ -20,6 +20,8 @@ public struct SendReceiptCommand: Hashable, Sendable {
   @usableFromInline var boxedWatermark: Boxed<OriginStamp>?
   /// With a watermark: the highest election term that the receiver has promised for the namespace, or 0.
   public var promised: Int64 = 0
+  /// With a watermark: the receiver's failover epoch plus one if it vouches for transactional entries, or 0.
+  public var vouch: UInt32 = 0
 
   /// Creates the command.
   @inlinable @inline(__always)
@@ -43,6 +45,7 @@ public struct SendReceiptCommand: Hashable, Sendable {
       highestSequenceID: proto.highestSequenceID,
       watermark: proto.hasMeridianWatermark ? OriginStamp(proto.meridianWatermark) : nil)
     promised = proto.meridianPromised
+    vouch = proto.meridianVouch
   }
 }
 
@@ -67,6 +70,7 @@ extension SendReceiptCommand {
         var nested = try reader.nested()
         watermark = try OriginStamp.decode(&nested, merging: watermark)
       case 8008: promised = Int64(bitPattern: try reader.varint())
+      case 8016: vouch = try reader.uint32()
       default: try reader.skip(tag)
       }
     }
@@ -81,6 +85,7 @@ extension SendReceiptCommand {
     if highestSequenceID != 0 { size += ProtobufSize.field(32, highestSequenceID) }
     if let watermark = boxedWatermark?.value { size += ProtobufSize.delimited(8002, watermark.encodedSize) }
     if promised != 0 { size += ProtobufSize.field(8008, UInt64(bitPattern: promised)) }
+    if vouch != 0 { size += ProtobufSize.field(8016, UInt64(vouch)) }
     return size
   }
 
@@ -97,5 +102,6 @@ extension SendReceiptCommand {
       watermark.write(to: &writer)
     }
     if promised != 0 { writer.field(8008, UInt64(bitPattern: promised)) }
+    if vouch != 0 { writer.field(8016, UInt64(vouch)) }
   }
 }

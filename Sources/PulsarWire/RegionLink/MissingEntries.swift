@@ -9,6 +9,8 @@ public struct MissingEntries: Hashable, Sendable {
   public static let topicStart: String = "^"
   /// The `region` of a note about entries that topic compaction has removed. No region is owed them.
   package static let compacted: String = "~"
+  /// The `region` of a note about entries of a transaction that other regions may have got, and this one is not owed.
+  package static let transactional: String = "#"
   /// The most bytes that the notes of one entry may take, so that the largest entry still fits into a frame.
   package static let maximumBytes: Int = 128
 

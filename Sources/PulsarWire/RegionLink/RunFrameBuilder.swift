@@ -50,20 +50,21 @@ package struct RunFrameBuilder {
     frames.writeImmutableBuffer(entry)
   }
 
-  /// Adds a rewritten entry.
+  /// Adds a rewritten entry. One that is sent with its transaction has a frame of its own.
   /// - Returns: false if its payload was left out. The caller then writes it directly after ``take()``.
   package mutating func append(
-    _ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, origin: OriginStamp?
+    _ parts: MetadataRewriter.Parts, sequenceID: UInt64, messages: Int, isChunk: Bool, origin: OriginStamp?,
+    transaction: TransactionID? = nil
   ) -> Bool {
     let isSmall: Bool = parts.payload.readableBytes <= Self.copyLimit
-    if isSmall, let origin, continuesRun(origin), fits(parts.readableBytes) {
+    if isSmall, transaction == nil, let origin, continuesRun(origin), fits(parts.readableBytes) {
       writeRecord(size: parts.readableBytes, entryID: origin.entryID, storedAtMs: origin.storedAtMs)
     } else {
       endRun()
       var command: SendCommand = SendCommand(
         producerID: producerID, sequenceID: sequenceID, numMessages: Int32(clamping: messages), isChunk: isChunk,
-        origin: origin)
-      if isSmall, runLimit > 0, let origin, origin.hasChain {
+        origin: origin, txnLeastBits: transaction?.number ?? 0, txnMostBits: transaction?.coordinator ?? 0)
+      if isSmall, transaction == nil, runLimit > 0, let origin, origin.hasChain {
         command.firstEntrySize = UInt32(parts.readableBytes)
         run = Run(
           start: frames.writerIndex, ledgerID: origin.ledgerID, grantEpoch: origin.grantEpoch,

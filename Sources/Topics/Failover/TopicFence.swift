@@ -28,6 +28,8 @@ final class TopicFence: @unchecked Sendable {
     let local = topic.localCluster
     topic.writer.mirrorSequenceIDs(of: home.region == local ? nil : home.region)
     updateRejected(local)
+    topic.quorum?.homeChanged()
+    topic.inbound.vouch(Vouch(by: local, under: home))
     if home.access(for: .producer, in: local) != .serve {
       topic.producers.disconnectClients(reason: "The namespace is failing over")
     }

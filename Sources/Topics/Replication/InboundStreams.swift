@@ -120,6 +120,17 @@ struct InboundStreams: Sendable {
   /// Whether `region` reported that it has nothing more to send, over a connection that is still open.
   func isComplete(_ region: String) -> Bool { state.complete[region]?.isEnded == false }
 
+  /// Repeats the watermarks if the topic vouches anew, because the senders may wait for nothing else.
+  func vouch(_ new: Vouch) {
+    guard exchange(&topic.replicators.vouch, with: new) != new, new != .withheld,
+      topic.configuration.transactionCoordinatorEnabled
+    else { return }
+    for (origin, stream) in state.streams.sorted(by: { $0.value.id < $1.value.id }) where !stream.isClosed {
+      let stamp: OriginStamp = topic.writer.origins.stamp(origin)
+      if stamp.ledgerID >= 0 { stream.announce(.watermark(sequenceID: 0, stamp)) }
+    }
+  }
+
   /// Closes the streams of the regions that the policies no longer accept.
   func closeUnaccepted() {
     for producer in topic.producers.values {

@@ -2,6 +2,7 @@ import Access
 import PulsarWire
 import Statistics
 import TopicLog
+import Topics
 
 /// An entry of an origin. The time tells it from another entry at the same position, after the origin was restored.
 struct Watermark: Sendable, Equatable {
@@ -52,6 +53,9 @@ struct RegionMarks: Sendable, Equatable {
   var problems: [Problem] = []
   /// The lanes that wait for a bandwidth limit.
   var limits: [Problem] = []
+  var hasTransactions: Bool = false
+  /// For the transactional entries up to the watermarks.
+  var vouch: Vouch = .withheld
 
   var hasDispute: Bool { marks.values.contains { $0.disputed != nil } }
 

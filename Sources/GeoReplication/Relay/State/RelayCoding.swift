@@ -2,6 +2,7 @@ import Access
 import Protobuf
 import Statistics
 import TopicLog
+import Topics
 
 /// One origin and destination of a relay.
 struct RelayRoute: Hashable, Sendable {
@@ -123,7 +124,7 @@ extension RelayGrant {
       terms[row.region] = Terms(
         incarnation: row.incarnation == 0 ? nil : row.incarnation, generation: row.generation, stored: row.stored.value,
         done: row.done.value, isDirect: row.isDirect, gaps: ReplicationGaps(properties: row.gaps, region: ""),
-        isPaused: row.isPaused, isLimited: row.isLimited)
+        isPaused: row.isPaused, isLimited: row.isLimited, history: row.history.value)
     }
   }
 
@@ -136,6 +137,7 @@ extension RelayGrant {
         ($0.region, $0.incarnation, $0.generation) = (region, terms.incarnation ?? 0, terms.generation)
         ($0.stored, $0.done, $0.isDirect) = (terms.stored.coded, terms.done.coded, terms.isDirect)
         ($0.isPaused, $0.isLimited) = (terms.isPaused, terms.isLimited)
+        if terms.history > .earliest { $0.history = terms.history.coded }
         terms.gaps.write(into: &$0.gaps, region: "")
       }
     }
@@ -152,6 +154,7 @@ extension RegionMarks {
         epoch: row.epoch, disputed: row.hasDisputed ? row.disputed.value : nil,
         gaps: ReplicationGaps(properties: row.gaps, region: ""))
     }
+    (hasTransactions, vouch) = (coded.supportsTransactions, Vouch(rawValue: coded.vouch))
     limits = coded.limits.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
     problems = coded.problems.map { Problem(origin: $0.origin, destination: $0.destination, reason: $0.reason) }
   }
@@ -159,6 +162,7 @@ extension RegionMarks {
   fileprivate var coded: CodedMarks {
     var coded: CodedMarks = CodedMarks()
     (coded.region, coded.version) = (region.coded, version)
+    (coded.supportsTransactions, coded.vouch) = (hasTransactions, vouch.rawValue)
     coded.marks = marks.map { origin, mark in
       .with {
         ($0.origin, $0.watermark, $0.carrier) = (origin.coded, mark.watermark.coded, mark.carrier ?? "")

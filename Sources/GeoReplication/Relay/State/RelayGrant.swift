@@ -22,6 +22,8 @@ struct RelayGrant: Sendable, Equatable {
     var isPaused: Bool = false
     /// Whether a bandwidth limit has recently delayed the origin's stream.
     var isLimited: Bool = false
+    /// See ``TransactionRule/historyThrough``.
+    var history: Position = .earliest
   }
 
   var origin: OriginKey

@@ -22,6 +22,8 @@ struct RelayLaneState: Sendable {
     case diverged
     case denied
     case paused
+    /// The destination may get the entry only after its transaction has committed.
+    case undecided(TransactionRule.Entry)
   }
 
   enum Flow: Sendable, Equatable {
@@ -94,7 +96,7 @@ struct RelayLaneState: Sendable {
     case nil: offer.kind = isCaughtUp ? .nothing : .busy
     case .offering(let next): (offer.kind, offer.entries) = (.next, [next])
     case .barrier(let next, let kind): (offer.kind, offer.entries) = (kind, [next])
-    case .awaitingGrant, .awaitingOrigin, .paused: break
+    case .awaitingGrant, .awaitingOrigin, .paused, .undecided: break
     case .diverged, .denied: offer.kind = .nothing
     }
     return offer
@@ -243,7 +245,12 @@ struct RelayLaneState: Sendable {
   }
 
   /// Judges the origin's next entry, which is at `local` in the log.
-  mutating func judge(_ stamp: OriginStamp, replicateTo: [String]?, at local: Position) -> Verdict {
+  ///
+  /// - Parameter transaction: what the ``TransactionRule`` says, if the entry belongs to a transaction.
+  mutating func judge(
+    _ stamp: OriginStamp, replicateTo: [String]?, at local: Position,
+    transaction: (entry: TransactionRule.Entry, treatment: TransactionRule.Treatment)? = nil
+  ) -> Verdict {
     let (entry, previous): (Watermark, Position) = (Watermark(stamp), lastSent)
     guard entry.position > previous else {
       ahead.reach(entry, at: local)
@@ -256,9 +263,11 @@ struct RelayLaneState: Sendable {
     let isExplained: Bool = ahead.last >= previous || notes?.last.values.contains { $0 >= previous } == true
     guard isExplained, !ahead.anchor.contradicts(place.delivered) else { return halted(.diverged) }
     let isAddressed: Bool = isAddressed(replicateTo)
-    guard isAddressed, !isWaived(entry) else {
+    let isLeftOut: Bool = transaction?.treatment == .skip
+    guard isAddressed, !isLeftOut, !isWaived(entry) else {
       var all: RelayScan.Notes = notes ?? RelayScan.Notes()
-      let regions: [String] = isAddressed ? [MissingEntries.everyRegion] : (replicateTo ?? []) + [origin.region]
+      let note: String = isLeftOut ? MissingEntries.transactional : MissingEntries.everyRegion
+      let regions: [String] = isAddressed ? [note] : (replicateTo ?? []) + [origin.region]
       for region in regions { all.add(region, entry.position) }
       (ahead.read, ahead.last, ahead.notes) = (local, entry.position, all)
       return passed()
@@ -267,6 +276,7 @@ struct RelayLaneState: Sendable {
     guard permit.pausedBy == nil else { return halted(.paused) }
     guard permit.covers(entry.position, sentUnder: stamp.grantEpoch) else { return halted(.awaitingGrant) }
     guard areTermsCurrent else { return halted(.awaitingOrigin) }
+    if let transaction, transaction.treatment == .wait { return halted(.undecided(transaction.entry)) }
     if let notes, let offer = barrier(before: stamp, notes, settled: max(previous, place.floor)) {
       return halted(.barrier(next: entry.position, offer: offer))
     }
@@ -275,6 +285,9 @@ struct RelayLaneState: Sendable {
     if isInView, previous == .earliest || entry.position == acceptance?.passing { place.viewThrough = viewEnd }
     return .send(previous: previous, missing: notes?.missing(between: previous, and: entry.position))
   }
+
+  /// The lane no longer has to wait for a transaction.
+  mutating func endWait() { if case .undecided? = halt { halt = nil } }
 
   /// What the lane can offer if the entry is behind a barrier; nil if it is not.
   private func barrier(before stamp: OriginStamp, _ notes: RelayScan.Notes, settled: Position) -> RelayOffer.Kind? {

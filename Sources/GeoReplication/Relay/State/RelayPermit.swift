@@ -32,6 +32,9 @@ struct RelayPermit: Sendable, Equatable {
   /// The region that has paused replication to the destination: this one, or the origin.
   var pausedBy: String?
 
+  /// See ``TransactionRule/historyThrough``. A refill without the origin has nothing but history to send.
+  var history: Position { terms?.history ?? (restores ? .latest : .earliest) }
+
   func covers(_ position: Position, sentUnder entryEpoch: Int64) -> Bool {
     entryEpoch == 0 ? position <= head : entryEpoch <= epoch
   }

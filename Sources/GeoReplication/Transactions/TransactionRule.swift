@@ -1,0 +1,66 @@
+import PulsarWire
+import TopicLog
+import Transactions
+
+/// Decides what a stream does with an entry of a transaction. Replicators and relay lanes share it.
+struct TransactionRule: Sendable, Equatable {
+  struct Entry: Sendable, Equatable {
+    var id: TransactionID
+    /// In the log of its origin.
+    var position: Position
+    var isAtomic: Bool
+    /// A begin, an intent or a marker.
+    var isRecord: Bool
+    var isVoid: Bool = false
+    /// Whether it was read from the compacted view.
+    var isInView: Bool = false
+  }
+
+  enum Peer: Sendable {
+    case capable, incapable
+    /// Incapable, but it may hold the first part of a transaction. It would show the rest even if that part became void.
+    case lapsed
+  }
+
+  enum Treatment: Sendable {
+    case sendWithID, sendPlain, skip
+    /// Until the transaction is decided.
+    case wait
+    /// Until the peer supports transactions again.
+    case waitForPeer
+  }
+
+  var peer: Peer
+  /// The entries up to here are history. The other parts of their transactions may have been trimmed long ago.
+  var historyThrough: Position = .earliest
+
+  /// - Parameter disposition: in the sender's region.
+  func treatment(of entry: Entry, _ disposition: @autoclosure () -> TransactionDisposition) -> Treatment {
+    if entry.isAtomic, !entry.isInView, entry.position > historyThrough {
+      if peer == .capable { return .sendWithID }
+      if peer == .lapsed { return .waitForPeer }
+    }
+    guard !entry.isRecord, !entry.isVoid else { return .skip }
+    switch disposition() {
+    case .undecided: return .wait
+    case .committed: return .sendPlain
+    case .hidden: return .skip
+    }
+  }
+}
+
+extension TransactionRule.Entry {
+  /// Nil if the entry belongs to no transaction.
+  init?(_ header: EntryHeader, _ metadata: MessageMetadataView, at position: Position, isInView: Bool) {
+    guard let broker = header.brokerEntryMetadata, let id = broker.transaction else { return nil }
+    // Only the entries of atomic transactions keep their ID on a stream.
+    self.init(
+      id: id, position: position, isAtomic: broker.isAtomic || broker.origin != nil,
+      isRecord: metadata.markerType != nil, isVoid: broker.isVoid, isInView: isInView)
+  }
+}
+
+extension TransactionID {
+  /// Why a stream waits at one of the transaction's messages.
+  var holdReason: String { "held back by open transaction \(self)" }
+}
