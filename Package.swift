@@ -264,8 +264,8 @@ let targets: [Target] = [
     "Broker",
     [
       "Access", "Bookie", "Catalog", "Checksums", "Compaction", "Compression", "Election", "Ledgers",
-      "MetadataStore", "PulsarWire", "Schemas", "Statistics",
-      "Subscriptions", "TopicLog", "Topics", "Transport",
+      "LinkWire", "MetadataStore", "Ownership", "PulsarWire", "Schemas", "Statistics",
+      "Subscriptions", "TopicLog", "Topics", "Transactions", "Transport",
     ] + ground),
   tests(
     "PulsarClient",

@@ -66,6 +66,8 @@ package enum BrokerRequest: Codable, Sendable {
   case elector(request: ElectorRequest)
   /// Applies the stored vote on a namespace to its own topics.
   case refreshLease(namespace: NamespaceName)
+  /// For or from a transaction coordinator.
+  case transactions(call: TransactionCall)
 }
 
 /// How a broker reaches the others.

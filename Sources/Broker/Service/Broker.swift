@@ -116,7 +116,7 @@ public final class Broker: Sendable {
       context: context, directory: directory, idleTopics: idleTopics, catalog: catalog, indexer: indexer,
       topics: topics, inventory: inventory)
     topicListFeeds = TopicListFeeds(context: context, catalog: catalog, queries: queries)
-    transactions = RegionTransactions(context: context)
+    transactions = RegionTransactions(context: context, resolver: resolver, peers: peers, topics: topics)
     healthTopic = HealthTopic(of: ownership?.name, loader: context.loader, on: group.next())
     // Weak, because the deleter holds `topics`.
     topics.handleInactiveTopics { [weak inactiveDeleter] in inactiveDeleter?.topicBecameInactive($0) }
@@ -225,6 +225,7 @@ public final class Broker: Sendable {
     let standbys: StandbyWatch = StandbyWatch(of: self)
     mandateFollower.prepare(self)
     promotions.prepare(self)
+    transactions.prepare(self)
     // Deletions must be known before the first stream is accepted.
     try await context.loader.deletions.load()
     try await clientGate.load()
@@ -284,6 +285,7 @@ public final class Broker: Sendable {
     linkInbox.register(LinkClientQuery.self) { try await ClientQueryReceiver(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkTopicOwner.self) { try await self.router.receive($0, from: $1) }
     linkInbox.register(LinkFailover.self) { try await FailoverCallReceiver(broker: self).receive($0, from: $1) }
+    linkInbox.register(LinkCoordinator.self) { try await CoordinatorLink(broker: self).receive($0, from: $1) }
     linkInbox.register(LinkElection.self) { try await self.elector.receive($0, from: $1) }
     linkInbox.register(LinkGlobalPolicies.self) { try await self.globalPolicies.receive($0, from: $1) }
   }
@@ -296,8 +298,11 @@ public final class Broker: Sendable {
       context: context, directory: directory, idleTopics: idleTopics, replication: replication, indexer: indexer,
       topics: topics, inactiveDeleter: inactiveDeleter, unloader: unloader)
     let changes: AsyncStream<PolicyChange> = policies.changes()
-    let updates: Task<Void, Never> = Task(on: group.next()) { [weak policyUpdater] in
-      for await change in changes { await policyUpdater?.policyChanged(change) }
+    let updates: Task<Void, Never> = Task(on: group.next()) { [weak policyUpdater, weak transactions] in
+      for await change in changes {
+        if case .namespace = change { transactions?.standingChanged() }
+        await policyUpdater?.policyChanged(change)
+      }
     }
     let deletions: Task<Void, Never> = Task(on: group.next()) { [globalDeleter] in await globalDeleter.keepDeleting() }
     let maintenance: Task<Void, Never> = Task(on: group.next()) { [counter = catalog.counter] in
@@ -356,6 +361,7 @@ public final class Broker: Sendable {
           await self.healthTopic.close()
           await self.canaryTopics.close()
         }
+        group.addTask { await self.transactions.shutdown() }
         await topics.closeAtOnce(directory.present)
       }
     }

@@ -1,13 +1,29 @@
 import Catalog
+import EventLoops
 import Ownership
 import PulsarWire
+import Telemetry
+import Topics
 import Transactions
 
 /// The region's transaction coordinators, whichever brokers run them. Thread-safe.
+///
+/// They also run while transactions are disabled, so that those that were open can end.
 package final class RegionTransactions: Sendable {
+  let participants: TopicParticipants
+  let slots: CoordinatorSlots
+  let peerScopes: PeerScopes
   private let context: BrokerContext
+  private let owners: CoordinatorOwners
+  private let peers: PeerClient
 
-  init(context: BrokerContext) { self.context = context }
+  init(context: BrokerContext, resolver: PolicyResolver, peers: PeerClient, topics: TopicProvider) {
+    (self.context, self.peers) = (context, peers)
+    owners = CoordinatorOwners(context: context)
+    slots = CoordinatorSlots(context: context)
+    peerScopes = PeerScopes(policies: context.policies)
+    participants = TopicParticipants(context: context, resolver: resolver, peers: peers, topics: topics)
+  }
 
   /// Whether clients may use transactions.
   package var isEnabled: Bool { context.configuration.transactionCoordinatorEnabled }
@@ -16,14 +32,71 @@ package final class RegionTransactions: Sendable {
   package func handle(_ request: CoordinatorRequest, coordinator: Int, by caller: TransactionCaller) async throws
     -> TransactionID
   {
-    throw BrokerError.notReady("Transaction coordinator \(coordinator) is not running")
+    try await submit(.request(request: request, caller: caller), to: coordinator).require(\.id)
   }
 
   /// The broker that runs a coordinator; nil for this one.
-  package func owner(ofCoordinator coordinator: Int) async throws -> BrokerSession? { nil }
+  package func owner(ofCoordinator coordinator: Int) async throws -> BrokerSession? {
+    try owners.owner(of: coordinator)
+  }
 
   /// Aborts a transaction for an operator.
   package func abort(_ id: TransactionID) async throws {
-    throw BrokerError.notReady("Transaction coordinator \(id.coordinator) is not running")
+    _ = try await submit(.abort(id: id), to: id.coordinatorNumber).require(\.id)
   }
+
+  /// All coordinators, in order. Throws if one does not answer. One that has never run is not started.
+  /// - Parameter limit: of each list in a view.
+  package func views(limit: Int = TransactionLimits.batch) async throws -> [CoordinatorView] {
+    try await (0..<TransactionLimits.coordinators).concurrentMap { try await self.view(of: $0, limit: limit) }
+  }
+
+  package func view(of coordinator: Int, limit: Int = TransactionLimits.batch) async throws -> CoordinatorView {
+    if slots.running(coordinator) == nil, try await !CoordinatorJournal.exists(coordinator, in: context) {
+      return CoordinatorView(number: coordinator)
+    }
+    return try await submit(.view(limit: limit), to: coordinator).require(\.view)
+  }
+
+  /// The counts of the coordinators that this broker has loaded, without their lists.
+  package var localViews: [CoordinatorView] {
+    get async {
+      var views: [CoordinatorView] = []
+      for host in slots.running {
+        if let view = try? await host.submit(.view(limit: 0)).view { views.append(view) }
+      }
+      return views
+    }
+  }
+
+  // MARK: Routing
+
+  func submit(_ input: CoordinatorInput, to coordinator: Int) async throws -> CoordinatorOutput {
+    if let host = slots.running(coordinator) { return try await host.submit(input) }
+    guard let owner = try owners.owner(of: coordinator) else { return try await submitHere(input, to: coordinator) }
+    return try await peers.ask(owner, .transactions(call: .coordinator(number: coordinator, input: input)))
+  }
+
+  func submitHere(_ input: CoordinatorInput, to coordinator: Int) async throws -> CoordinatorOutput {
+    try await slots.host(coordinator).submit(input)
+  }
+
+  // MARK: Life
+
+  /// Before the broker loads its first topic or vote.
+  func prepare(_ broker: Broker) {
+    slots.open(for: broker)
+    context.votes.observe { [weak self] _, _ in self?.standingChanged() }
+    context.loader.transactionReporter = ReportCourier(group: context.group) { [weak self] parts, coordinator in
+      guard let self else { return }
+      await context.logger.attempt("report undecided transactions", level: .debug) {
+        _ = try await submit(.reports(parts: parts), to: coordinator)
+      }
+    }
+  }
+
+  /// A failover record or a vote may have changed.
+  func standingChanged() { for host in slots.running { host.tick() } }
+
+  func shutdown() async { await slots.close() }
 }

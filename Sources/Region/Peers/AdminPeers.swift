@@ -16,6 +16,9 @@ package struct AdminPeers: BrokerPeers {
   let links: ReplicationConfiguration
   /// The settings of this broker's TLS ports.
   let server: TLSConfiguration
+  /// Transactions make many calls a second, so they keep their connections. They are renewed for changed credentials.
+  private let kept: NIOLockedValueBox<[BrokerSession.ID: (client: AdminClient, until: NIODeadline)]> =
+    NIOLockedValueBox([:])
 
   package init(doorkeeper: Doorkeeper, links: ReplicationConfiguration, server: TLSConfiguration) {
     (self.doorkeeper, self.links, self.server) = (doorkeeper, links, server)
@@ -36,13 +39,16 @@ package struct AdminPeers: BrokerPeers {
       switch request {
       case .replicationBacklogs, .clients: .seconds(2)
       case .names, .stats, .loan: .seconds(5)
-      case .topic: .seconds(30)
+      case .topic, .transactions: .seconds(30)
       case .elector(let request): request.timeout
       case .failover(_, .settle), .failover(_, .facts), .refill, .refreshLease: .seconds(15)
       case .standbys: StandbyQuestion.longestWait
       case .finish, .finishGlobalDeletions, .failover: .seconds(600)
       }
-    return try await call(broker, timeout) { try await $0.post(PeerPaths.request, request).body }
+    let isFrequent: Bool = if case .transactions = request { true } else { false }
+    return try await call(broker, timeout, keepsClient: isFrequent) {
+      try await $0.post(PeerPaths.request, request).body
+    }
   }
 
   func bandwidth(of broker: BrokerSession) async throws -> BandwidthReport {
@@ -95,25 +101,39 @@ package struct AdminPeers: BrokerPeers {
     return check
   }
 
-  private func call<Value>(_ broker: BrokerSession, _ timeout: Duration, _ body: (AdminClient) async throws -> Value)
-    async throws -> Value
-  {
+  private func client(for broker: BrokerSession, _ timeout: Duration) async throws -> AdminClient {
+    let address = broker.listeners.standard
+    let isTLSOnly = address.webServiceURL.isEmpty
+    let identity = AdminIdentity(
+      doorkeeper.settings.authenticates ? doorkeeper.ownCredential : nil, tls: isTLSOnly ? tlsOnlyClient : links.tls)
+    guard isTLSOnly || identity.credential.map({ $0.isCertificate || links.isEncrypted }) == true else {
+      return try AdminClient(url: address.webServiceURL, as: identity, timeout: timeout)
+    }
+    guard !address.webServiceURLTLS.isEmpty else {
+      throw RegionError("The broker has no webServicePortTls, and credentials may be sent only over TLS.")
+    }
+    // It reads certificates.
+    return try await NIOThreadPool.singleton.runIfActive {
+      try AdminClient(url: address.webServiceURLTLS, as: identity, timeout: timeout)
+    }
+  }
+
+  private func keptClient(for broker: BrokerSession, _ timeout: Duration) async throws -> AdminClient {
+    if let known = kept.withLockedValue({ $0[broker.id] }), .now() < known.until { return known.client }
+    let new: AdminClient = try await client(for: broker, timeout)
+    kept.withLockedValue { all in
+      all = all.filter { .now() < $0.value.until }
+      all[broker.id] = (new, .now() + .seconds(10))
+    }
+    return new
+  }
+
+  private func call<Value>(
+    _ broker: BrokerSession, _ timeout: Duration, keepsClient: Bool = false,
+    _ body: (AdminClient) async throws -> Value
+  ) async throws -> Value {
     do {
-      let address = broker.listeners.standard
-      let isTLSOnly = address.webServiceURL.isEmpty
-      let identity = AdminIdentity(
-        doorkeeper.settings.authenticates ? doorkeeper.ownCredential : nil, tls: isTLSOnly ? tlsOnlyClient : links.tls)
-      guard isTLSOnly || identity.credential.map({ $0.isCertificate || links.isEncrypted }) == true else {
-        return try await body(AdminClient(url: address.webServiceURL, as: identity, timeout: timeout))
-      }
-      guard !address.webServiceURLTLS.isEmpty else {
-        throw RegionError("The broker has no webServicePortTls, and credentials may be sent only over TLS.")
-      }
-      // It reads certificates.
-      return try await body(
-        NIOThreadPool.singleton.runIfActive {
-          try AdminClient(url: address.webServiceURLTLS, as: identity, timeout: timeout)
-        })
+      return try await body(keepsClient ? keptClient(for: broker, timeout) : client(for: broker, timeout))
     } catch let error as AdminClientError where Self.isCredentialFailure(error) {
       // Not `notReady`: callers would wait for the other broker to leave, and it is healthy.
       throw BrokerError(

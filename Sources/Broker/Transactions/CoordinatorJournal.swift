@@ -1,0 +1,135 @@
+import Bytes
+import Catalog
+import EventLoops
+import Telemetry
+import TopicLog
+import Topics
+
+/// A coordinator's durable log, which no client sees. Opening it fences the previous owner. Confined to its loop.
+///
+/// It has no cursor: all that precedes the last checkpoint is trimmed.
+final class CoordinatorJournal: @unchecked Sendable {
+  /// What an entry adds to the cost of a load, whatever its size.
+  private static let entryOverhead: Int = 128
+  private static let checkpointInterval: Int = 1 << 20
+
+  private let log: TopicLog
+  private var bytesSinceCheckpoint: Int = 0
+  private var checkpointBytes: Int = 0
+  private var failure: (any Error)?
+  /// Called once, when a write has failed or the log was taken over. No completion is called afterwards.
+  var onFailure: ((any Error) -> Void)?
+
+  private init(_ log: TopicLog) { self.log = log }
+
+  /// No topic of a namespace is stored under such a name.
+  static func name(of coordinator: Int) -> String { "transaction-coordinator-\(coordinator)" }
+
+  /// Whether the coordinator has ever run in this region.
+  static func exists(_ coordinator: Int, in context: BrokerContext) async throws -> Bool {
+    try await TopicLog.ledgers(of: name(of: coordinator), in: context.metadata) != nil
+  }
+
+  /// Call it in a task on `loop`.
+  static func open(
+    _ coordinator: Int, loader: TopicLoader, on loop: any EventLoop,
+    confirmRight: @escaping @Sendable () async throws -> Void
+  ) async throws -> (CoordinatorJournal, CoordinatorHistory) {
+    var configuration: TopicLogConfiguration = TopicLoader.logConfiguration(
+      EffectivePolicies(configuration: loader.configuration, namespace: NamespacePolicies(), topic: TopicPolicies()))
+    // Nothing may be trimmed until the last checkpoint is known.
+    (configuration.retentionTime, configuration.retentionSize) = (nil, nil)
+    configuration.offload = TopicLogConfiguration().offload
+    configuration.minimumRolloverTime = .zero
+    let opened: CoordinatorJournal = CoordinatorJournal(
+      try await TopicLog.open(
+        name: name(of: coordinator), ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
+        cache: EntryCacheBudget(limit: 0), on: loop, logger: loader.logger, confirmRight: confirmRight))
+    do {
+      let history: CoordinatorHistory = try await opened.replay()
+      return (opened, history)
+    } catch {
+      await opened.close()
+      throw error
+    }
+  }
+
+  private func replay() async throws -> CoordinatorHistory {
+    var history: CoordinatorHistory = CoordinatorHistory()
+    var (next, start, floor): (Position?, Position, Position) = (log.firstPosition, .earliest, .earliest)
+    while let from = next {
+      let entries: LogEntries = try await withCheckedThrowingContinuation { continuation in
+        log.read(from: from, maxEntries: 1000, maxBytes: 4 << 20) {
+          continuation.resume(with: $0.mapError { $0 as any Error })
+        }
+      }
+      next = nil
+      for stored in entries {
+        let entry: CoordinatorJournalEntry = try CoordinatorJournalEntry(decoding: stored.payload)
+        bytesSinceCheckpoint += stored.payload.readableBytes + Self.entryOverhead
+        if entry.kind == .checkpointStart { start = stored.position }
+        if history.add(entry) { (floor, bytesSinceCheckpoint) = (start, 0) }
+        next = log.firstPosition(atOrAfter: log.position(after: stored.position))
+      }
+    }
+    if history.checkpoint == nil, log.trimmedThrough != .earliest {
+      log.logger.error(
+        "transaction coordinator has lost its checkpoint, as after a restore of old metadata; earlier outcomes are lost",
+        metadata: ["log": "\(log.name)"])
+    }
+    checkpointBytes = history.checkpoint?.reduce(0) { $0 + $1.count } ?? 0
+    log.trimFloor = floor
+    (log.configuration.retentionTime, log.configuration.retentionSize) = (.zero, 0)
+    log.onFailure = { [weak self] in self?.fail($0) }
+    return history
+  }
+
+  /// Stores each item in an entry, or without items an empty entry. Completions are called in order.
+  func append(_ items: [[UInt8]], completion: @escaping () -> Void) {
+    for item in items.dropLast() { write(CoordinatorJournalEntry(kind: .records, items: [item])) { _ in } }
+    write(CoordinatorJournalEntry(kind: .records, items: items.suffix(1))) { _ in completion() }
+  }
+
+  /// The interval grows with the state, so that checkpoints add a constant share to the cost of a record.
+  var needsCheckpoint: Bool { bytesSinceCheckpoint >= max(Self.checkpointInterval, 2 * checkpointBytes) }
+
+  /// Stores a state that includes exactly the records that were appended so far.
+  func checkpoint(_ state: [[UInt8]]) {
+    var start: Position?
+    write(CoordinatorJournalEntry(kind: .checkpointStart, items: [])) { start = $0 }
+    for item in state { write(CoordinatorJournalEntry(kind: .checkpointPart, items: [item])) { _ in } }
+    write(CoordinatorJournalEntry(kind: .checkpointEnd, items: [])) { [log] _ in
+      guard let start else { return }
+      log.trimFloor = start
+      log.rollOver(ifAtLeast: Int64(4 * Self.checkpointInterval))
+      Task(on: log.eventLoop) {
+        await log.logger.attempt("trim \(log.name)", level: .debug) { try await log.trim() }
+      }
+    }
+    (bytesSinceCheckpoint, checkpointBytes) = (0, state.reduce(0) { $0 + $1.count })
+  }
+
+  /// Waits for the writes that are under way.
+  func close() async {
+    // The next owner recovers a log that is left open.
+    try? await log.close()
+  }
+
+  private func write(_ entry: CoordinatorJournalEntry, completion: @escaping (Position) -> Void) {
+    // A later entry must not be stored after one that was not.
+    if let failure { return fail(failure) }
+    let bytes: ByteBuffer = entry.encoded
+    bytesSinceCheckpoint += bytes.readableBytes + Self.entryOverhead
+    log.append(ByteBuffer(), bytes) { [self] result in
+      switch result {
+      case .success(let position): if failure == nil { completion(position) }
+      case .failure(let error): fail(error)
+      }
+    }
+  }
+
+  private func fail(_ error: any Error) {
+    failure = failure ?? error
+    onFailure.take()?(error)
+  }
+}
