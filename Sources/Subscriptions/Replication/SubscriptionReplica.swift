@@ -259,6 +259,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
       let last = try await index.lastPosition(within: progress.start)
       let inView: Position? = try await ViewSearch(index).first(beyond: progress.start)
       try restart(progress.generation, start: progress.start, after: last, inView: inView, revision: revision)
+      subscription?.forgetIntents()
       isRestarted = true
     }
     let revision = revision
@@ -389,7 +390,8 @@ package final class SubscriptionReplica: @unchecked Sendable {
 
   /// A consumer that acknowledges cumulatively would discard the older messages, and then acknowledge them in every region.
   private func mayRewind(unusedThrough: Position) -> Bool {
-    guard let subscription, !acknowledgementStyle.cumulative else { return false }
+    guard let subscription, !acknowledgementStyle.cumulative, subscription.transactions?.pending.cumulativeOwner == nil
+    else { return false }
     let isAtStart: Bool = cursor.markDelete >= record.anchor && cursor.markDelete <= unusedThrough
     let isUnused = subscription.counters.out.totalMessages == 0 && isAtStart
     return subscription.usesShared || acknowledgementStyle.individual || isUnused
