@@ -9,8 +9,7 @@ extension SendCommand {
     proto.producerID = producerID
     proto.sequenceID = sequenceID
     if numMessages != 1 { proto.numMessages = numMessages }
-    if txnLeastBits != 0 { proto.txnidLeastBits = txnLeastBits }
-    if txnMostBits != 0 { proto.txnidMostBits = txnMostBits }
+    if txnLeastBits | txnMostBits != 0 { (proto.txnidLeastBits, proto.txnidMostBits) = (txnLeastBits, txnMostBits) }
     if let highestSequenceID { proto.highestSequenceID = highestSequenceID }
     if isChunk { proto.isChunk = true }
     if marker { proto.marker = true }
@@ -62,8 +61,7 @@ extension AckCommand {
     proto.messageID = messageIDs.map(\.proto)
     if let validationError { proto.validationError = validationError }
     proto.properties = properties
-    if txnLeastBits != 0 { proto.txnidLeastBits = txnLeastBits }
-    if txnMostBits != 0 { proto.txnidMostBits = txnMostBits }
+    if txnLeastBits | txnMostBits != 0 { (proto.txnidLeastBits, proto.txnidMostBits) = (txnLeastBits, txnMostBits) }
     if let requestID { proto.requestID = requestID }
     var base = ProtoBaseCommand()
     base.type = .ack

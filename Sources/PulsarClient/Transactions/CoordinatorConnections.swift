@@ -35,8 +35,11 @@ final class CoordinatorConnections: Sendable {
       return state.turn
     }
     let timeoutMs: UInt64 = UInt64(timeout.nanoseconds / 1_000_000)
-    return try await request(
-      .open(coordinator: UInt64(coordinator), timeoutMs: timeoutMs), "opening a transaction", for: client)
+    let command: TransactionCommand = .open(coordinator: UInt64(coordinator), timeoutMs: timeoutMs)
+    let id: TransactionID = try await request(command, "opening a transaction", for: client)
+    guard id.coordinator == 0, id.number == 0 else { return id }
+    // Apache Pulsar's first ID would be sent as no transaction at all.
+    return try await request(command, "opening a transaction", for: client)
   }
 
   /// Throws only a ``TransactionFailure``.

@@ -97,8 +97,9 @@ extension AckCommand {
     for id in messageIDs { size += ProtobufSize.delimited(26, id.encodedSize) }
     if let validationError { size += ProtobufSize.field(32, Int64(validationError.rawValue)) }
     for property in properties { size += ProtobufSize.delimited(42, property.handSize) }
-    if txnLeastBits != 0 { size += ProtobufSize.field(48, txnLeastBits) }
-    if txnMostBits != 0 { size += ProtobufSize.field(56, txnMostBits) }
+    if txnLeastBits | txnMostBits != 0 {
+      size += ProtobufSize.field(48, txnLeastBits) + ProtobufSize.field(56, txnMostBits)
+    }
     if let requestID { size += ProtobufSize.field(64, requestID) }
     return size
   }
@@ -116,8 +117,11 @@ extension AckCommand {
       writer.field(10, property.key)
       writer.field(16, property.value)
     }
-    if txnLeastBits != 0 { writer.field(48, txnLeastBits) }
-    if txnMostBits != 0 { writer.field(56, txnMostBits) }
+    // Apache Pulsar sees no transaction unless both halves are present.
+    if txnLeastBits | txnMostBits != 0 {
+      writer.field(48, txnLeastBits)
+      writer.field(56, txnMostBits)
+    }
     if let requestID { writer.field(64, requestID) }
   }
 }

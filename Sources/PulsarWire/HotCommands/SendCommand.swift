@@ -100,8 +100,9 @@ extension SendCommand {
   var encodedSize: Int {
     var size = ProtobufSize.field(8, producerID) + ProtobufSize.field(16, sequenceID)
     if numMessages != 1 { size += ProtobufSize.field(24, numMessages) }
-    if txnLeastBits != 0 { size += ProtobufSize.field(32, txnLeastBits) }
-    if txnMostBits != 0 { size += ProtobufSize.field(40, txnMostBits) }
+    if txnLeastBits | txnMostBits != 0 {
+      size += ProtobufSize.field(32, txnLeastBits) + ProtobufSize.field(40, txnMostBits)
+    }
     if let highestSequenceID { size += ProtobufSize.field(48, highestSequenceID) }
     if isChunk { size += ProtobufSize.field(56, true) }
     if marker { size += ProtobufSize.field(64, true) }
@@ -115,8 +116,11 @@ extension SendCommand {
     writer.field(8, producerID)
     writer.field(16, sequenceID)
     if numMessages != 1 { writer.field(24, numMessages) }
-    if txnLeastBits != 0 { writer.field(32, txnLeastBits) }
-    if txnMostBits != 0 { writer.field(40, txnMostBits) }
+    // Apache Pulsar sees no transaction unless both halves are present.
+    if txnLeastBits | txnMostBits != 0 {
+      writer.field(32, txnLeastBits)
+      writer.field(40, txnMostBits)
+    }
     if let highestSequenceID { writer.field(48, highestSequenceID) }
     if isChunk { writer.field(56, true) }
     if marker { writer.field(64, true) }
