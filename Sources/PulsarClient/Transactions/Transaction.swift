@@ -156,6 +156,7 @@ extension PulsarClient {
   ///   - body: sends and acknowledges in the transaction.
   /// - Throws: the error of `body`; ``TransactionFailure`` if the commit fails or its outcome is unknown; ``PulsarClientError`` if
   ///   no transaction can be opened.
+  @discardableResult
   public func withTransaction<Value>(
     timeout: TimeAmount = .seconds(60), isolation: isolated (any Actor)? = #isolation,
     _ body: (Transaction) async throws -> Value

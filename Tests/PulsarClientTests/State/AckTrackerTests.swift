@@ -24,6 +24,21 @@ import Testing
     #expect(tracker.isEmpty)
   }
 
+  @Test func aTransactionNamesOnlyItsOwnMessagesAndItsCommitIsNotToldAgain() {
+    var tracker = AckTracker(acknowledgesIndexes: false, maxGroupSize: 100)
+    for id: Int64 in [5, 6] { _ = tracker.delivered(batch: entry(1, id), count: 3, ackSet: []) }
+    _ = tracker.acknowledge(part(5, 0))
+    #expect(tracker.transactionalIDs([part(5, 1)], isCumulative: false).map(\.ackSet) == [[0b101]])
+    #expect(tracker.transactionalIDs([part(5, 1)], isCumulative: true).map(\.ackSet) == [[0b100]])
+    let all = (0..<3).map { part(6, $0) }
+    #expect(tracker.transactionalIDs(all, isCumulative: false) == [MessageIDData(ledgerID: 1, entryID: 6)])
+    tracker.committed(all + [part(5, 1)], isCumulative: false)
+    #expect(tracker.isEmpty)
+    // The plain acknowledgement has waited for the rest of its batch.
+    tracker.committed([part(5, 2)], isCumulative: false)
+    #expect(tracker.drain().individual == [MessageIDData(ledgerID: 1, entryID: 5)])
+  }
+
   @Test func manyAreTakenEntryByEntry() {
     var tracker = AckTracker(acknowledgesIndexes: true, maxGroupSize: 100)
     for id: Int64 in [5, 6] { _ = tracker.delivered(batch: entry(1, id), count: 3, ackSet: []) }

@@ -18,17 +18,18 @@ final class ClientRegion: Sendable {
   private let bookies: [Bookie]
   private let ledgers: LedgerClient
   private let group: MultiThreadedEventLoopGroup
-  private let deduplicates: Bool
+  private let configuration: BrokerConfiguration
 
   var serviceURL: String { "pulsar://127.0.0.1:\(port)" }
 
   /// Runs `body` with a region in a fresh directory and a client of it, and ends both.
   static func with(
-    deduplicates: Bool = false, configure: (inout ClientConfiguration) -> Void = { _ in },
+    deduplicates: Bool = false, hasTransactions: Bool = false,
+    configure: (inout ClientConfiguration) -> Void = { _ in },
     _ body: (ClientRegion, PulsarClient) async throws -> Void
   ) async throws {
     try await TemporaryDirectory.with { directory in
-      let region = try await ClientRegion(in: directory, deduplicates: deduplicates)
+      let region = try await ClientRegion(in: directory, deduplicates: deduplicates, hasTransactions: hasTransactions)
       var configuration = ClientConfiguration()
       configuration.backoff = .init(initial: .milliseconds(20), maximum: .milliseconds(200))
       configure(&configuration)
@@ -46,8 +47,7 @@ final class ClientRegion: Sendable {
     }
   }
 
-  private init(in directory: TemporaryDirectory, deduplicates: Bool) async throws {
-    self.deduplicates = deduplicates
+  private init(in directory: TemporaryDirectory, deduplicates: Bool, hasTransactions: Bool) async throws {
     group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
     store = try await RocksDBStore.open(path: directory.file("metadata"), logger: Self.logger)
     var bookies: [Bookie] = []
@@ -62,8 +62,12 @@ final class ClientRegion: Sendable {
     policies = try await PolicyStore.open(metadata: store, localCluster: "eu", logger: Self.logger)
     try await policies.bootstrap(cluster: ClusterData())
     port = try await freePort()
+    var configuration = BrokerConfiguration(clusterName: "eu")
+    (configuration.brokerServicePort, configuration.transactionCoordinatorEnabled) = (port, hasTransactions)
+    configuration.defaults.deduplicationEnabled = deduplicates
+    self.configuration = configuration
     broker = NIOLockedValueBox(
-      Self.makeBroker(port, deduplicates, store: store, ledgers: ledgers, policies: policies, group: group))
+      Self.makeBroker(configuration, store: store, ledgers: ledgers, policies: policies, group: group))
     try await current.start()
   }
 
@@ -73,7 +77,7 @@ final class ClientRegion: Sendable {
   func restartBroker() async throws {
     try await current.shutdown()
     broker.withLockedValue {
-      $0 = Self.makeBroker(port, deduplicates, store: store, ledgers: ledgers, policies: policies, group: group)
+      $0 = Self.makeBroker(configuration, store: store, ledgers: ledgers, policies: policies, group: group)
     }
     try await current.start()
   }
@@ -90,13 +94,10 @@ final class ClientRegion: Sendable {
   private static var logger: Logger { Logger(label: "region", factory: { _ in SwiftLogNoOpLogHandler() }) }
 
   private static func makeBroker(
-    _ port: Int, _ deduplicates: Bool, store: RocksDBStore, ledgers: LedgerClient, policies: PolicyStore,
+    _ configuration: BrokerConfiguration, store: RocksDBStore, ledgers: LedgerClient, policies: PolicyStore,
     group: MultiThreadedEventLoopGroup
   ) -> Broker {
-    var configuration = BrokerConfiguration(clusterName: "eu")
-    configuration.brokerServicePort = port
-    configuration.defaults.deduplicationEnabled = deduplicates
-    return Broker(
+    Broker(
       configuration: configuration, metadata: store, ledgers: ledgers, policies: policies, group: group, logger: logger)
   }
 }
