@@ -16,6 +16,29 @@ package struct FailoverCut: Codable, Hashable, Sendable {
 
 /// The messages of one topic that a lost region had accepted, and the active region lacked at a forced failover.
 package struct TopicDivergence: Codable, Hashable, Sendable {
+  /// An atomic transaction that has messages or its marker after the cut. Its messages are never delivered late.
+  package struct Transaction: Codable, Hashable, Sendable {
+    /// In the lost region.
+    package enum State: String, Codable, Sendable {
+      case committed, aborted
+      /// Undecided, or void there too.
+      case uncommitted
+      /// The topic cannot tell whether the commit has taken effect.
+      case unknown
+    }
+
+    package var id: String
+    package var state: State
+    /// After the cut.
+    package var messages: Int
+    /// Its first entry, if the lost region has stored its commit marker after the cut.
+    package var first: Position?
+
+    package init(id: String, state: State, messages: Int, first: Position? = nil) {
+      (self.id, self.state, self.messages, self.first) = (id, state, messages, first)
+    }
+  }
+
   package var topic: String
   /// The messages come after this position.
   package var cut: Position
@@ -27,6 +50,13 @@ package struct TopicDivergence: Codable, Hashable, Sendable {
   package var lastStoredAtMs: Int64?
   /// Whether the log was trimmed beyond the cut, so that delivered or discarded messages may be missing from the counts.
   package var isTrimmed: Bool = false
+  /// Not included in the counts above. Nil if there are none.
+  package var transactions: [Transaction]?
+  /// The messages of open transactions that are not atomic. A commit adds them to the counts. Nil if there are none.
+  package var undecidedMessages: Int?
+
+  /// Whether there is anything to say apart from ``transactions``.
+  package var hasMessages: Bool { messages > 0 || isTrimmed || undecidedMessages != nil }
 
   package init(topic: String, cut: Position) { (self.topic, self.cut) = (topic, cut) }
 }
@@ -37,8 +67,12 @@ package struct DivergencePage: Codable, Hashable, Sendable {
     package var position: Position
     /// The stored entry in Base64, with its broker metadata.
     package var data: String
+    /// The atomic transaction in which the lost region has committed it.
+    package var transaction: String?
 
-    package init(position: Position, data: String) { (self.position, self.data) = (position, data) }
+    package init(position: Position, data: String, transaction: String? = nil) {
+      (self.position, self.data, self.transaction) = (position, data, transaction)
+    }
   }
 
   /// May be empty although more follow.

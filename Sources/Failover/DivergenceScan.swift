@@ -10,6 +10,8 @@ package struct DivergenceRequest: Codable, Hashable, Sendable {
   package var topics: [TopicName]
   /// The cuts of those topics, for a lost region; nil asks the active region for them.
   package var cuts: [FailoverCut]?
+  /// True to ask the active region for its verdicts too.
+  package var wantsVerdicts: Bool?
 
   package init(epoch: Int, topics: [TopicName], cuts: [FailoverCut]? = nil) {
     (self.epoch, self.topics, self.cuts) = (epoch, topics, cuts)
@@ -24,6 +26,8 @@ package struct DivergenceAnswer: Codable, Hashable, Sendable {
   package var unfinished: [TopicName] = []
   /// Why, if it was not for lack of time.
   package var problems: [String] = []
+  /// Nil unless they were asked for, and the region has transactions.
+  package var verdicts: TransactionVerdicts?
 
   package init() {}
 }

@@ -34,6 +34,8 @@ package struct FailoverCoordinator: Sendable {
     package let unconfirmed: [String: String]
     /// Why the target of a forced failover may lack messages that another survivor has.
     package var uncollected: [String] = []
+    /// The standbys that may have released transactions which the target of a forced failover voids.
+    package var missedSurvivors: [String] = []
   }
 
   /// How long a step of a planned failover may take, and the collection of a forced one. A step gets that time again
@@ -93,28 +95,30 @@ package struct FailoverCoordinator: Sendable {
     }
 
     try await onEvent(.draining)
-    let uncollected: [String]
+    let hasTransactions: Bool = survey.states.values.contains { $0.hasTransactions == true }
+    let collection: SurvivorCollection.Outcome
     if isUndecided {
       // The record must keep naming the lost target until the activation, which skips the epoch that it may have used.
       // The other regions are fenced by that record, but not drained.
       lost.formUnion(survey.states.keys.filter { $0 != target })
-      uncollected = try await collect(lost, in: target, survey)
+      if hasTransactions { await copy(home, survey) }
+      collection = try await collect(lost, in: target, survey)
     } else {
       let next = home.beginning(to: target, nowMs: WallClock.nowMs())
       home = try await decide(next, basedOn: home, in: home.transition?.to ?? target)
       // The survivors cannot drain while the target waits for earlier messages of a lost region.
-      var early: [String]?
+      var early: SurvivorCollection.Outcome?
       if home.epoch > 0, !lost.isEmpty, survey.states.count > 1 {
-        let decision: FailoverDecision = FailoverDecision(home, basedOn: home)
-        _ = await ask(Set(survey.states.keys)) { try await $0.decide(decision, of: namespace) }
+        await copy(home, survey)
         early = try await collect(lost, in: target, survey)
       }
       let slow: Set<String> = try await step(home, without: lost, options).subtracting([target])
       lost.formUnion(slow)
-      if let early, slow.isEmpty {
-        uncollected = early
+      // The step has frozen every broker of the regions that are not lost.
+      if let early, slow.isEmpty, early.wasFrozen || !hasTransactions {
+        collection = early
       } else {
-        uncollected = try await collect(lost, in: target, survey)
+        collection = try await collect(lost, in: target, survey)
       }
       try await onEvent(.movingSubscriptions)
       home = home.movingSubscriptions()
@@ -123,10 +127,13 @@ package struct FailoverCoordinator: Sendable {
     }
     try await onEvent(.activating)
     let active = home.activating(target, at: address, lost: lost, holds: options.holds, nowMs: WallClock.nowMs())
-    home = try await decide(active, basedOn: home, in: target)
+    let isExhaustive: Bool = collection.problems.isEmpty && collection.wasFrozen && !collection.isPartial
+    home = try await decide(
+      active, basedOn: home, in: target, isCollected: isExhaustive && !isUndecided && !lost.isEmpty)
     try await onEvent(.redirecting)
     var outcome: Outcome = try await announce(home, survey)
-    outcome.uncollected = uncollected
+    outcome.uncollected = collection.problems
+    if !isExhaustive { outcome.missedSurvivors = survey.standbys(among: lost.union(survey.states.keys), before: home) }
     return outcome
   }
 
@@ -268,7 +275,15 @@ package struct FailoverCoordinator: Sendable {
     }
   }
 
-  private func collect(_ lost: Set<String>, in target: String, _ survey: FailoverSurvey) async throws -> [String] {
+  /// A region that misses the record refuses the collection.
+  private func copy(_ home: NamespaceHome, _ survey: FailoverSurvey) async {
+    let decision: FailoverDecision = FailoverDecision(home, basedOn: home)
+    _ = await ask(Set(survey.states.keys)) { try await $0.decide(decision, of: namespace) }
+  }
+
+  private func collect(_ lost: Set<String>, in target: String, _ survey: FailoverSurvey) async throws
+    -> SurvivorCollection.Outcome
+  {
     // The target rejects the messages that an earlier failover holds.
     let origins: Set<String> = lost.subtracting(survey.home.heldRegions)
     var collection: SurvivorCollection = SurvivorCollection(
@@ -284,11 +299,14 @@ package struct FailoverCoordinator: Sendable {
     return try await collection.run(lost: origins)
   }
 
-  private func decide(_ next: NamespaceHome, basedOn home: NamespaceHome, in region: String) async throws
+  private func decide(_ next: NamespaceHome, basedOn home: NamespaceHome, in region: String, isCollected: Bool = false)
+    async throws
     -> NamespaceHome
   {
     guard next != home else { return home }
-    let answers = await ask([region]) { try await $0.decide(FailoverDecision(next, basedOn: home), of: namespace) }
+    var decision: FailoverDecision = FailoverDecision(next, basedOn: home)
+    if isCollected { decision.isCollected = true }
+    let answers = await ask([region]) { [decision] in try await $0.decide(decision, of: namespace) }
     guard try answers.require(region).home == next else { throw superseded(in: region) }
     return next
   }
@@ -318,7 +336,9 @@ package struct FailoverCoordinator: Sendable {
     let failures = try await repeating(in: Set(survey.states.keys), expecting: home, for: patience) {
       try await $0.settle(home, of: namespace)
     }
-    return Outcome(home: home, unconfirmed: survey.unreachable.merging(failures) { $1 })
+    return Outcome(
+      home: home, unconfirmed: survey.unreachable.merging(failures) { $1 },
+      missedSurvivors: survey.standbys(among: Set(home.takeover?.regions ?? []), before: home))
   }
 
   // MARK: Asking

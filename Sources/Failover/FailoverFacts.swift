@@ -41,6 +41,31 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     }
   }
 
+  /// A topic's part of a transaction that is undecided there.
+  package struct Transaction: Codable, Hashable, Sendable {
+    package enum Kind: String, Codable, Sendable {
+      /// It has a marker, so it needs no client to end.
+      case ending
+      /// It is replicated only after its commit, and the topic's later messages wait for it.
+      case holdsReplication
+      /// Atomic, with messages only. The target can adopt it.
+      case sending
+      /// Atomic, with acknowledgements or without its beginning. The target voids it.
+      case unadoptable
+      /// It began before a forced failover, so only the present active region can judge it.
+      case leftOver
+    }
+
+    package var id: String
+    package var kind: Kind
+    /// Whether its receipts wait for a synchronous quorum.
+    package var isSynchronous: Bool
+
+    package init(id: String, kind: Kind, isSynchronous: Bool = false) {
+      (self.id, self.kind, self.isSynchronous) = (id, kind, isSynchronous)
+    }
+  }
+
   /// A persistent topic or partition.
   package struct Topic: Codable, Hashable, Sendable {
     package var name: String
@@ -53,6 +78,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     package var subscriptions: [Subscription] = []
     /// The number of non-durable subscriptions.
     package var readers: Int = 0
+    /// Nil unless the topic is loaded and has had transactions.
+    package var transactions: [Transaction]?
 
     package init(name: String) { self.name = name }
   }

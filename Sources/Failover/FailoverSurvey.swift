@@ -48,6 +48,14 @@ package struct FailoverSurvey: Sendable {
     throw FailoverError(.unreachable, "region \(region) is unreachable: \(reason)")
   }
 
+  /// Those of `regions` that received atomic transactions until the activation `next`, and do not judge them.
+  func standbys(among regions: Set<String>, before next: NamespaceHome) -> [String] {
+    guard let target = next.region, let previous = next.previous, states[target]?.hasTransactions == true else {
+      return []
+    }
+    return regions.subtracting([target, previous]).sorted()
+  }
+
   package func requireNoHold() throws(FailoverError) {
     guard let region = home.heldRegions.first else { return }
     throw FailoverError(.held, "messages of region \(region) are still held: deliver or discard them first")

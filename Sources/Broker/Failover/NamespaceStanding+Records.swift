@@ -13,6 +13,7 @@ extension NamespaceStanding {
       entry: entry == .drained ? .drained : entry == .collected ? .collected : .forced,
       hasSynchronousQuorum: policies?.replicationQuorum?.maxLagMs == 0)
     (lastForcedEpoch, isTarget) = (lastForced, home.transition?.to == local)
+    previousRegion = home.previous
     guard let vote, vote.mandate.needsLease else { return }
     // A lost vote has promised every term for good. No takeover counts its region as a survivor.
     if vote.promised > vote.mandate.version.term && !vote.isLost || vote.mandate.home.epoch > home.epoch {

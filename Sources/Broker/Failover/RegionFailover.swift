@@ -213,6 +213,11 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
     if request.cuts == nil { try await requireTakeover(of: namespace) } else { _ = try await successor(in: namespace) }
     var answer: DivergenceAnswer = DivergenceAnswer()
     if !request.topics.isEmpty { answer = try await check(request, in: namespace) }
+    if request.wantsVerdicts == true, broker.transactions.isEnabled {
+      let policies: NamespacePolicies = try await broker.policies.policies(for: namespace)
+      answer.verdicts = TransactionVerdicts(
+        try await broker.transactions.views(limit: TransactionVerdicts.limit), in: namespace, policies)
+    }
     // Afterwards, because the brokers may have answered for a later epoch.
     guard try await storedHome(of: namespace).epoch == request.epoch else {
       throw BrokerError(.preconditionFailed, "Namespace \(namespace) is not in failover epoch \(request.epoch)")

@@ -27,6 +27,8 @@ struct ExportedMessage: Encodable {
   private var payloadBase64: String?
   /// Pulsar's `MessageMetadata`, if the payload is exported as stored: encrypted, a chunk, or malformed.
   private var metadataBase64: String?
+  /// The void transaction that the message belongs to.
+  private var transaction: String?
   /// The regions that lack the message, in the export of `meridian verify`.
   var missingIn: [String]?
 
@@ -38,6 +40,7 @@ struct ExportedMessage: Encodable {
     let header = try EntryHeader.parse(ByteBuffer(bytes: Array(data)))
     let metadata = try MessageMetadata(decoding: header.metadata)
     var whole = ExportedMessage(metadata, id: "\(entry.position)", topic: topic, region: region)
+    whole.transaction = entry.transaction
     if metadata.encryptionKeys.isEmpty, metadata.numChunksFromMessage ?? 1 <= 1,
       let messages = try? whole.unpacking(header.payload, metadata)
     {

@@ -16,13 +16,17 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       it has not heard of the failover. The list is available until the next failover or
       release. After `failover run --hold`, end the hold with --deliver or --discard.
 
+      Transactions that the failover has cut are listed as void, and are never delivered.
+      The export has their messages if the old region had committed them.
+
       Example: meridian failover divergence acme/orders --export late.jsonl
       """)
 
   @OptionGroup var scope: FailoverScope
   @Option(help: ArgumentHelp("Write the messages to a new file, as one JSON object per line.", valueName: "file"))
   var export: PathArgument?
-  @Flag(help: "End the hold, and replicate the held messages.") var deliver: Bool = false
+  @Flag(help: "End the hold, and replicate the held messages, except those of void transactions.") var deliver: Bool =
+    false
   @Flag(help: "End the hold, and never replicate the held messages.") var discard: Bool = false
   @Flag(help: "Do not ask for confirmation of --discard.") var yes: Bool = false
   @OptionGroup var options: FailoverOptions
@@ -42,13 +46,21 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     var all = try results.map { try $0.get() }
     say(Array(all.map(lines).joined(separator: [""])))
     // The hold on a region that never returns must be able to end.
-    if all.flatMap(\.regions).contains(where: { $0.problem != nil }), !deliver || export != nil {
+    if !all.allSatisfy(\.isKnown), !deliver || export != nil {
       if options.json { try scope.printJSON(all) }
       throw CommandFailure("the divergence is unknown until all of these regions answer")
     }
     if let export {
-      let count = try await write(all, to: export.path, mesh)
+      let (count, void): (Int, Int) = try await write(all, to: export.path, mesh)
       say(["Exported \(count) message\(count == 1 ? "" : "s") to \(export.path)."])
+      let committed: Int = all.flatMap { $0.voidTransactions ?? [] }.reduce(0) {
+        $0 &+ ($1.wasCommitted == true ? $1.messages : 0)
+      }
+      if void < committed {
+        Output.note(
+          "The export has only \(void) of the \(committed) messages of committed void transactions. Read the others "
+            + "from the old region's topics.\n")
+      }
     }
     let ending: [Int] = all.indices.filter { (deliver || discard) && (!scope.all || all[$0].lateMessages == .hold) }
     ChangedRegions.announce(ending.flatMap { mesh.clients(of: all[$0].namespace) })
@@ -69,13 +81,13 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     fflush(nil)
   }
 
-  /// Returns the number of lines. The file is complete and synced, or else removed: a discard may follow.
-  private func write(_ all: [FailoverDivergence], to path: String, _ mesh: FailoverMesh) async throws -> Int {
+  /// Returns the number of lines, and how many of them belong to transactions. The file is complete and synced, or else removed: a discard may follow.
+  private func write(_ all: [FailoverDivergence], to path: String, _ mesh: FailoverMesh) async throws -> (Int, Int) {
     func failure() -> CommandFailure { CommandFailure("cannot write \(path): \(String(cString: strerror(errno)))") }
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw failure() }
     defer { close(descriptor) }
-    var count = 0
+    var (count, void): (Int, Int) = (0, 0)
     do {
       for divergence in all {
         try await divergence.read(in: mesh) { region, topic, entries in
@@ -84,6 +96,7 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
             let bytes: [UInt8] = try messages.flatMap { try JSONOutput.line($0) + [UInt8(ascii: "\n")] }
             guard Output.write(bytes, to: descriptor) else { throw failure() }
             count += messages.count
+            if entry.transaction != nil { void += messages.count }
           }
           ProgressLine.step("Exporting", "\(count) messages")
         }
@@ -93,7 +106,7 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       unlink(path)
       throw error
     }
-    return count
+    return (count, void)
   }
 
   private func lines(of divergence: FailoverDivergence) -> [String] {
@@ -104,16 +117,22 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
     }
     var table = Self.table
     for region in divergence.regions {
-      if region.topics?.isEmpty == true { notes.append("No messages were left in \(region.name).") }
+      if region.topics?.isEmpty == true {
+        notes.append("No \(divergence.voidTransactions == nil ? "" : "other ")messages were left in \(region.name).")
+      }
       for topic in region.topics ?? [] {
         table.add(
           region.name, topic.topic, "\(topic.messages)", Humanize.bytes(Double(topic.bytes)),
           "\(topic.pendingMessages)", time(topic.firstStoredAtMs), time(topic.lastStoredAtMs))
+        if let open = topic.undecidedMessages {
+          notes.append(
+            "\(topic.topic) has \(open) more in open transactions of \(region.name): they count if committed.")
+        }
         guard topic.isTrimmed else { continue }
         notes.append("\(topic.topic) was trimmed in \(region.name): messages that are not pending may be missing.")
       }
     }
     let head = "\(divergence.namespace): messages that the forced failover to \(active) left behind \(late.fate)."
-    return [head] + (!table.rows.isEmpty ? table.lines(tables.layout) : []) + notes
+    return [head] + (!table.rows.isEmpty ? table.lines(tables.layout) : []) + divergence.transactionLines + notes
   }
 }

@@ -69,7 +69,8 @@ package struct TakeoverRun: Sendable {
     if let debtor = plan.debtor(fenced: fenced, held: home.heldRegions), await !drain(debtor, home) {
       missing.append("\(debtor) has not sent its backlog")
     }
-    guard missing.isEmpty || acceptsLoss || mandate.takeover?.cause == .operatorAcceptsLoss else {
+    let isLossAccepted: Bool = acceptsLoss || mandate.takeover?.cause == .operatorAcceptsLoss
+    guard missing.isEmpty || isLossAccepted else {
       throw FailoverError(
         .timedOut,
         "\(winner) may lack acknowledged messages (\((missing + problems).joined(separator: "; "))). To go on without "
@@ -77,7 +78,10 @@ package struct TakeoverRun: Sendable {
     }
     let next: NamespaceHome = plan.activation(
       after: home, lost: lost, holds: holds, at: address ?? state.address, nowMs: WallClock.nowMs())
-    return FailoverDecision(next, basedOn: max(home, home.movingSubscriptions()))
+    var decision: FailoverDecision = FailoverDecision(next, basedOn: max(home, home.movingSubscriptions()))
+    // The term has frozen the survivors, and a region that has not applied it counts as lost.
+    if next.takeover != nil, !isLossAccepted, !mandate.policy.allowsLoss { decision.isCollected = true }
+    return decision
   }
 
   private func fence(_ regions: [String]) async -> [(String, Result<FailoverState, any Error>)] {
@@ -141,7 +145,7 @@ package struct TakeoverRun: Sendable {
       patience: patience, onEvent: { _ in try Task.checkCancellation() })
     let comparison: WatermarkComparison = WatermarkComparison(namespace: namespace, origins: origins, target: own)
     collection.complete = { await comparison.complete($0, in: others[$1]) }
-    return try await collection.run(lost: origins)
+    return try await collection.run(lost: origins).problems
   }
 }
 

@@ -8,6 +8,16 @@ import EventLoops
 /// The survivors are asked concurrently, loaded topics first. A call is abandoned after a third of `--max-wait` (at
 /// least three seconds), and always at the deadline.
 struct SurvivorCollection: Sendable {
+  struct Outcome: Sendable {
+    /// Why the target may still lack messages that a survivor has.
+    var problems: [String] = []
+    /// Whether every broker of the sources had applied the failover record when the collection began. A broker that has
+    /// not still confirms and releases the transactions of a lost region.
+    var wasFrozen: Bool = true
+    /// True if a region that is left behind was a source itself, so that the others kept what they have of it.
+    var isPartial: Bool = false
+  }
+
   private let namespace: NamespaceName
   private let target: String
   /// The regions that answer, including the target.
@@ -30,10 +40,9 @@ struct SurvivorCollection: Sendable {
     self.sites = sites.mapValues { TimeLimitedSite(site: $0, limit: limit, deadline: deadline) }
   }
 
-  /// Returns why the target may still lack messages that a survivor has.
-  func run(lost: Set<String>) async throws -> [String] {
+  func run(lost: Set<String>) async throws -> Outcome {
     let others: [String] = sites.keys.filter { $0 != target && !lost.subtracting([$0]).isEmpty }.sorted()
-    guard !others.isEmpty else { return [] }
+    guard !others.isEmpty else { return Outcome() }
     try await onEvent(.collecting)
     var (sources, failures): ([String], [String]) = ([], [])
     for (region, problem) in await inEach(others, { await linkProblem(of: $0) }) {
@@ -43,23 +52,27 @@ struct SurvivorCollection: Sendable {
     let order: RefillOrder = RefillOrder(
       id: max(1, WallClock.nowMs()), purpose: .failover, region: target, sources: sources,
       lostRegions: lost.subtracting(sources).sorted(), holdsProducers: false)
-    guard !sources.isEmpty, !order.lostRegions.isEmpty else { return failures }
+    var outcome: Outcome = Outcome(problems: failures, isPartial: !lost.isDisjoint(with: sources))
+    guard !sources.isEmpty, !order.lostRegions.isEmpty else { return outcome }
     var (holders, loaded): ([TopicName: [String: Int64]], Set<TopicName>) = ([:], [])
     do { _ = try await ask(target) { try await $0.store(order, in: namespace) } } catch {
-      return failures + ["\(target): \(error)"]
+      outcome.problems.append("\(target): \(error)")
+      return outcome
     }
-    for (region, (topics, problem)) in await inEach(sources, { await start(order, in: $0) }) {
+    for (region, (topics, isFrozen, problem)) in await inEach(sources, { await start(order, in: $0) }) {
       let skipped: Set<TopicName> = await complete(Set(topics.stored).subtracting(topics.loaded).sorted(), region)
       for topic in topics.stored + topics.loaded where !skipped.contains(topic) {
         holders[topic, default: [:]][region] = 0
       }
       loaded.formUnion(topics.loaded)
-      if let problem { failures.append("\(region): \(problem)") }
+      if let problem { outcome.problems.append("\(region): \(problem)") }
+      if !isFrozen { outcome.wasFrozen = false }
     }
     var queue: RefillQueue = RefillQueue()
     // The last messages of a lost region are most likely in topics that are still loaded.
     for topic in loaded.sorted() + holders.keys.sorted() { queue.add(topic, bytesByRegion: holders[topic] ?? [:]) }
-    return try await failures + wait(for: &queue, order.id)
+    outcome.problems += try await wait(for: &queue, order.id)
+    return outcome
   }
 
   private func linkProblem(of region: String) async -> String? {
@@ -74,22 +87,24 @@ struct SurvivorCollection: Sendable {
     }
   }
 
-  /// Stores the order in a source. Returns its topics, and why the list is incomplete.
-  private func start(_ order: RefillOrder, in region: String) async -> (RefillListing, String?) {
+  /// Stores the order in a source. Returns its topics, whether all its brokers have applied the order and with it the
+  /// failover record, and why the list is incomplete.
+  private func start(_ order: RefillOrder, in region: String) async -> (RefillListing, Bool, String?) {
     var all: RefillListing = RefillListing(stored: [], loaded: [])
+    var isFrozen: Bool = false
     do {
-      _ = try await ask(region) { try await $0.store(order, in: namespace) }
+      isFrozen = try await ask(region) { try await $0.store(order, in: namespace) }.pending.isEmpty
       repeat {
         let page: RefillListing = try await ask(region) {
           try await $0.refillTopics(in: namespace, after: all.stored.last)
         }
         all.stored += page.stored
         all.loaded += page.loaded
-        guard page.stored.count == RefillListing.pageSize else { return (all, nil) }
+        guard page.stored.count == RefillListing.pageSize else { return (all, isFrozen, nil) }
       } while .now() + patience < deadline
-      return (all, "not all topics were listed in time")
+      return (all, isFrozen, "not all topics were listed in time")
     } catch {
-      return (all, "\(error)")
+      return (all, isFrozen, "\(error)")
     }
   }
 

@@ -18,7 +18,7 @@ extension Finding {
     case schemas
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
-    case clientAddress, credentials, application
+    case clientAddress, credentials, application, openTransactions, noTransactions
 
     // From the plan of another operation.
     case operation

@@ -12,11 +12,29 @@ package struct FailoverDivergence: Encodable, Sendable {
     package var problem: String?
   }
 
+  private enum CodingKeys: CodingKey {
+    case namespace, active, lateMessages, regions, voidTransactions, openTransactions, hasUnlistedTransactions,
+      transactionProblem
+  }
+
   package let namespace: NamespaceName
   package let active: String?
   /// Nil if the last failover left nothing behind.
   package var lateMessages: NamespaceHome.LateMessages?
   package private(set) var regions: [Region] = []
+  /// Nil if there are none.
+  package private(set) var voidTransactions: [DivergentTransaction]?
+  /// The IDs of those with entries after the cut that the active region has not decided yet. Nil if there are none.
+  package private(set) var openTransactions: [String]?
+  /// True if the active region has more verdicts than it lists.
+  package private(set) var hasUnlistedTransactions: Bool?
+  /// Why the active region's verdicts are unknown.
+  package private(set) var transactionProblem: String?
+  /// The topics of each lost region that has answered, including those that have only transactions.
+  private var scanned: [(region: String, topics: [TopicDivergence])] = []
+
+  /// Whether every region has answered.
+  package var isKnown: Bool { transactionProblem == nil && regions.allSatisfy { $0.problem == nil } }
 
   /// - Parameter onProgress: gets a lost region, and the number of its topics that have been checked.
   package init(
@@ -41,27 +59,53 @@ package struct FailoverDivergence: Encodable, Sendable {
         scan.onProgress = { onProgress(name, $0) }
         let topics: [TopicDivergence] =
           if let found = try await scan.run() { found } else { try await listAtOnce(in: region, cutBy: successor) }
-        let listed = topics.filter { $0.messages > 0 || $0.isTrimmed }.sorted { $0.topic < $1.topic }
+        let sorted: [TopicDivergence] = topics.sorted { $0.topic < $1.topic }
+        scanned.append((name, sorted))
+        var listed: [TopicDivergence] = sorted.filter(\.hasMessages)
+        for index in listed.indices { listed[index].transactions = nil }
         regions.append(Region(name: name, topics: listed))
       } catch {
         regions.append(Region(name: name, problem: "\(error)"))
       }
     }
+    var verdicts: TransactionVerdicts = TransactionVerdicts()
+    if survey.states[active]?.hasTransactions == true {
+      var request: DivergenceRequest = DivergenceRequest(epoch: home.epoch, topics: [])
+      request.wantsVerdicts = true
+      do { verdicts = try await successor.answer(request, in: namespace)?.verdicts ?? verdicts } catch {
+        transactionProblem = "\(error)"
+      }
+    }
+    let void: [DivergentTransaction] = DivergentTransaction.all(verdicts, scanned.flatMap(\.topics))
+    hasUnlistedTransactions = verdicts.isPartial
+    if !void.isEmpty { voidTransactions = void }
+    let cut: [String] = scanned.flatMap(\.topics).flatMap { $0.transactions ?? [] }.map(\.id)
+    let open: Set<String> = Set(verdicts.open).intersection(cut).subtracting(void.map(\.id))
+    if !open.isEmpty { openTransactions = open.sorted() }
   }
 
-  /// Reads the entries page by page, in the order in which each topic stored them.
+  /// Reads the entries page by page, in the order in which each topic stored them: the late messages, and those of the
+  /// void transactions that the lost region has committed, from the topics in which its marker follows the cut.
   package func read(
     in mesh: FailoverMesh, _ take: (_ region: String, _ topic: String, [DivergencePage.Entry]) throws -> Void
   ) async throws {
-    for region in regions {
-      for topic in region.topics ?? [] {
-        var next: Position? = topic.cut
+    let committed: Set<String> = Set((voidTransactions ?? []).filter { $0.wasCommitted == true }.map(\.id))
+    for (region, topics) in scanned {
+      for topic in topics {
+        let wanted: [TopicDivergence.Transaction] = (topic.transactions ?? []).filter { committed.contains($0.id) }
+        guard topic.hasMessages || !wanted.isEmpty else { continue }
+        let starts: [Position] = wanted.compactMap(\.first).map {
+          Position(ledgerID: $0.ledgerID, entryID: max(0, $0.entryID) - 1)
+        }
+        var next: Position? = (starts + [topic.cut]).min()
         while let after = next {
-          let page: DivergencePage = try await mesh.region(region.name).client.get(
+          let page: DivergencePage = try await mesh.region(region).client.get(
             AdminPath.failover(namespace, "divergence", "entries"), query: ["topic": topic.topic, "after": "\(after)"])
-          try take(region.name, topic.topic, page.entries)
+          try take(
+            region, topic.topic,
+            page.entries.filter { $0.transaction.map(committed.contains) ?? ($0.position > topic.cut) })
           next = page.next
-          if let next, next <= after { throw MeshError("\(region.name) repeated a page of \(topic.topic)") }
+          if let next, next <= after { throw MeshError("\(region) repeated a page of \(topic.topic)") }
         }
       }
     }

@@ -99,6 +99,7 @@ package struct FailoverOperation: MeshOperation {
     }
     var result: FailoverResult = FailoverResult(plan.namespace, outcome)
     result.loss = try await plan.loss(after: outcome, in: mesh)
+    if !outcome.missedSurvivors.isEmpty { result.missedSurvivors = outcome.missedSurvivors }
     (result.findings, result.clients) = (plan.findings, clients)
     return result
   }

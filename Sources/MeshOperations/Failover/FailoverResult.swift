@@ -10,6 +10,8 @@ package struct FailoverResult: Encodable, Sendable {
   package private(set) var unconfirmed: [String: String]?
   /// Why the target may lack messages that another survivor has.
   package private(set) var uncollected: [String]?
+  /// The standbys that may have released transactions which the target voids.
+  package internal(set) var missedSurvivors: [String]?
   package private(set) var error: String?
   /// What a forced failover left behind.
   package internal(set) var loss: [FailoverRisk]?
@@ -30,6 +32,9 @@ package struct FailoverResult: Encodable, Sendable {
       lines.append("\(region) has not confirmed this, and treats clients as before until it hears of it: \(reason)")
     }
     lines += (uncollected ?? []).map { "Not collected from the other survivors: \($0)" }
+    lines += (missedSurvivors ?? []).map {
+      "The failover may have missed \($0): it may have released transactions that \(home.region ?? "the target") voids."
+    }
     lines += (loss ?? []).flatMap { $0.lines("Left behind in") }
     lines += home.takeoverLines(namespace)
     lines += clients?.lines ?? []

@@ -5,15 +5,11 @@ import Failover
 import FoundationEssentials
 import PulsarWire
 import TopicLog
+import Transactions
 
 /// Finds the messages that were published here and had not reached the active region at a forced failover.
 extension Topic {
-  private struct DivergentEntry {
-    let entry: LogEntry
-    let messages: Int
-    let bytes: Int
-    let storedAtMs: Int64?
-  }
+  private typealias DivergentEntry = (stored: LogEntry, facts: DivergenceTally.Entry)
 
   /// Nil if the topic has none.
   package func divergence(from active: String, after cut: Position) async throws -> TopicDivergence? {
@@ -25,27 +21,25 @@ extension Topic {
     // The replication cursor keeps held messages from being trimmed.
     let isHeld = await perform { $0.fence?.home.heldRegions.isEmpty == false }
     result.isTrimmed = !isHeld && trimmed > cut
-    var next: Position? = cut
+    var (tally, next): (DivergenceTally, Position?) = (DivergenceTally(result, confirmed: confirmed), cut)
     while let position = next {
       try Task.checkCancellation()
       let page = try await divergentEntries(from: active, after: position)
-      for found in page.entries {
-        result.messages += found.messages
-        result.bytes += found.bytes
-        if found.entry.position > confirmed { result.pendingMessages += found.messages }
-        result.firstStoredAtMs = result.firstStoredAtMs ?? found.storedAtMs
-        result.lastStoredAtMs = found.storedAtMs
-      }
+      for found in page.entries { tally.add(found.facts) }
       next = page.next
     }
-    return result.messages > 0 || result.isTrimmed ? result : nil
+    return tally.result
   }
 
+  /// It has only plain and committed messages.
   package func divergencePage(from active: String, after position: Position) async throws -> DivergencePage {
     let page = try await divergentEntries(from: active, after: position)
     return DivergencePage(
-      entries: page.entries.map {
-        .init(position: $0.entry.position, data: Data($0.entry.payload.readableBytesView).base64EncodedString())
+      entries: page.entries.compactMap { stored, facts -> DivergencePage.Entry? in
+        guard case .committed(let isAtomic) = facts.disposition, facts.marker == nil else { return nil }
+        return DivergencePage.Entry(
+          position: stored.position, data: Data(stored.payload.readableBytesView).base64EncodedString(),
+          transaction: isAtomic ? facts.transaction?.description : nil)
       }, next: page.next)
   }
 
@@ -53,35 +47,41 @@ extension Topic {
     -> (entries: [DivergentEntry], next: Position?)
   {
     let (reading, published) = await perform { topic in
-      let (log, promise) = (topic.log, topic.eventLoop.makePromise(of: LogEntries.self))
+      let (log, promise) = (topic.log, topic.eventLoop.makePromise(of: JudgedEntries.self))
       let start = Position(ledgerID: position.ledgerID, entryID: min(position.entryID, .max - 1) + 1)
       if position < log.lastConfirmed, let first = log.firstPosition(atOrAfter: start) {
         log.read(from: first, maxEntries: 1000, maxBytes: 1 << 20) {
-          promise.completeWith($0.mapError { $0 as any Error })
+          promise.completeWith($0.map { JudgedEntries($0, in: topic) }.mapError { $0 as any Error })
         }
       } else {
-        promise.succeed([])
+        promise.succeed(JudgedEntries([], in: topic))
       }
       return (promise.futureResult, topic.localCounters.messages)
     }
     let batch = try await reading.get()
     var found: [DivergentEntry] = []
-    for entry in batch {
+    for entry in batch.entries {
       let header = try EntryHeader.parse(entry.payload)
       let (broker, metadata) = (header.brokerEntryMetadata, try MessageMetadataView(header.metadata))
       let recipients = metadata.replicateTo ?? []
-      if broker?.origin == nil, !metadata.isReplicated, metadata.markerType == nil,
-        recipients.isEmpty || recipients.contains(active)
-      {
-        let bytes = entry.payload.readableBytes - header.producerBytesOffset
-        found.append(
-          DivergentEntry(
-            entry: entry, messages: metadata.facts.messageCount(inBytes: bytes), bytes: bytes,
-            storedAtMs: broker?.brokerTimestampMs))
+      if broker?.origin == nil, !metadata.isReplicated, recipients.isEmpty || recipients.contains(active) {
+        var facts: DivergenceTally.Entry = DivergenceTally.Entry(
+          position: entry.position, storedAtMs: broker?.brokerTimestampMs, transaction: broker?.transaction,
+          disposition: batch.disposition(of: broker))
+        if metadata.markerType == nil {
+          facts.bytes = entry.payload.readableBytes - header.producerBytesOffset
+          facts.messages = metadata.facts.messageCount(inBytes: facts.bytes)
+          found.append((entry, facts))
+        } else if broker?.transaction != nil, let type = metadata.markerType,
+          case .marker(let marker)? = TransactionRecord(decoding: header.payload, markerType: type)
+        {
+          facts.marker = marker
+          found.append((entry, facts))
+        }
       }
       // Everything after the last local message came from other regions.
       if broker?.localMessages == Int64(bitPattern: published) { return (found, nil) }
     }
-    return (found, batch.last?.position)
+    return (found, batch.entries.last?.position)
   }
 }

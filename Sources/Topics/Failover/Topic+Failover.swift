@@ -50,15 +50,30 @@ extension Topic {
   private func obstacle(to home: NamespaceHome, drainingTo target: String?) throws -> String? {
     try requireOpen()
     guard fence?.home ?? NamespaceHome() >= home else { return "the step has not reached the topic" }
+    if home.transition?.to == localCluster,
+      let reason = failoverTransactions(to: localCluster)?.targetObstacle(active: home.region)
+    {
+      return reason
+    }
     guard home.access(for: .producer, in: localCluster) != .serve else { return nil }
     guard writer.pushedCounters.localMessages == writer.counters.localMessages else {
       return "messages are being stored"
     }
     guard let target, sharedPolicies.value.plan.remoteClusters.contains(target) else { return nil }
     guard let replicator = drainable(to: target) else { return "replication to \(target) has not started" }
-    let reason = replicator.stallReason.map { " (\($0))" } ?? ""
+    let reason = (replicator.stallReason ?? failoverTransactions(to: target)?.drainObstacle).map { " (\($0))" } ?? ""
     guard let backlog = replicator.unconfirmedBacklog else { return "the backlog to \(target) is unknown\(reason)" }
     return backlog.messages == 0 ? nil : "\(backlog.messages) messages have not reached \(target)\(reason)"
+  }
+
+  /// Nil if the topic has had no transactions.
+  private func failoverTransactions(to target: String) -> FailoverTransactions? {
+    guard transactions.isUsed else { return nil }
+    let common: CommonPolicies = sharedPolicies.value.common
+    return FailoverTransactions(
+      parts: transactions.parts,
+      lastUndrainedEpoch: EpochTrail.lastUndrainedEpoch(of: common.home ?? NamespaceHome(), common.epochTrail),
+      targetHasTransactions: !sharedPolicies.value.plan.remoteClusters.contains(target) || peerHasTransactions(target))
   }
 
   /// Throws if the topic has closed, because it may have forgotten them then.
@@ -88,6 +103,7 @@ extension Topic {
       }
       return FailoverFacts.Subscription(name: subscription.name, isReplicated: subscription.isReplicated, copy: copy)
     }
+    facts.transactions = failoverTransactions(to: target)?.facts
     facts.readers = subscriptions.count - facts.subscriptions.count
     return facts
   }

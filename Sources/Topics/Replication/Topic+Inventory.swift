@@ -6,6 +6,7 @@ import PulsarWire
 import Statistics
 import Subscriptions
 import TopicLog
+import Transactions
 
 /// The facts about one topic that the health report of a mesh needs.
 package struct TopicInventory: Sendable {
@@ -114,12 +115,13 @@ extension Topic {
       var next = start
       while next < end {
         try Task.checkCancellation()
-        let batch = try await read(from: next).filter { $0.position < end }
+        let judged: JudgedEntries = try await read(from: next)
+        let batch = judged.entries.filter { $0.position < end }
         guard let last = batch.last else { break }
         next = Position(ledgerID: last.position.ledgerID, entryID: last.position.entryID + 1)
         for entry in batch {
           (entries, bytes) = (entries + 1, bytes + entry.payload.readableBytes)
-          if let position = try result.count(entry, of: origin, watermarks), position <= lowest {
+          if let position = try result.count(entry, in: judged, of: origin, watermarks), position <= lowest {
             result.isExact = true
           }
         }
@@ -137,7 +139,7 @@ extension Topic {
     while !result.isExact, entries < Self.searchLimit.entries || result.counts.values.contains(0) {
       try Task.checkCancellation()
       let batch: LogEntries = try await history.readView(from: next, maxEntries: Self.searchStep)
-      for entry in batch { _ = try result.count(entry, of: origin, watermarks) }
+      for entry in batch { _ = try result.count(entry, in: nil, of: origin, watermarks) }
       (next, entries, result.isExact) = (batch.last?.position.successor ?? next, entries + batch.count, batch.isEmpty)
     }
     return result
@@ -155,11 +157,11 @@ extension Topic {
     }
   }
 
-  private func read(from position: Position) async throws -> [LogEntry] {
+  private func read(from position: Position) async throws -> JudgedEntries {
     try await withCheckedThrowingContinuation { continuation in
       eventLoop.execute { [self] in
         log.read(from: position, maxEntries: Self.searchStep, maxBytes: 4 << 20) { result in
-          continuation.resume(with: result.map { Array($0) }.mapError { $0 as any Error })
+          continuation.resume(with: result.map { JudgedEntries($0, in: self) }.mapError { $0 as any Error })
         }
       }
     }
@@ -168,7 +170,10 @@ extension Topic {
 
 extension MissingMessages {
   /// Returns the entry's position in `origin`; nil if the entry comes from elsewhere.
-  fileprivate mutating func count(_ entry: LogEntry, of origin: OriginKey, _ watermarks: [String: OriginPosition])
+  /// - Parameter batch: nil for an entry of a compacted view, which has only committed messages.
+  fileprivate mutating func count(
+    _ entry: LogEntry, in batch: JudgedEntries?, of origin: OriginKey, _ watermarks: [String: OriginPosition]
+  )
     throws -> OriginPosition?
   {
     let header = try EntryHeader.parse(entry.payload)
@@ -177,6 +182,8 @@ extension MissingMessages {
     else { return nil }
     let position = OriginPosition(ledgerID: stamp.ledgerID, entryID: stamp.entryID)
     let metadata = try MessageMetadataView(header.metadata)
+    if header.brokerEntryMetadata?.transaction != nil, metadata.markerType != nil { return position }
+    if case .hidden? = batch?.disposition(of: header.brokerEntryMetadata) { return position }
     let recipients = metadata.replicateTo ?? []
     let messages = metadata.facts.messageCount(inBytes: entry.payload.readableBytes - header.producerBytesOffset)
     for (region, watermark) in watermarks where position > watermark {

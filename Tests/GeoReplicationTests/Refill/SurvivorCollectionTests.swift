@@ -139,7 +139,7 @@ private struct SlowSite: RefillSite {
     try await SurvivorCollection(
       namespace: topic.namespace, target: "eu", sites: sites, deadline: .now() + time, patience: .seconds(3),
       onEvent: { _ in }
-    ).run(lost: ["us"])
+    ).run(lost: ["us"]).problems
   }
 
   @Test(arguments: ["state", "store", "topics", "steps"]) func hungSurvivorsDoNotExtendTheDeadline(call: String)

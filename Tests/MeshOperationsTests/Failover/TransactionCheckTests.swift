@@ -1,0 +1,69 @@
+import Catalog
+import MeshHealth
+import TestSupport
+import Testing
+
+@testable import Failover
+@testable import MeshOperations
+
+@Suite(.oneCore) struct TransactionCheckTests {
+  private typealias Part = FailoverFacts.Transaction
+
+  private func findings(
+    _ topics: [[Part]?], capable: [String] = ["us", "eu"], lost: [String] = [], quorum: ReplicationQuorum? = nil
+  ) -> [Finding]? {
+    var survey = FailoverSurvey()
+    for name in ["us", "eu"] {
+      var state = FailoverState(
+        namespace: "public/default", region: name, home: NamespaceHome(), address: BrokerAddress(ClusterData()),
+        destinations: [])
+      state.hasTransactions = capable.contains(name) ? true : nil
+      survey.states[name] = state
+    }
+    for name in lost { survey.unreachable[name] = "down" }
+    let listed = topics.map { parts -> FailoverFacts.Topic in
+      var topic = FailoverFacts.Topic(name: "t")
+      topic.transactions = parts
+      return topic
+    }
+    return TransactionCheck(
+      namespace: .publicDefault, target: "eu", survey: survey,
+      facts: ["us": FailoverFacts(topics: listed, clients: [], problems: [])], quorum: quorum
+    ).findings
+  }
+
+  @Test func aNamespaceWithoutTransactionsGetsNoCheck() {
+    #expect(findings([nil], capable: ["us"]) == nil)
+    #expect(findings([[]]) == [])
+  }
+
+  @Test func aTargetWithoutTransactionsIsAProblem() {
+    #expect(findings([[]], capable: ["us"])?.map(\.code) == [.noTransactions])
+    #expect(findings([[]], capable: ["us"])?.map(\.severity) == [.critical])
+  }
+
+  @Test func eachTransactionIsCountedOnceByAllItsParts() throws {
+    let first = ["1", "2", "3", "4"].map { Part(id: $0, kind: .sending) }
+    let second = [Part(id: "1", kind: .sending), Part(id: "2", kind: .unadoptable), Part(id: "3", kind: .ending)]
+    let all = try #require(findings([first, second, [Part(id: "5", kind: .holdsReplication)]]))
+    #expect(all.map(\.items) == [["5"], ["2"], ["1", "4"]] && all.map(\.severity) == [.warning, .warning, .notice])
+    #expect(all[2].text.hasPrefix("2 open transactions would be adopted by eu"))
+  }
+
+  @Test func aForcedFailoverAdoptsOnlyWhatAQuorumHasConfirmed() {
+    let parts = [Part(id: "1", kind: .sending, isSynchronous: true), Part(id: "2", kind: .sending)]
+    let quorum = ReplicationQuorum(regions: 2)
+    #expect(findings([parts], lost: ["ap"], quorum: quorum)?.map(\.items) == [["2"], ["1"]])
+    #expect(findings([parts], lost: ["ap", "sa"], quorum: quorum)?.map(\.items) == [["1", "2"]])
+    #expect(findings([parts], lost: ["ap"])?.map(\.items) == [["1", "2"]])
+  }
+
+  @Test func aVoidTransactionIsOneLine() {
+    var verdicts = TransactionVerdicts()
+    verdicts.void["0:1"] = .init(topics: ["a"], topicCount: 3, messages: 1)
+    #expect(
+      DivergentTransaction.all(verdicts, []).map(\.text) == [
+        "0:1: perhaps committed in the old region, 1 message in a, and 2 more"
+      ])
+  }
+}
