@@ -259,7 +259,7 @@ final class PartitionConsumer: ConnectionConsumer, @unchecked Sendable {
     if case .open(let connection) = state {
       sendAcknowledgements()
       sendClose(connection, connection.makeID())
-      reconnect(.connection("a transaction that acknowledged cumulatively was not committed"))
+      reconnect(.connection("a transaction with its acknowledgements was not committed"))
     }
     queue.drop(index)
   }

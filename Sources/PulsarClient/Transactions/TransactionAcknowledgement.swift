@@ -63,13 +63,11 @@ final class TransactionAcknowledgement: @unchecked Sendable {
     if !consumer.acks.isEmpty { consumer.sendAcknowledgements() }
   }
 
-  /// By itself, a broker redelivers only what an aborted transaction has acknowledged individually.
+  /// In a shared subscription, the broker redelivers by itself what it has confirmed.
   private static func redeliver(
     _ group: [TransactionAcknowledgement], to consumer: PartitionConsumer
   ) {
-    if !consumer.configuration.subscriptionType.redeliversSingleEntries, group.contains(where: \.isCumulative) {
-      return consumer.resubscribe()
-    }
+    guard consumer.configuration.subscriptionType.redeliversSingleEntries else { return consumer.resubscribe() }
     let ids: [MessageID] = group.filter { !$0.isConfirmed }.flatMap(\.ids)
     guard !ids.isEmpty else { return }
     consumer.redeliver(Set(ids.flatMap(consumer.acks.entries)).sorted())
