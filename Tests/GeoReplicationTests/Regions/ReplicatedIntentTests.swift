@@ -1,0 +1,110 @@
+import Access
+import Bytes
+import EventLoops
+import PulsarWire
+import TestSupport
+import Testing
+import TopicLog
+import Transactions
+
+@testable import Subscriptions
+@testable import Topics
+
+private func transaction(_ number: UInt64) -> TransactionID { TransactionID(coordinator: 0, number: number) }
+
+extension SubscriptionCopy {
+  /// An intent as this region writes it. The message itself stands in for the intent's entry.
+  fileprivate func intent(for text: String) async throws -> StoredIntent {
+    let (position, subscription) = (try await position(text), try await subscription)
+    let body = try await topic.inTask { _ in
+      let claim = try AcknowledgementClaim(
+        [Acknowledgement(position)], isCumulative: false, cursor: subscription.cursor)
+      return IntentBody(
+        claim, resetToken: subscription.resetToken, progress: try await subscription.replica?.progress(for: claim))
+    }
+    return StoredIntent(
+      intent: TransactionRecord.Intent(subscription: Name("s"), horizon: position, body: body.encoded),
+      position: position, origin: nil, originPosition: position, epoch: 0, isAtomic: true)
+  }
+
+  fileprivate func copy(_ intent: StoredIntent, from other: SubscriptionCopy, at text: String) async throws
+    -> StoredIntent
+  {
+    var copy = intent
+    (copy.position, copy.origin) = (
+      try await position(text), OriginKey(region: other.region.name, incarnation: other.region.incarnation)
+    )
+    return copy
+  }
+
+  fileprivate func store(_ intent: StoredIntent, _ number: UInt64) async throws {
+    try await topic.onLoop { $0.transactionAcknowledgements.stored(intent, of: transaction(number)) }
+  }
+
+  /// After a commit, returns when the cursor is saved.
+  fileprivate func end(_ intent: StoredIntent, _ number: UInt64, _ outcome: TransactionOutcome) async throws {
+    let isSaved = NIOLockedValueBox(outcome != .committed)
+    try await topic.onLoop {
+      $0.transactionAcknowledgements.ended(transaction(number), outcome, intents: [intent]) {
+        isSaved.withLockedValue { $0 = true }
+      }
+    }
+    await eventually { isSaved.withLockedValue { $0 } }
+  }
+
+  fileprivate func isHeld() async throws -> Bool {
+    try await topic.onLoop { $0.subscriptions["s"]?.transactions?.holdsDispatch == true }
+  }
+}
+
+@Suite(.oneCore, .serialized) struct ReplicatedIntentTests {
+  @Test(.virtualTime) func aReportIsConfirmedWithoutWhatUndecidedIntentsName() async throws {
+    try await GeoPair.with { pair in
+      let (us, eu) = (try SubscriptionCopy(pair.us), try SubscriptionCopy(pair.eu))
+      try await us.subscribe()
+      try await us.producer.send(4)
+      await eu.wait(entries: 4)
+      var copies: [StoredIntent] = []
+      for (number, outcome) in [TransactionOutcome.committed, .aborted, .committed].enumerated() {
+        let intent = try await us.intent(for: "us-\(number)")
+        copies.append(try await eu.copy(intent, from: us, at: "us-\(number)"))
+        try await eu.store(copies[number], UInt64(number + 1))
+        try await us.store(intent, UInt64(number + 1))
+        try await us.end(intent, UInt64(number + 1), outcome)
+      }
+      try await us.acknowledge(["us-1", "us-3"])
+      try await us.flush()
+      #expect(try await us.backlog() == [])
+      #expect(try await eu.backlog() == ["us-0", "us-1", "us-2"])
+      try await eu.end(copies[0], 1, .committed)
+      #expect(try await eu.backlog() == ["us-1", "us-2"])
+      try await eu.end(copies[1], 2, .aborted)
+      await eventually { try await eu.backlog() == ["us-2"] }
+      #expect(try await eu.isHeld())
+      try await eu.end(copies[2], 3, .void)
+      await eventually { try await !eu.isHeld() }
+    }
+  }
+
+  @Test(.virtualTime) func aCommittedIntentCreatesTheCopyAndAcknowledgesAMessageBeforeItArrives() async throws {
+    try await GeoPair.with { pair in
+      let (us, eu) = (try SubscriptionCopy(pair.us), try SubscriptionCopy(pair.eu))
+      try await us.subscribe()
+      try await us.producer.send(2)
+      await eu.wait(entries: 2)
+      var intent = try await eu.copy(us.intent(for: "us-1"), from: us, at: "us-1")
+      var body = try IntentBody(decoding: intent.intent.body)
+      let (origin, last) = (try #require(intent.origin), intent.originPosition)
+      body.progress?.acknowledged.insert(origin, after: last, through: last.advanced(by: 1))
+      (intent.intent.subscription, intent.intent.body) = (Name("other"), body.encoded)
+      try await eu.end(intent, 1, .committed)
+      let copy = try await eu.topic.existingSubscription("other")
+      try await us.producer.send(1)
+      await eu.wait(entries: 3)
+      let positions = try await eu.entries().map(\.position)
+      await eventually {
+        try await eu.topic.onLoop { _ in positions.map(copy.cursor.isAcknowledged) } == [false, true, true]
+      }
+    }
+  }
+}
