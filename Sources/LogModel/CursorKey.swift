@@ -19,6 +19,9 @@ package enum CursorKey: String, CaseIterable, Sendable {
   case resetToken = "meridian.intents.token"
   /// Present once the subscription has taken part in an atomic transaction.
   case hasIntents = "meridian.intents.atomic"
+  /// The last atomic intent of this region that was applied to the cursor.
+  case lastIntentLedger = "meridian.intents.last.ledger"
+  case lastIntentEntry = "meridian.intents.last.entry"
 
   // MARK: The compaction cursor
 

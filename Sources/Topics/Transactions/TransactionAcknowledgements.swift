@@ -28,7 +28,7 @@ package struct TransactionAcknowledgements: Sendable {
     fileprivate let saver: IntentSaver = IntentSaver()
     fileprivate lazy var receiver: IntentReceiver = IntentReceiver(saver: saver)
     fileprivate var barriers: BarrierCheck = BarrierCheck()
-    /// See ``ReportBarrier``. It starts at the end of the log, because the intents of earlier loads are not known.
+    /// The other regions' part of a ``ReportBarrier``. It starts at the watermarks, which cover the intents of earlier loads.
     fileprivate var applied: OriginVector
     /// What was told about subscriptions whose cursors are open, but which the topic does not have yet.
     fileprivate var deferred: [Name: [(Topic) -> Void]] = [:]
@@ -43,7 +43,7 @@ package struct TransactionAcknowledgements: Sendable {
 
   private var state: State {
     if let state: State = topic.acknowledgementState { return state }
-    let state: State = State(applied: watermarks.merging([local: topic.log.lastConfirmed], uniquingKeysWith: max))
+    let state: State = State(applied: watermarks)
     topic.acknowledgementState = state
     return state
   }
@@ -117,14 +117,18 @@ package struct TransactionAcknowledgements: Sendable {
     guard outcome == .committed || intent.origin != nil else { return }
     if outcome == .void { missedIntents(at: intent.position, epoch: intent.epoch) }
     guard let body: IntentBody = body(of: intent, id) else { return }
-    let (name, origin): (Name, OriginKey) = (intent.intent.subscription, intent.origin ?? local)
-    if outcome == .committed, intent.isAtomic {
-      state.applied[origin] = max(state.applied[origin] ?? .earliest, intent.originPosition)
-    }
+    let name: Name = intent.intent.subscription
     if intent.origin == nil, let subscription: Subscription = durable(name) {
-      if intent.isAtomic { subscription.requireBarrier() }
+      if intent.isAtomic {
+        subscription.requireBarrier()
+        subscription.cursor.editProperties {
+          let last: Position = $0[.lastIntentLedger, .lastIntentEntry] ?? .earliest
+          $0[.lastIntentLedger, .lastIntentEntry] = max(last, intent.position)
+        }
+      }
       subscription.requireTransactions().commit(body)
-    } else if intent.origin != nil, let progress: SubscriptionReport.Progress = body.progress {
+    } else if let origin: OriginKey = intent.origin, let progress: SubscriptionReport.Progress = body.progress {
+      if outcome == .committed { state.applied[origin] = max(state.applied[origin] ?? .earliest, intent.originPosition) }
       state.receiver.end(id, outcome, progress, from: origin.region, for: name, in: topic)
     }
   }
@@ -164,7 +168,9 @@ package struct TransactionAcknowledgements: Sendable {
   /// - Parameter replicated: the cursor of the replicator to the receiver.
   func barrier(of subscription: Subscription, replicated: Position) -> ReportBarrier? {
     guard subscription.cursor.properties[.hasIntents] != nil else { return nil }
-    return ReportBarrier(intents: state.applied, local: local, replicated: replicated)
+    var intents: OriginVector = state.applied
+    intents[local] = subscription.cursor.properties[.lastIntentLedger, .lastIntentEntry]
+    return ReportBarrier(intents: intents, local: local, replicated: replicated)
   }
 
   func hear(_ barrier: ReportBarrier, from region: String) { state.barriers.hear(barrier, from: region) }
