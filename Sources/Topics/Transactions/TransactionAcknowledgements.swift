@@ -128,7 +128,9 @@ package struct TransactionAcknowledgements: Sendable {
       }
       subscription.requireTransactions().commit(body)
     } else if let origin: OriginKey = intent.origin, let progress: SubscriptionReport.Progress = body.progress {
-      if outcome == .committed { state.applied[origin] = max(state.applied[origin] ?? .earliest, intent.originPosition) }
+      if outcome == .committed {
+        state.applied[origin] = max(state.applied[origin] ?? .earliest, intent.originPosition)
+      }
       state.receiver.end(id, outcome, progress, from: origin.region, for: name, in: topic)
     }
   }
