@@ -52,12 +52,63 @@ extension SubscriptionCopy {
     await eventually { isSaved.withLockedValue { $0 } }
   }
 
+  fileprivate func perform(_ order: ParticipantOrder) async throws -> ParticipantReply {
+    let topic = try await topic
+    return await withCheckedContinuation { reply in
+      topic.eventLoop.execute { topic.transactions.perform(order) { reply.resume(returning: $0) } }
+    }
+  }
+
+  /// Returns why the transaction may not acknowledge the messages, each of which it sends by itself.
+  fileprivate func acknowledge(_ positions: [Position], in number: UInt64) async throws -> [TransactionError.Kind?] {
+    let (topic, subscription, consumer) = (try await topic, try await subscription, try await connect())
+    let errors = NIOLockedValueBox<[(any Error)?]>([])
+    try await topic.onLoop { topic in
+      for position in positions {
+        topic.transactionAcknowledgements.acknowledge(
+          [Acknowledgement(position)], isCumulative: false, by: consumer, of: subscription, in: transaction(number),
+          role: ""
+        ) { error in errors.withLockedValue { $0.append(error) } }
+      }
+    }
+    await eventually { errors.withLockedValue { $0.count } == positions.count }
+    try await topic.onLoop { _ in consumer.close() }
+    return try errors.withLockedValue { $0 }.map { error in try error.map { try #require($0 as? TransactionError).kind }
+    }
+  }
+
   fileprivate func isHeld() async throws -> Bool {
     try await topic.onLoop { $0.subscriptions["s"]?.transactions?.holdsDispatch == true }
   }
 }
 
 @Suite(.oneCore, .serialized) struct ReplicatedIntentTests {
+  @Test(.virtualTime) func acknowledgementsShareAnIntentAndStayPendingAcrossARestart() async throws {
+    try await GeoPair.with { pair in
+      let us = try SubscriptionCopy(pair.us)
+      try await us.subscribe()
+      try await us.producer.send(2)
+      await us.wait(entries: 2)
+      let (positions, nowMs) = (try await us.entries().map(\.position), WallClock.nowMs())
+      for number: UInt64 in [1, 2] {
+        let order = ParticipantOrder.enrol(
+          transaction(number), role: "", openedAtMs: nowMs, deadlineMs: nowMs + 36_000_000, epoch: 0, isAtomic: false)
+        #expect(try await us.perform(order) == .enrolled(destinations: ["eu"]))
+      }
+      #expect(try await us.acknowledge(positions, in: 1) == [nil, nil])
+      #expect(try await us.topic.onLoop { $0.log.totalEntries } == 5)
+      try await pair.us.stop()
+      try await pair.us.start()
+      #expect(try await us.acknowledge(positions, in: 2) == [.conflict, .conflict])
+      let commit = ParticipantOrder.mark(transaction(1), .committed, epoch: 0, isImmediate: true, participants: [:])
+      #expect(try await us.perform(commit) == .applied)
+      let subscription = try await us.subscription
+      #expect(try await us.topic.onLoop { _ in positions.allSatisfy(subscription.cursor.isAcknowledged) })
+      await eventually { try await us.topic.onLoop { $0.transactionDesk?.buffer.unsaved.isEmpty == true } }
+      await eventually { try await SubscriptionCopy(pair.eu).backlog() == [] }
+    }
+  }
+
   @Test(.virtualTime) func aReportIsConfirmedWithoutWhatUndecidedIntentsName() async throws {
     try await GeoPair.with { pair in
       let (us, eu) = (try SubscriptionCopy(pair.us), try SubscriptionCopy(pair.eu))
