@@ -1,3 +1,4 @@
+import Access
 import Catalog
 import EventLoops
 import LinkWire
@@ -21,8 +22,13 @@ extension Replicator: TransactionCarrier {
     let plan: ReplicationPlan = topic.policies.plan
     let path: [String] =
       plan.relay?.path(from: link.region, to: link.remote, through: plan.remoteClusters.contains) ?? []
+    return max(own, history(of: path))
+  }
+
+  private func history(of regions: [String]) -> Position {
+    guard !regions.isEmpty else { return .earliest }
     let replicators: [String: any TopicReplicator] = topic.runningReplicators
-    return path.compactMap { (replicators[$0] as? Replicator)?.transactions?.sent.historyThrough }.reduce(own, max)
+    return regions.compactMap { (replicators[$0] as? Replicator)?.transactions?.sent.historyThrough }.max() ?? .earliest
   }
 
   /// A region that is not known yet is owed everything.
@@ -102,14 +108,13 @@ extension Replicator: TransactionCarrier {
   var vouchedRange: VouchedRange {
     var range: VouchedRange = VouchedRange()
     guard topic.transactions.isUsed else { return range }
-    range.after = state.remote.gaps.records.reduce(transactions?.sent.historyThrough ?? .earliest) {
-      max($0, $1.through)
-    }
-    if relay != nil {
-      // Any region may have been the relay.
-      for case let other as Replicator in topic.runningReplicators.values {
-        range.after = max(range.after, other.transactions?.sent.historyThrough ?? .earliest)
-      }
+    let carriers: [String] =
+      relay?.table.path(of: OriginKey(region: link.region, incarnation: link.incarnation), to: link.remote) ?? []
+    range.after = max(transactionHistory, history(of: carriers))
+    range.gaps = state.remote.gaps.records
+    // Gaps whose records were dropped may be anywhere before the oldest record.
+    if state.remote.gaps.count > range.gaps.count {
+      range.after = max(range.after, range.gaps.first?.from ?? .earliest)
     }
     range.through = min(confirmations.vouchedThrough, state.lastStored ?? .earliest)
     (range.epoch, range.isUnsupported) = (confirmations.vouch.epoch ?? 0, peerHasTransactions == false)

@@ -43,6 +43,7 @@ struct RegionCopies: Sendable {
 
     func canVouch(for position: Position, in epoch: Int) -> Bool {
       position > vouched.after && vouched.epoch <= epoch && (position <= vouched.through || !vouched.isUnsupported)
+        && !vouched.gaps.contains { $0.contains(position) }
     }
   }
 

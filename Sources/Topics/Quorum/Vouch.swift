@@ -1,4 +1,5 @@
 import Catalog
+import Statistics
 import TopicLog
 
 /// A region's word that the entries which it confirms can still become part of a committed transaction.
@@ -22,10 +23,12 @@ package struct Vouch: RawRepresentable, Hashable, Sendable {
 }
 
 /// The transactional entries of a topic that one remote region vouches for.
-package struct VouchedRange: Equatable, Sendable {
+package struct VouchedRange: Sendable {
   /// Up to here, the region may have been sent only the messages of committed transactions.
   package var after: Position = .earliest
   package var through: Position = .earliest
+  /// Unlike a receipt, a record may be asked about long after it was stored, so even old gaps matter.
+  package var gaps: [ReplicationGap] = []
   /// The region's failover epoch when it last vouched.
   package var epoch: Int = 0
   /// Whether it is known not to support transactions.

@@ -38,14 +38,16 @@ private struct Lane {
   @discardableResult
   mutating func read(
     _ entry: Int64, after previous: Int64?, for regions: [String]? = nil, missing: [MissingEntries]? = nil,
-    epoch: Int64 = 5
+    epoch: Int64 = 5, treatment: TransactionRule.Treatment? = nil
   ) -> RelayLaneState.Verdict {
     let before = at(previous ?? -1)
     var stamp = OriginStamp(
       region: "us", incarnation: 1, ledgerID: 7, entryID: entry, previousLedgerID: before.ledgerID,
       previousEntryID: before.entryID, storedAtMs: 1000 + entry)
     (stamp.hasChain, stamp.missing, stamp.grantEpoch) = (previous != nil, missing, epoch)
-    let verdict = state.judge(stamp, replicateTo: regions, at: at(entry))
+    let part = TransactionRule.Entry(
+      id: .init(coordinator: 0, number: 1), position: at(entry), isAtomic: true, isRecord: false)
+    let verdict = state.judge(stamp, replicateTo: regions, at: at(entry), transaction: treatment.map { (part, $0) })
     if case .send = verdict {
       state.sent(mark(entry), at: at(entry), bytes: 10, messages: 1, deliveredBytes: 0, now: .distantPast)
     }
@@ -67,6 +69,25 @@ private struct Lane {
 }
 
 @Suite(.oneCore) struct RelayLaneStateTests {
+  @Test func aLaneLeavesOutAbortedEntriesAndWaitsAtUndecidedOnes() {
+    var lane = Lane()
+    lane.read(0, after: -1)
+    lane.open()
+    #expect(lane.read(1, after: 0, treatment: .skip) == .passed)
+    #expect(lane.read(2, after: 1, treatment: .wait) == .halted)
+    #expect(lane.state.lastRead == at(1) && lane.state.offer.kind == .busy)
+    lane.state.endWait()
+    #expect(lane.state.halt == nil)
+    #expect(lane.read(2, after: 1, treatment: .sendPlain) == .send(previous: at(0), missing: [note("#", 1)]))
+  }
+
+  @Test func aRelayThatGotOnlyHistoryServesARegionWhoseLastEntryIsAMarker() {
+    var lane = Lane(at: 2)
+    lane.read(1, after: -1)
+    lane.open()
+    #expect(lane.read(3, after: 1, missing: [note("#", 2)]) == .send(previous: at(2), missing: nil))
+  }
+
   @Test func aViewIsNoBarrierForADestinationThatStartedEmpty() throws {
     var lane = Lane(at: -1)
     lane.state.noteView(through: at(9))

@@ -13,9 +13,13 @@ final class TestProducer: Sendable {
   let name: String
   /// How often it claims to have reconnected.
   private let epoch: UInt64
+  /// What all its messages are sent in.
+  private let transaction: TransactionID?
   private let progress = NIOLockedValueBox((next: UInt64(0), acknowledged: UInt64(0)))
 
-  init(_ name: String, to topic: TopicName, in region: GeoRegion, epoch: UInt64 = 0) {
+  init(_ name: String, to topic: TopicName, in region: GeoRegion, epoch: UInt64 = 0, transaction: TransactionID? = nil)
+  {
+    self.transaction = transaction
     self.epoch = epoch
     self.name = name
     self.topic = topic
@@ -83,7 +87,9 @@ final class TestProducer: Sendable {
             entry.writeImmutableBuffer(payload)
             var frame = ByteBuffer()
             PulsarFrameEncoder.encode(
-              SendCommand(producerID: 1, sequenceID: sequence), payloadLength: entry.readableBytes, into: &frame)
+              SendCommand(
+                producerID: 1, sequenceID: sequence, txnLeastBits: self.transaction?.number ?? 0,
+                txnMostBits: self.transaction?.coordinator ?? 0), payloadLength: entry.readableBytes, into: &frame)
             frame.writeImmutableBuffer(entry)
             connection.write(frame)
           }
