@@ -105,6 +105,7 @@ extension SubscriptionCopy {
       let subscription = try await us.subscription
       #expect(try await us.topic.onLoop { _ in positions.allSatisfy(subscription.cursor.isAcknowledged) })
       await eventually { try await us.topic.onLoop { $0.transactionDesk?.buffer.unsaved.isEmpty == true } }
+      try await SubscriptionCopy(pair.eu).wait(entries: 2)
       await eventually { try await SubscriptionCopy(pair.eu).backlog() == [] }
     }
   }
