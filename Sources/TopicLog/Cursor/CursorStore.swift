@@ -165,12 +165,17 @@ final class CursorStore: @unchecked Sendable {
   }
 
   private static func fits(_ snapshot: CursorSnapshot) -> Bool {
+    guard !snapshot.hasLargeAttachment else { return false }
     let bytes = snapshot.bitmaps.reduce(0) { $0 + $1.chunks.count }
     return snapshot.packedPartial.reduce(bytes) { $0 + $1.entries.count } <= maximumMetadataBytes
   }
 
   /// Saves the state in the metadata store alone. Where it is too large, what is written one by one remains.
   private func putWhatFits(_ snapshot: CursorSnapshot) async throws -> Bool {
+    guard !snapshot.hasLargeAttachment else {
+      throw TopicLogError.cursor(
+        topic: log.name, cursor: cursor, reason: "its state is too large for the metadata store")
+    }
     let isWhole = Self.fits(snapshot)
     try await putRecord(isWhole ? snapshot : snapshot.short, ledger: nil)
     return isWhole
@@ -258,11 +263,16 @@ extension CursorRecord {
 }
 
 extension CursorSnapshot {
+  /// Whether only a cursor ledger can hold it.
+  fileprivate var hasLargeAttachment: Bool { attachment.count > MetadataKey.maximumValueLength - (96 << 10) }
+
   /// Without what is written of all entries at once.
   fileprivate var short: CursorSnapshot {
     var short = self
     short.bitmaps = []
     short.packedPartial = []
+    // No reader accepts this, so a lost ledger is noticed.
+    if hasLargeAttachment { short.attachment = .init([0]) }
     return short
   }
 }

@@ -39,6 +39,7 @@ final class LedgerRoller: @unchecked Sendable {
   private var pending: Deque<PendingAppend> = []
   /// The appends that wait for the topic's record; nil unless it is being saved for them.
   private var held: [PendingAppend]?
+  private var needsSave: Bool = false
   private var writer: SegmentWriter?
   private var writerOpenedAt = NIODeadline.now()
   /// The ledger that is rolled over whatever its size and age.
@@ -116,6 +117,7 @@ final class LedgerRoller: @unchecked Sendable {
 
   /// Later appends are written only after the topic's record has been saved. If that fails, the log ends.
   func holdUntilRecordIsSaved() {
+    needsSave = true
     guard held == nil else { return }
     held = []
     log.spawn { await self.saveRecordAndRelease() }
@@ -123,7 +125,8 @@ final class LedgerRoller: @unchecked Sendable {
 
   private func saveRecordAndRelease() async {
     do {
-      if log.endReason == nil { try await log.record.save() }
+      // A save that is under way may lack the latest reason to hold.
+      while log.endReason == nil, exchange(&needsSave, with: false) { try await log.record.save() }
     } catch {
       log.fail(error as? TopicLogError ?? .metadata(topic: log.name, reason: "\(error)"))
     }

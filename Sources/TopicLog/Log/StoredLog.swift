@@ -36,15 +36,25 @@ public struct StoredLog: Sendable {
   }
 
   /// Whether the log must be opened to know what is in it, or to finish what was begun: it was not closed.
-  public let needsOpening: Bool
+  public private(set) var needsOpening: Bool
+  /// Whether the log has had transactions.
+  package private(set) var hasTransactions: Bool
   /// The cursors by name.
   public let cursors: NameMap<Cursor>
   private let chain: LedgerChain
 
-  init(chain: LedgerChain, cursors: NameMap<Cursor>, needsOpening: Bool) {
+  init(chain: LedgerChain, cursors: NameMap<Cursor>, needsOpening: Bool, hasTransactions: Bool = false) {
     self.chain = chain
     self.cursors = cursors
     self.needsOpening = needsOpening
+    self.hasTransactions = hasTransactions
+  }
+
+  /// The same for a topic that has begun something which only its attachments show.
+  package var needingOpening: StoredLog {
+    var log: StoredLog = self
+    log.needsOpening = true
+    return log
   }
 
   package var trimmedThrough: Position { chain.trimmedThrough }
@@ -121,7 +131,7 @@ extension StoredLog {
       if cursor.hasCursorLedgerID { needsOpening = true }
       cursors[name] = Cursor(CursorState(cursor.snapshot, in: chain), in: chain)
     }
-    self.init(chain: chain, cursors: cursors, needsOpening: needsOpening)
+    self.init(chain: chain, cursors: cursors, needsOpening: needsOpening, hasTransactions: record.hasTransactions)
   }
 }
 
@@ -135,7 +145,7 @@ extension TopicLog {
     for segment in chain.segments where segment.closedAtMs == 0 { chain.markClosed(segment.ledgerID, atMs: nowMs) }
     var cursors: NameMap<StoredLog.Cursor> = [:]
     for (name, cursor) in self.cursors where cursor.isDurable { cursors[name] = cursor.stored }
-    return StoredLog(chain: chain, cursors: cursors, needsOpening: false)
+    return StoredLog(chain: chain, cursors: cursors, needsOpening: false, hasTransactions: record.hasTransactions)
   }
 
   /// Reads one entry of a log that nobody has open; nil if it does not exist.

@@ -13,6 +13,7 @@ final class TopicRecordStore: @unchecked Sendable {
   private var createdAtMs: Int64 = 0
   private var isDeleting: Bool = false
   var needsLease: Bool = false
+  var hasTransactions: Bool = false
   /// Nil while a write that changes it has an unknown outcome.
   private(set) var savedNeedsLease: Bool? = false
   private(set) var properties: [String: String] = [:]
@@ -173,6 +174,7 @@ final class TopicRecordStore: @unchecked Sendable {
       sideLedgers = record.sideLedgers
       views = ViewReplication(record)
       (needsLease, savedNeedsLease) = (record.needsLease, record.needsLease)
+      hasTransactions = record.hasTransactions
       if record.hasTerminatedAt {
         terminatedAt = record.terminatedAt.position
         log.roller.refuse(.terminated(topic: log.name))
@@ -228,6 +230,7 @@ final class TopicRecordStore: @unchecked Sendable {
     views.write(to: &record)
     record.deleting = isDeleting
     record.needsLease = needsLease
+    record.hasTransactions = hasTransactions
     if let terminatedAt { record.terminatedAt = PositionRecord(terminatedAt) }
     if log.chain.trimmedThrough > .earliest { record.trimmedThrough = PositionRecord(log.chain.trimmedThrough) }
     return record

@@ -13,6 +13,16 @@ extension TopicRecord {
     case compactedBatches = "compacted-batches"
     case viewTransfer = "view-transfer"
     case autoFailover = "auto-failover"
+    case transactions
+  }
+
+  /// Whether the log has had transactions. The list of features is all that says so.
+  var hasTransactions: Bool {
+    get { requiredFeatures.contains(Feature.transactions.rawValue) }
+    set {
+      requiredFeatures.removeAll { $0 == Feature.transactions.rawValue }
+      if newValue { requiredFeatures.append(Feature.transactions.rawValue) }
+    }
   }
 
   /// Whether the topic is served only with a lease. The list of features is all that says so.
@@ -63,6 +73,7 @@ extension TopicRecord {
     if compactedBatchesBefore > 0 { record.requiredFeatures.append(Feature.compactedBatches.rawValue) }
     if sendsView { record.requiredFeatures.append(Feature.viewTransfer.rawValue) }
     record.needsLease = needsLease
+    record.hasTransactions = hasTransactions
     let bytes: [UInt8] = try record.serializedBytes()
     return record.requiredFeatures.isEmpty ? bytes : [0] + bytes
   }

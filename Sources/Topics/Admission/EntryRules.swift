@@ -25,7 +25,6 @@ struct EntryRules {
     case .checksum(let reason): return BrokerError(.checksum, reason)
     case .malformed(let reason): return BrokerError(.notAllowed, "The message cannot be stored: \(reason)")
     case .tooLarge(let size): return Self.tooLarge(size, limit: maxMessageSize)
-    case .transaction: return BrokerError.noTransactions
     case nil: break
     }
     let size = send.body.count

@@ -134,6 +134,9 @@ package final class NonPersistentTopic: @unchecked Sendable {
     if let refusal = EntryRules(sharedPolicies).refusal(of: send, in: run, isOfClient: producer.kind == .client) {
       return refusal
     }
+    if send.isTransactional {
+      return BrokerError(.notAllowed, "Transactions are not enabled on non-persistent topics: use a persistent topic")
+    }
     switch producer.kind {
     case .client:
       return relayRefusal(of: send, in: run) ?? schemaRefusal(of: send, in: run, from: producer)

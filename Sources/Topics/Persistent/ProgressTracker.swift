@@ -53,7 +53,14 @@ struct ProgressTracker {
   // MARK: Snapshots
 
   /// The snapshot at ``position``.
-  func encode() -> [UInt8] { TopicProgress(counters: counters, judge: judge).encode() }
+  func encode(transactions: TransactionBuffer? = nil) -> [UInt8] {
+    var progress: TopicProgress = TopicProgress(counters: counters, judge: judge)
+    progress.transactions = transactions
+    return progress.encode()
+  }
+
+  /// The next snapshot is due as if an entry had been confirmed.
+  mutating func markChanged() { entriesSinceSnapshot += 1 }
 
   func isSnapshotDue(entries: Int, intervalMs: Int64, nowMs: Int64) -> Bool {
     guard !isSavingSnapshot, entriesSinceSnapshot > 0 else { return false }

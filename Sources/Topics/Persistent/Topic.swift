@@ -93,6 +93,8 @@ public final class Topic: @unchecked Sendable {
   var backlogState: BacklogMonitor.State = BacklogMonitor.State()
   var maintenanceState: TopicMaintenance.State = TopicMaintenance.State()
   var usageState: TopicUsage.State
+  /// Nil until a transaction concerns the topic.
+  var transactionDesk: TransactionDesk?
 
   init(
     name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
@@ -143,6 +145,7 @@ public final class Topic: @unchecked Sendable {
       onUnusable?(self, BrokerError(.notReady, "\(error)"))
     }
     enforcePolicies()
+    transactionDesk?.start(self)
     usage.start()
     maintenance.start()
   }
@@ -221,6 +224,7 @@ public final class Topic: @unchecked Sendable {
       if fence == nil { fence = TopicFence() }
       fence?.apply(home, to: self)
     }
+    transactions.policiesApplied()
     applyRefillHold()
     replicators.applyRelayPolicies(of: self)
     inbound.closeUnacceptedRelays()
@@ -283,6 +287,7 @@ public final class Topic: @unchecked Sendable {
   package func beginClosing(_ reason: ConsumerCloseReason) -> Bool {
     guard lifecycle.close() else { return false }
     maintenance.stop()
+    transactionDesk?.stop()
     if let listener { log.removeAppendListener(listener) }
     listener = nil
     onInactive = nil
@@ -306,6 +311,7 @@ public final class Topic: @unchecked Sendable {
   package func terminate() async throws -> Position {
     try await onLoop { topic in
       try topic.requireOpen()
+      try topic.transactions.requireTerminable()
       topic.lifecycle.isReserved = true
       topic.producers.disconnectAll()
     }

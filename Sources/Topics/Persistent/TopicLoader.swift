@@ -147,6 +147,10 @@ package struct TopicLoader: Sendable {
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
         policies: lastPolicies.box(policies), topicEpoch: epoch, services: services, createdAtMs: WallClock.nowMs())
+      if let buffer: TransactionBuffer = progress.transactions {
+        topic.transactionDesk = TransactionDesk(buffer, effects: progress.missedIntents)
+        log.visibility = topic.transactionDesk
+      }
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
       // Nobody reads through it: the tail cache need not wait.
       cursor.isActive = false

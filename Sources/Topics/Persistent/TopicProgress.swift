@@ -30,6 +30,13 @@ struct TopicProgress: Sendable {
   /// The highest failover epoch in the log. It is saved in the cursor's properties, not in the snapshot.
   var logEpoch: Int64 = 0
 
+  /// Nil unless the log has had transactions.
+  var transactions: TransactionBuffer?
+  /// The intents that a replay has found not to apply.
+  private(set) var missedIntents: [TransactionBuffer.Effect] = []
+
+  /// Whether transactions keep the topic loaded, the size of their buffer, the buffer, and a snapshot of ``format``.
+  private static let transactionsFormat: UInt8 = 3
   private static let format: UInt8 = 2
   /// Without the times of watermarks.
   private static let formerFormat: UInt8 = 1
@@ -47,6 +54,12 @@ struct TopicProgress: Sendable {
   /// what is persisted is written.
   func encode() -> [UInt8] {
     var buffer = ByteBuffer()
+    if let transactions {
+      let bytes: [UInt8] = transactions.encode()
+      buffer.writeBytes([Self.transactionsFormat, transactions.hasWork ? 1 : 0])
+      buffer.writeInteger(UInt32(bytes.count))
+      buffer.writeBytes(bytes)
+    }
     buffer.writeInteger(Self.format)
     buffer.writeInteger(counters.nextIndex)
     buffer.writeInteger(counters.localMessages)
@@ -58,9 +71,18 @@ struct TopicProgress: Sendable {
     return Array(buffer.readableBytesView)
   }
 
+  /// Whether a snapshot has an undecided transaction, or committed acknowledgements that are not saved.
+  static func hasTransactionWork(inSnapshot bytes: [UInt8]) -> Bool { bytes.starts(with: [transactionsFormat, 1]) }
+
   /// Reads a snapshot; nil if it is damaged or of a format that this version does not know.
   init?(maximumProducers: Int, snapshot: [UInt8]) {
     var buffer = ByteBuffer(bytes: snapshot)
+    if snapshot.first == Self.transactionsFormat {
+      guard buffer.readBytes(length: 2) != nil, let size = buffer.readInteger(as: UInt32.self),
+        let saved = buffer.readBytes(length: Int(size)).flatMap(TransactionBuffer.init(decoding:))
+      else { return nil }
+      transactions = saved
+    }
     guard let format = buffer.readInteger(as: UInt8.self), format == Self.format || format == Self.formerFormat,
       let index = buffer.readInteger(as: UInt64.self), let messages = buffer.readInteger(as: UInt64.self),
       let bytes = buffer.readInteger(as: UInt64.self),
@@ -78,17 +100,24 @@ extension TopicProgress {
   /// Learns from an entry of the log, in the log's order.
   mutating func replay(_ entry: LogEntry, deduplicates: Bool) {
     guard let header = try? EntryHeader.parse(entry.payload) else { return }
+    var deduplicates: Bool = deduplicates
+    let id: TransactionID? = header.brokerEntryMetadata?.transaction
     if let broker = header.brokerEntryMetadata {
       logEpoch = max(logEpoch, Int64(broker.logEpoch))
       if let index = broker.index { counters.nextIndex = UInt64(bitPattern: index) &+ 1 }
       if let messages = broker.localMessages { counters.localMessages = UInt64(bitPattern: messages) }
       if let bytes = broker.localBytes { counters.localBytes = UInt64(bitPattern: bytes) }
+      if let id, !replay(header, broker, of: id, at: entry.position) { deduplicates = false }
       if let origin = broker.origin {
         judge.origins.replay(origin)
         if deduplicates, origin.incarnation != 0, let metadata = try? MessageMetadataView(header.metadata) {
           let name: String = metadata.producerName
           let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
-          if origin.region == judge.mirror.source { judge.deduplication.follow(name, sequence) }
+          if origin.region == judge.mirror.source {
+            let kept: ProducerDeduplication.Mark? = markToKeep(after: sequence, of: name, in: id)
+            judge.deduplication.follow(name, sequence)
+            if let kept { judge.deduplication.raise(name, to: kept) }
+          }
           judge.mirror.replicated.record(
             name, .after(sequence), region: origin.region, incarnation: origin.incarnation,
             storedAtMs: origin.storedAtMs)
@@ -98,7 +127,40 @@ extension TopicProgress {
     }
     guard deduplicates, let metadata = try? MessageMetadataView(header.metadata) else { return }
     let name: String = metadata.producerName
+    let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
     judge.mirror.replicated.recordLocal(name, storedAtMs: header.brokerEntryMetadata?.brokerTimestampMs ?? 0)
-    judge.deduplication.replay(name, ProducerDeduplication.Sequence(metadata.facts, highest: nil))
+    let kept: ProducerDeduplication.Mark? = markToKeep(after: sequence, of: name, in: id)
+    judge.deduplication.replay(name, sequence)
+    if let kept { judge.deduplication.raise(name, to: kept) }
+  }
+
+  /// Returns whether the entry's sequence IDs count.
+  private mutating func replay(
+    _ header: EntryHeader, _ broker: BrokerEntryMetadataView, of id: TransactionID, at position: Position
+  ) -> Bool {
+    if transactions == nil { transactions = TransactionBuffer() }
+    // Without such a record its transaction stays undecided, and the coordinator is asked.
+    guard let content = TransactionEntry.Content(header) else { return false }
+    let entry: TransactionEntry = TransactionEntry(content, of: id, broker)
+    var effects: [TransactionBuffer.Effect] = []
+    transactions?.store(entry, at: position, effects: &effects)
+    for effect in effects {
+      switch effect {
+      case .missedIntent: missedIntents.append(effect)
+      case .ended(_, .void, let part):
+        missedIntents += part.intents.filter { $0.origin != nil }.map {
+          .missedIntent(at: $0.position, epoch: $0.epoch)
+        }
+      case .changed, .intent, .ended: break
+      }
+    }
+    return !entry.isRecord && !entry.isVoid
+  }
+
+  /// The producer's present mark, if the message fills a hole below it.
+  private mutating func markToKeep(
+    after sequence: ProducerDeduplication.Sequence, of name: String, in id: TransactionID?
+  ) -> ProducerDeduplication.Mark? {
+    transactions?.store(sequence, of: name, in: id) == true ? judge.deduplication.mark(of: name) : nil
   }
 }

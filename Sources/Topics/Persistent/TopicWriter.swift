@@ -6,6 +6,7 @@ import PulsarWire
 import Statistics
 import Telemetry
 import TopicLog
+import Transactions
 
 /// The part of a topic that appends to its log. It alone changes the counters, sequence IDs and watermarks that follow
 /// from the log, and saves their snapshots. Synchronous members are used on the topic's loop.
@@ -33,6 +34,11 @@ struct TopicWriter: Sendable {
   var pushedCounters: TopicCounters { topic.writerState.progress.pushedCounters }
   /// The highest failover epoch of the entries that were handed to the log.
   var logEpoch: Int { Int(topic.writerState.progress.logEpoch) }
+  /// The failover epoch of an entry that is published now.
+  var localEpoch: Int {
+    let epoch: Int = topic.fence?.home.epoch ?? 0
+    return topic.sharedPolicies.value.plan.remoteClusters.isEmpty ? max(epoch, logEpoch) : epoch
+  }
   var origins: OriginWatermarks { topic.writerState.progress.judge.origins }
 
   func lastSequenceID(of producer: String) -> Int64 {
@@ -57,14 +63,9 @@ struct TopicWriter: Sendable {
     let deduplicates = topic.policies.isDeduplicationEnabled && producer.spec.isDeduplicated
     var (mark, marks) = (PublishJudge.Mark(), [PublishJudge.Mark]())
     var header = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    var transactional: TransactionalSends.Entries = [:]
     if isOfClient {
-      if let fence = topic.fence { header.localEpoch = UInt32(clamping: fence.home.epoch) }
-      let reached: UInt32 = enter(header.localEpoch)
-      // The region has not heard of a forced failover yet. One that only receives never will, and its messages are not late.
-      if reached != 0 {
-        let onlyReceives: Bool = topic.sharedPolicies.value.plan.remoteClusters.isEmpty
-        if onlyReceives { header.localEpoch = reached } else { header.overtakenBy = reached }
-      }
+      stampLocalEpoch(&header)
     } else {
       // Apache Pulsar's entries count as new. The search for a later epoch relies on epochs that never fall in the log.
       header.localEpoch = topic.writerState.progress.logEpoch
@@ -82,9 +83,13 @@ struct TopicWriter: Sendable {
         continue
       }
       var pending = PendingPublish(send)
-      switch topic.writerState.progress.judge.decide(
+      if send.isTransactional, !admit(at: index, of: run, from: producer, nowMs: nowMs, into: &transactional) {
+        continue
+      }
+      var verdict: PublishJudge.Verdict = topic.writerState.progress.judge.decide(
         send, of: run, from: kind, named: name, deduplicates: deduplicates, &pending, &mark)
-      {
+      if deduplicates, isOfClient, case .answer = verdict { reconsider(&verdict, on: send, of: run, name, &mark) }
+      switch verdict {
       case .store:
         if deduplicates || !isOfClient {
           header.origin = mark.origin
@@ -92,8 +97,12 @@ struct TopicWriter: Sendable {
           marks.append(mark)
         }
         stamp(&pending, &header, isLocal: isOfClient)
-        entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
         pending.indexInRun = Int32(truncatingIfNeeded: index)
+        if send.isTransactional {
+          add(send, at: pending.indexInRun, header, to: &entries, &transactional)
+        } else {
+          entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+        }
         accepted.append(pending)
         producer.appendStarted()
         topic.lifecycle.appendStarted()
@@ -106,7 +115,18 @@ struct TopicWriter: Sendable {
         producer.answer(pending.receiptOfDuplicate, bytes: pending.bytes)
       }
     }
-    if !accepted.isEmpty { append(entries, accepted, marks, of: producer, in: run, nowMs: nowMs) }
+    if !accepted.isEmpty { append(entries, accepted, marks, transactional, of: producer, in: run, nowMs: nowMs) }
+  }
+
+  @inline(__always)
+  private func stampLocalEpoch(_ header: inout BrokerEntryMetadataView) {
+    if let fence = topic.fence { header.localEpoch = UInt32(clamping: fence.home.epoch) }
+    let reached: UInt32 = enter(header.localEpoch)
+    // The region has not heard of a forced failover yet. One that only receives never will, and its messages are not late.
+    if reached != 0 {
+      let onlyReceives: Bool = topic.sharedPolicies.value.plan.remoteClusters.isEmpty
+      if onlyReceives { header.localEpoch = reached } else { header.overtakenBy = reached }
+    }
   }
 
   /// Takes the entries of another Meridian region's stream. Only the first new entry of a frame is judged against the
@@ -119,6 +139,7 @@ struct TopicWriter: Sendable {
     let deduplicates: Bool = topic.policies.isDeduplicationEnabled
     var mark: PublishJudge.Mark = PublishJudge.Mark()
     var header: BrokerEntryMetadataView = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    var transactional: TransactionalSends.Entries = [:]
     var index: Int = 0
     while index < run.count {
       let send: PublishRun.Send = run.sends[index]
@@ -133,8 +154,13 @@ struct TopicWriter: Sendable {
         refuse(producer, send, of: run, refusal)
         continue
       }
+      var hasSequence: Bool = deduplicates
+      if send.isTransactional {
+        guard admit(at: index - 1, of: run, from: producer, nowMs: nowMs, into: &transactional) else { continue }
+        if let entry = transactional[pending.indexInRun], entry.isRecord || entry.isVoid { hasSequence = false }
+      }
       switch topic.writerState.progress.judge.decide(
-        send, of: run, from: producer.kind, named: producer.name, deduplicates: deduplicates, &pending, &mark)
+        send, of: run, from: producer.kind, named: producer.name, deduplicates: hasSequence, &pending, &mark)
       {
       case .store:
         if logEpoch > 0, mark.origin?.publishEpoch == 0 {
@@ -143,9 +169,14 @@ struct TopicWriter: Sendable {
         header.origin = mark.origin
         header.overtakenBy = enter(mark.origin?.publishEpoch ?? 0)
         stamp(&pending, &header, isLocal: false)
-        entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+        var followers: Range<Int> = index..<index
+        if send.isTransactional {
+          add(send, at: pending.indexInRun, header, to: &entries, &transactional)
+        } else {
+          entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+          followers = run.followers(from: index, EntryRules(topic.sharedPolicies))
+        }
         accepted.append(pending)
-        let followers: Range<Int> = run.followers(from: index, EntryRules(topic.sharedPolicies))
         if !followers.isEmpty, let stamp = mark.origin {
           topic.writerState.progress.judge.push(followers: followers, of: run, from: origin, deduplicates: deduplicates)
           add(followers, of: run, RunHeaderTemplate(after: header, origin: stamp), to: &entries, &accepted)
@@ -158,7 +189,7 @@ struct TopicWriter: Sendable {
       case .repeated: preconditionFailure("only entries of Pulsar clusters get this verdict")
       }
     }
-    if !accepted.isEmpty { append(entries, accepted, [mark], of: producer, in: run, nowMs: nowMs) }
+    if !accepted.isEmpty { append(entries, accepted, [mark], transactional, of: producer, in: run, nowMs: nowMs) }
   }
 
   private func add(
@@ -189,6 +220,139 @@ struct TopicWriter: Sendable {
     }
   }
 
+  // MARK: Transactions
+
+  /// Refuses the SEND, or describes it in `transactional`.
+  @inline(never)
+  private func admit(
+    at index: Int, of run: PublishRun, from producer: TopicProducer, nowMs: Int64,
+    into transactional: inout TransactionalSends.Entries
+  ) -> Bool {
+    let (send, sends): (PublishRun.Send, TransactionalSends) = (run.sends[index], TransactionalSends(topic))
+    let result: Result<TransactionEntry, BrokerError>
+    if case .stream(let origin, _) = producer.kind {
+      var epoch: UInt32 = run.origin(of: send)?.publishEpoch ?? 0
+      if logEpoch > 0, epoch == 0 { epoch = assumedEpoch(of: origin, from: producer) }
+      result = sends.admit(replicated: send, of: run, epoch: Int(epoch), nowMs: nowMs)
+    } else {
+      result = sends.admit(send, of: run, from: producer, nowMs: nowMs)
+    }
+    switch result {
+    case .success(let entry):
+      transactional[Int32(truncatingIfNeeded: index)] = entry
+      return true
+    case .failure(let error):
+      refuse(producer, send, of: run, error)
+      return false
+    }
+  }
+
+  @inline(never)
+  private func add(
+    _ send: PublishRun.Send, at index: Int32, _ header: BrokerEntryMetadataView, to entries: inout EntryRun,
+    _ transactional: inout TransactionalSends.Entries
+  ) {
+    guard let entry: TransactionEntry = transactional[index] else { preconditionFailure("it was admitted") }
+    entries.append(body: send.body, checksum: send.checksum) {
+      transactional[index] = TransactionalSends(topic).push(entry, header, into: &$0)
+    }
+  }
+
+  /// A client's duplicate may repeat a message that was aborted, or that may still be.
+  @inline(never)
+  private func reconsider(
+    _ verdict: inout PublishJudge.Verdict, on send: PublishRun.Send, of run: PublishRun, _ name: String,
+    _ mark: inout PublishJudge.Mark
+  ) {
+    guard let desk: TransactionDesk = topic.transactionDesk else { return }
+    switch desk.buffer.holes.verdict(
+      on: send.sequence, of: name, in: run.transaction(of: send), mark: lastSequenceID(of: name))
+    {
+    case .duplicate: break
+    case .refused(let reason):
+      verdict = .refuse(
+        BrokerError(.notAllowed, "Message \(send.sequence.first) of producer \(name) is refused: \(reason)"))
+    case .fillsHole:
+      verdict = topic.writerState.progress.judge.refill(name, send.sequence, &desk.refills, &mark)
+    }
+  }
+
+  /// Appends records that ``TransactionDesk`` has been told of. Each counts as one local message.
+  /// - Parameter completion: gets the position of the first of these records; nil if they may not be stored.
+  func append(records: [TransactionEntry], nowMs: Int64, completion: @escaping (Range<Int>, Position?) -> Void) {
+    var (bodies, ranges): (ByteBuffer, [Range<Int>]) = (ByteBuffer(capacity: records.count * 96), [])
+    for entry in records {
+      guard case .record(let record) = entry.content else { preconditionFailure("messages come from producers") }
+      let start: Int = bodies.readableBytes
+      record.writeEntry(publishTimeMs: nowMs, into: &bodies)
+      ranges.append(start..<bodies.readableBytes)
+    }
+    var entries: EntryRun = EntryRun(bodies: bodies, entries: records.count, headBytes: records.count * 64)
+    var header: BrokerEntryMetadataView = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+    stampLocalEpoch(&header)
+    let counters: [TopicCounters] = zip(records, ranges).map { entry, body in
+      let counters: TopicCounters = topic.writerState.progress.push(messages: 1, bytes: body.count, isLocal: true)
+      Self.stamp(counters, &header)
+      (header.transaction, header.isAtomic) = (entry.id, entry.isAtomic)
+      entries.append(body: body) { header.encode(into: &$0) }
+      return counters
+    }
+    topic.lifecycle.appendStarted(count: records.count)
+    topic.log.append(entries) { indices, result in
+      completion(indices, finish(records[indices], counters[indices.upperBound - 1], result))
+    }
+  }
+
+  private func finish(
+    _ records: ArraySlice<TransactionEntry>, _ counters: TopicCounters, _ result: Result<Position, TopicLogError>
+  ) -> Position? {
+    let desk: TransactionDesk = topic.transactions.desk
+    var result: Result<Position, TopicLogError> = result
+    if case .success(let first) = result,
+      let (invariant, detail) = StoredRunCheck.violation(
+        first: first, after: position, messages: Int64(records.count), isLocal: true, before: self.counters,
+        after: counters)
+    {
+      topic.log.fence(violating: invariant, detail)
+      result = .failure(.invariantViolated(topic: topic.log.name, reason: detail))
+    }
+    topic.lifecycle.appendEnded(count: records.count)
+    switch result {
+    case .success(let first):
+      var last: Position = first
+      for (offset, record) in records.enumerated() {
+        last.entryID = first.entryID + Int64(offset)
+        desk.stored(record, at: last)
+      }
+      topic.writerState.progress.confirm(entries: records.count, through: last, counters: counters)
+      topic.maintenance.wake()
+      finishRecovery()
+      desk.settle(topic)
+      return first
+    case .failure(let error):
+      for record in records { desk.returned(record) }
+      recover(from: error)
+      return nil
+    }
+  }
+
+  /// Tells the buffer of confirmed entries. Returns the marks that they must not lower.
+  @inline(never)
+  private func fold(
+    _ part: ArraySlice<PendingPublish>, _ transactional: TransactionalSends.Entries, of producer: TopicProducer,
+    in run: PublishRun, at first: Position, hasMarks: Bool
+  ) -> [(String, ProducerDeduplication.Mark)] {
+    var tracks: Bool = producer.kind == .client && hasMarks
+    if case .stream(let origin, _) = producer.kind, topic.sharedPolicies.value.isDeduplicationEnabled {
+      tracks = origin.region == topic.writerState.progress.judge.mirror.source
+    }
+    let reusers: [String] = TransactionalSends(topic).stored(
+      part, transactional, of: run, from: producer, at: first, tracksSequences: tracks)
+    guard producer.kind != .client else { return [] }
+    return reusers.compactMap { name in topic.writerState.progress.judge.deduplication.mark(of: name).map { (name, $0) }
+    }
+  }
+
   // MARK: Storing
 
   /// Entries of this failover epoch are about to be stored. Returns the later epoch that the log has reached, or 0.
@@ -214,15 +378,20 @@ struct TopicWriter: Sendable {
     // What this region counts as its own is what its clients published; the bytes are the producer's.
     pending.counters = topic.writerState.progress.push(
       messages: pending.messages, bytes: pending.bytes, isLocal: isLocal)
-    header.index = Int64(bitPattern: pending.counters.nextIndex &- 1)
-    header.localMessages = Int64(bitPattern: pending.counters.localMessages)
-    header.localBytes = Int64(bitPattern: pending.counters.localBytes)
+    Self.stamp(pending.counters, &header)
+  }
+
+  @inline(__always)
+  private static func stamp(_ counters: TopicCounters, _ header: inout BrokerEntryMetadataView) {
+    header.index = Int64(bitPattern: counters.nextIndex &- 1)
+    header.localMessages = Int64(bitPattern: counters.localMessages)
+    header.localBytes = Int64(bitPattern: counters.localBytes)
   }
 
   /// - Parameter marks: one for each entry, or none at all. The entries of a stream share one, which names their origin.
   private func append(
-    _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark], of producer: TopicProducer,
-    in run: PublishRun, nowMs: Int64
+    _ entries: EntryRun, _ accepted: [PendingPublish], _ marks: [PublishJudge.Mark],
+    _ transactional: TransactionalSends.Entries, of producer: TopicProducer, in run: PublishRun, nowMs: Int64
   ) {
     let sum = PublishCounters(accepted[...])
     topic.writerState.traffic.accepted(sum, nowMs: nowMs)
@@ -236,6 +405,11 @@ struct TopicWriter: Sendable {
         topic.services.recordLatency(now - start, entries: indices.count)
         if producer.kind == .client { topic.log.backgroundPacer?.published(Int(sum.bytes), from: start, to: now) }
         var rest = accepted[indices]
+        // The entries are readable from now on, so the buffer comes before everything that could start a read.
+        var kept: [(String, ProducerDeduplication.Mark)]?
+        if topic.transactionDesk != nil {
+          kept = fold(rest, transactional, of: producer, in: run, at: position, hasMarks: !marks.isEmpty)
+        }
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
           stored(
@@ -243,9 +417,24 @@ struct TopicWriter: Sendable {
           position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
           rest = rest.dropFirst(part.count)
         }
-      case .failure(let error): for pending in accepted[indices] { failed(producer, pending, error) }
+        guard let kept else { return }
+        for (name, mark) in kept { topic.writerState.progress.judge.deduplication.raise(name, to: mark) }
+        if producer.kind.isReplicator, !transactional.isEmpty { omitRecords(of: accepted[indices], transactional) }
+        topic.transactionDesk?.settle(topic)
+      case .failure(let error):
+        if !transactional.isEmpty { TransactionalSends(topic).failed(accepted[indices], transactional) }
+        for pending in accepted[indices] { failed(producer, pending, error) }
       }
     }
+  }
+
+  /// The topic's rates count messages only.
+  private func omitRecords(of part: ArraySlice<PendingPublish>, _ transactional: TransactionalSends.Entries) {
+    var correction: PublishCounters = PublishCounters()
+    for pending in part where transactional[pending.indexInRun]?.isRecord == true {
+      correction.add(messages: -pending.messages, bytes: -pending.bytes, isChunk: false)
+    }
+    topic.writerState.traffic.stored(correction)
   }
 
   /// Counts what was stored: an attempt that failed comes again.
@@ -352,6 +541,10 @@ struct TopicWriter: Sendable {
     } else {
       producer.appendCompleted(.silent, bytes: pending.bytes)
     }
+    recover(from: error)
+  }
+
+  private func recover(from error: TopicLogError) {
     if topic.lifecycle.appendFailed() {
       topic.logger.warning("failed to write to the topic; disconnecting producers", metadata: ["reason": "\(error)"])
       topic.producers.disconnectAll()
@@ -365,6 +558,7 @@ struct TopicWriter: Sendable {
   private func finishRecovery() {
     guard topic.lifecycle.finishRecovery() else { return }
     topic.writerState.progress.forgetUnconfirmed()
+    topic.transactionDesk?.refills = HoleRefills()
   }
 
   // MARK: Deduplication
@@ -422,7 +616,24 @@ struct TopicWriter: Sendable {
   /// Returns the snapshot at ``position`` for the caller to save. No other is due until ``endSnapshot()``.
   func beginSnapshot() -> [UInt8] {
     topic.writerState.progress.beginSnapshot()
-    return topic.writerState.progress.encode()
+    return encodeSnapshot()
+  }
+
+  private func encodeSnapshot() -> [UInt8] {
+    guard topic.transactions.isUsed, let desk: TransactionDesk = topic.transactionDesk else {
+      return topic.writerState.progress.encode()
+    }
+    desk.trim(topic, nowMs: WallClock.nowMs())
+    for name in desk.pruneHoles(by: topic.writerState.progress.judge.deduplication) {
+      topic.writerState.progress.judge.deduplication.replaceMark(of: name, with: nil)
+    }
+    return topic.writerState.progress.encode(transactions: desk.buffer)
+  }
+
+  /// Something that no entry records has changed.
+  func requireSnapshot() {
+    topic.writerState.progress.markChanged()
+    topic.maintenance.wake()
   }
 
   func endSnapshot() { topic.writerState.progress.endSnapshot() }
@@ -462,13 +673,13 @@ struct TopicWriter: Sendable {
   /// Leaves it to the log's close to save it.
   func stageSnapshot() {
     guard entriesSinceSnapshot > 0, position > .earliest else { return }
-    topic.progressCursor.stageMarkDelete(position, attachment: topic.writerState.progress.encode())
+    topic.progressCursor.stageMarkDelete(position, attachment: encodeSnapshot())
   }
 
   /// Saves it; returns when it is durable.
   func saveSnapshot() async throws {
     let (position, bytes, isNew) = try await topic.onLoop { topic in
-      (self.position, topic.writerState.progress.encode(), entriesSinceSnapshot > 0)
+      (self.position, encodeSnapshot(), entriesSinceSnapshot > 0)
     }
     guard isNew, position > .earliest else { return }
     try await topic.progressCursor.setMarkDelete(position, attachment: bytes)

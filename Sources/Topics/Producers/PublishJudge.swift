@@ -78,6 +78,23 @@ struct PublishJudge: Sendable {
       OriginPosition(ledgerID: origin.ledgerID, entryID: origin.entryID), storedAtMs: origin.storedAtMs)
   }
 
+  /// Judges a client's message that starts in a hole. It moves the producer's mark only if it also ends above that.
+  mutating func refill(
+    _ name: String, _ sequence: ProducerDeduplication.Sequence, _ refills: inout HoleRefills, _ mark: inout Mark
+  ) -> Verdict {
+    let undetermined: Verdict = Self.undetermined("message \(sequence.first) of producer \(name)")
+    guard refills.allows(sequence, of: name) else { return undetermined }
+    mark.deduplication = nil
+    let last: Int64 = deduplication.lastPersisted(name)
+    if sequence.chunk == nil, sequence.last > last {
+      let rest: ProducerDeduplication.Sequence = ProducerDeduplication.Sequence(last + 1, through: sequence.last)
+      guard deduplication.push(name, rest) == .store else { return undetermined }
+      mark.deduplication = (name, rest)
+    }
+    refills.pushed(sequence, of: name)
+    return .store
+  }
+
   private mutating func deduplicate(
     _ name: String, _ send: PublishRun.Send, _ pending: inout PendingPublish, _ mark: inout Mark
   ) -> Verdict {

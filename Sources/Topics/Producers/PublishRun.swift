@@ -11,7 +11,6 @@ package struct PublishRun: Sendable {
     case checksum(String)
     case malformed(String)
     case tooLarge(Int)
-    case transaction
   }
 
   /// One SEND. Numbers only: what needs a reference is with the run.
@@ -86,11 +85,20 @@ package struct PublishRun: Sendable {
           storedAtMs: origin.storedAtMs, stamp: Int32(origins.count)))
       origins.append(origin)
     }
-    if command.txnMostBits != 0 || command.txnLeastBits != 0 { return add(&send, .transaction) }
+    if command.txnMostBits != 0 || command.txnLeastBits != 0 { noteTransaction(of: command, in: &send) }
     if command.firstEntrySize > 0 { return appendRun(command, first: send, maxMessageSize) }
     var region: Range<Int> = 0..<0
     let fault: Fault? = read(&send, maxMessageSize, region: &region)
     add(&send, fault)
+  }
+
+  /// Go's client names the transaction nowhere else. Java's calls none -1, and leaves it out.
+  @inline(never)
+  private mutating func noteTransaction(of command: SendCommand, in send: inout Send) {
+    let id: TransactionID = TransactionID(coordinator: command.txnMostBits, number: command.txnLeastBits)
+    guard id.coordinator != .max || id.number != .max else { return }
+    if transactions.last != id { transactions.append(id) }
+    send.transaction = UInt32(transactions.count - 1)
   }
 
   /// Adds the entries of a frame from another region, up to the first faulty one. That one ends its stream.
@@ -113,7 +121,7 @@ package struct PublishRun: Sendable {
         }
         send = Send(
           sequenceID: first.sequenceID, highestSequenceID: 0, isChunk: false, isMarker: false, body: reader.entry)
-        send.step = Int32(steps.count)
+        (send.step, send.transaction) = (Int32(steps.count), first.transaction)
         step.previous = step.position
         (step.position.entryID, step.storedAtMs) = (reader.entryID, reader.storedAtMs)
         steps.append(step)

@@ -141,6 +141,7 @@ extension Topic {
       }
       var answer: RefillAnswer = RefillAnswer(
         isDone: topic.writer.pushedCounters.localMessages == topic.localCounters.messages)
+      if topic.transactions.hasLocalUndecided { (answer.isDone, answer.problem) = (false, "a transaction is open") }
       for region in regions where topic.localCounters.messages > 0 {
         topic.addBacklog(to: region, through: .latest, &answer)
       }

@@ -39,6 +39,7 @@ extension IdleTopic {
 
   /// Each destination is either settled with an incarnation, or has a known backlog. Nil if the topic must be loaded to know.
   package func replicas(_ policies: EffectivePolicies) -> (settled: [String: UInt64], parked: [String: Parked])? {
+    guard !mayHaveTransactionWork else { return nil }
     guard !policies.plan.remoteClusters.isEmpty else { return ([:], [:]) }
     guard !log.needsOpening,
       !policies.needsLoadedReplica(isCaughtUp: subscriptions.allSatisfy { $0.cursor.backlogEntries == 0 })

@@ -36,8 +36,18 @@ package struct IdleTopic: Sendable {
   package var oldest: (position: Position, storedMs: Int64)?
 
   package init(_ log: StoredLog, idleSinceMs: Int64) {
-    self.log = log
+    // Only a loaded topic reports its transactions.
+    self.log = Self.mayHaveTransactionWork(log) ? log.needingOpening : log
     self.idleSinceMs = idleSinceMs
+  }
+
+  /// Whether a transaction may be undecided, or its acknowledgements unsaved.
+  package var mayHaveTransactionWork: Bool { Self.mayHaveTransactionWork(log) }
+
+  private static func mayHaveTransactionWork(_ log: StoredLog) -> Bool {
+    guard log.hasTransactions else { return false }
+    guard !log.needsOpening, let cursor = log.cursors[Topic.progressCursorName] else { return true }
+    return cursor.backlogEntries > 0 || cursor.attachment.map(TopicProgress.hasTransactionWork) == true
   }
 
   /// The durable subscriptions.

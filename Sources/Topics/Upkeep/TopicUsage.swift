@@ -83,9 +83,9 @@ struct TopicUsage: Sendable {
       || topic.compactor.current?.isRunning == true
   }
 
-  /// Whether replication depends on state that only the loaded topic has.
+  /// Whether replication or a transaction depends on state that only the loaded topic has.
   private var mustStayLoaded: Bool {
-    if topic.relay?.isQuiet == false { return true }
+    if topic.relay?.isQuiet == false || topic.transactions.hasWork { return true }
     let policies: EffectivePolicies = topic.sharedPolicies.value
     guard !policies.plan.remoteClusters.isEmpty || !sendingRegions.isEmpty else { return false }
     return !topic.subscriptionSync.isQuiet(except: TopicParking(topic).unreachableRegions)
@@ -124,7 +124,7 @@ struct TopicUsage: Sendable {
   func isForsaken(nowMs: Int64) -> Bool {
     !topic.producers.hasClients && isLeftBySubscriptions(nowMs: nowMs) && !topic.lifecycle.isTerminated
       && topic.policies.givesUp(idleSinceMs: state.lastUseMs, nowMs: nowMs) && useElsewhere == nil
-      && !mayMissMessages && !topic.compactor.keepsMessages
+      && !mayMissMessages && !topic.compactor.keepsMessages && !topic.transactions.hasUndecided
   }
 
   /// Throws if the topic has producers or subscriptions in this region.
@@ -147,6 +147,7 @@ struct TopicUsage: Sendable {
     let clients: Int =
       topic.producers.values.count { !$0.kind.isReplicator } + consumers + topic.subscriptions.openingCount
     guard clients == 0 else { throw .hasClients(clients) }
+    try requireNoTransactions()
     let waiting: [String] = topic.subscriptions.durable.filter { !$0.isCaughtUp || topic.lifecycle.pendingAppends > 0 }
       .map(\.name)
     if let example = waiting.min() {
@@ -154,6 +155,10 @@ struct TopicUsage: Sendable {
     }
     try requireUnusedElsewhere()
     if mayMissMessages { throw replicated("another region may still have messages for the topic's subscriptions") }
+  }
+
+  private func requireNoTransactions() throws(BrokerError) {
+    if topic.transactions.hasUndecided { throw .inUse("Topic has open transactions") }
   }
 
   private func requireUnusedElsewhere() throws(BrokerError) {
@@ -222,6 +227,7 @@ struct TopicUsage: Sendable {
 
   /// Throws if somebody has come back to a topic that is to be deleted for want of use, or another region needs it.
   func requireForsaken() throws(BrokerError) {
+    try requireNoTransactions()
     if topic.compactor.keepsMessages {
       throw BrokerError(.preconditionFailed, "Topic \(topic.name) has compacted messages")
     }
@@ -299,6 +305,7 @@ struct TopicUsage: Sendable {
 
   private func need(nowMs: Int64) -> String? {
     if topic.producers.hasClients { return "the topic has producers" }
+    if topic.transactions.hasUndecided { return "the topic has open transactions" }
     if !isLeftBySubscriptions(nowMs: nowMs) { return "the topic has subscriptions" }
     // Caught-up subscriptions count until this region would delete them itself.
     if !topic.subscriptions.isEmpty,

@@ -1,0 +1,176 @@
+import Access
+import PulsarWire
+import TopicLog
+import Transactions
+
+/// The stored entries of a transaction that is undecided in one topic.
+struct OpenPart: Hashable, Sendable {
+  /// Where and when an entry was stored.
+  struct Place: Hashable, Sendable {
+    var position: Position
+    var originPosition: Position
+    var storedAtMs: Int64
+  }
+
+  struct Marker: Hashable, Sendable {
+    var record: TransactionRecord.Marker
+    var epoch: Int
+    /// Nil if this region wrote it.
+    var origin: OriginKey?
+    var place: Place
+  }
+
+  /// The region that wrote its entries; nil if they were written to this very log.
+  private(set) var origin: OriginKey?
+  private(set) var epoch: Int
+  let isAtomic: Bool
+  private(set) var first: Place
+  private(set) var begin: TransactionRecord.Begin?
+  private(set) var firstMessage: Place?
+  /// The ledger of its last message.
+  private(set) var lastLedger: Int64 = -1
+  /// Its intents and its entries with messages.
+  private(set) var entries: Int = 0
+  private(set) var messages: Int = 0
+  private(set) var intents: [StoredIntent] = []
+  /// The last position in the origin's log that it acknowledges.
+  private(set) var horizon: Position?
+  private(set) var marker: Marker?
+  /// Whether it may acknowledge a message of a void transaction.
+  var hasVoidInputs: Bool = false
+  /// At least what it takes in a snapshot, unless names of regions are very long.
+  private(set) var bytes: Int = 192
+
+  /// A part that `entry` is about to be added to.
+  init(for entry: TransactionEntry, at place: Place) {
+    (origin, epoch, isAtomic, first) = (entry.origin, entry.epoch, entry.isAtomic, place)
+  }
+
+  static func bytes(of intent: TransactionRecord.Intent) -> Int {
+    48 + intent.subscription.text.utf8.count + intent.body.count
+  }
+
+  mutating func add(_ entry: TransactionEntry, at place: Place) {
+    if case .record(.marker(let record)) = entry.content {
+      guard entry.epoch > marker?.epoch ?? -1 else { return }
+      marker = Marker(record: record, epoch: entry.epoch, origin: entry.origin, place: place)
+      return
+    }
+    // The verdict of a failover has overtaken the entries.
+    if entries == 0, begin == nil, entry.epoch < epoch {
+      (origin, epoch, first.originPosition) = (entry.origin, entry.epoch, place.originPosition)
+    }
+    switch entry.content {
+    case .messages(let count):
+      if firstMessage == nil { firstMessage = place }
+      (entries, messages, lastLedger) = (entries + 1, messages + count, place.position.ledgerID)
+    case .record(.begin(let record)): if begin == nil { keep(record) }
+    case .record(.intent(let intent)):
+      entries += 1
+      keep(
+        StoredIntent(
+          intent: intent, position: place.position, origin: entry.origin, originPosition: place.originPosition,
+          epoch: entry.epoch, isAtomic: entry.isAtomic))
+    case .record(.marker): break
+    }
+  }
+
+  private mutating func keep(_ record: TransactionRecord.Begin) {
+    begin = record
+    bytes += record.role.utf8.count
+  }
+
+  private mutating func keep(_ stored: StoredIntent) {
+    intents.append(stored)
+    horizon = max(horizon ?? .earliest, stored.intent.horizon)
+    bytes += Self.bytes(of: stored.intent)
+  }
+
+  // MARK: Snapshot
+
+  func write(to writer: inout VarintWriter) {
+    writer.origin(origin)
+    writer.count(epoch)
+    writer.flag(isAtomic)
+    writer.place(first)
+    writer.flag(begin != nil)
+    begin?.write(to: &writer)
+    writer.flag(firstMessage != nil)
+    if let firstMessage { writer.place(firstMessage) }
+    writer.signed(lastLedger)
+    writer.count(entries)
+    writer.count(messages)
+    writer.flag(hasVoidInputs)
+    writer.count(intents.count)
+    for stored in intents {
+      stored.intent.write(to: &writer)
+      writer.position(stored.position)
+      writer.position(stored.originPosition)
+      let isAsPart: Bool = stored.origin == origin
+      writer.flag(isAsPart)
+      if !isAsPart { writer.origin(stored.origin) }
+      writer.count(stored.epoch)
+      writer.flag(stored.isAtomic)
+    }
+    writer.flag(marker != nil)
+    guard let marker else { return }
+    marker.record.write(to: &writer)
+    writer.count(marker.epoch)
+    writer.origin(marker.origin)
+    writer.place(marker.place)
+  }
+
+  init(from reader: inout VarintReader) throws(VarintReader.Damaged) {
+    origin = try reader.origin()
+    epoch = try reader.count()
+    isAtomic = try reader.flag()
+    first = try reader.place()
+    if try reader.flag() { keep(try TransactionRecord.Begin(from: &reader)) }
+    if try reader.flag() { firstMessage = try reader.place() }
+    lastLedger = try reader.signed()
+    entries = try reader.count()
+    messages = try reader.count()
+    hasVoidInputs = try reader.flag()
+    for _ in 0..<(try reader.count()) {
+      let intent: TransactionRecord.Intent = try TransactionRecord.Intent(from: &reader)
+      let (position, originPosition): (Position, Position) = (try reader.position(), try reader.position())
+      let writer: OriginKey? = try reader.flag() ? origin : try reader.origin()
+      keep(
+        StoredIntent(
+          intent: intent, position: position, origin: writer, originPosition: originPosition,
+          epoch: try reader.count(), isAtomic: try reader.flag()))
+    }
+    guard try reader.flag() else { return }
+    marker = Marker(
+      record: try TransactionRecord.Marker(from: &reader), epoch: try reader.count(), origin: try reader.origin(),
+      place: try reader.place())
+  }
+}
+
+extension VarintWriter {
+  fileprivate mutating func origin(_ key: OriginKey?) {
+    flag(key != nil)
+    guard let key else { return }
+    text(key.region)
+    unsigned(key.incarnation)
+  }
+
+  fileprivate mutating func place(_ place: OpenPart.Place) {
+    position(place.position)
+    position(place.originPosition)
+    signed(place.storedAtMs)
+  }
+}
+
+extension VarintReader {
+  fileprivate mutating func origin() throws(Damaged) -> OriginKey? {
+    guard try flag() else { return nil }
+    return OriginKey(region: try text(), incarnation: try unsigned())
+  }
+
+  fileprivate mutating func place() throws(Damaged) -> OpenPart.Place {
+    let place: OpenPart.Place = .init(position: try position(), originPosition: try position(), storedAtMs: try time())
+    try require(place.position.entryID >= 0)
+    return place
+  }
+}

@@ -1,0 +1,128 @@
+import Catalog
+import EventLoops
+import PulsarWire
+import TopicLog
+import Transactions
+
+/// Carries out the orders and intents of one turn of a topic's loop, whose records share an append. Confined to that loop.
+///
+/// Each is judged when its record goes to the log, so a failover or a marker cannot come between the two.
+final class OrderQueue: @unchecked Sendable {
+  enum Request {
+    case order(ParticipantOrder, (ParticipantReply) -> Void)
+    case intent(TransactionRecord.Intent, TransactionID, role: String, (Result<Position, any Error>) -> Void)
+  }
+
+  private var queue: [Request] = []
+  /// Orders behind a begin or a marker of their transaction that is on its way.
+  private var parked: [TransactionID: [Request]] = [:]
+
+  var isEmpty: Bool { queue.isEmpty }
+
+  func add(_ request: Request, to topic: Topic) {
+    if queue.isEmpty { topic.eventLoop.execute { [self] in run(exchange(&queue, with: []), topic) } }
+    queue.append(request)
+  }
+
+  private func run(_ requests: [Request], _ topic: Topic) {
+    guard let desk: TransactionDesk = topic.transactionDesk else { return }
+    let standing: TransactionGate.Standing = topic.transactions.standing(nowMs: WallClock.nowMs())
+    desk.trim(topic, nowMs: standing.nowMs)
+    var (entries, writing): ([TransactionEntry], [Request]) = ([], [])
+    for request in requests {
+      guard let (id, record, isAtomic) = decide(request, desk, standing, topic) else { continue }
+      let entry: TransactionEntry = TransactionEntry(
+        id: id, content: .record(record), epoch: topic.writer.localEpoch, isAtomic: isAtomic, storedAtMs: standing.nowMs
+      )
+      desk.push(entry, to: topic)
+      entries.append(entry)
+      writing.append(request)
+    }
+    guard !entries.isEmpty else { return }
+    topic.writer.append(records: entries, nowMs: standing.nowMs) { [self, entries, writing] indices, first in
+      var again: [Request] = []
+      for index in indices {
+        let position: Position? = first.map {
+          Position(ledgerID: $0.ledgerID, entryID: $0.entryID + Int64(index - indices.lowerBound))
+        }
+        switch writing[index] {
+        case .order(_, let completion):
+          if position == nil { completion(.retry(reason: Self.failure)) } else { again.append(writing[index]) }
+          again += parked.removeValue(forKey: entries[index].id) ?? []
+        case .intent(_, let id, _, let completion): confirm(intentOf: id, at: position, topic, completion)
+        }
+      }
+      // Orders are safe to repeat, and their answers follow from what is stored now.
+      if first != nil { run(again, topic) } else { for request in again { add(request, to: topic) } }
+    }
+  }
+
+  private static let failure: String = "the topic failed to store the transaction's record"
+
+  /// Answers the request, or returns the record that it needs.
+  private func decide(
+    _ request: Request, _ desk: TransactionDesk, _ standing: TransactionGate.Standing, _ topic: Topic
+  ) -> (TransactionID, TransactionRecord, Bool)? {
+    switch request {
+    case .intent(let intent, let id, let role, let completion):
+      do {
+        try topic.requireOpen()
+        guard intent.body.count <= topic.sharedPolicies.value.maxMessageSize else {
+          throw TransactionError(.notAllowed, "The acknowledgement is larger than a message may be: split it")
+        }
+        let begin: TransactionRecord.Begin = try desk.gate.admit(
+          to: id, role: role, adding: OpenPart.bytes(of: intent), desk.buffer, standing)
+        return (id, .intent(intent), begin.isAtomic)
+      } catch {
+        completion(.failure(error))
+      }
+    case .order(let order, let completion):
+      if let reply: ParticipantReply = Self.obstacle(to: order, topic) {
+        completion(reply)
+        return nil
+      }
+      switch desk.gate.decide(order, desk.buffer, standing, refusal: topic.transactionRefusal) {
+      case .store(let record, let isAtomic): return (order.id, record, isAtomic)
+      case .reply(let reply): completion(reply)
+      case .enrolled: completion(.enrolled(destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
+      case .wait: parked[order.id, default: []].append(request)
+      case .resolve(let outcome):
+        desk.resolve(order.id, outcome, topic)
+        completion(.applied)
+      case .awaitQuorum(let position):
+        let lacking: ParticipantReply = .retry(reason: "the marker has not reached the replication quorum")
+        topic.quorum?.awaitVouched(position) { completion($0 ? .held : lacking) } ?? completion(lacking)
+      }
+    }
+    return nil
+  }
+
+  private static func obstacle(to order: ParticipantOrder, _ topic: Topic) -> ParticipantReply? {
+    do {
+      try topic.requireOpen()
+      return nil
+    } catch {
+      // It needs no write, and may be what lets readers go on.
+      if case .resolve = order, topic.state != .closed { return nil }
+      return .retry(reason: error.message)
+    }
+  }
+
+  private func confirm(
+    intentOf id: TransactionID, at position: Position?, _ topic: Topic,
+    _ completion: @escaping (Result<Position, any Error>) -> Void
+  ) {
+    guard let position, topic.state != .closed else {
+      return completion(.failure(BrokerError(.persistence, "The acknowledgement may not be stored: send it again")))
+    }
+    guard let part: OpenPart = topic.transactionDesk?.buffer.open[id] else {
+      return completion(.failure(TransactionError(.invalidStatus, "Transaction \(id) has ended")))
+    }
+    let isSynchronous: Bool = part.begin?.isSynchronous == true || part.isAtomic && topic.quorum?.isSynchronous == true
+    guard isSynchronous else { return completion(.success(position)) }
+    let lacking: TransactionError = TransactionError(
+      .notAllowed, "The acknowledgement has not reached the replication quorum: abort transaction \(id)")
+    topic.quorum?.awaitVouched(position) { completion($0 ? .success(position) : .failure(lacking)) }
+      ?? completion(.failure(lacking))
+  }
+}
