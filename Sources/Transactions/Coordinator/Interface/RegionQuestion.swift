@@ -40,8 +40,6 @@ package enum RegionAnswer: Codable, Hashable, Sendable {
     case pending
     /// The region has opened or adopted the transaction, and no decision has taken effect.
     case open
-    /// A predecessor has parts of it, which it never judged.
-    case unjudged
     /// It is finished when all its markers are stored.
     case ended(TransactionOutcome, isFinished: Bool)
     case forgotten

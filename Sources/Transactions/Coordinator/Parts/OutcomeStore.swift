@@ -1,0 +1,125 @@
+import Catalog
+import PulsarWire
+
+/// The outcomes of ended transactions, as runs of consecutive IDs.
+struct OutcomeStore: Sendable {
+  private struct Scope: Hashable {
+    var tag: UInt64
+    var namespace: NamespaceName?
+
+    init(_ key: TransactionKey) { (tag, namespace) = (TransactionNumbers.tag(of: key.id.number), key.namespace) }
+  }
+
+  private struct Run {
+    var first: UInt64
+    var last: UInt64
+    var outcome: TransactionOutcome
+    var atMs: Int64
+  }
+
+  private var runs: [Scope: [Run]] = [:]
+  /// By tag, the highest ID whose outcome was dropped.
+  private var forgotten: [UInt64: UInt64] = [:]
+  private let maximumRuns: Int
+  private(set) var runCount: Int = 0
+
+  init(maximumRuns: Int) { self.maximumRuns = maximumRuns }
+
+  subscript(key: TransactionKey) -> TransactionOutcome? {
+    guard let list = runs[Scope(key)] else { return nil }
+    let index: Int = Self.firstIndex(in: list, reaching: key.id.number)
+    return index < list.count && list[index].first <= key.id.number ? list[index].outcome : nil
+  }
+
+  /// What holds in the key's namespace: its own outcome, or else that of the whole transaction.
+  func applying(to key: TransactionKey) -> TransactionOutcome? { self[key] ?? self[TransactionKey(key.id)] }
+
+  /// The namespaces that have an outcome of their own, sorted.
+  func namespaces(of id: TransactionID) -> [NamespaceName] {
+    let tag: UInt64 = TransactionNumbers.tag(of: id.number)
+    return runs.keys.compactMap { $0.tag == tag ? $0.namespace : nil }.filter {
+      self[TransactionKey(id, in: $0)] != nil
+    }
+    .sorted()
+  }
+
+  func mayHaveForgotten(_ id: TransactionID) -> Bool {
+    forgotten[TransactionNumbers.tag(of: id.number)].map { id.number <= $0 } ?? false
+  }
+
+  mutating func insert(_ key: TransactionKey, following: UInt64 = 0, _ outcome: TransactionOutcome, atMs: Int64) {
+    let run: Run = Run(first: key.id.number, last: key.id.number + following, outcome: outcome, atMs: atMs)
+    runCount += Self.insert(run, into: &runs[Scope(key), default: []])
+    if runCount > maximumRuns { shrink() }
+  }
+
+  mutating func forget(through number: UInt64) {
+    let tag: UInt64 = TransactionNumbers.tag(of: number)
+    forgotten[tag] = max(forgotten[tag] ?? 0, number)
+  }
+
+  mutating func expire(beforeMs: Int64) { drop { _, run in run.atMs < beforeMs } }
+
+  func checkpoint(coordinator: UInt64) -> [CoordinatorRecord] {
+    var all: [(key: TransactionKey, run: Run)] = []
+    for (scope, list) in runs {
+      for run in list {
+        all.append(
+          (TransactionKey(TransactionID(coordinator: coordinator, number: run.first), in: scope.namespace), run))
+      }
+    }
+    all.sort { $0.key < $1.key }
+    return forgotten.values.sorted().map { .forgot($0) }
+      + all.map { .ended($0.key, following: $0.run.last - $0.run.first, $0.run.outcome, atMs: $0.run.atMs) }
+  }
+
+  /// Drops the oldest quarter. Void ones go last: once forgotten, a transaction follows its commit marker.
+  private mutating func shrink() {
+    func rank(_ run: Run) -> (Int, Int64, UInt64) { (run.outcome == .void ? 1 : 0, run.atMs, run.first) }
+    let limit: (Int, Int64, UInt64) = runs.values.joined().map(rank).sorted(by: <)[runCount / 4]
+    drop { _, run in rank(run) <= limit }
+  }
+
+  private mutating func drop(where isDropped: (Scope, Run) -> Bool) {
+    for (scope, list) in runs {
+      guard let last = list.last(where: { isDropped(scope, $0) }) else { continue }
+      forget(through: last.last)
+      let kept: [Run] = list.filter { !isDropped(scope, $0) }
+      runCount -= list.count - kept.count
+      runs[scope] = kept.isEmpty ? nil : kept
+    }
+  }
+
+  /// Returns by how many runs the list has grown.
+  private static func insert(_ run: Run, into list: inout [Run]) -> Int {
+    let start: Int = firstIndex(in: list, reaching: run.first == 0 ? 0 : run.first - 1)
+    var end: Int = start
+    var merged: Run = run
+    var (before, after): (Run?, Run?) = (nil, nil)
+    while end < list.count, run.last == .max || list[end].first <= run.last + 1 {
+      let old: Run = list[end]
+      end += 1
+      if old.outcome == run.outcome {
+        (merged.first, merged.last) = (min(merged.first, old.first), max(merged.last, old.last))
+        merged.atMs = max(merged.atMs, old.atMs)
+        continue
+      }
+      if old.first < run.first {
+        before = Run(first: old.first, last: run.first - 1, outcome: old.outcome, atMs: old.atMs)
+      }
+      if old.last > run.last { after = Run(first: run.last + 1, last: old.last, outcome: old.outcome, atMs: old.atMs) }
+    }
+    let replacement: [Run] = [before, merged, after].compactMap { $0 }
+    list.replaceSubrange(start..<end, with: replacement)
+    return replacement.count - (end - start)
+  }
+
+  private static func firstIndex(in list: [Run], reaching number: UInt64) -> Int {
+    var (low, high): (Int, Int) = (0, list.count)
+    while low < high {
+      let middle: Int = (low + high) / 2
+      if list[middle].last < number { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+}

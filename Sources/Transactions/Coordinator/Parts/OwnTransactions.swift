@@ -1,0 +1,130 @@
+import Catalog
+import PulsarWire
+
+/// The unfinished transactions that a coordinator drives, and the limits on them.
+struct OwnTransactions: Sendable {
+  private let settings: CoordinatorSettings
+  /// An ID has more than one only after a failover.
+  private var transactions: [TransactionID: [OwnTransaction]] = [:]
+  private var countsByRole: [String: Int] = [:]
+  private(set) var numbers: TransactionNumbers
+  private var reservationRecord: UInt64 = 0
+
+  init(_ settings: CoordinatorSettings) {
+    self.settings = settings
+    numbers = TransactionNumbers(tag: settings.tag)
+  }
+
+  var isEmpty: Bool { transactions.isEmpty }
+  var ids: [TransactionID] { transactions.keys.sorted() }
+  var all: [OwnTransaction] { transactions.values.joined().sorted { $0.key < $1.key } }
+
+  subscript(key: TransactionKey) -> OwnTransaction? { transactions[key.id]?.first { $0.key == key } }
+
+  func all(of id: TransactionID) -> [OwnTransaction] { transactions[id] ?? [] }
+
+  /// Whether one of these transactions, and nothing else, decides about the key's namespace.
+  func governs(_ key: TransactionKey) -> Bool {
+    guard let namespace = key.namespace else { return false }
+    return all(of: key.id).contains {
+      $0.delegation == nil && ($0.key.namespace ?? namespace) == namespace && !$0.awaited.contains(namespace)
+        && !($0.key.namespace == nil && !$0.awaited.isEmpty && $0.share(in: namespace)?.isOvertaken == true)
+    }
+  }
+
+  mutating func replay(_ record: CoordinatorRecord) {
+    switch record {
+    case .reserved(let counter): numbers.restore(reserved: counter)
+    case .opened(let key, let terms): if self[key] == nil { insert(OwnTransaction(key: key, terms: terms)) }
+    case .delegated(let id, _, _, _): update(TransactionKey(id)) { $0.apply(record, isReplay: true) }
+    case .joined(let key, _, _, _), .left(let key, _), .adopted(let key), .counted(let key, _, _),
+      .decided(let key, _, _), .effective(let key, _, _), .finished(let key):
+      update(key) { $0.apply(record, isReplay: true) }
+    case .ended, .forgot, .voided: break
+    }
+  }
+
+  var checkpoint: [CoordinatorRecord] { [.reserved(numbers.reserved)] + all.flatMap(\.checkpoint) }
+
+  /// Answers without waiting for the transaction's record: if that is lost, nothing was added to it.
+  mutating func open(
+    request: UInt64, timeoutMs: Int64, role: String, nowMs: Int64, in journal: inout CoordinatorJournal
+  ) {
+    func refuse(_ message: String) { journal.emit(.answer(request, .refused(TransactionError(.notAllowed, message)))) }
+    let (deadlineMs, overflows): (Int64, Bool) = nowMs.addingReportingOverflow(timeoutMs)
+    guard timeoutMs >= 0, timeoutMs <= settings.maximumTimeoutMs, !overflows else {
+      return refuse("a transaction's timeout must be 0 to \(settings.maximumTimeoutMs) ms (got \(timeoutMs))")
+    }
+    if let message = exceededLimit(role: role) {
+      journal.counters.refused += 1
+      return refuse(message)
+    }
+    guard let (number, reservation) = numbers.next(nowMs: nowMs) else {
+      return refuse("transaction coordinator \(settings.number) has used up its IDs")
+    }
+    if let reservation { reservationRecord = journal.log(.reserved(reservation), gating: nil) }
+    let id: TransactionID = TransactionID(coordinator: UInt64(settings.number), number: number)
+    begin(TransactionKey(id), TransactionTerms(role: role, openedAtMs: nowMs, deadlineMs: deadlineMs), in: &journal)
+    journal.counters.opened += 1
+    journal.emit(.answer(request, .done(id)), afterRecord: reservationRecord)
+  }
+
+  func exceededLimit(role: String) -> String? {
+    if transactions.count >= settings.maximumOpen {
+      return "transaction coordinator \(settings.number) has \(settings.maximumOpen) open transactions; end some first"
+    }
+    guard countsByRole[role] ?? 0 >= settings.maximumOpenPerRole else { return nil }
+    return "the role '\(role)' has \(settings.maximumOpenPerRole) open transactions in coordinator \(settings.number); "
+      + "end some first"
+  }
+
+  mutating func begin(_ key: TransactionKey, _ terms: TransactionTerms, in journal: inout CoordinatorJournal) {
+    drop(key, in: &journal)
+    insert(OwnTransaction(key: key, terms: terms))
+    journal.log(.opened(key, terms), gating: nil)
+    journal.touch(key.id)
+  }
+
+  /// Forgets the transaction without an outcome.
+  mutating func drop(_ key: TransactionKey, in journal: inout CoordinatorJournal) {
+    update(key) { $0.log(.finished(key), in: &journal) }
+  }
+
+  /// Takes over judged parts: to write a verdict to them, or without one, to adopt them.
+  mutating func take(
+    _ parts: [TransactionPart], as key: TransactionKey, verdict: TransactionOutcome?, epoch: Int, nowMs: Int64,
+    in journal: inout CoordinatorJournal
+  ) {
+    guard let namespace = key.namespace else { return }
+    let begin: TransactionRecord.Begin? = parts.lazy.compactMap(\.begin).first
+    let terms: TransactionTerms = TransactionTerms(
+      role: begin?.role ?? "", openedAtMs: begin?.openedAtMs ?? nowMs, deadlineMs: begin?.deadlineMs ?? nowMs)
+    self.begin(key, terms, in: &journal)
+    update(key) { transaction in
+      transaction.join(parts.map(\.topic), epoch: epoch, isAtomic: true, in: &journal)
+      transaction.log(
+        .counted(key, namespace, participants: OwnTransaction.count(parts.map(\.destinations))), in: &journal)
+      let decision: TransactionDecision? = verdict.map { TransactionDecision($0, isImmediate: true, isFinal: true) }
+      transaction.log(decision.map { .decided(key, $0, atMs: nowMs) } ?? .adopted(key), in: &journal)
+    }
+  }
+
+  mutating func update(_ key: TransactionKey, _ change: (inout OwnTransaction) -> Void) {
+    guard let index = transactions[key.id]?.firstIndex(where: { $0.key == key }) else { return }
+    change(&transactions[key.id, default: []][index])
+    guard transactions[key.id]?[index].isFinished == true, let role = transactions[key.id]?.remove(at: index).terms.role
+    else { return }
+    if transactions[key.id]?.isEmpty == true { transactions[key.id] = nil }
+    countsByRole[role] = countsByRole[role].flatMap { $0 > 1 ? $0 - 1 : nil }
+  }
+
+  mutating func updateAll(of id: TransactionID, _ change: (inout OwnTransaction) -> Void) {
+    let keys: [TransactionKey] = all(of: id).map(\.key)
+    for key in keys { update(key, change) }
+  }
+
+  private mutating func insert(_ transaction: OwnTransaction) {
+    transactions[transaction.key.id, default: []].append(transaction)
+    countsByRole[transaction.terms.role, default: 0] += 1
+  }
+}

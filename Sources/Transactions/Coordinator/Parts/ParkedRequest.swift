@@ -1,0 +1,115 @@
+import Catalog
+import PulsarWire
+
+/// An ADD or an END that has no answer yet. It is looked at again whenever its transaction changes.
+struct ParkedRequest: Sendable {
+  enum Source: Hashable, Sendable {
+    case client(UInt64)
+    /// It may touch only that namespace, and is never passed on.
+    case region(UInt64, NamespaceName, epoch: Int)
+    /// An own transaction that a failover has overtaken in the namespace.
+    case overtaken(NamespaceName)
+  }
+
+  enum Body: Sendable {
+    /// With terms if another region hands the transaction over.
+    case add([TopicName], TransactionTerms?)
+    case end(commits: Bool)
+  }
+
+  private struct Forward {
+    let region: String
+    var attempt: Attempt = Attempt()
+    var call: UInt64 = 0
+    var answer: RegionAnswer?
+  }
+
+  let id: TransactionID
+  let source: Source
+  let body: Body
+  let caller: TransactionCaller
+  let expiresAtMs: Int64
+  /// Whether an ADD's topics have become participants. One that is missing afterwards has refused.
+  var hasJoined: Bool = false
+  private var forwards: [NamespaceName: Forward] = [:]
+  private(set) var obstacle: String = "a topic, a quorum or a failover is not ready"
+
+  init(_ id: TransactionID, _ body: Body, from source: Source, by caller: TransactionCaller, nowMs: Int64) {
+    (self.id, self.body, self.source, self.caller) = (id, body, source, caller)
+    // The asking region should get an answer before it gives up itself.
+    if case .region = source {
+      expiresAtMs = nowMs + CoordinatorSettings.parkingMs / 2
+    } else {
+      expiresAtMs = nowMs + CoordinatorSettings.parkingMs
+    }
+  }
+
+  /// The only namespace that it concerns, unless it is a client's.
+  var namespace: NamespaceName? {
+    switch source {
+    case .client: nil
+    case .region(_, let namespace, _), .overtaken(let namespace): namespace
+    }
+  }
+
+  var isFromRegion: Bool { if case .region = source { true } else { false } }
+
+  func refusal(by transaction: OwnTransaction) -> RegionAnswer? {
+    let namespaces: [NamespaceName] =
+      transaction.shares.map(\.namespace) + (transaction.delegation?.epochs.keys.sorted() ?? [])
+    if caller.mayUse(transactionOf: transaction.terms.role, in: namespaces) { return nil }
+    return .refused(TransactionError(.notAllowed, "transaction \(id) does not belong to the role '\(caller.role)'"))
+  }
+
+  /// The region's answer, once there is one.
+  mutating func forward(
+    _ body: RegionQuestion.Body, to region: String, about namespace: NamespaceName, at moment: Moment,
+    in journal: inout CoordinatorJournal
+  ) -> RegionAnswer? {
+    var forward: Forward = forwards[namespace].flatMap { $0.region == region ? $0 : nil } ?? Forward(region: region)
+    if forward.answer == nil, forward.attempt.begin(nowMs: moment.nowMs) {
+      forward.call = journal.nextCall()
+      let question: RegionQuestion = RegionQuestion(
+        coordinator: Int(id.coordinator), namespace: namespace, epoch: moment.standing(namespace).epoch, body: body)
+      journal.emit(.ask(RegionCall(region: region, question: question, number: forward.call)), for: id)
+      obstacle = "region \(region) has not answered"
+    }
+    forwards[namespace] = forward
+    return forward.answer
+  }
+
+  mutating func take(_ answer: RegionAnswer, to call: RegionCall, nowMs: Int64) {
+    guard forwards[call.question.namespace]?.call == call.number else { return }
+    forwards[call.question.namespace]?.attempt.end(nowMs: nowMs)
+    switch (answer, body) {
+    case (.added, .add), (.ended, .end), (.unknown, .end), (.refused, _):
+      forwards[call.question.namespace]?.answer = answer
+    case (.unavailable(let reason), _): obstacle = "region \(call.region): \(reason)"
+    default: break
+    }
+  }
+
+  func action(answering answer: RegionAnswer) -> CoordinatorAction? {
+    switch source {
+    case .client(let number): .answer(number, clientAnswer(answer))
+    case .region(let number, _, _): .respond(number, answer)
+    case .overtaken: nil
+    }
+  }
+
+  private func clientAnswer(_ answer: RegionAnswer) -> CoordinatorAnswer {
+    func refused(_ kind: TransactionError.Kind, _ text: String) -> CoordinatorAnswer {
+      .refused(TransactionError(kind, "transaction \(id) \(text)"))
+    }
+    switch (answer, body) {
+    case (.refused(let error), _): return .refused(error)
+    case (.unavailable(let reason), _): return .unavailable(reason: reason)
+    case (.added, _), (.ended(.committed), .end(commits: true)): return .done(id)
+    case (.ended(.committed), .end): return refused(.invalidStatus, "is committed and cannot be aborted")
+    case (_, .end(commits: false)): return .done(id)
+    case (.ended(.aborted), _): return refused(.notFound, "was aborted or has timed out")
+    case (.ended, _): return refused(.notFound, "is void: a failover or a gap has left it incomplete")
+    default: return refused(.notFound, "is unknown, or ended too long ago")
+    }
+  }
+}

@@ -1,0 +1,157 @@
+import Catalog
+
+/// Decides from its parts what becomes of a transaction of another region or of an earlier epoch, in one namespace.
+struct ReplicaRules {
+  enum Step: Equatable {
+    case wait
+    /// The outcome is stored and the parts are resolved. The cause matters for a void one.
+    case end(TransactionOutcome, VoidTransaction.Cause)
+    /// The same, but with markers that tell the other regions.
+    case verdict(TransactionOutcome)
+    case adopt
+    /// Each part that has a marker follows it.
+    case followMarkers
+    case ask(String, RegionQuestion.Capacity)
+    case checkArrival([String])
+    case survey
+  }
+
+  /// How long an incomplete commit is normal, and how long a transaction without a marker is.
+  static let patienceMs: Int64 = 3000
+  static let longPatienceMs: Int64 = 30_000
+
+  /// Sorted by topic.
+  var parts: [TransactionPart]
+  var standing: NamespaceStanding
+  var region: String
+  var nowMs: Int64
+  var ageMs: Int64 = 0
+  /// Whether this coordinator drove the transaction until a failover, so that the region has all of it.
+  var wasOwn: Bool = false
+  /// The last answer in this epoch.
+  var told: RegionAnswer.Status?
+  var arrival: ArrivalCheck.Result = .pending
+  /// Whether a survey of this epoch is complete, which began after the arrival check if there was one.
+  var isSurveyed: Bool = false
+
+  var step: Step {
+    if standing.isFrozen, !standing.isTarget { return .wait }
+    guard let active = standing.activeRegion else { return stepWithoutActiveRegion }
+    if let first = parts.first, parts.allSatisfy({ standing.leavesAlone(epoch: $0.epoch, of: $0.region) }) {
+      return stepByMarkers ?? follow(first.region, as: .origin)
+    }
+    if active == region { return standing.isFrozen ? .wait : judgement }
+    return stepByMarkers ?? follow(active, as: .judge)
+  }
+
+  // MARK: Other regions
+
+  private var stepWithoutActiveRegion: Step {
+    guard let first = parts.first else { return .wait }
+    // This region has not heard of an activation yet.
+    if first.epoch > standing.epoch || Self.latestMarker(of: parts)?.epoch ?? 0 > standing.epoch {
+      return stepByMarkers ?? .wait
+    }
+    if parts.contains(where: { $0.contents == .broken }) { return .end(.void, .lost) }
+    if let marker = Self.latestMarker(of: parts), marker.outcome != .committed {
+      return .end(marker.outcome, .failover)
+    }
+    if parts.contains(where: Self.isReleasable) { return .followMarkers }
+    return follow(first.region, as: .origin)
+  }
+
+  static func isReleasable(_ part: TransactionPart) -> Bool {
+    part.marker?.outcome == .committed && part.contents == .whole
+  }
+
+  /// Only the markers of the region that may decide in this epoch count.
+  private var stepByMarkers: Step? {
+    if let marker = Self.latestMarker(of: parts), standing.leavesAlone(epoch: marker.epoch, of: marker.region) {
+      if marker.outcome != .committed { return .end(marker.outcome, .failover) }
+      if Self.isComplete(parts), parts.allSatisfy({ $0.marker?.epoch == marker.epoch }) { return release }
+    }
+    return parts.contains { $0.contents == .broken } ? .end(.void, .lost) : nil
+  }
+
+  private var release: Step { parts.contains(where: \.awaitsInputs) ? .wait : .end(.committed, .lost) }
+
+  private func follow(_ decider: String, as capacity: RegionQuestion.Capacity) -> Step {
+    let marker: TransactionPart.Marker? = Self.latestMarker(of: parts)
+    let cause: VoidTransaction.Cause = capacity == .judge ? .failover : .lost
+    var isFinished: Bool = true
+    switch told {
+    case .ended(.committed, let finished): isFinished = finished
+    case .ended(let outcome, _): return .end(outcome, cause)
+    case .forgotten: if marker?.outcome != .committed { return .end(.void, cause) }
+    case .pending, .open, nil:
+      let isOverdue: Bool = marker != nil || parts.contains { $0.begin?.deadlineMs ?? .min <= nowMs }
+      let asks: Bool = capacity == .judge || ageMs >= (isOverdue ? Self.patienceMs : Self.longPatienceMs)
+      return asks ? .ask(decider, capacity) : .wait
+    }
+    if wasOwn || parts.allSatisfy(\.isLocal) { return .end(.committed, cause) }
+    if Self.isComplete(parts) { return release }
+    guard isFinished else { return .ask(decider, capacity) }
+    guard case .delivered(let lastGapMs) = arrival else {
+      let writers: Set<String> = Set(parts.map(\.region) + parts.compactMap(\.marker?.region) + [decider])
+      return .checkArrival(writers.filter { $0 != region }.sorted())
+    }
+    // What has arrived may not have been reported yet.
+    guard isSurveyed else { return .survey }
+    let openedAtMs: Int64 = parts.lazy.compactMap(\.begin?.openedAtMs).first ?? .min
+    let isLost: Bool = lastGapMs.map { $0 >= openedAtMs } ?? false
+    return isLost || parts.contains { $0.contents != .whole } ? .end(.void, .lost) : release
+  }
+
+  // MARK: The active region
+
+  /// The parts that can no longer change.
+  var enteredParts: [TransactionPart] { parts.filter { $0.enteredEpoch >= standing.epoch } }
+
+  private var judgement: Step {
+    let parts: [TransactionPart] = enteredParts
+    guard let epoch = parts.map(\.epoch).min() else { return isSurveyed ? .verdict(.void) : .survey }
+    let marker: TransactionPart.Marker? = Self.latestMarker(of: parts)
+    if let marker, marker.outcome != .committed { return .verdict(marker.outcome) }
+    if parts.contains(where: { $0.contents != .whole }) { return .verdict(.void) }
+
+    // A predecessor that never had a part has left no marker, but has processed the transaction's inputs again.
+    if let previous = standing.previousRegion, previous != region, standing.entry == .drained,
+      !parts.contains(where: { $0.region == previous || $0.marker?.region == previous })
+    {
+      switch told {
+      case .pending, nil: return .ask(previous, .predecessor)
+      case .ended(let outcome, _) where outcome != .committed: return .verdict(outcome)
+      case .ended, .open, .forgotten: break
+      }
+    }
+
+    let commit: Step = parts.contains(where: \.awaitsInputs) ? .wait : .verdict(.committed)
+    // A region's markers do not count its own topics, so only a survey shows that all of them are here.
+    let isCounted: Bool = marker.map { $0.region != region } ?? false
+    if isCounted, Self.isComplete(parts) { return commit }
+    guard isSurveyed else { return .survey }
+    if let marker, parts.count < marker.participants { return .verdict(.void) }
+    if !isCounted, parts.allSatisfy(Self.isReleasable) { return commit }
+
+    let hasIntents: Bool = parts.contains(where: \.hasIntents)
+    switch standing.entry(after: epoch) {
+    case .forced: return .verdict(.void)
+    case .collected: if hasIntents || !parts.allSatisfy({ $0.begin?.isSynchronous == true }) { return .verdict(.void) }
+    case .drained: break
+    }
+    if marker != nil { return commit }
+    return hasIntents || parts.contains { $0.begin?.deadlineMs ?? .min <= nowMs } ? .verdict(.void) : .adopt
+  }
+
+  // MARK: Markers
+
+  private static func latestMarker(of parts: [TransactionPart]) -> TransactionPart.Marker? {
+    parts.compactMap(\.marker).max { $0.epoch < $1.epoch }
+  }
+
+  /// A count of 0 means that this region became a destination later, and says nothing.
+  private static func isComplete(_ parts: [TransactionPart]) -> Bool {
+    guard let count = latestMarker(of: parts)?.participants else { return false }
+    return count > 0 && parts.count >= count && parts.allSatisfy(isReleasable)
+  }
+}
