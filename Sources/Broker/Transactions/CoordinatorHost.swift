@@ -35,6 +35,7 @@ final class CoordinatorHost: @unchecked Sendable {
   private var writesBegun: UInt64 = 0
   private var writesConfirmed: UInt64 = 0
   private var ticker: Scheduled<Void>?
+  private var isTickDue: Bool = false
   private var stopReason: BrokerError?
 
   /// On `loop`.
@@ -55,7 +56,7 @@ final class CoordinatorHost: @unchecked Sendable {
     try await withCheckedThrowingContinuation { continuation in post { self.accept(input, continuation) } }
   }
 
-  func tick() { post { self.feed(.tick) } }
+  func tick() { post { self.isTickDue = true } }
 
   /// Lets the writes that are under way finish, and fails the requests that wait.
   func stop(_ reason: BrokerError) {
@@ -95,6 +96,7 @@ final class CoordinatorHost: @unchecked Sendable {
     case .reports(let parts):
       feedAfterWrite(.reported(parts))
       afterWrite.append { self.finish(ticket, CoordinatorOutput()) }
+    case .find(let id): finish(ticket, CoordinatorOutput(open: state.view(of: id), outcome: state.outcome(of: id)))
     case .view(let limit): finish(ticket, CoordinatorOutput(view: state.view(limit: max(0, limit))))
     }
   }
@@ -144,6 +146,7 @@ final class CoordinatorHost: @unchecked Sendable {
 
   /// Ends a turn.
   private func flush() {
+    if exchange(&isTickDue, with: false) { feed(.tick) }
     if stopReason == nil, !records.isEmpty || !afterWrite.isEmpty { write() }
     guard stopReason == nil else { return }
     if !orders.isEmpty {

@@ -84,11 +84,13 @@ final class CoordinatorSlots: Sendable {
         try owners.require(number)
       }
       opened = journal
-      var records: [CoordinatorRecord] = []
-      for item in (history.checkpoint ?? []) + history.records { records += try CoordinatorLog.records(in: item) }
+      var replayed: CoordinatorState = CoordinatorState(settings: settings(of: number))
+      for item in (history.checkpoint ?? []) + history.records {
+        for record in try CoordinatorLog.records(in: item) { replayed.replay(record) }
+      }
       let host: CoordinatorHost = CoordinatorHost(
-        number, state: CoordinatorState(settings(of: number), records: records, nowMs: WallClock.nowMs()),
-        journal: journal, errands: CoordinatorErrands(broker: broker), on: loop, logger: context.logger
+        number, state: replayed, journal: journal, errands: CoordinatorErrands(broker: broker), on: loop,
+        logger: context.logger
       ) { [self] closing in
         state.withLockedValue { state in
           (state.slots[number].host, state.slots[number].closing) = (nil, closing)

@@ -52,13 +52,22 @@ package final class RegionTransactions: Sendable {
   }
 
   package func view(of coordinator: Int, limit: Int = TransactionLimits.batch) async throws -> CoordinatorView {
-    if slots.running(coordinator) == nil, try await !CoordinatorJournal.exists(coordinator, in: context) {
-      return CoordinatorView(number: coordinator)
-    }
+    guard try await hasRun(coordinator) else { return CoordinatorView(number: coordinator) }
     return try await submit(.view(limit: limit), to: coordinator).require(\.view)
   }
 
-  /// The counts of the coordinators that this broker has loaded, without their lists.
+  /// What its coordinator knows of a transaction; both are nil for an unknown one.
+  package func find(_ id: TransactionID) async throws -> (open: CoordinatorView.Open?, outcome: TransactionOutcome?) {
+    guard try await hasRun(id.coordinatorNumber) else { return (nil, nil) }
+    let output: CoordinatorOutput = try await submit(.find(id: id), to: id.coordinatorNumber)
+    return (output.open, output.outcome)
+  }
+
+  private func hasRun(_ coordinator: Int) async throws -> Bool {
+    slots.running(coordinator) != nil ? true : try await CoordinatorJournal.exists(coordinator, in: context)
+  }
+
+  /// The coordinators that this broker has loaded, without the lists of open and undecided transactions.
   package var localViews: [CoordinatorView] {
     get async {
       var views: [CoordinatorView] = []

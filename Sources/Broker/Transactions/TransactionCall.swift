@@ -28,6 +28,7 @@ package enum CoordinatorInput: Codable, Sendable {
   case question(question: RegionQuestion)
   case reports(parts: [TransactionPart])
   case view(limit: Int)
+  case find(id: TransactionID)
 }
 
 /// The result of a ``CoordinatorInput``: the field that belongs to it, or a refusal.
@@ -35,6 +36,8 @@ struct CoordinatorOutput: Codable, Sendable {
   var id: TransactionID?
   var answer: RegionAnswer?
   var view: CoordinatorView?
+  var open: CoordinatorView.Open?
+  var outcome: TransactionOutcome?
   var refusal: TransactionError?
 
   func require<Value>(_ field: KeyPath<CoordinatorOutput, Value?>) throws -> Value {

@@ -79,6 +79,7 @@ extension Broker {
       #expect(try await ended == id)
       await reload(at: .ended)
       #expect(try await broker.ask(.end(id, commits: commits)) == id)
+      #expect(try await broker.transactions.find(id).outcome == (commits ? .committed : .aborted))
       if !commits { #expect(await broker.refusal(of: .end(id, commits: true)) == .notFound) }
       for topic in topics { #expect(try await broker.visible(in: topic) == (commits ? ["m"] : [])) }
       #expect(try await broker.ask(.open(timeoutMs: 600_000)).number > id.number)

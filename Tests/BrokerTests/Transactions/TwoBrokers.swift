@@ -6,6 +6,7 @@ import MetadataStore
 import Ownership
 import Telemetry
 import TestSupport
+import Testing
 import Topics
 
 @testable import Broker
