@@ -120,8 +120,7 @@ extension FailoverOrder {
       try await topic.discardReplicationBacklog()
     case .transactions(let survey):
       try await topic.settle(epoch, until: deadline)
-      part.transactions = survey.page(of: try await topic.undecidedTransactions())
-      if part.transactions == nil { throw BrokerError.notReady("the topic has not entered epoch \(survey.epoch)") }
+      part.transactions = survey.page(of: try await topic.undecidedTransactions(in: survey.epoch))
     case .cuts, .divergence: break
     }
     return part

@@ -41,10 +41,9 @@ package struct TransactionSurvey: Codable, Sendable {
   let coordinator: Int?
   var after: TransactionID?
 
-  /// One topic's answer; nil until the topic has entered the epoch.
-  func page(of parts: [TransactionPart]) -> Page? {
-    guard parts.allSatisfy({ $0.enteredEpoch >= epoch }) else { return nil }
-    return Page(
+  /// One topic's answer.
+  func page(of parts: [TransactionPart]) -> Page {
+    Page(
       parts.filter { part in
         (part.epoch < epoch || !part.isLocal) && after.map { part.id > $0 } != false
           && coordinator.map { UInt64(clamping: $0) == part.id.coordinator } != false

@@ -76,10 +76,16 @@ extension Topic {
       targetHasTransactions: !sharedPolicies.value.plan.remoteClusters.contains(target) || peerHasTransactions(target))
   }
 
-  /// Throws if the topic has closed, because it may have forgotten them then.
-  package func undecidedTransactions() async throws -> [TransactionPart] {
+  /// Throws if the topic has closed, or an entry from before `epoch` is still on its way to the log.
+  package func undecidedTransactions(in epoch: Int) async throws -> [TransactionPart] {
     try await onLoop { topic in
       try topic.requireOpen()
+      guard topic.transactions.enteredEpoch == topic.fence?.home.epoch ?? 0 else {
+        throw BrokerError.notReady("Topic \(topic.name) is still storing entries of an earlier failover epoch")
+      }
+      guard topic.transactions.enteredEpoch >= epoch else {
+        throw BrokerError.notReady("the topic has not entered epoch \(epoch)")
+      }
       return topic.transactions.parts
     }
   }

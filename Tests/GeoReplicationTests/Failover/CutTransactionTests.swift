@@ -71,7 +71,7 @@ import Topics
         try await client.withTransaction(timeout: .seconds(600)) { transaction in
           _ = try await producer.send(Message("before"), in: transaction)
           await eventually {
-            try await mesh["eu"].broker.topics.existingTopic(topic).undecidedTransactions().first?.messages == 1
+            try await mesh["eu"].broker.topics.existingTopic(topic).undecidedTransactions(in: 1).first?.messages == 1
           }
           try await mesh.cut("us", "eu")
           _ = try await producer.send(Message("after"), in: transaction)

@@ -137,7 +137,7 @@ import Transactions
     repeat {
       var page = TransactionSurvey.Page([])
       for parts in brokers {
-        var own = try #require(survey.page(of: parts))
+        var own = survey.page(of: parts)
         own.limit(to: 4)
         page.add(own)
       }
@@ -147,10 +147,9 @@ import Transactions
     #expect(pages == 5 && all == (brokers[0] + brokers[1]).sorted { ($0.id, $0.topic) < ($1.id, $1.topic) })
   }
 
-  @Test func theSurveyWantsEarlierPartsOfOneCoordinatorFromTopicsInTheEpoch() throws {
+  @Test func theSurveyWantsEarlierPartsOfOneCoordinator() throws {
     let parts = try [part(1, in: "a"), part(2, in: "a", coordinator: 1), part(3, in: "a", epoch: 2)]
-    #expect(TransactionSurvey(epoch: 2, coordinator: 0).page(of: parts)?.complete == [parts[0]])
-    #expect(TransactionSurvey(epoch: 3, coordinator: 0).page(of: parts) == nil)
+    #expect(TransactionSurvey(epoch: 2, coordinator: 0).page(of: parts).complete == [parts[0]])
   }
 
   @Test func theSurveyFailsInAnotherEpoch() async throws {
