@@ -17,6 +17,12 @@ struct TopicTraffic {
 
   mutating func stored(_ sum: PublishCounters) { counters.add(sum) }
 
+  /// Takes back stored entries that are not messages.
+  mutating func omit(_ sum: PublishCounters) {
+    counters.messages -= sum.messages
+    counters.bytes -= sum.bytes
+  }
+
   mutating func withhold(messages: Int64, from region: String) { withheld[region, default: 0] += messages }
 
   mutating func sampleRates(nowMs: Int64) { rates.sample(counters, nowMs: nowMs) }

@@ -99,7 +99,7 @@ struct TopicWriter: Sendable {
         stamp(&pending, &header, isLocal: isOfClient)
         pending.indexInRun = Int32(truncatingIfNeeded: index)
         if send.isTransactional {
-          add(send, at: pending.indexInRun, header, to: &entries, &transactional)
+          TransactionalSends(topic).add(send, at: pending.indexInRun, header, to: &entries, &transactional)
         } else {
           entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
         }
@@ -171,7 +171,7 @@ struct TopicWriter: Sendable {
         stamp(&pending, &header, isLocal: false)
         var followers: Range<Int> = index..<index
         if send.isTransactional {
-          add(send, at: pending.indexInRun, header, to: &entries, &transactional)
+          TransactionalSends(topic).add(send, at: pending.indexInRun, header, to: &entries, &transactional)
         } else {
           entries.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
           followers = run.followers(from: index, EntryRules(topic.sharedPolicies))
@@ -247,17 +247,6 @@ struct TopicWriter: Sendable {
     }
   }
 
-  @inline(never)
-  private func add(
-    _ send: PublishRun.Send, at index: Int32, _ header: BrokerEntryMetadataView, to entries: inout EntryRun,
-    _ transactional: inout TransactionalSends.Entries
-  ) {
-    guard let entry: TransactionEntry = transactional[index] else { preconditionFailure("it was admitted") }
-    entries.append(body: send.body, checksum: send.checksum) {
-      transactional[index] = TransactionalSends(topic).push(entry, header, into: &$0)
-    }
-  }
-
   /// A client's duplicate may repeat a message that was aborted, or that may still be.
   @inline(never)
   private func reconsider(
@@ -277,79 +266,35 @@ struct TopicWriter: Sendable {
     }
   }
 
-  /// Appends records that ``TransactionDesk`` has been told of. Each counts as one local message.
-  /// - Parameter completion: gets the position of the first of these records; nil if they may not be stored.
-  func append(records: [TransactionEntry], nowMs: Int64, completion: @escaping (Range<Int>, Position?) -> Void) {
-    var (bodies, ranges): (ByteBuffer, [Range<Int>]) = (ByteBuffer(capacity: records.count * 96), [])
-    for entry in records {
-      guard case .record(let record) = entry.content else { preconditionFailure("messages come from producers") }
-      let start: Int = bodies.readableBytes
-      record.writeEntry(publishTimeMs: nowMs, into: &bodies)
-      ranges.append(start..<bodies.readableBytes)
-    }
-    var entries: EntryRun = EntryRun(bodies: bodies, entries: records.count, headBytes: records.count * 64)
-    var header: BrokerEntryMetadataView = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+  /// Counts a record in as one local message that is handed to the log, and completes its header.
+  func stamp(recordOf bytes: Int, _ header: inout BrokerEntryMetadataView) -> TopicCounters {
+    let counters: TopicCounters = topic.writerState.progress.push(messages: 1, bytes: bytes, isLocal: true)
+    Self.stamp(counters, &header)
     stampLocalEpoch(&header)
-    let counters: [TopicCounters] = zip(records, ranges).map { entry, body in
-      let counters: TopicCounters = topic.writerState.progress.push(messages: 1, bytes: body.count, isLocal: true)
-      Self.stamp(counters, &header)
-      (header.transaction, header.isAtomic) = (entry.id, entry.isAtomic)
-      entries.append(body: body) { header.encode(into: &$0) }
-      return counters
-    }
-    topic.lifecycle.appendStarted(count: records.count)
-    topic.log.append(entries) { indices, result in
-      completion(indices, finish(records[indices], counters[indices.upperBound - 1], result))
-    }
+    topic.lifecycle.appendStarted()
+    return counters
   }
 
-  private func finish(
-    _ records: ArraySlice<TransactionEntry>, _ counters: TopicCounters, _ result: Result<Position, TopicLogError>
-  ) -> Position? {
-    let desk: TransactionDesk = topic.transactions.desk
-    var result: Result<Position, TopicLogError> = result
-    if case .success(let first) = result,
-      let (invariant, detail) = StoredRunCheck.violation(
-        first: first, after: position, messages: Int64(records.count), isLocal: true, before: self.counters,
-        after: counters)
-    {
-      topic.log.fence(violating: invariant, detail)
-      result = .failure(.invariantViolated(topic: topic.log.name, reason: detail))
-    }
-    topic.lifecycle.appendEnded(count: records.count)
-    switch result {
-    case .success(let first):
-      var last: Position = first
-      for (offset, record) in records.enumerated() {
-        last.entryID = first.entryID + Int64(offset)
-        desk.stored(record, at: last)
+  /// The log is done with so many records. Returns where the first is; nil if they may not be stored.
+  func finish(records count: Int, _ counters: TopicCounters, _ result: Result<Position, TopicLogError>) -> Position? {
+    topic.lifecycle.appendEnded(count: count)
+    do {
+      let first: Position = try result.get()
+      if let (invariant, detail) = StoredRunCheck.violation(
+        first: first, after: position, messages: Int64(count), isLocal: true, before: self.counters, after: counters)
+      {
+        topic.log.fence(violating: invariant, detail)
+        recover(from: .invariantViolated(topic: topic.log.name, reason: detail))
+        return nil
       }
-      topic.writerState.progress.confirm(entries: records.count, through: last, counters: counters)
+      let last: Position = Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(count - 1))
+      topic.writerState.progress.confirm(entries: count, through: last, counters: counters)
       topic.maintenance.wake()
       finishRecovery()
-      desk.settle(topic)
       return first
-    case .failure(let error):
-      for record in records { desk.returned(record) }
+    } catch {
       recover(from: error)
       return nil
-    }
-  }
-
-  /// Tells the buffer of confirmed entries. Returns the marks that they must not lower.
-  @inline(never)
-  private func fold(
-    _ part: ArraySlice<PendingPublish>, _ transactional: TransactionalSends.Entries, of producer: TopicProducer,
-    in run: PublishRun, at first: Position, hasMarks: Bool
-  ) -> [(String, ProducerDeduplication.Mark)] {
-    var tracks: Bool = producer.kind == .client && hasMarks
-    if case .stream(let origin, _) = producer.kind, topic.sharedPolicies.value.isDeduplicationEnabled {
-      tracks = origin.region == topic.writerState.progress.judge.mirror.source
-    }
-    let reusers: [String] = TransactionalSends(topic).stored(
-      part, transactional, of: run, from: producer, at: first, tracksSequences: tracks)
-    guard producer.kind != .client else { return [] }
-    return reusers.compactMap { name in topic.writerState.progress.judge.deduplication.mark(of: name).map { (name, $0) }
     }
   }
 
@@ -408,7 +353,8 @@ struct TopicWriter: Sendable {
         // The entries are readable from now on, so the buffer comes before everything that could start a read.
         var kept: [(String, ProducerDeduplication.Mark)]?
         if topic.transactionDesk != nil {
-          kept = fold(rest, transactional, of: producer, in: run, at: position, hasMarks: !marks.isEmpty)
+          kept = TransactionalSends(topic).stored(
+            rest, transactional, of: run, from: producer, at: position, hasMarks: !marks.isEmpty)
         }
         while !rest.isEmpty {
           let part = rest.prefix(producer.appendsBeforeNextAnswer)
@@ -419,22 +365,15 @@ struct TopicWriter: Sendable {
         }
         guard let kept else { return }
         for (name, mark) in kept { topic.writerState.progress.judge.deduplication.raise(name, to: mark) }
-        if producer.kind.isReplicator, !transactional.isEmpty { omitRecords(of: accepted[indices], transactional) }
+        if producer.kind.isReplicator, !transactional.isEmpty {
+          topic.writerState.traffic.omit(TransactionalSends.records(in: accepted[indices], transactional))
+        }
         topic.transactionDesk?.settle(topic)
       case .failure(let error):
         if !transactional.isEmpty { TransactionalSends(topic).failed(accepted[indices], transactional) }
         for pending in accepted[indices] { failed(producer, pending, error) }
       }
     }
-  }
-
-  /// The topic's rates count messages only.
-  private func omitRecords(of part: ArraySlice<PendingPublish>, _ transactional: TransactionalSends.Entries) {
-    var correction: PublishCounters = PublishCounters()
-    for pending in part where transactional[pending.indexInRun]?.isRecord == true {
-      correction.add(messages: -pending.messages, bytes: -pending.bytes, isChunk: false)
-    }
-    topic.writerState.traffic.stored(correction)
   }
 
   /// Counts what was stored: an attempt that failed comes again.
@@ -592,6 +531,13 @@ struct TopicWriter: Sendable {
   var lowerings: (made: UInt32, saved: UInt32) { topic.writerState.lowerings }
 
   func markLoweringsSaved(through count: UInt32) { topic.writerState.lowerings.saved = count }
+
+  /// The region whose sequence IDs this one follows.
+  var mirroredRegion: String? { topic.writerState.progress.judge.mirror.source }
+
+  func mark(of name: String) -> ProducerDeduplication.Mark? {
+    topic.writerState.progress.judge.deduplication.mark(of: name)
+  }
 
   func forgetEarlierMirrors() { topic.writerState.progress.judge.mirror.forgetEarlierSources() }
 

@@ -107,6 +107,9 @@ extension Topic {
     known.write(into: &properties, region: region)
     if isSkip { properties[.lastSkipMs] = WallClock.nowMs() }
     progressCursor.properties = properties
+    if isSkip, configuration.transactionCoordinatorEnabled, let home = fence?.home, home.region != nil {
+      transactionAcknowledgements.missedIntents(at: log.position(after: log.lastConfirmed), epoch: home.epoch)
+    }
     return true
   }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Catalog
 import EventLoops
 import PulsarWire
@@ -39,7 +40,7 @@ final class OrderQueue: @unchecked Sendable {
       writing.append(request)
     }
     guard !entries.isEmpty else { return }
-    topic.writer.append(records: entries, nowMs: standing.nowMs) { [self, entries, writing] indices, first in
+    Self.append(entries, to: topic, nowMs: standing.nowMs) { [self, entries, writing] indices, first in
       var again: [Request] = []
       for index in indices {
         let position: Position? = first.map {
@@ -54,6 +55,40 @@ final class OrderQueue: @unchecked Sendable {
       }
       // Orders are safe to repeat, and their answers follow from what is stored now.
       if first != nil { run(again, topic) } else { for request in again { add(request, to: topic) } }
+    }
+  }
+
+  /// - Parameter completion: gets the position of the first of these records; nil if they may not be stored.
+  private static func append(
+    _ records: [TransactionEntry], to topic: Topic, nowMs: Int64, completion: @escaping (Range<Int>, Position?) -> Void
+  ) {
+    var (bodies, ranges): (ByteBuffer, [Range<Int>]) = (ByteBuffer(capacity: records.count * 96), [])
+    for entry in records {
+      guard case .record(let record) = entry.content else { preconditionFailure("messages come from producers") }
+      let start: Int = bodies.readableBytes
+      record.writeEntry(publishTimeMs: nowMs, into: &bodies)
+      ranges.append(start..<bodies.readableBytes)
+    }
+    var run: EntryRun = EntryRun(bodies: bodies, entries: records.count, headBytes: records.count * 64)
+    let counters: [TopicCounters] = zip(records, ranges).map { entry, body in
+      var header: BrokerEntryMetadataView = BrokerEntryMetadataView(brokerTimestampMs: nowMs)
+      (header.transaction, header.isAtomic) = (entry.id, entry.isAtomic)
+      let counters: TopicCounters = topic.writer.stamp(recordOf: body.count, &header)
+      run.append(body: body) { header.encode(into: &$0) }
+      return counters
+    }
+    let desk: TransactionDesk = topic.transactions.desk
+    topic.log.append(run) { indices, result in
+      if case .success(let first) = result {
+        for (offset, record) in records[indices].enumerated() {
+          desk.stored(record, at: Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(offset)))
+        }
+      } else {
+        for record in records[indices] { desk.returned(record) }
+      }
+      let first: Position? = topic.writer.finish(records: indices.count, counters[indices.upperBound - 1], result)
+      desk.settle(topic)
+      completion(indices, first)
     }
   }
 

@@ -60,31 +60,39 @@ struct TransactionalSends: Sendable {
     return .success(TransactionEntry(id: id, content: content, isAtomic: true, isVoid: isVoid))
   }
 
-  /// Writes the entry's broker metadata, and counts it as handed to the log.
-  func push(_ entry: TransactionEntry, _ header: BrokerEntryMetadataView, into buffer: inout ByteBuffer)
-    -> TransactionEntry
-  {
-    var header: BrokerEntryMetadataView = header
-    (header.transaction, header.isAtomic, header.isVoid) = (entry.id, entry.isAtomic, entry.isVoid)
-    header.encode(into: &buffer)
-    let whole: TransactionEntry = TransactionEntry(entry.content, of: entry.id, header)
-    topic.transactions.desk.push(whole, to: topic)
-    return whole
-  }
-
   // MARK: Storing
 
+  /// Adds an admitted SEND to a run for the log, with its transaction in the broker's metadata.
+  @inline(never)
+  func add(
+    _ send: PublishRun.Send, at index: Int32, _ header: BrokerEntryMetadataView, to run: inout EntryRun,
+    _ entries: inout Entries
+  ) {
+    guard let admitted: TransactionEntry = entries[index] else { preconditionFailure("the SEND was not admitted") }
+    var header: BrokerEntryMetadataView = header
+    (header.transaction, header.isAtomic, header.isVoid) = (admitted.id, admitted.isAtomic, admitted.isVoid)
+    run.append(body: send.body, checksum: send.checksum) { header.encode(into: &$0) }
+    let entry: TransactionEntry = TransactionEntry(admitted.content, of: admitted.id, header)
+    entries[index] = entry
+    topic.transactions.desk.push(entry, to: topic)
+  }
+
   /// Tells the buffer of entries that the log has just confirmed.
-  /// - Parameter tracksSequences: whether they count for this region's deduplication.
-  /// - Returns: the producers that have reused the sequence IDs of a transaction.
+  /// - Parameter hasMarks: whether a client's entries were deduplicated.
+  /// - Returns: the marks that mirroring these entries must not lower, because they fill holes.
+  @inline(never)
   func stored(
     _ part: ArraySlice<PendingPublish>, _ entries: Entries, of run: PublishRun, from producer: TopicProducer,
-    at first: Position, tracksSequences: Bool
-  ) -> [String] {
+    at first: Position, hasMarks: Bool
+  ) -> [(String, ProducerDeduplication.Mark)] {
+    var tracksSequences: Bool = producer.kind == .client && hasMarks
+    if case .stream(let origin, _) = producer.kind, topic.sharedPolicies.value.isDeduplicationEnabled {
+      tracksSequences = origin.region == topic.writer.mirroredRegion
+    }
     guard let desk: TransactionDesk = topic.transactionDesk,
       !entries.isEmpty || tracksSequences && !(desk.buffer.holes.isEmpty && desk.refills.isEmpty)
     else { return [] }
-    var reusers: [String] = []
+    var kept: [(String, ProducerDeduplication.Mark)] = []
     for (offset, pending) in part.enumerated() {
       let entry: TransactionEntry? = entries[pending.indexInRun]
       if let entry {
@@ -93,11 +101,17 @@ struct TransactionalSends: Sendable {
       guard tracksSequences, entry?.isRecord != true, entry?.isVoid != true else { continue }
       let send: PublishRun.Send = run.sends[Int(pending.indexInRun)]
       let name: String = producer.kind == .client ? producer.name : run.metadata(of: send).producerName
-      if desk.stored(send.sequence, of: name, in: entry?.id), reusers.last.map(Name.init) != Name(name) {
-        reusers.append(name)
+      if desk.stored(send.sequence, of: name, in: entry?.id), producer.kind != .client,
+        let mark: ProducerDeduplication.Mark = topic.writer.mark(of: name)
+      {
+        kept.append((name, mark))
       }
     }
-    return reusers
+    return kept
+  }
+
+  static func records(in part: ArraySlice<PendingPublish>, _ entries: Entries) -> PublishCounters {
+    PublishCounters(part.filter { entries[$0.indexInRun]?.isRecord == true }[...])
   }
 
   func failed(_ part: ArraySlice<PendingPublish>, _ entries: Entries) {

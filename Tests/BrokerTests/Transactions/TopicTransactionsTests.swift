@@ -1,0 +1,221 @@
+import Bytes
+import EventLoops
+import PulsarWire
+import TestSupport
+import Testing
+import TopicLog
+import Transactions
+
+@testable import Broker
+@testable import Catalog
+@testable import Topics
+
+private final class Reports: TransactionReporter {
+  let parts = NIOLockedValueBox<[TransactionID: TransactionPart]>([:])
+
+  func report(_ new: [TransactionPart]) { parts.withLockedValue { for part in new { $0[part.id] = part } } }
+
+  subscript(number: UInt64) -> TransactionPart? { parts.withLockedValue { $0[Scene.id(number)] } }
+}
+
+/// The test is the coordinator.
+private struct Scene {
+  static let topic = "persistent://public/default/t"
+  let region: TestRegion
+  let name: TopicName
+  let reports = Reports()
+
+  static func id(_ number: UInt64) -> TransactionID { TransactionID(coordinator: 0, number: number) }
+
+  static func with(links: Bool = false, _ body: (Scene) async throws -> Void) async throws {
+    let configure: (inout BrokerConfiguration) -> Void = { $0.transactionCoordinatorEnabled = true }
+    try await TestRegion.with(links: links, configure) { region in
+      let scene = Scene(region: region, name: try TopicName(topic))
+      region.broker.context.loader.transactionReporter = scene.reports
+      try await region.policies.updateNamespace(.publicDefault) { $0.deduplicationEnabled = true }
+      try await region.broker.creator.createTopic(scene.name)
+      try await body(scene)
+    }
+  }
+
+  func loaded() async throws -> Topic { try await region.broker.topics.existingTopic(name) }
+
+  func perform(_ order: ParticipantOrder) async throws -> ParticipantReply {
+    let topic = try await loaded()
+    return await withCheckedContinuation { continuation in
+      topic.eventLoop.execute { topic.transactions.perform(order) { continuation.resume(returning: $0) } }
+    }
+  }
+
+  func enrol(_ number: UInt64) async throws -> ParticipantReply {
+    try await perform(.enrol(Self.id(number), role: "", openedAtMs: 1, deadlineMs: .max, epoch: 0, isAtomic: false))
+  }
+
+  func mark(_ number: UInt64, _ outcome: TransactionOutcome, immediate: Bool = true) async throws -> ParticipantReply {
+    try await perform(.mark(Self.id(number), outcome, epoch: 0, isImmediate: immediate, participants: [:]))
+  }
+
+  /// As Go's client does it, with the ID only in the SEND.
+  func send(_ client: WireClient, _ text: String, _ sequence: UInt64, in number: UInt64 = 0) async throws {
+    try await client.send(
+      SendCommand(producerID: 1, sequenceID: sequence, txnLeastBits: number),
+      try WireClient.entry(text, sequence: sequence))
+  }
+
+  /// What a broker would know after a crash before the first snapshot.
+  func replayed(mirroring source: String? = nil) async throws -> TopicProgress {
+    var (progress, next) = (TopicProgress(maximumProducers: 10), Position.earliest)
+    progress.judge.mirror.source = source
+    while let entry = try await loaded().read(from: next, maxEntries: 1).first {
+      progress.replay(entry, deduplicates: true)
+      next = Position(ledgerID: entry.position.ledgerID, entryID: entry.position.entryID + 1)
+    }
+    return progress
+  }
+}
+
+@Suite(.oneCore, .virtualTime) struct TopicTransactionsTests {
+  @Test func consumersGetCommittedMessagesAndAnAbortedIDCanBeSentAgain() async throws {
+    try await Scene.with { scene in
+      let (client, consumer) = (try await scene.region.connect(), try await scene.region.connect())
+      try await client.producer(Scene.topic, name: "p")
+      try await consumer.subscribe(Scene.topic, "s")
+      for number: UInt64 in [1, 1, 2] { #expect(try await scene.enrol(number) == .enrolled(destinations: [])) }
+      try await scene.send(client, "aborted", 0, in: 1)
+      try await scene.send(client, "plain", 1)
+      for _ in 0..<2 { _ = try await client.receipt() }
+      // A duplicate of another open transaction's message, and a transaction that the topic does not know.
+      for (sequence, number): (UInt64, UInt64) in [(0, 2), (2, 9)] {
+        try await scene.send(client, "refused", sequence, in: number)
+        #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
+      }
+      #expect(try await scene.mark(1, .aborted) == .applied)
+      #expect(try await consumer.text() == "plain")
+      for text in ["again", "duplicate"] {
+        try await scene.send(client, text, 0, in: 2)
+        _ = try await client.receipt()
+      }
+      for _ in 0..<2 { #expect(try await scene.mark(2, .committed) == .applied) }
+      try await scene.send(client, "late", 2, in: 2)
+      #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
+      #expect(try await scene.enrol(2) == .refused(TransactionError(.invalidStatus, "Transaction 0:2 has ended")))
+      try await scene.send(client, "last", 2)
+      _ = try await client.receipt()
+      for text in ["again", "last"] { #expect(try await consumer.text() == text) }
+
+      let (live, counters) = try await scene.loaded().onLoop { ($0.transactionDesk?.buffer, $0.writer.counters) }
+      let replayed = try await scene.replayed()
+      #expect(replayed.transactions?.open.isEmpty == true && replayed.transactions?.holes == live?.holes)
+      #expect(replayed.transactions?.aborted == live?.aborted)
+      #expect(replayed.counters == counters && counters.localMessages == 8)
+      #expect(replayed.judge.deduplication.lastPersisted("p") == 2 && replayed.judge.deduplication.count == 1)
+      try await client.close()
+      try await consumer.close()
+    }
+  }
+
+  @Test func anUndecidedTransactionSurvivesAnUnloadAndKeepsItsTopicUnsettled() async throws {
+    try await Scene.with { scene in
+      func hasWork() async throws -> Bool {
+        let topic = try await scene.loaded()
+        let stored = try await topic.onLoop {
+          $0.writer.stageSnapshot()
+          return $0.log.stored
+        }
+        return IdleTopic(try #require(stored), idleSinceMs: 0).log.needsOpening
+      }
+      let client = try await scene.region.connect()
+      try await client.producer(Scene.topic, name: "p")
+      _ = try await scene.enrol(1)
+      try await scene.send(client, "m", 0, in: 1)
+      _ = try await client.receipt()
+      try await client.close()
+      #expect(try await scene.mark(1, .committed, immediate: false) == .held)
+      #expect(try await hasWork())
+      await eventually { try await scene.loaded().onLoop { $0.idleSinceMs != nil } }
+      #expect(try await scene.loaded().onLoop { $0.prepareUnloading(nowMs: 0) } == .busy)
+      let record = try #require(try await scene.region.metadata.get("/topics/\(scene.name.storagePath)"))
+      #expect(String(decoding: record.value, as: UTF8.self).contains("transactions"))
+
+      try await scene.region.broker.operations.unloadTopic(scene.name)
+      scene.reports.parts.withLockedValue { $0 = [:] }
+      #expect(try await scene.loaded().onLoop { $0.log.lastVisible < $0.log.lastConfirmed })
+      await eventually { scene.reports[1]?.marker?.outcome == .committed }
+      #expect(scene.reports[1]?.isLocal == true && scene.reports[1]?.messages == 1)
+      #expect(try await scene.perform(.resolve(Scene.id(1), .committed)) == .applied)
+      #expect(try await !hasWork())
+      let consumer = try await scene.region.connect()
+      try await consumer.subscribe(Scene.topic, "s")
+      #expect(try await consumer.text() == "m")
+      try await consumer.close()
+    }
+  }
+
+  @Test func anOrderThatCannotBeStoredLeavesNothingBehind() async throws {
+    try await Scene.with { scene in
+      try await scene.loaded().onLoop {
+        $0.log.configuration.ledgerReplacementAttempts = 1
+        $0.log.configuration.ledgerReplacementBackoff = .milliseconds(1)
+      }
+      scene.region.metadata.refuse("/topics/public")
+      guard case .retry = try await scene.enrol(1) else { throw TestSupportError("The begin was confirmed.") }
+      scene.region.metadata.refuse(nil)
+      await eventually { try await scene.enrol(1) == .enrolled(destinations: []) }
+      #expect(try await scene.mark(1, .aborted) == .applied)
+      #expect(try await scene.loaded().onLoop { !$0.transactions.hasUndecided && $0.localCounters.messages == 2 })
+    }
+  }
+}
+
+@Suite(.oneCore) struct InboundTransactionTests {
+  @Test func aStreamsTransactionWaitsForTheCoordinator() async throws {
+    try await Scene.with(links: true) { scene in
+      let link = try await scene.region.link(as: "us") { ($0.meridian.region, $0.meridian.incarnation) = ("us", 5) }
+      try await link.producer(Scene.topic, name: "pulsar.repl.us-->eu") {
+        ($0.meridianStream.region, $0.meridianStream.incarnation, $0.meridianStream.epoch) = ("us", 5, 1)
+      }
+      func record(_ record: TransactionRecord) throws -> ByteBuffer {
+        var parts = try MetadataRewriter.rewrite(entry: record.entry(publishTimeMs: 1), replicatedFrom: "us")
+        parts.header.writeImmutableBuffer(parts.payload)
+        return parts.header
+      }
+      func commit(entries: Int) throws -> ByteBuffer {
+        let marker = TransactionRecord.Marker(
+          outcome: .committed, isImmediate: true, participants: ["eu": 2], entries: entries, first: .earliest)
+        return try record(.marker(marker))
+      }
+      func message(_ text: String, _ sequence: UInt64) throws -> ByteBuffer {
+        try WireClient.entry(text, sequence: sequence) { $0.replicatedFrom = "us" }
+      }
+      let begin = TransactionRecord.Begin(
+        role: "r", openedAtMs: 1, deadlineMs: 2, isAtomic: true, isSynchronous: false)
+      let entries: [(UInt64, ByteBuffer)] = [
+        (1, try record(.begin(begin))), (2, try message("void", 0)), (1, try message("committed", 1)),
+        (0, try message("plain", 2)), (1, try commit(entries: 1)), (2, try commit(entries: 2)),
+      ]
+      for (index, (number, entry)) in entries.enumerated() {
+        let origin = OriginStamp(
+          region: "us", incarnation: 5, ledgerID: 3, entryID: Int64(index), previousLedgerID: index == 0 ? -1 : 3,
+          previousEntryID: Int64(index) - 1)
+        try await link.send(
+          SendCommand(producerID: 1, sequenceID: UInt64(index), origin: origin, txnLeastBits: number), entry)
+      }
+      await eventually { scene.reports[1]?.marker != nil && scene.reports[2]?.marker != nil }
+      let (whole, torn) = (try #require(scene.reports[1]), try #require(scene.reports[2]))
+      #expect(whole.contents == .whole && whole.begin == begin && whole.region == "us" && !whole.isLocal)
+      #expect(whole.marker == .init(outcome: .committed, epoch: 0, region: "us", participants: 2))
+      #expect(torn.contents == .awaited && torn.begin == nil)
+      let (live, published) = try await scene.loaded().onLoop { ($0.transactionDesk?.buffer, $0.writer.published) }
+      #expect(try await scene.replayed().transactions == live)
+      #expect(published.messages == 3)
+
+      let consumer = try await scene.region.connect()
+      try await consumer.subscribe(Scene.topic, "s")
+      #expect(try await scene.perform(.resolve(Scene.id(1), .committed)) == .applied)
+      #expect(try await scene.perform(.resolve(Scene.id(2), .void)) == .applied)
+      for text in ["committed", "plain"] { #expect(try await consumer.text() == text) }
+      try await consumer.close()
+      try await link.close()
+    }
+  }
+}
