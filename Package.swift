@@ -181,7 +181,7 @@ let targets: [Target] = [
       "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
       "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "MeshHealth",
       "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics",
-      "Subscriptions", "TopicLog", "Transport", "Verification",
+      "Subscriptions", "TopicLog", "Transactions", "Transport", "Verification",
     ] + ground, cold),
 
   // Floor 13
@@ -284,7 +284,7 @@ let targets: [Target] = [
     [
       "Access", "AdminClient", "Bookie", "Broker", "Catalog", "Credentials", "Election", "Failover", "GeoReplication",
       "HTTP", "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "PulsarWire", "Schemas", "Statistics", "TopicLog",
-      "Transport",
+      "Transactions", "Transport",
     ] + ground),
   tests("Region", ["Catalog", "Inputs", "Ledgers", "MetadataStore", "ObjectStore", "Topics", "Transport"] + ground),
   tests("MeshHealth", ["Catalog", "Election", "Failover", "LinkWire", "Statistics", "Transport"] + ground),

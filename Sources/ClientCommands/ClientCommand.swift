@@ -31,6 +31,7 @@ package enum ClientCommand {
   package static let tenants: Command = TenantsCommand.self
   package static let tokens: Command = TokensCommand.self
   package static let topics: Command = TopicsCommand.self
+  package static let transactions: Command = TransactionsCommand.self
   package static let verify: Command = VerifyCommand.self
 
   /// Subcommands of `perf`.

@@ -80,6 +80,7 @@ extension TopicStats {
     }
     storageFailure = storageFailure ?? other.storageFailure
     if let theirs = other.replicationQuorum { replicationQuorum = replicationQuorum?.adding(theirs) ?? theirs }
+    if let theirs = other.transactions { transactions = (transactions ?? TopicTransactionStatus()).adding(theirs) }
     if let theirs = other.relays { relays = RelayStats.uniting((relays ?? []) + theirs) }
     for publisher in other.publishers { add(publisher) }
     subscriptions.merge(other.subscriptions) { mine, theirs in mine.adding(theirs) }

@@ -10,6 +10,8 @@ public struct StatsOptions: Codable, Hashable, Sendable {
   public var excludePublishers = false
   /// Leave `consumers` empty.
   public var excludeConsumers = false
+  /// Whether to describe each undecided transaction. Optional, because earlier brokers do not send it.
+  package var includesTransactionParts: Bool?
   /// Whether what the log has done in the last minute is told.
   public var includesActivity = false
 

@@ -59,6 +59,8 @@ public struct TopicStats: Codable, Hashable, Sendable {
   @Defaulted public var abortedTxnCount: Int64 = 0
   /// Committed transactions.
   @Defaulted public var committedTxnCount: Int64 = 0
+  /// What transactions hold back; absent if the topic has had none.
+  public var transactions: TopicTransactionStatus?
   /// Connected producers, without those of replicators.
   @Defaulted public var publishers: [PublisherStats] = []
   /// Producers waiting for exclusive access.

@@ -33,7 +33,8 @@ struct Meridian: AsyncParsableCommand {
         "Messaging",
         [
           ClientCommand.tenants, ClientCommand.namespaces, ClientCommand.topics, ClientCommand.subscriptions,
-          ClientCommand.schemas, ClientCommand.produce, ClientCommand.consume, PerfCommand.self,
+          ClientCommand.schemas, ClientCommand.transactions, ClientCommand.produce, ClientCommand.consume,
+          PerfCommand.self,
         ]),
       CommandGroup(
         "Server",

@@ -111,7 +111,7 @@ struct PulsarAnswerTests {
       #expect(await api.status("OPTIONS", "/admin/v2/nothing") == 404)
       for (path, status, feature) in [
         ("/admin/v3/transactions/coordinators", 503, "transactionCoordinatorEnabled=true"),
-        ("/admin/v3/transactions/transactionBufferInternalStats/public/default/t", 404, "support transactions"),
+        ("/admin/v3/transactions/transactionBufferInternalStats/public/default/t", 404, "Snapshot for the topic"),
         ("/admin/v3/packages/function/public/default", 503, "Package Management"), ("/admin/clusters", 404, "V1"),
         ("/admin/v2/broker-stats/mbeans", 501, "JVM"), ("\(namespace)/scanOffloadedLedgers", 501, "tiered storage"),
       ] {

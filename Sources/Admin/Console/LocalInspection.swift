@@ -4,6 +4,7 @@ import Ledgers
 import MeshHealth
 import MetadataStore
 import Ownership
+import Statistics
 
 /// Inspects this broker's region for the doctor's checks. Requests to other brokers use this broker's own credentials.
 struct LocalInspection: RegionInspection {
@@ -13,12 +14,17 @@ struct LocalInspection: RegionInspection {
   private let health: HealthCheck
   private let publishedSettings: Question<[String: [String: String]]>
   private let autoRecovery: Question<Doctor.Recovery>
+  private let transactions: Question<TransactionList>
   private let stores: CachedAnswer<[ObjectStoreCheck]>
 
   init(_ services: AdminServices, health: HealthCheck) {
     (self.services, self.health) = (services, health)
     publishedSettings = Question(on: services.loop, limit: Self.timeout) {
       try await RegionKeys.publishedSettings(in: services.metadata)
+    }
+    transactions = Question(on: services.loop, limit: Self.timeout) {
+      try await TransactionAdmin(services: services).list(
+        TransactionListing(minimumAgeSeconds: TransactionChecks.heldBackSeconds, nowMs: WallClock.nowMs()))
     }
     stores = MeshRoutes(services: services).objectStoreChecks()
     autoRecovery = Question(on: services.loop, limit: Self.timeout) {
@@ -46,6 +52,8 @@ struct LocalInspection: RegionInspection {
     let running: [String] = brokers
     return try await publishedSettings.answer().get().filter { running.contains($0.key) }
   }
+
+  func oldTransactions() async throws -> TransactionList { try await transactions.answer().get() }
 
   func objectStores() async throws -> [ObjectStoreCheck] { try await stores.value() }
 

@@ -129,6 +129,14 @@ struct AdminRequest: Sendable {
     }
   }
 
+  /// A page of another site cannot send this type without a CORS preflight.
+  func requireJSONContentType() throws {
+    let type: String = headers["Content-Type"] ?? ""
+    guard type.prefix(while: { $0 != ";" }).trimmed.lowercased() == "application/json" else {
+      throw AdminFailure(415, "Unsupported Content-Type \(type.shown): expected application/json")
+    }
+  }
+
   /// The namespace that the path names.
   var namespace: NamespaceName {
     get throws {

@@ -12,14 +12,6 @@ struct UnsupportedAPI: Sendable {
   /// The first match applies.
   static let all: [UnsupportedAPI] = [
     UnsupportedAPI(
-      prefixes: ["admin/v3/transactions/transactionBufferInternalStats"], code: .notFound,
-      reason: "Transaction buffer Snapshot for the topic does not exist. Meridian does not support transactions."),
-    UnsupportedAPI(
-      prefixes: ["admin/v3/transactions"], code: .unavailable,
-      reason:
-        "This Broker is not configured with transactionCoordinatorEnabled=true. Meridian does not support transactions."
-    ),
-    UnsupportedAPI(
       prefixes: ["admin/v3/packages"], code: .unavailable,
       reason: "Package Management Service is not enabled in the broker. Meridian does not support package management."),
     UnsupportedAPI(

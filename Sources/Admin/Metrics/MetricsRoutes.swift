@@ -40,6 +40,9 @@ struct MetricsRoutes {
           bytes: (
             topics.reduce(0) { $0 + $1.stats.msgThroughputIn }, topics.reduce(0) { $0 + $1.stats.msgThroughputOut }
           )) ?? []
+      for view in await services.sources.member?.transactions.localViews ?? [] {
+        samples += TransactionMetrics.coordinator(view, cluster: services.localCluster)
+      }
       if let storage { samples += await storage.samples() }
       for source in services.sources.metrics { samples += await source() }
       var response: AdminResponse = .text(PrometheusText.render(samples), contentType: PrometheusText.contentType)

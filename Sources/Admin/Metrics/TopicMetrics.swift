@@ -68,6 +68,7 @@ struct TopicMetrics {
     if let isHolding = stats.backlogQuotaHoldsProducers {
       samples.append(MetricSample("meridian_backlog_quota_holding_producers", isHolding ? 1 : 0, labels: labels))
     }
+    samples += TransactionMetrics.topic(stats, labels)
     if let quorum = stats.replicationQuorum { add(quorum, labels) }
     if let entries = stats.compaction.compactedEntries, let size = stats.compaction.compactedSize {
       add("compaction_compacted_entries_count", entries, labels)

@@ -48,6 +48,8 @@ enum AdminRoutes {
     RackRoutes(services: services).register(&routes)
     MetricsRoutes(services: services).register(&routes)
     MeridianRoutes(services: services).register(&routes)
+    TransactionRoutes(services: services).register(&routes)
+    PulsarTransactionRoutes(services: services).register(&routes)
     FunctionRoutes(services: services).register(&routes)
     PauseRoutes(services: services, logger: logger).register(&routes)
     LinkRoutes(services: services).register(&routes)

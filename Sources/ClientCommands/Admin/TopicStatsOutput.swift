@@ -37,6 +37,13 @@ enum TopicStatsOutput {
       totals.add("heldReceipts", quorum["heldReceipts"].text)
       if quorum["reason"] != .null { totals.add("quorumReason", quorum["reason"].text) }
     }
+    if case let transactions = stats["transactions"], transactions != .null {
+      totals.add("ongoingTxnCount", stats["ongoingTxnCount"].text)
+      if transactions["heldBackBy"] != .null {
+        let time: String = Humanize.seconds(transactions["heldBackSeconds"].doubleValue ?? .nan)
+        totals.add("heldBack", "for \(time) by transaction \(transactions["heldBackBy"].text)")
+      }
+    }
     let paused: [String] = stats["replication"].object.filter { $0.value["pause"] != .null }.map { $0.key }.sorted()
     if !paused.isEmpty { totals.add("replicationPausedTo", paused.joined(separator: ",")) }
     totals.print(layout)

@@ -12,7 +12,7 @@ extension Finding {
     case closed
 
     // From the inspection of a region.
-    case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked
+    case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
 
     // Before a failover.
     case schemas

@@ -22,6 +22,7 @@ struct InspectionChecks {
             "\(region.name), brokers: \(seen.brokers.count)", remedy: "Start a broker."))
         all += seen.brokers.flatMap { broker($0, of: region.name) }
         all += settings(of: subject, seen) + storage(of: subject, seen) + objectStores(of: subject, seen)
+        all += TransactionChecks(subject: subject, answer: seen.transactions).findings
         versions.formUnion(seen.brokers.compactMap(\.version))
       }
     }

@@ -60,7 +60,11 @@ package struct Doctor: Sendable {
       brokers: brokers, settings: .success(settings),
       owners: InspectionFacts.ask { try await client.get("/meridian/v1/bundles") },
       recovery: InspectionFacts.ask { try await client.get("/api/v1/autorecovery/details") },
-      objectStores: InspectionFacts.ask { try await client.get("/meridian/v1/object-stores") })
+      objectStores: InspectionFacts.ask { try await client.get("/meridian/v1/object-stores") },
+      transactions: InspectionFacts.ask {
+        try await client.get(
+          "/meridian/v1/transactions", query: ["olderThanSeconds": "\(TransactionChecks.heldBackSeconds)"])
+      })
   }
 
   private func readPolicies(

@@ -1,4 +1,5 @@
 import AdminClient
+import Statistics
 
 /// What the doctor found out by asking brokers, beyond the regions' reports.
 struct InspectionFacts: Sendable {
@@ -31,6 +32,7 @@ struct InspectionFacts: Sendable {
     var owners: Result<[String: String], Failure>
     var recovery: Result<Doctor.Recovery, Failure>
     var objectStores: Result<[ObjectStoreCheck], Failure>
+    var transactions: Result<TransactionList, Failure> = .success(TransactionList(isEnabled: false))
   }
 
   /// The region whose broker collected the facts; nil for the command line.

@@ -1,4 +1,5 @@
 import EventLoops
+import Statistics
 
 /// What a broker can find out about its own region. Each call ends within a few seconds.
 package protocol RegionInspection: Sendable {
@@ -10,6 +11,8 @@ package protocol RegionInspection: Sendable {
   func settings() async throws -> [String: [String: String]]
   func recovery() async throws -> Doctor.Recovery
   func objectStores() async throws -> [ObjectStoreCheck]
+  /// Those that are old enough for ``TransactionChecks``.
+  func oldTransactions() async throws -> TransactionList
 }
 
 /// Runs the checks of `meridian doctor` inside a broker. It contacts no other region, and checks those by their reports.
@@ -27,7 +30,8 @@ package struct RegionDoctor: Sendable {
     let region: InspectionFacts.Region = await InspectionFacts.Region(
       brokers: inspection.brokers.concurrentMap { await examine(broker: $0) },
       settings: InspectionFacts.ask(inspection.settings), owners: .success(inspection.owners),
-      recovery: InspectionFacts.ask(inspection.recovery), objectStores: InspectionFacts.ask(inspection.objectStores))
+      recovery: InspectionFacts.ask(inspection.recovery), objectStores: InspectionFacts.ask(inspection.objectStores),
+      transactions: InspectionFacts.ask(inspection.oldTransactions))
     let facts: HealthFacts = HealthFacts(
       MeshView(reports, at: ""), nowMs: reports.local.report.asOfMs,
       inspection: InspectionFacts(observer: reports.local.region, regions: [reports.local.region: .success(region)]))

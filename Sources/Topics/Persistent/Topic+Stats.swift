@@ -68,6 +68,7 @@ extension Topic {
     stats.replication = replicationStats()
     stats.replicationQuorum = quorumStats
     stats.relays = relay?.stats
+    writeTransactions(to: &stats, options)
     return stats
   }
 

@@ -86,11 +86,7 @@ struct ActionRoutes: Sendable {
   }
 
   private func action(in request: AdminRequest) throws -> ConsoleAction {
-    // A page of another site cannot send this type without a CORS preflight.
-    let type: String = request.headers["Content-Type"] ?? ""
-    guard type.prefix(while: { $0 != ";" }).trimmed.lowercased() == "application/json" else {
-      throw AdminFailure(415, "Unsupported Content-Type \(type.shown): expected application/json")
-    }
+    try request.requireJSONContentType()
     return try ActionFields.action(request.json([String: JSONValue].self, "action"), in: services.localCluster)
   }
 

@@ -27,6 +27,7 @@ struct TopicInspection {
     let partitionOf: TopicName?
     let canPeek: Bool
     let storageFailure: String?
+    let transactions: TopicTransactionStatus?
     let producers: [Client]
     let replicators: [TopicFacts.Replicator]
     let problems: [String]?
@@ -96,7 +97,8 @@ struct TopicInspection {
       summary: whole.row, partitionCount: partitionCount,
       partitions: partitionCount == nil ? nil : Array(rows.prefix(ListQuery.maximumLimit)),
       partitionOf: whole.topic.partition == nil ? nil : whole.topic.partitionedTopic, canPeek: canPeek(nil),
-      storageFailure: whole.stats?.storageFailure, producers: producers, replicators: whole.replicators,
+      storageFailure: whole.stats?.storageFailure, transactions: whole.stats?.transactions,
+      producers: producers, replicators: whole.replicators,
       problems: problems.asProblems)
   }
 

@@ -41,7 +41,7 @@ package struct MetricGroup: Encodable, Sendable {
     failover, autoFailover, topics,
     topicStorage,
     subscriptions,
-    consumers,
+    consumers, transactionCoordinators, topicTransactions,
     brokerTotals,
     brokerRequests, offload, ownership,
     process,

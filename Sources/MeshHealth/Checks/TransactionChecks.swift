@@ -1,0 +1,41 @@
+import Statistics
+
+/// Finds the topics that a transaction has held back for long.
+package struct TransactionChecks {
+  /// The threshold of the shipped alert.
+  package static let heldBackSeconds: Int = 600
+  private static let listed: Int = 10
+
+  let subject: Finding.Subject
+  let answer: Result<TransactionList, InspectionFacts.Failure>
+
+  var findings: [Finding] {
+    switch answer {
+    // Earlier releases have no transactions.
+    case .failure(let failure) where failure.httpStatus == 404: return []
+    case .failure(let failure): return [unchecked("failed to list transactions: \(failure)")]
+    case .success(let list):
+      let unexamined: [Finding] = list.transactions.filter { $0.holdsBack == nil }.prefix(1).map {
+        unchecked("failed to examine the topics of transaction \($0.id)")
+      }
+      return list.transactions.compactMap(heldBack).prefix(Self.listed) + unexamined
+    }
+  }
+
+  private func heldBack(by row: TransactionSummary) -> Finding? {
+    let held: [TransactionSummary.HeldTopic] = (row.holdsBack ?? []).filter {
+      $0.seconds >= Double(Self.heldBackSeconds)
+    }
+    guard let longest = held.max(by: { $0.seconds < $1.seconds }) else { return nil }
+    let others: String = held.count > 1 ? " and \(Humanize.counted(held.count - 1, "other topic"))" : ""
+    return Finding(
+      .heldBackTopic, .warning, of: subject,
+      "transaction \(row.id) has held back \(longest.topic)\(others) for \(Humanize.seconds(longest.seconds))",
+      remedy: "Run `meridian transactions show \(row.id)`. If no application will end it, run `meridian transactions "
+        + "abort \(row.id)`.")
+  }
+
+  private func unchecked(_ text: String) -> Finding {
+    Finding(.unchecked, .notice, of: subject, text, remedy: "Run `meridian transactions list` to try again.")
+  }
+}
