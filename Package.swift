@@ -310,7 +310,7 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
-        "Election", "Verification",
+        "Election", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
         "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),

@@ -57,6 +57,8 @@ final class History {
   static let forged = 999_999
   /// The numbers from here on belong to ``FailoverHistory``.
   static let firstOrder: Int = 500_000
+  /// Those from here on belong to the ``Books``.
+  static let firstPosting: Int = 700_000
   static func payload(_ number: Int) -> String { "<message \(number)>" }
 
   var lives: [RegionLife] = []
@@ -77,6 +79,7 @@ final class History {
   var onReceipt: (Record) -> Void = { _ in }
   /// Is called when an order reaches a bookie.
   var onOrder: (_ number: Int, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
+  var onPosting: (_ number: Int, _ bookie: String, RegionLife) -> Void = { _, _, _ in }
   var onMetadataChange: (_ key: String, RegionLife) -> Void = { _, _ in }
   private(set) var records: [Record] = []
   /// What is acknowledged and not yet stored in a region, oldest first.
@@ -136,6 +139,10 @@ final class History {
   func arrived(_ bytes: ByteBuffer, at bookie: String, in region: RegionLife) {
     for number in Self.numbers(in: bytes) {
       guard number != Self.forged else { return stage.fail("R10: a forged entry has entered \(region.name)") }
+      guard number < Self.firstPosting else {
+        onPosting(number - Self.firstPosting, bookie, region)
+        continue
+      }
       guard number < Self.firstOrder else {
         onOrder(number - Self.firstOrder, bookie, region)
         continue

@@ -14,7 +14,9 @@ public final class TopicSimulation {
   public convenience init(seed: UInt64, isVerbose: Bool = false) {
     let stage = Stage(seed: seed, isVerbose: isVerbose)
     let story: Story? =
-      Story.seeds.contains(seed) ? Story(seed: seed, stage.dice) : ElectionPlot(seed: seed, stage.dice).map(Story.init)
+      Story.seeds.contains(seed)
+      ? Story(seed: seed, stage.dice)
+      : TransactionPlot.story(seed: seed, stage.dice) ?? ElectionPlot(seed: seed, stage.dice).map(Story.init)
     self.init(story.map { MeshShape($0, stage.dice) } ?? MeshShape(seed: seed, stage.dice), stage)
   }
 
@@ -31,7 +33,7 @@ public final class TopicSimulation {
   /// What happened how often; a fault or a milestone that never came counts 0.
   public var counts: [String: Int] {
     let required: [String] =
-      shape.story.map { $0.election == nil ? Story.milestones : ElectionPlot.milestones }
+      shape.story?.milestones
       ?? Fault.allCases.map(\.rawValue) + Milestone.allCases.map(\.rawValue)
     return stage.tally.counts.merging(required.map { ($0, 0) }, uniquingKeysWith: +)
   }

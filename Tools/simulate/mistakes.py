@@ -6,7 +6,7 @@ whether the mistake is switched on.
 
 from collections.abc import Sequence
 
-from simulate import ELECTIONS, STORIES
+from simulate import ELECTIONS, STORIES, TRANSACTIONS
 
 Mistake = tuple[str, str, str, str]
 
@@ -465,6 +465,80 @@ AUTO_FAILOVER: dict[int, list[Mistake]] = {
 }
 ELECTION_PLOTS: int = 20
 
+# By the index of a script of TransactionPlot.
+TRANSACTION_RULES: dict[int, list[Mistake]] = {
+    0: [
+        (
+            "txn: an aborted message is shown",
+            "TransactionBuffer",
+            "aborted.insert(id, throughLedger: part.lastLedger)",
+            "if !ON { @ }",
+        ),
+        (
+            "txn: a transaction never times out",
+            "OwnTransaction",
+            "let isExpired: Bool = moment.nowMs >= terms.deadlineMs",
+            "@ && !ON",
+        ),
+        ("txn: an open transaction is not adopted", "ReplicaRules", "return hasIntents ||", "@ ON ||"),
+    ],
+    1: [
+        (
+            "txn: a standby does not apply the acknowledgements of a commit",
+            "TransactionAcknowledgements",
+            "state.receiver.end(id, outcome, progress,",
+            "state.receiver.end(id, ON ? .void : outcome, progress,",
+        ),
+    ],
+    2: [
+        (
+            "txn: a commit takes effect before its quorum",
+            "OrderQueue",
+            "case .awaitQuorum(let position):",
+            "case .awaitQuorum where ON: completion(.held)\n@",
+        ),
+    ],
+    3: [
+        (
+            "txn: an undecided message is sent where all regions are active",
+            "TransactionRule",
+            "case .undecided: return .wait",
+            "case .undecided: return ON ? .sendPlain : .wait",
+        ),
+    ],
+    6: [
+        (
+            "txn: a snapshot forgets the aborted transactions",
+            "TransactionBuffer",
+            "aborted = try AbortedTransactions(from: &reader)",
+            "@; if ON { aborted = AbortedTransactions() }",
+        ),
+        (
+            "txn: the sequence IDs of an aborted transaction stay used",
+            "TransactionBuffer",
+            "holes.end(id, isCommitted: outcome == .committed)",
+            "holes.end(id, isCommitted: ON || outcome == .committed)",
+        ),
+    ],
+    7: [
+        (
+            "txn: a peer without transactions gets aborted messages",
+            "TransactionRule",
+            "case .hidden: return .skip",
+            "case .hidden: return ON ? .sendPlain : .skip",
+        ),
+    ],
+    16: [
+        (
+            "txn: one commit marker releases a transaction",
+            "ReplicaRules",
+            "return parts.count >= count && parts.allSatisfy(isReleasable)",
+            "if ON { return parts.contains(where: isReleasable) }; @",
+        ),
+    ],
+}
+TRANSACTION_PLOTS: int = 24
+
 INDEX_PAGES: list[Mistake] = [
     (
         "pages: a topic that has changed matches its page",
@@ -490,6 +564,7 @@ GROUPS: list[tuple[list[Mistake], Sequence[int]]] = [
     *((group, range(4 * plot, 4 * PLOTS * 8, 4 * PLOTS)) for plot, group in enumerate(RELAYS.values())),
     *((group, STORIES[plot::STORY_PLOTS][:32]) for plot, group in APPLICATIONS.items()),
     *((group, ELECTIONS[plot::ELECTION_PLOTS][:48]) for plot, group in AUTO_FAILOVER.items()),
+    *((group, TRANSACTIONS[plot::TRANSACTION_PLOTS][:96]) for plot, group in TRANSACTION_RULES.items()),
 ]
 MISTAKES: list[Mistake] = [mistake for group, _ in GROUPS for mistake in group]
 SEEDS: dict[str, Sequence[int]] = {mistake[0]: seeds for group, seeds in GROUPS for mistake in group}

@@ -22,6 +22,9 @@ SEEDS_PER_STORY: int = 6
 # The seeds of automatic failover (ElectionPlot.seeds), and after them its drills. They cost about as much as two stories.
 ELECTIONS: range = range(2_000_000, 3_000_000)
 SEEDS_PER_ELECTION: int = 25
+# The stories and elections that also have applications with transactions (TransactionPlot.seeds).
+TRANSACTIONS: range = range(4_000_000, 5_000_000)
+SEEDS_PER_TRANSACTION_PLOT: int = 16
 # Otherwise the order of Swift's dictionaries differs from run to run, and handshakes from machine to machine. They never leave the
 # process, and a curve that the machine prefers can cost more than all else in a seed.
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
@@ -80,15 +83,16 @@ def run_all(
 
 def is_long(seed: int) -> bool:
     """Whether the seed runs a story, an election or one of its drills."""
-    return STORIES.start <= seed < ELECTIONS.stop + 100
+    return STORIES.start <= seed < ELECTIONS.stop + 100 or seed in TRANSACTIONS
 
 
 def with_stories(seeds: range) -> list[int]:
     """Spreads stories and elections among the seeds, so that all processes have similar work."""
     mixed: list[int] = []
+    shares = ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION), (TRANSACTIONS, SEEDS_PER_TRANSACTION_PLOT))
     for seed in seeds:
         mixed.append(seed)
-        for others, share in ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION)):
+        for others, share in shares:
             if seed % share == share - 1 and not is_long(seed):
                 mixed.append(others[seed // share % len(others)])
     return mixed

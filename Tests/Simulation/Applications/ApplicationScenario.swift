@@ -22,7 +22,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
   init(_ mesh: TopicSimulation, _ story: Story) {
     (self.mesh, self.story, witness, calm) = (mesh, story, Witness(story, mesh), mesh.stage.now)
     (admin, links) = (StoryOperator(mesh, story), RelayOperator(mesh))
-    shop = Shop(regions: admin.members, mesh, witness)
+    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin))
     audit = Audit(mesh, witness, shop, admin)
   }
 
@@ -36,6 +36,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
 
   func start() throws {
     stage.note("STORY \(story.summary)")
+    if let plot = story.transactions { stage.note("STORY with \(plot.summary)") }
     do { try play() } catch { witness.report("stopped", "\(error)") }
     stage.tally.note("seconds", Int(stage.now.uptimeNanoseconds / 1_000_000_000))
     guard witness.violations.isEmpty else {
@@ -57,7 +58,10 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       }
       if dice.percent(30) { dice.pick(shop.consumers).appetite = dice.number(0...2) }
       let slow: [LibraryConsumer] = shop.consumers.filter { $0.appetite != .max }
+      // No region could commit it after the active one is wiped, and at rest it would keep its topic loaded.
+      if step != .refillActive && step != .rest { try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(10)) }
       try play(step)
+      shop.bank?.commitCheckpoint()
       for consumer in slow { consumer.appetite = .max }
       try stage.wait(calm - stage.now)
       try shop.awaitReady()
@@ -90,6 +94,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     shop.subscribe("reader", .reader)
     shop.subscribe("view", .reader, readsCompacted: true)
     try shop.awaitReady()
+    try shop.bank?.open()
     shop.withEachProducer { for _ in 0..<3 { $0.publish() } }
     try audit.settle()
   }
@@ -101,6 +106,7 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
 
   /// Notes the features that are seen to take effect.
   func check() {
+    shop.bank?.check()
     for broker in mesh.regions.flatMap(\.brokers) {
       if broker.core?.broker.clientGate.isClosed == true { stage.tally.note(.closedStart) }
       if broker.lag?.links.contains(where: { $0.via?.isEmpty == false }) == true { stage.tally.note(.relays) }
@@ -186,13 +192,20 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
 
   /// Gives the namespace an active region if it has none.
   private func activeRegion() throws -> RegionLife {
-    if admin.active == nil { try admin.failOver(to: dice.pick(admin.members)) }
+    if admin.active == nil {
+      try admin.failOver(to: dice.pick(candidates))
+      // A forced failover could tear the transactions from before.
+      try shop.bank?.settle()
+    }
     return admin.region(leader)
   }
 
   private func standby() -> RegionLife {
-    admin.region(favorite ?? dice.pick(admin.members.filter { $0 != admin.active }))
+    admin.region(favorite ?? dice.pick(candidates.filter { $0 != admin.active }))
   }
+
+  /// The regions that can become active.
+  private var candidates: [String] { admin.members.filter { $0 != story.transactions?.plainPeer } }
 
   private func failOver(to target: RegionLife) throws {
     favorite = admin.active
@@ -220,12 +233,14 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     let first: Int = witness.events.count
     (witness.isSplit, witness.remembersSequenceIDs, favorite) = (true, false, old.name)
     shop.publish(2, withinMs: 250)
+    shop.bank?.work(withinMs: 0)
     for other in admin.regions where other !== old {
       stage.after(stage.milliseconds(0...240)) { self.links.cut(old, from: other) }
     }
     try stage.wait(.milliseconds(250))
     let evolves: Bool = dice.percent(60)
     if evolves { try admin.newSchema(in: old.name).map(shop.switchSchema) }
+    shop.bank?.work(withinMs: 100)
     shop.withEachProducer { $0.publish() }
     try stage.wait(.milliseconds(500))
 
@@ -293,7 +308,8 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     let stranded: [Event] = witness.events[first...].filter { $0.attempts.first != target.number }
     var lacking: Event? { stranded.first { $0.isStored(in: target) && !$0.isStored(in: third) } }
     try stage.wait(.seconds(6)) { lacking == nil }
-    guard lacking != nil else { return }
+    // The bank's last transactions can be stranded as well.
+    guard lacking != nil || shop.bank != nil else { return }
     if try !admin.findings().contains(where: { $0.severity >= .warning }), let lacking {
       witness.report("R7, survivors", "lag says OK, although \(third.name) lacks \(lacking)")
     }

@@ -20,10 +20,14 @@ final class Audit {
   private var stage: Stage { mesh.stage }
   private var story: Story { witness.story }
 
-  func noteJoined(_ region: RegionLife) { if story.has(.trimming) { missed[region.number] = witness.events.count } }
+  func noteJoined(_ region: RegionLife) {
+    if story.has(.trimming) { missed[region.number] = witness.events.count }
+    shop.bank?.noteJoined(region)
+  }
 
   /// Waits until every event is acknowledged, replicated and seen by every running consumer.
   func settle() throws {
+    try shop.bank?.settle()
     try stage.run(atMost: .seconds(30)) {
       witness.events.first { $0.acknowledgedAt == nil && !$0.mayBeLost }.map { "\($0) gets no receipt" }
     }
@@ -41,8 +45,9 @@ final class Audit {
 
   /// Makes all regions active, so that each can be read, and compares them.
   func finish() throws {
+    try shop.bank?.close()
     try checkLag()
-    let report: VerifyReport? = story.has(.verify) ? try admin.verify() : nil
+    let report: VerifyReport? = story.has(.verify) && shop.bank?.hasDiverged != true ? try admin.verify() : nil
     if story.has(.automaticCompaction), !story.steps.contains(.compact) {
       let state: CompactionStatus = try admin.get(
         AdminClient.path(of: witness.topic(0)) + "/compaction", in: admin.members[0])
@@ -51,10 +56,12 @@ final class Audit {
     for client in shop.clients { client.machine.crash() }
     try admin.release()
     try compareLogs()
+    try shop.bank?.read(compacted: false)
     // Event time decides only within the compacted view.
     let tablesAgree: Bool = try compareTables { !story.has(.eventTime) && $0.firstEpoch > 0 }
     if let report { check(report, tablesAgree: tablesAgree) }
     guard story.has(.compaction) else { return }
+    try shop.bank?.read(compacted: true)
     try admin.compact((0..<shop.partitions).map(witness.topic), in: admin.members)
     try compareTables { story.has(.eventTime) || $0.firstEpoch > 0 }
   }

@@ -3,6 +3,8 @@ import EventLoops
 /// A Java and a C++ application that run through a whole story. Methods that throw advance the time.
 final class Shop: @unchecked Sendable {
   let clients: [LibraryClient]
+  /// It works when the shop publishes, and can reach the same regions.
+  let bank: Bank?
   private(set) var partitions: Int
   private(set) var consumers: [LibraryConsumer] = []
   private var producers: [LibraryProducer] = []
@@ -11,7 +13,8 @@ final class Shop: @unchecked Sendable {
   private let witness: Witness
 
   /// The two are configured with different regions.
-  init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness) {
+  init(regions: [String], _ mesh: TopicSimulation, _ witness: Witness, _ bank: Bank?) {
+    self.bank = bank
     let order: [String] = mesh.stage.dice.pick(regions.count, of: regions)
     (self.witness, partitions) = (witness, witness.story.has(.partitions) ? mesh.stage.dice.number(1...2) : 1)
     clients = [
@@ -26,7 +29,9 @@ final class Shop: @unchecked Sendable {
 
   func awaitReady() throws { try stage.run(atMost: .seconds(30)) { isReady ? nil : "an application cannot connect" } }
 
-  func setUnreachable(_ regions: Set<String>) { for client in clients { client.unreachable = regions } }
+  func setUnreachable(_ regions: Set<String>) {
+    for client in clients + (bank?.clients ?? []) { client.unreachable = regions }
+  }
 
   @discardableResult
   func subscribe(_ name: String, _ kind: LibraryConsumer.Kind, readsCompacted: Bool = false) -> LibraryConsumer {
@@ -75,6 +80,8 @@ final class Shop: @unchecked Sendable {
       let size: Int = witness.story.has(.batches) ? stage.dice.pick([1, 1, 2, 3]) : 1
       producer.client.execute(after: stage.milliseconds(0...withinMs)) { producer.publish(count: size) }
     }
+    // Single messages are published often, and transactions cost much more.
+    if let bank, count > 1 || stage.dice.percent(20) { bank.work(withinMs: withinMs) }
   }
 
   func withEachProducer(_ body: @escaping (LibraryProducer) -> Void) {

@@ -64,7 +64,7 @@ struct Story {
     ([.refillActive, .restart, .forcedFailover], [.deduplication], []),
   ]
 
-  static let milestones: [String] = {
+  private static let milestones: [String] = {
     let features: [String] = Feature.allCases.map { "feature \($0)" }
     let steps: [String] = Step.allCases.map { "step \($0)" }
     let faults: [String] = StoreFault.allCases.map(\.rawValue)
@@ -74,6 +74,8 @@ struct Story {
   private(set) var steps: [Step]
   /// Takes the place of the steps.
   private(set) var election: ElectionPlot?
+  /// Nil unless a ``Bank`` runs beside the other applications.
+  var transactions: TransactionPlot?
   private var features: Set<Feature>
 
   init(_ election: ElectionPlot) {
@@ -85,25 +87,37 @@ struct Story {
   init(seed: UInt64, _ dice: Dice) {
     let plot: (steps: [Step], with: Set<Feature>, without: Set<Feature>) = Self.plots[
       Int(seed - Self.seeds.lowerBound) % Self.plots.count]
+    self.init(plot.steps, with: plot.with, without: plot.without, dice)
+  }
+
+  /// Adds random features and steps.
+  init(_ first: [Step], with: Set<Feature>, without: Set<Feature>, avoiding: Set<Step> = [], _ dice: Dice) {
     let rare: Set<Feature> = [.thirdRegion, .relays, .quorum, .uploadedSchemas, .eventTime, .automaticCompaction]
-    steps = plot.steps
+    steps = first
     features = Set(Feature.allCases.filter { dice.percent(rare.contains($0) ? 15 : $0 == .faults ? 60 : 40) })
-    features = features.subtracting(plot.without).union(plot.with).union(steps.flatMap(\.needs))
+    features = features.subtracting(without).union(with).union(steps.flatMap(\.needs))
     if has(.relays) || has(.quorum) { features.insert(.thirdRegion) }
     if has(.trimming) || has(.eventTime) || has(.automaticCompaction) { features.insert(.compaction) }
     if has(.uploadedSchemas) { features = features.union([.schemas]).subtracting([.allActive]) }
     let possible: [Step] = Step.allCases.filter { !$0.isEnding && $0 != .addRegion && $0.needs.isSubset(of: features) }
-    for step in dice.pick(steps.count > 2 ? 1 : 2, of: possible) {
+    for step in dice.pick(steps.count > 2 ? 1 : 2, of: possible.filter { !avoiding.contains($0) }) {
       steps.insert(step, at: step == .wander ? 0 : steps.count { !$0.isEnding })
     }
   }
 
   var summary: String { "\(steps.map(\.rawValue)) with \(features.map(\.rawValue).sorted())" }
 
+  var milestones: [String] {
+    transactions != nil ? TransactionPlot.milestones : election == nil ? Self.milestones : ElectionPlot.milestones
+  }
+
   func has(_ feature: Feature) -> Bool { features.contains(feature) }
 
   func configure(_ broker: inout BrokerConfiguration) {
     broker.compaction.monitorInterval = .seconds(2)
+    if let transactions, !broker.isWitness {
+      broker.transactionCoordinatorEnabled = broker.clusterName != transactions.plainPeer
+    }
     if has(.eventTime) { broker.compaction.order = .eventTime }
     if has(.idleUnloading) { broker.topicIdleUnloadTime = .seconds(1) }
     guard has(.offload) else { return }
@@ -123,7 +137,9 @@ struct Story {
     if has(.quorum) { policies.replicationQuorum = ReplicationQuorum(regions: 2, maxLagMs: 0) }
     if let election { policies.replicationQuorum = election.durability.quorum }
     if has(.compaction) { policies.compactionThreshold = has(.automaticCompaction) ? 600 : 1 << 30 }
-    if has(.bandwidthLimit) { policies.replicationBandwidth = BandwidthLimit(bytesPerSecond: 2000) }
+    if has(.bandwidthLimit) {
+      policies.replicationBandwidth = BandwidthLimit(bytesPerSecond: transactions == nil ? 2000 : 20_000)
+    }
     if has(.backlogLimit) { policies.replicationBacklogLimit = .init(maxAgeSeconds: 10, action: .hold) }
     if !has(.trimming) { policies.retentionPolicies = .init(retentionTimeInMinutes: -1, retentionSizeInMB: -1) }
     return policies

@@ -45,6 +45,8 @@ final class Witness: @unchecked Sendable {
     history.lives.last { connection.address.host.hasPrefix($0.name) }
   }
 
+  func epoch(of region: RegionLife) -> Int { epochs[region.number] ?? 0 }
+
   func report(_ check: String, _ text: String) {
     guard !hasFailed(check) else { return }
     stage.note("BROKEN: \(check): \(text)")

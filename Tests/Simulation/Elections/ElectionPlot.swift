@@ -81,10 +81,17 @@ struct ElectionPlot {
     }
     guard Self.seeds.contains(seed) else { return nil }
     let index: Int = Int(seed - Self.seeds.lowerBound) % Self.plots.count
-    steps = Self.plots[index].steps
-    hasWitness = Self.plots[index].hasWitness ?? dice.percent(60)
-    durability = Self.plots[index].durability ?? dice.pick(Durability.allCases)
-    (isObserving, hasDrift) = (index == Self.observingPlot, dice.percent(50))
+    self.init(
+      Self.plots[index].steps, hasWitness: Self.plots[index].hasWitness, durability: Self.plots[index].durability,
+      isObserving: index == Self.observingPlot, dice)
+  }
+
+  /// Adds random features and steps.
+  init(_ first: [Step], hasWitness: Bool?, durability: Durability?, isObserving: Bool = false, _ dice: Dice) {
+    steps = first
+    self.hasWitness = hasWitness ?? dice.percent(60)
+    self.durability = durability ?? dice.pick(Durability.allCases)
+    (self.isObserving, hasDrift) = (isObserving, dice.percent(50))
     if !isObserving, dice.percent(25) {
       let extra: Step = dice.pick([.plannedFailover, .plannedFailover, .restart, .changeLeader, .cutLink, .isolate])
       // A second outage of the active region meets the damping.

@@ -27,7 +27,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   init(_ mesh: TopicSimulation, _ story: Story, _ plot: ElectionPlot) {
     (self.mesh, self.plot, witness, admin) = (mesh, plot, Witness(story, mesh), StoryOperator(mesh, story))
     (votes, electorate) = (VoteHistory(mesh, witness, plot), Electorate(mesh, plot))
-    shop = Shop(regions: admin.members, mesh, witness)
+    shop = Shop(regions: admin.members, mesh, witness, Bank(mesh, witness, admin))
     audit = Audit(mesh, witness, shop, admin)
   }
 
@@ -54,6 +54,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   func finish() {}
 
   func check() {
+    shop.bank?.check()
     for broker in idleTopics.isEmpty ? [] : mesh.regions.flatMap(\.brokers) {
       guard let topic = broker.topics.first(where: { idleTopics.contains($0.name) }) else { continue }
       witness.report("idle topics", "the failover makes \(broker.name) load \(topic.name)")
@@ -70,8 +71,10 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
         try audit.settle()
       }
       let first: Int = witness.events.count
+      try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(30))
       isPublishing = true
       try play(step)
+      shop.bank?.commitCheckpoint()
       if step != .loseForGood { try recover(after: first) }
       guard witness.violations.isEmpty else { return }
       stage.tally.note("election \(step)")
@@ -95,6 +98,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     shop.subscribe("cumulative", .cumulative)
     shop.subscribe("view", .reader, readsCompacted: true)
     try shop.awaitReady()
+    try shop.bank?.open()
     shop.withEachProducer { $0.publish() }
     try recover(after: 0)
     keepPublishing()
@@ -235,6 +239,11 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       event.mayBeLost = true
     }
     try witness.expect(shop.consumers.map { consumer in ("R14, \(consumer.name)", { consumer.fault }) })
+    // Without a quorum, no transaction can end.
+    guard plot.survivesLoss, let bank = shop.bank, let heir = votes.latest?.holder else { return }
+    admin.noteActive(heir)
+    bank.commitCheckpoint()
+    try bank.settle(in: [active])
   }
 
   private func killBesideIdleTopics() throws {

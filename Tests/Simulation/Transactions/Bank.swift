@@ -1,0 +1,247 @@
+import AdminClient
+import Catalog
+import EventLoops
+import Statistics
+import Topics
+
+/// The applications with transactions that run beside the ``Shop``: two tellers who move money between topics, a pipeline of
+/// two stages, and a writer of checkpoints that commits as Flink does. Methods that throw advance the time.
+final class Bank: @unchecked Sendable {
+  static let accounts: [TopicName] = [current.partition(0), current.partition(1), topic("savings")]
+  static let inputs: TopicName = topic("inputs")
+  static let middle: TopicName = topic("middle")
+  static let sink: TopicName = topic("sink")
+  static let topics: [TopicName] = kept + [inputs]
+  /// The pipeline's.
+  static let subscription: String = "pipeline"
+  /// It has no consumer. Without retention it keeps the messages for the checks, and with a TTL it expires.
+  static let archive: String = "archive"
+  private static let current: TopicName = topic("current")
+  private static let outputs: TopicName = topic("outputs")
+  private static let kept: [TopicName] = accounts + [middle, outputs, sink]
+
+  private let mesh: TopicSimulation
+  private let witness: Witness
+  private let admin: StoryOperator
+  private let plot: TransactionPlot
+  private let books: Books
+  private let lookout: Lookout
+  private let tellers: [Clerk]
+  /// The first feeds the pipeline.
+  private let workers: [Clerk]
+  /// The first writes the checkpoints. The others commit them by ID, and the last is configured with another region.
+  private let flink: [Clerk]
+  private var isOpen: Bool = false
+  private var checkpoint: Deal?
+  /// False once the next checkpoint is due, even if it is still being written.
+  private var holdsCheckpoint: Bool = false
+  private var lastActive: String?
+
+  /// Nil for a story without transactions.
+  init?(_ mesh: TopicSimulation, _ witness: Witness, _ admin: StoryOperator) {
+    guard let plot = witness.story.transactions else { return nil }
+    let books: Books = Books(mesh, witness, admin)
+    (self.mesh, self.witness, self.admin, self.plot) = (mesh, witness, admin, plot)
+    (self.books, lookout) = (books, Lookout(books))
+    let order: [String] = mesh.stage.dice.pick(3, of: admin.members.filter { $0 != plot.plainPeer })
+    func clerk(_ name: String, _ regions: [String]) -> Clerk {
+      Clerk(LibraryClient(name, .java, regions: regions, mesh, witness), books)
+    }
+    tellers = [clerk("teller-1", order), clerk("teller-2", order.reversed())]
+    workers = ["feeder", "stage-1", "stage-2"].map { clerk($0, order) }
+    flink = [clerk("flink", order), clerk("flink-near", order), clerk("flink-far", order.reversed())]
+    flink[2].client.token = flink[0].client.token
+  }
+
+  private static func topic(_ name: String) -> TopicName { try! TopicName("\(Witness.topic)-\(name)") }
+
+  private var stage: Stage { mesh.stage }
+  private var dice: Dice { stage.dice }
+  private var clerks: [Clerk] { tellers + workers + flink }
+  /// Where the pipeline runs, or last ran.
+  private var active: RegionLife { admin.region(admin.active ?? lastActive ?? workers[0].client.regions[0]) }
+
+  var clients: [LibraryClient] { clerks.map(\.client) }
+  /// Whether a region keeps void output, so that `verify` rightly finds a difference.
+  var hasDiverged: Bool { Reckoning(books: books, regions: admin.regions, active: active).hasDiverged }
+
+  func open() throws {
+    // A read can take records with the messages.
+    mesh.history.padding = 1000
+    for region in admin.members {
+      try admin.send("PUT", AdminClient.path(of: Self.current) + "/partitions", body: "2", in: region)
+      for topic in Self.topics.dropFirst(2) { try admin.send("PUT", AdminClient.path(of: topic), in: region) }
+      guard plot.hasExpiry else { continue }
+      try admin.send("POST", AdminClient.path(of: Self.sink) + "/messageTTL", query: ["messageTTL": "1"], in: region)
+    }
+    for topic in witness.story.has(.trimming) ? Self.kept : plot.hasExpiry ? [Self.sink] : [] {
+      try admin.send(
+        "PUT", AdminClient.path(of: topic) + "/subscription/\(Self.archive)", query: ["replicated": "true"],
+        body: #"{"ledgerId":-1,"entryId":-1}"#, in: active.name)
+    }
+    let stages: [PipelineStage] = [
+      PipelineStage(from: Self.inputs, to: Self.middle, workers[1], books),
+      PipelineStage(from: Self.middle, to: Self.outputs, workers[2], books),
+    ]
+    try stage.run(atMost: .seconds(30)) {
+      stages.allSatisfy(\.consumer.isSubscribed) ? nil : "the pipeline cannot subscribe"
+    }
+    isOpen = true
+    work(withinMs: 0)
+  }
+
+  // MARK: Work
+
+  /// Schedules a transfer and an input for the pipeline, without waiting.
+  func work(withinMs: Int) {
+    guard isOpen else { return }
+    let (teller, feeder, size): (Clerk, Clerk, Int) = (dice.pick(tellers), workers[0], dice.pick([1, 1, 2, 3]))
+    teller.assign(after: stage.milliseconds(0...withinMs)) { await teller.transfer() }
+    feeder.assign(after: stage.milliseconds(0...withinMs)) { await feeder.sendPlain(size, to: Self.inputs) }
+  }
+
+  /// Writes a checkpoint, and leaves it open until ``commitCheckpoint()`` or `limit`.
+  func writeCheckpoint(holdingAtMost limit: TimeAmount) throws {
+    // While all regions are active, it holds back the replication that a failover waits for.
+    let hold: TimeAmount = admin.active == nil || dice.percent(25) ? stage.milliseconds(0...1500) : limit
+    holdsCheckpoint = true
+    flink[0].assign(isRequired: true) { [self] in
+      let deal: Deal = await flink[0].transact("checkpoint", ending: nil) { deal in
+        for size in [dice.number(1...2), 1] {
+          try await flink[0].send((0..<size).map { _ in books.add(to: Self.sink, in: deal) })
+        }
+      }
+      guard deal.ending == nil else { return }
+      (deal.isPrepared, deal.isHeld, checkpoint) = (true, true, deal)
+      guard holdsCheckpoint else { return commitCheckpoint() }
+      stage.after(hold) { [self] in if checkpoint === deal { commitCheckpoint() } }
+    }
+    try stage.wait(.seconds(5)) { flink[0].isIdle }
+  }
+
+  func commitCheckpoint() {
+    holdsCheckpoint = false
+    guard let deal = checkpoint.take() else { return }
+    let clerk: Clerk = deal.isAtomic ? flink[dice.number(1...2)] : flink[1]
+    clerk.assign(isRequired: true) { [self] in
+      books.noteFailovers()
+      let isOvertaken: Bool = deal.metFailover
+      await clerk.coordinators.end(deal, .commit)
+      if isOvertaken, deal.answer == .committed { stage.tally.note(transaction: .adoption) }
+    }
+  }
+
+  // MARK: Checks
+
+  func noteJoined(_ region: RegionLife) { books.joinedAt[region.number] = stage.now }
+
+  /// Called four times per second.
+  func check() {
+    books.noteFailovers()
+    if isOpen { lookout.look(in: mesh.regions) }
+  }
+
+  /// Waits until every transaction has ended everywhere, apart from the checkpoint, and checks the books.
+  /// - Parameter only: the regions that are left; nil for all.
+  func settle(in only: [RegionLife]? = nil) throws {
+    guard isOpen else { return }
+    let regions: [RegionLife] = only ?? admin.regions
+    let reckoning: Reckoning = Reckoning(books: books, regions: regions, active: active)
+    var nextLoad: NIODeadline = stage.now + .seconds(2)
+    func unfinished() -> String? {
+      if books.hadWrongClock { for clerk in clerks { clerk.abortAbandoned() } }
+      if stage.now >= nextLoad {
+        nextLoad = stage.now + .seconds(2)
+        lookout.load(in: regions)
+      }
+      if let deal = books.deals.first(where: { $0.answer == nil && $0.ending != .abandon && !$0.isHeld }) {
+        return "\(deal) does not end"
+      }
+      return clerks.first { !$0.isIdle }.map { "\($0.client.machine.name) gets no receipt" }
+    }
+    // What the lookout has seen is older than the transactions that have just ended, so all must hold twice in a row.
+    for _ in 0..<2 {
+      try stage.wait(.milliseconds(250))
+      try witness.expect(
+        within: .seconds(40),
+        [("R18, progress", unfinished), ("R18, undecided", { self.lookout.undecided(in: regions) })] + reckoning.checks)
+    }
+    guard !witness.violations.contains(where: { $0.check.hasPrefix("R18") }) else {
+      throw Violation("the bank cannot go on")
+    }
+    for deal in books.deals where !deal.isSettled && (deal.answer != nil || deal.ending == .abandon) {
+      deal.isSettled = true
+      if deal.ending == .abandon { stage.tally.note(transaction: .timeout) }
+    }
+  }
+
+  /// Ends the applications, and checks that they leave nothing behind.
+  func close() throws {
+    commitCheckpoint()
+    try settle()
+    lastActive = admin.active
+    Reckoning(books: books, regions: admin.regions, active: active).noteMilestones()
+    lookout.load(in: admin.regions)
+    try stage.wait(.milliseconds(500))
+    // A standby cannot follow the acknowledgements of messages that it has in another order, or that are void there.
+    let isInStep: Bool = books.joinedAt.isEmpty && !books.deals.contains(where: \.metForcedFailover)
+    let followers: [RegionLife] = isInStep ? admin.regions.filter { $0.name != plot.plainPeer } : [active]
+    try witness.expect([("R18, backlog", { self.lookout.backlog(in: followers) }), ("R18, lag", { self.lag })])
+    try witness.expect([("R18, coordinators", { self.lookout.busyCoordinator(in: self.admin.regions) })])
+    for client in clients { client.machine.crash() }
+    guard witness.story.has(.idleUnloading) else { return }
+    var loaded: [(broker: BrokerHost, topic: TopicName)] = admin.regions.flatMap(\.brokers).flatMap { broker in
+      Self.topics.map { (broker, $0) }
+    }
+    func stillLoaded() -> String? {
+      loaded.removeAll { !$0.broker.topics.map(\.name).contains($0.topic) }
+      return loaded.first.map { "\($0.broker.name) does not unload \($0.topic)" }
+    }
+    try witness.expect(within: .seconds(30), [("R18, unloading", stillLoaded)])
+  }
+
+  /// With all regions active, real readers must get all that each region has ever shown.
+  func read(compacted: Bool) throws {
+    if compacted { try admin.compact(Self.kept, in: admin.members) }
+    let results: NIOLockedValueBox<[String: Set<Int>]> = NIOLockedValueBox([:])
+    let readers: [LibraryClient] = admin.members.map { region in
+      let client: LibraryClient = LibraryClient("auditor-of-\(region)", .java, regions: [region], mesh, witness)
+      for topic in Self.kept {
+        client.persist { [books] in
+          let postings: [Posting] = try await PostingConsumer.read(topic, compacted: compacted, client, books)
+          results.withLockedValue { $0["\(region) \(topic)"] = Set(postings.map(\.number)) }
+        }
+      }
+      return client
+    }
+    try stage.wait(.seconds(15)) { results.withLockedValue(\.count) == readers.count * Self.kept.count }
+    for reader in readers { reader.machine.crash() }
+    for region in admin.regions {
+      for topic in Self.kept {
+        let reader: String = "a reader of \(topic.localName)\(compacted ? " (compacted)" : "") in \(region.name)"
+        guard let read = results.withLockedValue({ $0["\(region.name) \(topic)"] }) else {
+          return witness.report("R18, readers", "\(reader) does not reach the last message")
+        }
+        guard !witness.story.has(.trimming) || books.joinedAt[region.number] == nil,
+          let lacking = books.postings.first(where: {
+            $0.topic == topic && $0.isShown(in: region) && !read.contains($0.number)
+          })
+        else { continue }
+        witness.report("R18, readers", "\(reader) lacks \(lacking) of \(lacking.deal?.description ?? "no transaction")")
+      }
+    }
+    for check in Reckoning(books: books, regions: admin.regions, active: active).checks {
+      if let text = check.complaint() { witness.report(check.name, text) }
+    }
+  }
+
+  private var lag: String? {
+    for region in admin.regions {
+      guard let links = region.brokers[0].lag?.links else { return "\(region.name) reports no lag" }
+      if let link = links.first(where: { $0.behindMessages != 0 && admin.members.contains($0.to) }) {
+        return "\(region.name) still reports a lag towards \(link.to): \(link.reason)"
+      }
+    }
+    return nil
+  }
+}
