@@ -12,7 +12,7 @@ SIZE ?= 131072
 COUNT ?= 600
 DRILL_WORKERS ?= 2
 
-.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-io-uring reference chart recording screenshot format lint protos clean
+.PHONY: help setup build demo test test-unit test-interop test-tsan test-compose test-chart test-kubernetes fuzz simulate replay mutants faults soak drills order package bench test-release test-install scorecard figures figures-cluster scale bench-quorum bench-failover bench-link bench-relay bench-drain bench-writes bench-subscriptions bench-offload bench-compaction bench-transactions bench-io-uring reference chart recording screenshot format lint protos clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -139,6 +139,10 @@ bench-offload: build ## Measure cold reads from tiered storage, and publish late
 bench-compaction: build ## Measure the time and peak memory of compacting a topic with ten million keys, or with KEYS
 	@scripts/venv.sh
 	@$(MEASURE) Benchmarks/compaction.py $(if $(KEYS),--keys $(KEYS))
+
+bench-transactions: build ## Compare transactions with those of the Apache Pulsar in PULSAR_HOME (three minutes; TRANSACTIONS=--help lists the options)
+	@scripts/venv.sh
+	@$(MEASURE) Benchmarks/transactions.py --directory $(DIRECTORY) $(TRANSACTIONS)
 
 bench-io-uring: ## Measure COUNT synced writes of SIZE bytes in DIRECTORY, with and without io_uring (needs liburing-dev and a C compiler)
 	@mkdir -p .build && $(CC) -O2 -Wall -Wextra -o .build/io-uring Benchmarks/io_uring.c -luring && .build/io-uring $(DIRECTORY) $(SIZE) $(COUNT)
