@@ -1,0 +1,316 @@
+"""Transactions across secured sites: through failovers, over a cut link, and towards peers that have none."""
+
+import collections
+import contextlib
+import json
+import os
+import pathlib
+import signal
+
+import pytest
+
+import transaction_frames as frames
+import wire
+from guarded import certificate
+from java_transactions import Java, needs_java, print_logs
+from meridian import Region, eventually, free_ports
+from processes import Cluster
+from sites import KeyedSite, Sites
+from test_pulsar_subscriptions import start as start_pulsar
+from test_relays import Path
+from verification import verify
+
+PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
+ORDERS = "acme/orders"
+
+
+def cli(sites, line, *more):
+    output = sites.run(*line.split(), *more)
+    print(f"$ meridian {line}\n{output}")
+    return output
+
+
+@contextlib.contextmanager
+def cluster_and_standalone(directory):
+    """Sites with separate secrets. `us` has two brokers, and its addresses are those of a proxy."""
+    sites = Sites(directory, kind=KeyedSite, transactionCoordinatorEnabled=True)
+    us, eu = sites.all
+    settings = {key: str(value) for key, value in us.settings.items() if value and key != "webServicePortTls"}
+    cluster = Cluster(directory, **settings, proxyRoles="gate")
+    for broker, port in enumerate(free_ports(2)):
+        cluster.commands[broker].append(f"--admin-tls-port={port}")
+    with contextlib.ExitStack() as stack:
+        stack.callback(print_logs, directory)
+        stack.enter_context(cluster)
+        stack.callback(eu.stop)
+        eu.start()
+        gate, https = certificate(us.authority, "gate"), us.settings["webServicePortTls"]
+        tls = [f"--tls-cert={gate[0]}", f"--tls-key={gate[1]}", f"--tls-trust={us.ca}", "--tls-with-brokers"]
+        us.pulsar_port, us.tls_port, us.admin_port = cluster.proxy("proxy", *tls, f"--admin-tls-port={https}")
+        yield sites, cluster
+
+
+class Shop:
+    """Two workers that copy a partitioned topic to two others. All clients have a token of `us`."""
+
+    def __init__(self, java, sites, cluster):
+        self.java, self.sites, self.trust = java, sites, cluster.directory / "both.crt"
+        self.trust.write_text("".join(pathlib.Path(site.ca).read_text() for site in sites.all))
+        brokers = ",".join(f"127.0.0.1:{ports[1]}" for ports in cluster.ports)
+        # The first keeps its coordinators in `us` throughout. The second can lose them with `eu`.
+        clients = [self.client(f"pulsar+ssl://{brokers}"), self.client(f"{sites.eu.tls_url},{brokers}")]
+        self.workers = [self.worker(client) for client in clients]
+        self.inputs = clients[0].producer(topic=f"{ORDERS}/inputs", avro=True, settings={"batchingMaxMessages": 8})
+        self.outputs = clients[0].reader(topic=f"{ORDERS}/invoices", avro=True)
+        self.expected, self.seen = collections.Counter(), collections.Counter()
+
+    def client(self, url):
+        return self.java.client(url, token=self.sites.us.token("shop"), trust=str(self.trust))
+
+    @staticmethod
+    def worker(client):
+        settings = {"subscriptionType": "Shared", "receiverQueueSize": 20}
+        consumer = client.consumer(topic=f"{ORDERS}/inputs", avro=True, settings=settings)
+        first, second = (client.producer(topic=f"{ORDERS}/{name}", avro=True) for name in ("invoices", "parcels"))
+        return client.pipeline(consumer=consumer, first=first, second=second)
+
+    def commits(self):
+        return sum(worker.progress()["commits"] for worker in self.workers)
+
+    @contextlib.contextmanager
+    def working(self, phase, count=600):
+        """The block runs while the workers have a backlog. Afterwards, each input must be in the output once."""
+        items, before = [f"{phase}-{number}" for number in range(count)], self.commits()
+        self.expected.update(item.upper() for item in items)
+        self.inputs.send(*({"item": item} for item in items))
+        eventually(lambda: self.commits() > before, within=90, every=0.01, what=f"a commit before {phase}")
+        yield
+        try:
+            while self.expected - self.seen:
+                self.seen[self.outputs.receive().value()["item"]] += 1
+        finally:
+            print(f"{phase}: {[worker.progress() for worker in self.workers]}")
+            for name, items in {"missing": self.expected - self.seen, "repeated": self.seen - self.expected}.items():
+                print(f"{items.total()} {name}:", *sorted(items)[:40])
+        assert self.seen == self.expected
+
+    def prepare(self, site, name):
+        """Writes a checkpoint as Flink's sink does, and leaves the commit to another client."""
+        with contextlib.closing(self.client(site.tls_url)) as client:
+            transaction = client.begin(timeout_ms=3 * 3600 * 1000)
+            client.producer(topic=f"{ORDERS}/checkpoints").send(name, transaction=transaction)
+            return transaction.id()
+
+    def commit(self, site, transaction_id):
+        with contextlib.closing(self.client(site.tls_url)) as client:
+            client.commit_by_id(transaction_id)
+
+    def assert_has_each_input_once(self, site):
+        with contextlib.closing(self.client(site.tls_url)) as client:
+            for name, compacted in (("invoices", None), ("parcels", None), ("parcels", True)):
+                reader = client.reader(topic=f"{ORDERS}/{name}", avro=True, compacted=compacted)
+                items = [order["item"] for order in reader.take(len(self.expected)) + reader.rest()]
+                assert collections.Counter(items) == self.expected, f"{name} in {site.name}"
+            assert client.reader(topic=f"{ORDERS}/checkpoints").take(2) == ["planned", "forced"]
+
+
+@needs_java
+def test_a_pipeline_yields_each_input_once_through_kills_and_failovers(tmp_path):
+    def backlog(site):
+        stats = site.admin("GET", f"persistent/{ORDERS}/inputs/partitioned-stats")
+        return stats["subscriptions"]["s"]["msgBacklog"]
+
+    def quorum_is_in_force(site):
+        names = ["inputs-partition-0", "inputs-partition-1", "invoices", "parcels", "checkpoints"]
+        return all(
+            site.admin("GET", f"persistent/{ORDERS}/{name}/stats")["replicationQuorum"]["isInForce"] for name in names
+        )
+
+    with Java(tmp_path) as java, cluster_and_standalone(tmp_path) as (sites, cluster):
+        us, eu = sites.all
+        cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d --subscriptions --share-credentials")
+        for site in sites.all:
+            for role in ("shop", "gate"):
+                site.admin("POST", f"namespaces/{ORDERS}/permissions/{role}", ["produce", "consume"])
+            for policy in ("deduplication", "schemaValidationEnforced"):
+                site.admin("POST", f"namespaces/{ORDERS}/{policy}", True)
+            site.admin("PUT", f"namespaces/{ORDERS}/compactionThreshold", 10_000)
+        us.admin("PUT", f"persistent/{ORDERS}/inputs/partitions", 2)
+        us.admin("PUT", f"persistent/{ORDERS}/checkpoints")
+        cli(sites, f"failover run {ORDERS} --to=us --yes")
+        cli(sites, f"namespaces set-replication-quorum {ORDERS} --regions=2 --context=us")
+        shop = Shop(java, sites, cluster)
+        eventually(lambda: quorum_is_in_force(us), within=60)
+
+        for broker in (0, 1):
+            with shop.working(f"broker{broker}"):
+                cluster.end(broker, signal.SIGKILL)
+                cluster.start(broker)
+            eventually(cluster.serves, within=60)
+        us.admin("PUT", f"persistent/{ORDERS}/parcels/compaction", ok=(204, 409))
+
+        checkpoint = shop.prepare(us, "planned")
+        eventually(lambda: cli(sites, f"failover plan {ORDERS} --to=eu"), within=60, every=0.5)
+        with shop.working("planned", count=1000):
+            cli(sites, f"failover run {ORDERS} --to=eu --yes")
+        shop.commit(eu, checkpoint)
+
+        eventually(lambda: quorum_is_in_force(eu), within=60)
+        checkpoint = shop.prepare(eu, "forced")
+        with shop.working("forced"):
+            eu.kill()
+            cli(sites, f"failover run {ORDERS} --to=us --force --yes --timeout=3s")
+            cli(sites, f"namespaces remove-replication-quorum {ORDERS} --context=us")
+        shop.commit(us, checkpoint)
+
+        eu.start()
+        with shop.working("returned", count=50):
+            eventually(lambda: cli(sites, f"failover divergence {ORDERS}"), within=60, every=0.5)
+        eventually(lambda: backlog(us) == 0, within=60, what="every input is acknowledged")
+        for worker in shop.workers:
+            worker.close()
+        verify(ORDERS, **sites.environment)
+        shop.assert_has_each_input_once(us)
+        # Only an active region serves consumers. What `eu` wrote without a quorum must not appear there.
+        cli(sites, f"failover run {ORDERS} --to=eu --yes")
+        shop.assert_has_each_input_once(eu)
+        eventually(lambda: backlog(eu) == 0, what="no input would be processed again")
+
+
+@pytest.fixture
+def sites(tmp_path):
+    with Sites(tmp_path, transactionCoordinatorEnabled=True, replicatorRoles="java=java") as sites:
+        yield sites
+    print_logs(tmp_path)
+
+
+@pytest.fixture
+def connect():
+    with contextlib.ExitStack() as stack:
+
+        def connect(region):
+            token = region.token("admin") if hasattr(region, "token") else ""
+            return stack.enter_context(contextlib.closing(frames.Client(region.pulsar_port, token)))
+
+        yield connect
+
+
+def entries(site, topic):
+    return site.admin("GET", f"{topic.replace('://', '/')}/internalStats")["numberOfEntries"]
+
+
+def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, connect):
+    us, eu = sites.all
+    debits, credits = (f"persistent://{ORDERS}/{name}" for name in ("debits", "credits"))
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    client = connect(us)
+    whole = client.begin(credits, b"whole")
+    assert (client.add(whole, debits), client.send(debits, b"whole", whole), client.commit(whole)) == (None,) * 3
+    torn = client.begin(debits, b"torn")
+    eventually(lambda: all(entries(eu, topic) == entries(us, topic) for topic in (debits, credits)))
+    eu.stop()
+    assert (client.add(torn, credits), client.send(credits, b"torn", torn), client.commit(torn)) == (None,) * 3
+    assert (client.send(debits, b"plain"), client.send(credits, b"plain")) == (None, None)
+    us.kill()
+    eu.start()
+
+    cli(sites, f"failover run {ORDERS} --to=eu --force --hold --yes --timeout=3s")
+    client = connect(eu)
+    readers = {topic: client.reader(topic) for topic in (debits, credits)}
+    assert [client.visible(topic, reader) for topic, reader in readers.items()] == [[b"whole"]] * 2
+    assert (client.commit(whole), client.commit(torn)) == (None, frames.NOT_FOUND)
+
+    us.start()
+    divergence = json.loads(eventually(lambda: cli(sites, f"failover divergence {ORDERS} --json"), 60, every=0.5))
+    (void,) = divergence["voidTransactions"]
+    assert (void["id"], void["wasCommitted"], void["messages"]) == (f"{torn.high}:{torn.low}", True, 2)
+    assert [topic["messages"] for topic in divergence["regions"][0]["topics"]] == [1, 1]
+    cli(sites, f"failover divergence {ORDERS} --deliver")
+    for topic, reader in readers.items():
+        assert client.receive_until(reader, b"plain") == []
+        assert client.visible(topic) == [b"whole", b"plain"]
+
+
+def write_both_outcomes(client, topic):
+    """Leaves the topic with `committed` and `last` visible, between and behind aborted messages."""
+    aborted, committed = client.begin(topic, b"aborted"), client.begin(topic, b"committed")
+    assert client.send(topic, b"aborted", aborted) is None
+    assert (client.commit(committed), client.send(topic, b"last"), client.abort(aborted)) == (None,) * 3
+
+
+def test_a_cut_link_blocks_no_consumer_while_all_regions_are_active(sites, connect):
+    us, eu = sites.all
+    topic = f"persistent://{ORDERS}/t"
+    with contextlib.closing(Path(us)) as to_us, contextlib.closing(Path(eu)) as to_eu:
+        cli(sites, "join us eu", to_us.flag, to_eu.flag)
+        cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+        here, there = connect(us), connect(eu)
+        reader = there.reader(topic)
+        assert here.send(topic, b"first") is None
+        undecided = here.begin(topic, b"undecided")
+        assert there.receive(reader).payload == b"first"
+        for path in (to_us, to_eu):
+            path.cut()
+        assert there.commit(there.begin(topic, b"local")) is None
+        assert there.receive(reader).payload == b"local"
+        assert here.commit(undecided) is None
+        write_both_outcomes(here, topic)
+        assert here.visible(topic) == [b"first", b"undecided", b"committed", b"last"]
+        for path in (to_us, to_eu):
+            path.cut(False)
+        assert there.receive_until(reader, b"last") == [b"undecided", b"committed"]
+        verify(ORDERS, **sites.environment)
+
+        cli(sites, f"namespaces set-replication-quorum {ORDERS} --regions=2 --context=us")
+        eventually(lambda: here.add(here.open(timeout_ms=1000), topic) == frames.NOT_ALLOWED)
+
+
+@pytest.mark.skipif(not PREVIOUS, reason="MERIDIAN_PREVIOUS is not set")
+def test_the_previous_release_gets_only_committed_messages_and_refuses_a_topic_with_transactions(sites, connect):
+    us, eu = sites.all
+    eu.stop()
+    eu.start(binary=PREVIOUS)
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
+    everywhere, atomic, plain = (f"persistent://{ORDERS}/{name}" for name in ("everywhere", "atomic", "plain"))
+    client = connect(us)
+    assert client.send(plain, b"plain") is None
+    write_both_outcomes(client, everywhere)
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    write_both_outcomes(connect(us), atomic)
+    cli(sites, f"failover run {ORDERS} --to=eu --yes")
+    assert [connect(eu).visible(topic) for topic in (everywhere, atomic)] == [[b"committed", b"last"]] * 2
+
+    cli(sites, f"failover release {ORDERS}")
+    us.stop()
+    us.start(binary=PREVIOUS)
+    assert connect(us).visible(plain) == [b"plain"]
+    for topic in (everywhere, atomic):
+        client = connect(us)
+        number = client.look_up(topic)
+        kind, response = client.ask(wire.frame(wire.PRODUCER, {1: topic, 2: number, 3: number}))
+        assert kind == wire.ERROR and b'requires the feature "transactions"' in response[3], response
+    us.stop()
+    us.start()
+    assert connect(us).visible(atomic) == [b"committed", b"last"]
+
+
+@needs_java
+def test_apache_pulsar_gets_only_committed_messages(sites, connect, tmp_path):
+    us, pulsar, topic = sites.us, Region(tmp_path / "java", "java"), f"persistent://{ORDERS}/t"
+    sites.eu.stop()
+    with contextlib.ExitStack() as stack:
+        stack.callback(lambda: pulsar.process and pulsar.kill())
+        start_pulsar(pulsar)
+        us.admin("PUT", "clusters/java", {"serviceUrl": pulsar.admin_url, "brokerServiceUrl": pulsar.url})
+        retention = {"retentionTimeInMinutes": 60, "retentionSizeInMB": 100}
+        for region, clusters in ((pulsar, ["java"]), (us, ["us", "java"])):
+            region.admin("PUT", "tenants/acme", {"allowedClusters": clusters})
+            policies = {"replication_clusters": clusters, "retention_policies": retention}
+            region.admin("PUT", f"namespaces/{ORDERS}", policies)
+        there = connect(pulsar)
+        there.wire.socket.settimeout(120)
+        reader = there.reader(topic)
+        write_both_outcomes(connect(us), topic)
+        assert there.receive_until(reader, b"last") == [b"committed"]
+        assert entries(pulsar, topic) == 2
