@@ -134,6 +134,13 @@ tests:
       - { expr: *firing, eval_time: 13m, exp_samples: [{ labels: '{alertname="BacklogQuotaHoldsProducers", cluster="eu"}', value: 1 }] }
   - interval: 1m
     input_series:
+      - { series: 'meridian_txn_held_back_seconds{cluster="us"}', values: "0+60x9 0+60x9 0+60x9" }
+      - { series: 'meridian_txn_held_back_seconds{cluster="eu"}', values: "0+60x29" }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 13m, exp_samples: [{ labels: '{alertname="TransactionHoldsTopicBack", cluster="eu"}', value: 1 }] }
+  - interval: 1m
+    input_series:
       - { series: 'meridian_failover_missing_clients{cluster="us"}', values: "0+0x4 2 0+0x55" }
       - { series: 'meridian_failover_missing_clients{cluster="eu"}', values: "0+0x10 2+0x50" }
     promql_expr_test:

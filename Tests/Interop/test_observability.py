@@ -29,6 +29,8 @@ AFTER_A_FAILOVER = {"meridian_failover_epochs_left", "meridian_failover_missing_
 AFTER_A_FAILOVER |= set(
     re.findall(r"meridian_auto_failover_\w+", (ROOT / "Sources/Admin/Metrics/AutoFailoverMetrics.swift").read_text())
 )
+# No transactions run here. TransactionListingTests and test_transactions_admin.py check these.
+OF_TRANSACTIONS = set(re.findall(r"\w+_txn_\w+", (ROOT / "Sources/Admin/Metrics/TransactionMetrics.swift").read_text()))
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
 
@@ -127,7 +129,7 @@ def test_no_panel_is_empty(prometheus):
     rules = (SHIPPED / "prometheus/alerts.yml").read_text()
     # etcd's size is not known right after the start.
     watched = re.findall(r"\b(?:meridian|pulsar|bookie|auditor|replication|etcd)_(?!metadata)\w+", rules)
-    for query in panels + [name for name in watched if name not in AFTER_A_FAILOVER]:
+    for query in panels + [name for name in watched if name not in AFTER_A_FAILOVER | OF_TRANSACTIONS]:
         eventually(lambda query=query: prometheus(query), every=0.5, what=f"{query} has data")
     assert prometheus('0 < pulsar_broker_publish_latency{quantile="0.5"} < 1000')
     assert prometheus("sum(pulsar_entry_size_le_128) > 10") and not prometheus("pulsar_entry_size_le_1_kb > 0")
@@ -171,7 +173,7 @@ def test_the_metrics_reference_matches_what_the_processes_expose(regions):
     # The audit log is off here, and etcd's size is not known right after the start.
     optional = {"meridian_audit_lost_lines_total", "meridian_metadata_bytes", "meridian_metadata_quota_bytes"}
     # Two regions have nothing to relay.
-    optional |= {name for name in described if name.startswith("meridian_relay_")} | AFTER_A_FAILOVER
+    optional |= {name for name in described if name.startswith("meridian_relay_")} | AFTER_A_FAILOVER | OF_TRANSACTIONS
     assert exposed == {name: row for name, row in described.items() if name in exposed or name not in optional}
 
 

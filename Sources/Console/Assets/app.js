@@ -12,6 +12,7 @@ import { namespacePage, namespacesPage } from "./page-namespaces.js";
 import { overviewPage } from "./page-overview.js";
 import { subscriptionPage } from "./page-subscription.js";
 import { topicPage, topicsPage } from "./page-topics.js";
+import { transactionsPage } from "./page-transactions.js";
 import { href, route } from "./router.js";
 import { needsToken, session, signInForm, signOut } from "./session.js";
 import { badge, STATES } from "./states.js";
@@ -23,7 +24,7 @@ import { button, loaded, notice } from "./widgets.js";
 const SECTIONS = [
   { title: "Overview", pages: { "": overviewPage, link: linkPage } },
   { title: "Namespaces", pages: { namespaces: namespacesPage, namespace: namespacePage } },
-  { title: "Topics", pages: { topics: topicsPage, topic: topicPage, subscription: subscriptionPage } },
+  { title: "Topics", pages: { topics: topicsPage, topic: topicPage, subscription: subscriptionPage, transactions: transactionsPage } },
   { title: "Brokers", pages: { brokers: brokersPage, broker: brokerPage }, needsObserver: true },
   { title: "Bookies", pages: { bookies: bookiesPage, bookie: bookiePage }, needsObserver: true },
   { title: "Findings", pages: { findings: findingsPage } },

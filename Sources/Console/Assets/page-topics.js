@@ -2,13 +2,17 @@ import { pauseButton, verifyButton } from "./actions.js";
 import * as format from "./format.js";
 import { localList, remoteList } from "./lists.js";
 import { peekCard } from "./messages.js";
+import { heldBackNotice } from "./page-transactions.js";
 import { byLag, gapList, LAG_COLUMNS, reason, TOPIC_LIST, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
 import { resource } from "./store.js";
 import { card, detail, heading, link, linkLink, loaded, namespaceLink, notice, problems, table, tiles, topicLink } from "./widgets.js";
 
-export const topicsPage = () => [heading([], `Topics in ${user().region}`), topicList("Topics by lag", {})];
+export const topicsPage = () => [
+  heading([], `Topics in ${user().region}`, null, user().observes && link("Transactions", "transactions")),
+  topicList("Topics by lag", {}),
+];
 
 export function topicTrail(topic) {
   return [link("Namespaces", "namespaces"), namespaceLink(topic.replace(/^[a-z-]+:\/\//, "").split("/", 2).join("/"))];
@@ -40,6 +44,7 @@ export function topicPage({ topic: asked }) {
         lag.state !== "local" && [pauseButton({ topic }, data.replicators.map(({ to }) => to)), verifyButton({ topic })]),
       problems(data.problems),
       data.storageFailure && notice(STATES.down, data.storageFailure),
+      heldBackNotice(data.transactions),
       tiles(
         ["Published", format.messageRate(usage.inMessagesPerSecond), format.byteRate(usage.inBytesPerSecond)],
         ["Consumed", format.messageRate(usage.outMessagesPerSecond), format.byteRate(usage.outBytesPerSecond)],

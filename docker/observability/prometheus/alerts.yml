@@ -181,6 +181,13 @@ groups:
         annotations:
           action: "A message has been unacknowledged for more than a day. Run `meridian topics stats` to find the subscription."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#subscriptionbacklogold'
+      - alert: TransactionHoldsTopicBack
+        expr: max by (cluster, namespace) (meridian_txn_held_back_seconds) > 600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          action: "Consumers have waited for a transaction for more than ten minutes. Run `meridian transactions list`."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#transactionholdstopicback'
       - alert: FailoverClientsMissing
         expr: max by (cluster, namespace) (meridian_failover_missing_clients) > 0
         for: 1m
