@@ -31,6 +31,7 @@ AFTER_A_FAILOVER |= set(
 )
 # No transactions run here. TransactionListingTests and test_transactions_admin.py check these.
 OF_TRANSACTIONS = set(re.findall(r"\w+_txn_\w+", (ROOT / "Sources/Admin/Metrics/TransactionMetrics.swift").read_text()))
+OF_TRANSACTIONS.add("meridian_txn_commit_latency")
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed")
 
 

@@ -69,7 +69,7 @@ def test_metrics_show_how_long_a_topic_is_held_back(region, client, topic):
     assert value(r'meridian_txn_held_back_seconds\S*namespace="public/default"', "?maxTopics=0") > 0
     before = value(committed)
     assert client.commit(transaction) is None
-    assert value(held) == 0
+    assert value(held) == 0 and value("meridian_txn_commit_latency_count") > 0
     eventually(lambda: value(committed) == before + 1)
 
 

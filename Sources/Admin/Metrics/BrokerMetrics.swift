@@ -29,6 +29,9 @@ final class BrokerMetrics: Sendable {
       metrics.counter("meridian_audit_lost_lines_total", Int64(audit.lost), labels)
     }
     metrics.latency("pulsar_broker_publish_latency", broker.statistics.publishTimes, labels)
+    if broker.transactions.isEnabled {
+      metrics.latency("meridian_txn_commit_latency", broker.transactions.commitTimes, labels)
+    }
     metrics.latency("pulsar_broker_lookup", counts.lookups.times, labels)
     metrics.counter("pulsar_broker_lookup_answers_total", counts.lookups.times.count, labels)
     metrics.counter("pulsar_broker_lookup_failures_total", Int64(counts.lookups.failed), labels)

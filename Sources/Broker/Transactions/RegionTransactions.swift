@@ -16,6 +16,7 @@ package final class RegionTransactions: Sendable {
   private let context: BrokerContext
   private let owners: CoordinatorOwners
   private let peers: PeerClient
+  private let commits: NIOLockedValueBox<LatencyHistogram> = NIOLockedValueBox(LatencyHistogram())
 
   init(context: BrokerContext, resolver: PolicyResolver, peers: PeerClient, topics: TopicProvider) {
     (self.context, self.peers) = (context, peers)
@@ -32,8 +33,17 @@ package final class RegionTransactions: Sendable {
   package func handle(_ request: CoordinatorRequest, coordinator: Int, by caller: TransactionCaller) async throws
     -> TransactionID
   {
-    try await submit(.request(request: request, caller: caller), to: coordinator).require(\.id)
+    let start: NIODeadline = .now()
+    let id: TransactionID = try await submit(.request(request: request, caller: caller), to: coordinator).require(\.id)
+    if case .end(_, commits: true) = request {
+      let elapsed: TimeAmount = .now() - start
+      commits.withLockedValue { $0.record(nanoseconds: elapsed.nanoseconds) }
+    }
+    return id
   }
+
+  /// How long the successful commits of this broker's clients took.
+  package var commitTimes: LatencyHistogram { commits.withLockedValue { $0 } }
 
   /// The broker that runs a coordinator; nil for this one.
   package func owner(ofCoordinator coordinator: Int) async throws -> BrokerSession? {

@@ -58,6 +58,9 @@ extension MetricGroup {
         "meridian_audit_lost_lines_total",
         "Audit records that could not be written. Reported only when the audit log is enabled."),
       .latency("pulsar_broker_publish_latency", "Time to store a published message, in milliseconds."),
+      .latency(
+        "meridian_txn_commit_latency",
+        "Duration of the successful commits of this broker's clients, in milliseconds. Only with transactions enabled."),
       .latency("pulsar_broker_lookup", "Duration of successful topic lookups, in milliseconds."),
       .counter("pulsar_broker_lookup_answers_total", "Successful topic lookups."),
       .counter("pulsar_broker_lookup_failures_total", "Failed topic lookups."),
