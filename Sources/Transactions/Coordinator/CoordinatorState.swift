@@ -16,6 +16,7 @@ package struct CoordinatorState: Sendable {
   private var parked: [TransactionID: [ParkedRequest]] = [:]
   private var parkedCount: Int = 0
   private var hasStarted: Bool = false
+  private var sweptAtMs: Int64 = 0
   private var expiryDueAtMs: Int64 = .min
 
   package init(settings: CoordinatorSettings) {
@@ -77,10 +78,10 @@ package struct CoordinatorState: Sendable {
     case .reported(let parts): for part in parts { route(part, isSurveyed: false, at: moment) }
     case .answered(let call, let answer):
       switch call.question.body {
+      case .status([], _): for id in parked.keys.sorted() { pass(answer, to: call, about: id, nowMs: nowMs) }
       case .status: replicas.take(answer, to: call, nowMs: nowMs, in: &journal)
       case .add(let id, _, _), .end(let id, _, _):
-        for index in parked[id]?.indices ?? 0..<0 { parked[id]?[index].take(answer, to: call, nowMs: nowMs) }
-        journal.touch(id)
+        pass(answer, to: call, about: id, nowMs: nowMs)
       }
     case .surveyed(let survey, let parts):
       for part in parts ?? [] { route(part, isSurveyed: true, at: moment) }
@@ -95,10 +96,19 @@ package struct CoordinatorState: Sendable {
       router.take(namespaces, nowMs: nowMs)
       for id in parked.keys.sorted() { journal.touch(id) }
     case .tick:
+      // A sweep takes time in proportion to the transactions, so a full coordinator makes fewer.
+      guard abs(nowMs - sweptAtMs) >= min(Int64(own.count + replicas.count) / 10, 5000) else { return }
+      sweptAtMs = nowMs
       touchAll()
       guard nowMs >= expiryDueAtMs else { return }
       expiryDueAtMs = nowMs + Self.expiryIntervalMs
       journal.expireOutcomes(beforeMs: nowMs - settings.outcomeRetentionMs)
+    }
+  }
+
+  private mutating func pass(_ answer: RegionAnswer, to call: RegionCall, about id: TransactionID, nowMs: Int64) {
+    for index in parked[id]?.indices ?? 0..<0 where parked[id]?[index].take(answer, to: call, nowMs: nowMs) == true {
+      journal.touch(id)
     }
   }
 
@@ -109,7 +119,7 @@ package struct CoordinatorState: Sendable {
     let isJudged: Bool = part.begin?.isAtomic != false && !standing.leavesAlone(epoch: part.epoch, of: part.region)
     if isJudged {
       replicas.record(part, isSurveyed: isSurveyed, nowMs: moment.nowMs, in: &journal)
-    } else if own.governs(key) {
+    } else if own.mayGovern(key) {
       // The region that had adopted it has ended it, and all regions have become active before the news came.
       if let marker = part.marker, marker.region != moment.region, marker.epoch > part.epoch,
         own[TransactionKey(part.id)] != nil, journal.outcomes.applying(to: key) == nil
@@ -129,6 +139,11 @@ package struct CoordinatorState: Sendable {
   private mutating func take(_ question: RegionQuestion, number: UInt64, at moment: Moment) {
     let source: ParkedRequest.Source = .region(number, question.namespace, epoch: question.epoch)
     switch question.body {
+    case .status([], _):
+      let standing: NamespaceStanding = moment.standing(question.namespace)
+      let agrees: Bool = standing.epoch <= question.epoch && !standing.isFrozen
+      journal.emit(
+        .respond(number, agrees ? .statuses([]) : .unavailable(reason: "\(question.namespace) has failed over")))
     case .status(let ids, let capacity) where ids.count <= TransactionLimits.batch && ids.allSatisfy(isMine):
       let statuses: [RegionAnswer.Status] = ids.map { status(of: $0, question, as: capacity, at: moment) }
       journal.emitAfterAllRecords(.respond(number, .statuses(statuses)))
@@ -158,15 +173,20 @@ package struct CoordinatorState: Sendable {
       case .predecessor: true
       }
     guard isEntitled, standing.epoch >= question.epoch else { return .pending }
-    if let outcome = journal.outcomes.applying(to: key) { return .ended(outcome, isFinished: !own.governs(key)) }
-    if own.governs(key) { return .open }
+    if let outcome = journal.outcomes.applying(to: key) {
+      return .ended(outcome, isFinished: !own.governs(key), isVerdict: journal.outcomes[key] != nil)
+    }
+    if capacity == .predecessor, journal.outcomes[key.denial] != nil {
+      return .ended(.void, isFinished: true, isVerdict: true)
+    }
+    if own.mayGovern(key) { return .open }
     if replicas.namespaces(of: id).contains(question.namespace) { return capacity == .predecessor ? .open : .pending }
     guard !standing.isFrozen, replicas.knowsAll(in: question.namespace, at: moment, in: &journal) else {
       return .pending
     }
     if journal.outcomes.mayHaveForgotten(id) { return .forgotten }
     journal.store(.void, for: key, nowMs: moment.nowMs)
-    return .ended(.void, isFinished: true)
+    return .ended(.void, isFinished: true, isVerdict: capacity != .origin)
   }
 
   /// A transaction that its origin can still abort is aborted there, so that the regions agree.
@@ -205,7 +225,7 @@ package struct CoordinatorState: Sendable {
     if let action = request.action(answering: answer) { journal.emit(action, for: request.id) }
   }
 
-  private func isMine(_ id: TransactionID) -> Bool { id.coordinator == UInt64(settings.number) }
+  private func isMine(_ id: TransactionID) -> Bool { id.coordinator == UInt64(settings.number) && id.number >> 63 == 0 }
 
   // MARK: Steps
 

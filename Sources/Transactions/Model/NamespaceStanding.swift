@@ -23,6 +23,8 @@ package struct NamespaceStanding: Hashable, Sendable {
   package var hasSynchronousQuorum: Bool
   /// The active region of the epoch before, if there was one. It may have judged what this region has not heard of.
   package var previousRegion: String?
+  /// The other regions that the namespace is replicated to, sorted. Needed only with a synchronous quorum.
+  package var peers: [String] = []
 
   package init(
     epoch: Int = 0, activeRegion: String? = nil, isFrozen: Bool = false, entry: Entry = .drained,

@@ -14,7 +14,8 @@ package struct RegionQuestion: Codable, Hashable, Sendable {
   }
 
   package enum Body: Codable, Hashable, Sendable {
-    /// Answered with `statuses`, in the same order. At most ``TransactionLimits/batch`` IDs.
+    /// Answered with `statuses`, in the same order. At most ``TransactionLimits/batch`` IDs. Without any, it is
+    /// answered only by a region that knows of no later epoch and of no failover.
     case status([TransactionID], Capacity)
     /// Hands the transaction over if it is new there, and adds topics of the question's namespace.
     case add(TransactionID, TransactionTerms, topics: [TopicName])
@@ -40,8 +41,8 @@ package enum RegionAnswer: Codable, Hashable, Sendable {
     case pending
     /// The region has opened or adopted the transaction, and no decision has taken effect.
     case open
-    /// It is finished when all its markers are stored.
-    case ended(TransactionOutcome, isFinished: Bool)
+    /// It is finished when all its markers are stored. A verdict is about what another region or epoch has written.
+    case ended(TransactionOutcome, isFinished: Bool, isVerdict: Bool)
     case forgotten
   }
 

@@ -48,6 +48,9 @@ enum Admission {
     for (namespace, _) in groups where transaction.share(in: namespace) == nil {
       let standing: NamespaceStanding = moment.standing(namespace)
       if standing.isFrozen { return nil }
+      // An enrolment whose record a crash has lost was judged in a failover.
+      let part: TransactionKey = TransactionKey(id, in: namespace)
+      if own[part] != nil || journal.outcomes[part] != nil { return ended }
       if transaction.delegation?.epochs[namespace] ?? standing.epoch != standing.epoch {
         return overtaken(id, namespace)
       }

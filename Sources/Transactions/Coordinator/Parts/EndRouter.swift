@@ -93,6 +93,15 @@ struct EndRouter: Sendable {
       return request.forward(
         .end(id, commits: commits, by: request.caller), to: decider, about: namespace, at: moment, in: &journal)
     }
-    return parts == nil && replicas.knowsAll(in: namespace, at: moment, in: &journal) ? .unknown : nil
+    guard parts == nil, replicas.knowsAll(in: namespace, at: moment, in: &journal) else { return nil }
+    if standing.epoch > 0, journal.outcomes[key.denial] == nil {
+      journal.log(.ended(key.denial, following: 0, .aborted, atMs: moment.nowMs), gating: id)
+    }
+    guard standing.hasSynchronousQuorum, !standing.peers.isEmpty else { return .unknown }
+    // A region that was left behind does not know its successor's transactions, and Flink would give up their data.
+    let answers: [RegionAnswer] = standing.peers.compactMap {
+      request.forward(.status([], .predecessor), to: $0, about: namespace, at: moment, in: &journal)
+    }
+    return answers.isEmpty ? nil : .unknown
   }
 }

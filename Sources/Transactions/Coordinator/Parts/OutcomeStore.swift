@@ -1,6 +1,14 @@
 import Catalog
 import PulsarWire
 
+extension TransactionKey {
+  /// Where the active region notes that it has told a client that it knows nothing of the ID, for the next active region
+  /// to honor. No ID has the top bit. An outcome under the key itself would let a client spoil IDs that are yet to come.
+  var denial: TransactionKey {
+    TransactionKey(TransactionID(coordinator: id.coordinator, number: id.number | 1 << 63), in: namespace)
+  }
+}
+
 /// The outcomes of ended transactions, as runs of consecutive IDs.
 struct OutcomeStore: Sendable {
   private struct Scope: Hashable {

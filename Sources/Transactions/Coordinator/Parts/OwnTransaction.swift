@@ -172,8 +172,10 @@ struct OwnTransaction: Sendable {
 
   /// Takes the next step, if there is one.
   mutating func drive(at moment: Moment, in journal: inout CoordinatorJournal) {
-    if delegation != nil {
-      if moment.nowMs >= terms.deadlineMs { log(.finished(key), in: &journal) }
+    if let delegation {
+      // The END may have gone to another region.
+      let hasEnded: Bool = delegation.epochs.keys.allSatisfy { journal.outcomes[TransactionKey(key.id, in: $0)] != nil }
+      if hasEnded || moment.nowMs >= terms.deadlineMs { log(.finished(key), in: &journal) }
       return
     }
     awaited = []

@@ -15,6 +15,7 @@ struct OwnTransactions: Sendable {
     numbers = TransactionNumbers(tag: settings.tag)
   }
 
+  var count: Int { transactions.count }
   var isEmpty: Bool { transactions.isEmpty }
   var ids: [TransactionID] { transactions.keys.sorted() }
   var all: [OwnTransaction] { transactions.values.joined().sorted { $0.key < $1.key } }
@@ -25,11 +26,16 @@ struct OwnTransactions: Sendable {
 
   /// Whether one of these transactions, and nothing else, decides about the key's namespace.
   func governs(_ key: TransactionKey) -> Bool {
-    guard let namespace = key.namespace else { return false }
-    return all(of: key.id).contains {
-      $0.delegation == nil && ($0.key.namespace ?? namespace) == namespace && !$0.awaited.contains(namespace)
-        && !($0.key.namespace == nil && !$0.awaited.isEmpty && $0.share(in: namespace)?.isOvertaken == true)
+    all(of: key.id).contains { transaction in
+      key.namespace.flatMap(transaction.share(in:)).map { transaction.awaited.isEmpty || !$0.isOvertaken } ?? false
     }
+  }
+
+  /// Also true if the namespace may still be added, as after a crash that has lost the record of an enrolment.
+  func mayGovern(_ key: TransactionKey) -> Bool {
+    if governs(key) { return true }
+    guard let whole = self[TransactionKey(key.id)], whole.delegation == nil else { return false }
+    return key.namespace.flatMap(whole.share(in:)) == nil
   }
 
   mutating func replay(_ record: CoordinatorRecord) {

@@ -17,8 +17,18 @@ struct ParkedRequest: Sendable {
     case end(commits: Bool)
   }
 
-  private struct Forward {
+  private struct Route: Hashable {
+    let namespace: NamespaceName
     let region: String
+    let isStatus: Bool
+
+    init(_ namespace: NamespaceName, _ region: String, _ body: RegionQuestion.Body) {
+      (self.namespace, self.region) = (namespace, region)
+      isStatus = if case .status = body { true } else { false }
+    }
+  }
+
+  private struct Forward {
     var attempt: Attempt = Attempt()
     var call: UInt64 = 0
     var answer: RegionAnswer?
@@ -31,7 +41,7 @@ struct ParkedRequest: Sendable {
   let expiresAtMs: Int64
   /// Whether an ADD's topics have become participants. One that is missing afterwards has refused.
   var hasJoined: Bool = false
-  private var forwards: [NamespaceName: Forward] = [:]
+  private var forwards: [Route: Forward] = [:]
   private(set) var obstacle: String = "a topic, a quorum or a failover is not ready"
 
   init(_ id: TransactionID, _ body: Body, from source: Source, by caller: TransactionCaller, nowMs: Int64) {
@@ -66,7 +76,8 @@ struct ParkedRequest: Sendable {
     _ body: RegionQuestion.Body, to region: String, about namespace: NamespaceName, at moment: Moment,
     in journal: inout CoordinatorJournal
   ) -> RegionAnswer? {
-    var forward: Forward = forwards[namespace].flatMap { $0.region == region ? $0 : nil } ?? Forward(region: region)
+    let route: Route = Route(namespace, region, body)
+    var forward: Forward = forwards[route] ?? Forward()
     if forward.answer == nil, forward.attempt.begin(nowMs: moment.nowMs) {
       forward.call = journal.nextCall()
       let question: RegionQuestion = RegionQuestion(
@@ -74,19 +85,22 @@ struct ParkedRequest: Sendable {
       journal.emit(.ask(RegionCall(region: region, question: question, number: forward.call)), for: id)
       obstacle = "region \(region) has not answered"
     }
-    forwards[namespace] = forward
+    forwards[route] = forward
     return forward.answer
   }
 
-  mutating func take(_ answer: RegionAnswer, to call: RegionCall, nowMs: Int64) {
-    guard forwards[call.question.namespace]?.call == call.number else { return }
-    forwards[call.question.namespace]?.attempt.end(nowMs: nowMs)
-    switch (answer, body) {
-    case (.added, .add), (.ended, .end), (.unknown, .end), (.refused, _):
-      forwards[call.question.namespace]?.answer = answer
+  /// Whether the call was this request's.
+  mutating func take(_ answer: RegionAnswer, to call: RegionCall, nowMs: Int64) -> Bool {
+    let route: Route = Route(call.question.namespace, call.region, call.question.body)
+    guard forwards[route]?.call == call.number else { return false }
+    forwards[route]?.attempt.end(nowMs: nowMs)
+    switch (answer, call.question.body) {
+    case (.added, .add), (.refused, .add), (.ended, .end), (.unknown, .end), (.refused, .end), (.statuses, .status):
+      forwards[route]?.answer = answer
     case (.unavailable(let reason), _): obstacle = "region \(call.region): \(reason)"
     default: break
     }
+    return true
   }
 
   func action(answering answer: RegionAnswer) -> CoordinatorAction? {

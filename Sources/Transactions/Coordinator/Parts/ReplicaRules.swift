@@ -77,11 +77,12 @@ struct ReplicaRules {
 
   private func follow(_ decider: String, as capacity: RegionQuestion.Capacity) -> Step {
     let marker: TransactionPart.Marker? = Self.latestMarker(of: parts)
-    let cause: VoidTransaction.Cause = capacity == .judge ? .failover : .lost
-    var isFinished: Bool = true
+    var (isFinished, isJudged): (Bool, Bool) = (true, capacity == .judge)
+    var cause: VoidTransaction.Cause { isJudged ? .failover : .lost }
     switch told {
-    case .ended(.committed, let finished): isFinished = finished
-    case .ended(let outcome, _): return .end(outcome, cause)
+    case .ended(let outcome, let finished, let isVerdict):
+      (isFinished, isJudged) = (finished, isJudged || isVerdict)
+      if outcome != .committed { return .end(outcome, cause) }
     case .forgotten: if marker?.outcome != .committed { return .end(.void, cause) }
     case .pending, .open, nil:
       let isOverdue: Bool = marker != nil || parts.contains { $0.begin?.deadlineMs ?? .min <= nowMs }
@@ -91,15 +92,22 @@ struct ReplicaRules {
     if wasOwn || parts.allSatisfy(\.isLocal) { return .end(.committed, cause) }
     if Self.isComplete(parts) { return release }
     guard isFinished else { return .ask(decider, capacity) }
+    let begins: [TransactionRecord.Begin] = parts.compactMap(\.begin)
     guard case .delivered(let lastGapMs) = arrival else {
-      let writers: Set<String> = Set(parts.map(\.region) + parts.compactMap(\.marker?.region) + [decider])
+      var writers: Set<String> = Set(parts.map(\.region) + parts.compactMap(\.marker?.region) + [decider])
+      // A verdict's marker may have overtaken all the entries.
+      if isJudged, begins.isEmpty, let previous = standing.previousRegion { writers.insert(previous) }
       return .checkArrival(writers.filter { $0 != region }.sorted())
     }
     // What has arrived may not have been reported yet.
     guard isSurveyed else { return .survey }
-    let openedAtMs: Int64 = parts.lazy.compactMap(\.begin?.openedAtMs).first ?? .min
-    let isLost: Bool = lastGapMs.map { $0 >= openedAtMs } ?? false
-    return isLost || parts.contains { $0.contents != .whole } ? .end(.void, .lost) : release
+    if let lastGapMs, lastGapMs >= begins.first?.openedAtMs ?? .min { return .end(.void, .lost) }
+    // What is missing has come as history or belongs to a deleted topic, unless a failover has left it behind: this
+    // region may have stored it as late while it was active.
+    let mayBeLate: Bool = isJudged && parts.contains { standing.entry(after: $0.epoch) != .drained }
+    let isAllHere: Bool =
+      parts.count >= marker?.participants ?? .max && parts.allSatisfy { $0.begin != nil && $0.contents == .whole }
+    return mayBeLate && !isAllHere ? .end(.void, .failover) : release
   }
 
   // MARK: The active region
@@ -120,18 +128,22 @@ struct ReplicaRules {
     {
       switch told {
       case .pending, nil: return .ask(previous, .predecessor)
-      case .ended(let outcome, _) where outcome != .committed: return .verdict(outcome)
+      case .ended(let outcome, _, _) where outcome != .committed: return .verdict(outcome)
       case .ended, .open, .forgotten: break
       }
     }
 
     let commit: Step = parts.contains(where: \.awaitsInputs) ? .wait : .verdict(.committed)
     // A region's markers do not count its own topics, so only a survey shows that all of them are here.
-    let isCounted: Bool = marker.map { $0.region != region } ?? false
-    if isCounted, Self.isComplete(parts) { return commit }
+    let isOwn: Bool = marker?.region == region
+    if !isOwn, Self.isComplete(parts) { return commit }
     guard isSurveyed else { return .survey }
-    if let marker, parts.count < marker.participants { return .verdict(.void) }
-    if !isCounted, parts.allSatisfy(Self.isReleasable) { return commit }
+    if isOwn, parts.allSatisfy(Self.isReleasable) { return commit }
+    if let marker, !isOwn {
+      let isMissing: Bool =
+        Self.count(in: marker).map { parts.count < $0 } ?? (standing.entry(after: epoch) != .drained)
+      if isMissing { return .verdict(.void) }
+    }
 
     let hasIntents: Bool = parts.contains(where: \.hasIntents)
     switch standing.entry(after: epoch) {
@@ -149,9 +161,13 @@ struct ReplicaRules {
     parts.compactMap(\.marker).max { $0.epoch < $1.epoch }
   }
 
-  /// A count of 0 means that this region became a destination later, and says nothing.
+  /// Nil if the marker does not count this region's topics, because it became a destination later.
+  private static func count(in marker: TransactionPart.Marker) -> Int? {
+    (1...TransactionLimits.participants).contains(marker.participants) ? marker.participants : nil
+  }
+
   private static func isComplete(_ parts: [TransactionPart]) -> Bool {
-    guard let count = latestMarker(of: parts)?.participants else { return false }
-    return count > 0 && parts.count >= count && parts.allSatisfy(isReleasable)
+    guard let count = latestMarker(of: parts).flatMap(count(in:)) else { return false }
+    return parts.count >= count && parts.allSatisfy(isReleasable)
   }
 }

@@ -46,6 +46,7 @@ struct Replicas: Sendable {
 
   init(_ settings: CoordinatorSettings) { self.settings = settings }
 
+  var count: Int { replicas.count }
   var isEmpty: Bool { replicas.isEmpty }
   var ids: [TransactionID] { replicas.keys.sorted() }
 
