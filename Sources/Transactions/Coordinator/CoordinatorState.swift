@@ -128,6 +128,10 @@ package struct CoordinatorState: Sendable {
       }
     } else if part.isLocal, own.all(of: part.id).allSatisfy(\.awaited.isEmpty) {
       let stored: TransactionOutcome? = journal.outcomes.applying(to: key)
+      if stored == nil, part.marker == nil, part.begin?.isAtomic == true {
+        // Without a marker, the next active region would adopt it.
+        return own.take([part], as: key, verdict: .aborted, epoch: part.epoch, nowMs: moment.nowMs, in: &journal)
+      }
       let outcome: TransactionOutcome = stored ?? part.marker?.outcome ?? .aborted
       if stored == nil { journal.store(outcome, for: key, nowMs: moment.nowMs) }
       journal.emit(.order(part.topic, .resolve(part.id, outcome)), for: part.id)

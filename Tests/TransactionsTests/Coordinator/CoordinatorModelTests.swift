@@ -9,8 +9,8 @@ import Testing
 
   @Test(arguments: Script.allCases, [false, true])
   func transactionsStayWhole(_ script: Script, isSynchronous: Bool) throws {
-    // The last three have found mistakes around a quick failback.
-    for seed in Array(UInt64(0)..<10) + [12, 25, 94] {
+    // The last four have found mistakes around a quick failback.
+    for seed in Array(UInt64(0)..<10) + [12, 25, 39, 94] {
       let failures = try Self.run(script, isSynchronous: isSynchronous, seed: seed)
       #expect(failures == [], "seed \(seed)")
     }

@@ -123,7 +123,10 @@ import Testing
   @Test func anUnknownLocalPartIsAborted() {
     let bench = CoordinatorBench(active)
     bench.handle(.reported([CoordinatorBench.part(a, nil) { $0.isLocal = true }]))
-    #expect(bench.reply(.applied) == [.resolve(CoordinatorBench.foreign, .aborted)])
+    let id = CoordinatorBench.foreign
+    #expect(bench.reply(.applied) == [.mark(id, .aborted, epoch: 0, isImmediate: true, participants: ["us": 1])])
+    bench.handle(.reported([CoordinatorBench.part(b, nil) { $0.isLocal = true }]))
+    #expect(bench.reply(.applied) == [.resolve(id, .aborted)])
   }
 
   @Test(arguments: [false, true]) func onlyADecisionInEffectOutranksTheVerdict(isInEffect: Bool) throws {
