@@ -32,6 +32,12 @@ SETTINGS: list[str] = [
 JAVA_ENVIRONMENT: dict[str, str] = os.environ | {
     "OTEL_JAVA_DISABLED_RESOURCE_PROVIDERS": "io.opentelemetry.contrib.gcp.resource.GCPResourceProvider"
 }
+ONLY_WARNINGS: str = """
+appender.out.type = Console
+appender.out.name = out
+rootLogger.level = warn
+rootLogger.appenderRef.out.ref = out
+"""
 LATENCIES: dict[str, str] = {
     "commit50": "commit p50, ms",
     "commit99": "commit p99, ms",
@@ -53,9 +59,12 @@ def start_pulsar(region: Any, home: pathlib.Path, settings: list[str]) -> None:
     ports = [f"brokerServicePort={region.pulsar_port}", f"webServicePort={region.admin_port}"]
     conf.write_text("\n".join([*SETTINGS, *own, *ports, *settings]))
     flags = f"-nfw -nss -a 127.0.0.1 --bookkeeper-port {free_ports(1)[0]}".split()
-    environment = {"PULSAR_MEM": "-Xms1g -Xmx1g -XX:MaxDirectMemorySize=2g"} | JAVA_ENVIRONMENT
+    logging = region.directory / "log4j2.properties"
+    logging.write_text(ONLY_WARNINGS)
+    environment = {"PULSAR_MEM": "-Xms1g -Xmx1g -XX:MaxDirectMemorySize=2g", "PULSAR_LOG_CONF": str(logging)}
+    environment |= JAVA_ENVIRONMENT
     with open(region.directory / "log", "ab") as log:
-        command = [home / "bin/pulsar", "standalone", "-c", conf, *flags]
+        command = [f"{home}/bin/pulsar", "standalone", "-c", str(conf), *flags]
         region.process = subprocess.Popen(command, cwd=region.directory, env=environment, stdout=log, stderr=log)
     coordinators = "persistent/pulsar/system/transaction_coordinator_assign/partitions"
     eventually(lambda: region.admin("GET", coordinators)["partitions"], within=120, every=0.5, what="Pulsar serves")
@@ -67,7 +76,7 @@ class Load:
 
     def __init__(self, region: Any, home: pathlib.Path) -> None:
         self.region = region
-        program = pathlib.Path(__file__).with_name("TransactionLoad.java")
+        program = str(pathlib.Path(__file__).with_name("TransactionLoad.java"))
         command = ["java", "-Xms512m", "-Xmx512m", "-XX:+UseSerialGC", "-cp", f"{home}/lib/*", program, region.url]
         pipe = subprocess.PIPE
         self.process = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True, env=JAVA_ENVIRONMENT)
@@ -121,11 +130,13 @@ def compare(title: str, rows: dict[str, str], rounds: list[list[Figures]]) -> No
 
 
 def measure(loads: list[Load], options: argparse.Namespace) -> None:
-    seconds, concurrency, rate, rounds = options.seconds, options.concurrency, options.rate, range(options.rounds)
+    seconds, concurrency, rounds = options.seconds, options.concurrency, range(options.rounds)
     counts = [int(seconds * load.warm_up(options.warmup, concurrency)) + 1 for load in loads]
     figures = [[load.round(count, concurrency) for load, count in zip(loads, counts)] for _ in rounds]
     compare(f"{concurrency} transactions at a time", {"rate": "committed per second"} | CPU, figures)
-    figures = [[load.round(int(seconds * rate), concurrency, rate) for load in loads] for _ in rounds]
+    # Near its limit, a system's latency would be that of its queue.
+    rate = min(options.rate, int(min(side["rate"] for one in figures for side in one) / 3) + 1)
+    figures = [[load.round(int(seconds * rate) + 1, concurrency, rate) for load in loads] for _ in rounds]
     compare(f"{rate} transactions per second", LATENCIES | CPU, figures)
     figures = [[load.round(int(seconds * 100), 1) for load in loads] for _ in rounds]
     compare("One transaction at a time", LATENCIES, figures)
@@ -139,7 +150,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="rounds of each measurement")
     parser.add_argument("--seconds", type=float, default=3, help="approximate length of a round")
     parser.add_argument("--concurrency", type=int, default=200, help="most transactions in progress")
-    parser.add_argument("--rate", type=int, default=200, help="transactions per second while latency is measured")
+    parser.add_argument("--rate", type=int, default=200, help="most transactions per second for the latency")
     parser.add_argument("--pulsar-setting", action="append", default=[], metavar="KEY=VALUE", help="tunes Pulsar")
     options = parser.parse_args()
     if "PULSAR_HOME" not in os.environ:
