@@ -140,7 +140,9 @@ def test_a_pipeline_yields_each_input_once_through_kills_and_failovers(tmp_path)
         cli(sites, f"failover run {ORDERS} --to=us --yes")
         cli(sites, f"namespaces set-replication-quorum {ORDERS} --regions=2 --context=us")
         shop = Shop(java, sites, cluster)
-        eventually(lambda: quorum_is_in_force(us), within=60)
+        # The reader fetches its schema with the first message, and would fail if it met a killed broker then.
+        with shop.working("calm", count=20):
+            eventually(lambda: quorum_is_in_force(us), within=60)
 
         for broker in (0, 1):
             with shop.working(f"broker{broker}"):
@@ -278,10 +280,14 @@ def test_the_previous_release_gets_only_committed_messages_and_refuses_a_topic_w
     write_both_outcomes(client, everywhere)
     cli(sites, f"failover run {ORDERS} --to=us --yes")
     write_both_outcomes(connect(us), atomic)
-    cli(sites, f"failover run {ORDERS} --to=eu --yes")
-    assert [connect(eu).visible(topic) for topic in (everywhere, atomic)] == [[b"committed", b"last"]] * 2
-
+    eventually(lambda: entries(eu, atomic) >= 2)
+    assert "eu would refuse them" in " ".join(sites.run("failover", "plan", ORDERS, "--to=eu", code=1).split())
     cli(sites, f"failover release {ORDERS}")
+    there = connect(eu)
+    for topic in (everywhere, atomic):
+        assert there.receive_until(there.reader(topic), b"last") == [b"committed"]
+        assert entries(eu, topic) == 2
+
     us.stop()
     us.start(binary=PREVIOUS)
     assert connect(us).visible(plain) == [b"plain"]
