@@ -2,6 +2,7 @@ import com.google.gson.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.pulsar.client.api.*;
 import org.apache.pulsar.client.api.transaction.*;
 import org.apache.pulsar.client.impl.PulsarClientImpl;
@@ -133,6 +134,8 @@ public class TransactionClients {
         System.out.println(java.time.Instant.now() + " " + (transaction == null ? "begin" : transaction.getTxnID()) + ": " + describe(error));
         if (transaction != null) transaction.abort();
         consumer.redeliverUnacknowledgedMessages();
+        // A lasting failure would otherwise flood the output.
+        LockSupport.parkNanos(100_000_000);
       }
     }
 

@@ -11,9 +11,9 @@ from meridian import Mesh, Region  # noqa: E402
 # These start first, so that no worker is left with a long file while the others are idle. The files that run Java are spread
 # out, because several virtual machines that start at once starve each other.
 LONGEST_FILES = """
-    pulsar_mesh brokers offload faults failover_drills auto_failover_drills docs upgrade functions operator limits failover_clients cli client_ids
-    observability access tls browser_mesh pulsar_subscriptions refill lag failover_command relays replicated_subscriptions
-    auto_failover_command
+    pulsar_mesh brokers offload faults transactions_failover failover_drills auto_failover_drills docs upgrade functions operator limits failover_clients cli
+    client_ids observability access tls browser_mesh pulsar_subscriptions refill lag failover_command relays replicated_subscriptions
+    transactions_java auto_failover_command
 """.split()
 
 
