@@ -139,6 +139,15 @@ struct ReceiptGate: Sendable {
   /// Whether a producer may have stored messages whose receipts cannot be released yet.
   func holdsMessages(of sender: Sender) -> Bool { isInheriting || held.contains { $0.sender == sender } }
 
+  /// Whether the quorum can never vouch for a record, as in a gap, but could for a copy of it at the end of the log.
+  func hasMissed(recordAt position: Position) -> Bool {
+    guard let rule, round != 0 else { return false }
+    func isLost(_ position: Position) -> Bool {
+      copies.fate(of: position, audience: nil, regions: rule.regions, needsVouch: true) == .lost
+    }
+    return isLost(position) && !isLost(.latest)
+  }
+
   // MARK: Events
 
   mutating func apply(_ quorum: ReplicationQuorum, regions: Set<String>, head: Position, now: NIODeadline) {

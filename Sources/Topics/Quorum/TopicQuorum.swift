@@ -20,6 +20,7 @@ final class TopicQuorum: @unchecked Sendable {
   }
 
   private static let saveInterval: Duration = .seconds(1)
+  private static let markerPauseMs: Int64 = 5000
 
   private weak var topic: Topic?
   private var gate: ReceiptGate
@@ -205,6 +206,11 @@ final class TopicQuorum: @unchecked Sendable {
     gate.hold(recordAt: position, ticket: lastTicket, now: .now())
     // Later ones wait behind the first.
     if waiters.count == 1 { advance() }
+  }
+
+  /// Whether a marker must be stored again to reach the quorum. The pause bounds the copies if each of them is missed.
+  func hasMissed(_ marker: OpenPart.Place, nowMs: Int64) -> Bool {
+    !isEnded && abs(nowMs - marker.storedAtMs) >= Self.markerPauseMs && gate.hasMissed(recordAt: marker.position)
   }
 
   private func failWaiters() {

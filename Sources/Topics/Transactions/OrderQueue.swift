@@ -125,11 +125,20 @@ final class OrderQueue: @unchecked Sendable {
         desk.resolve(order.id, outcome, topic)
         completion(.applied)
       case .awaitQuorum(let position):
-        let lacking: ParticipantReply = .retry(reason: "the marker has not reached the replication quorum")
-        topic.quorum?.awaitVouched(position) { completion($0 ? .held : lacking) } ?? completion(lacking)
+        if let marker: OpenPart.Marker = desk.buffer.open[order.id]?.marker, marker.epoch == standing.epoch,
+          !standing.isTerminated, topic.quorum?.hasMissed(marker.place, nowMs: standing.nowMs) == true
+        {
+          return (order.id, .marker(marker.record), true)
+        }
+        topic.quorum?.awaitVouched(position) { completion($0 ? .held : Self.lackOfQuorum(in: topic)) }
+          ?? completion(Self.lackOfQuorum(in: topic))
       }
     }
     return nil
+  }
+
+  private static func lackOfQuorum(in topic: Topic) -> ParticipantReply {
+    .retry(reason: topic.transactionRefusal(isAtomic: true) ?? "the marker has not reached the replication quorum")
   }
 
   private static func obstacle(to order: ParticipantOrder, _ topic: Topic) -> ParticipantReply? {

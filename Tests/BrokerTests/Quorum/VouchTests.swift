@@ -97,6 +97,14 @@ private final class Bench {
     }
   }
 
+  @Test func aMissedRecordIsWorthRepeatingOnlyIfACopyCouldBeVouchedFor() {
+    let bench = Bench()
+    _ = bench.report("eu", stored: 3, vouched: 3) { $0.after = at(1) }
+    #expect([1, 2, 4].map { bench.gate.hasMissed(recordAt: at($0)) } == [true, false, false])
+    _ = bench.report("eu", stored: 3, vouched: -1) { $0.isUnsupported = true }
+    #expect(!bench.gate.hasMissed(recordAt: at(1)))
+  }
+
   @Test func theTargetsVouchMakesOtherConfirmationsCount() {
     let bench = Bench(regions: 3, remotes: ["eu", "ap"])
     bench.store("tr")

@@ -169,6 +169,26 @@ private struct OpenTransaction: Sendable {
     }
   }
 
+  @Test func aMarkerThatWasSkippedIsStoredAgainAndReachesTheQuorum() async throws {
+    try await GeoMesh.with(
+      ["us-eu"], relays: false, namespace: { $0.replicationQuorum = ReplicationQuorum(regions: 2) }, broker: Self.enable
+    ) { mesh in
+      try await activate(mesh)
+      let open = try await OpenTransaction("a", to: topic, in: mesh["us"])
+      try await open.producer.send(1)
+      try await mesh.cut("us", "eu")
+      // It may give up before the link is back, and is repeated below.
+      async let first: Void? = try? open.end(commits: true)
+      await expect(["r", "a-0*", "r"], in: mesh["us"])
+      try await mesh["us"].broker.topics.existingTopic(topic).skipReplication(before: nil, to: "eu")
+      try await mesh.heal("us", "eu")
+      await expect(["r", "a-0*", "r", "r"], in: mesh["us"])
+      await expect(["r", "a-0*", "r"], in: mesh["eu"])
+      _ = await first
+      try await open.end(commits: true)
+    }
+  }
+
   @Test func aStandbyVouchesAgainWithoutNewMessages() async throws {
     try await GeoMesh.with(
       ["us-eu"], relays: false, namespace: { $0.replicationQuorum = ReplicationQuorum(regions: 2) }, broker: Self.enable

@@ -52,7 +52,9 @@ struct OpenPart: Hashable, Sendable {
 
   mutating func add(_ entry: TransactionEntry, at place: Place) {
     if case .record(.marker(let record)) = entry.content {
-      guard entry.epoch > marker?.epoch ?? -1 else { return }
+      // This region repeats a marker that its quorum has missed.
+      let isRepeated: Bool = entry.origin == nil && entry.epoch == marker?.epoch && record == marker?.record
+      guard entry.epoch > marker?.epoch ?? -1 || isRepeated else { return }
       marker = Marker(record: record, epoch: entry.epoch, origin: entry.origin, place: place)
       return
     }
