@@ -13,6 +13,8 @@ package struct LinkSender: Sendable {
   package let principal: Principal
   /// Set if relays of this namespace delivered the message. The principal is then that of the last relay.
   var relayedFor: NamespaceName?
+  /// The regions that such a message has passed, from its source to this one.
+  var relayPath: [String] = []
 }
 
 /// Routes the link messages that other regions send to their handlers. Thread-safe.

@@ -42,7 +42,8 @@ final class RoutedRequestReceiver: Sendable {
     }
     // The relay acts on behalf of the source, with its own permissions.
     let source: LinkSender = LinkSender(
-      region: path[0], incarnation: message.sourceIncarnation, principal: carrier.principal, relayedFor: namespace)
+      region: path[0], incarnation: message.sourceIncarnation, principal: carrier.principal, relayedFor: namespace,
+      relayPath: path)
     var reply: LinkRoutedReply = LinkRoutedReply()
     do {
       reply.body = try await linkInbox.handle(kind: message.kind, body: message.body, from: source)

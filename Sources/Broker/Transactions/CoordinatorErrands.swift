@@ -11,8 +11,8 @@ struct CoordinatorErrands: Sendable {
 
   func standing(of namespace: NamespaceName) -> NamespaceStanding { broker.resolver.transactionStanding(of: namespace) }
 
-  func ask(_ call: RegionCall) async -> RegionAnswer {
-    await CoordinatorLink(broker: broker).ask(call.question, of: call.region)
+  func ask(_ call: RegionCall, mayBeThere: Bool) async -> RegionAnswer {
+    await CoordinatorLink(broker: broker).ask(call.question, of: call.region, mayBeThere: mayBeThere)
   }
 
   func namespacesWithHome() -> [NamespaceName] {

@@ -1,5 +1,6 @@
 import Catalog
 import EventLoops
+import PulsarWire
 import Telemetry
 import Transactions
 
@@ -13,6 +14,7 @@ final class CoordinatorHost: @unchecked Sendable {
 
   private struct Waiter {
     let continuation: Continuation
+    var id: TransactionID?
     /// The write after which a successful answer may be given, and the same for a refusal.
     var successNeeds: UInt64 = 0
     var refusalNeeds: UInt64 = 0
@@ -32,6 +34,9 @@ final class CoordinatorHost: @unchecked Sendable {
   private var records: [CoordinatorRecord] = []
   private var afterWrite: [() -> Void] = []
   private var orders: [AddressedOrder] = []
+  private var delays: OrderDelays = OrderDelays()
+  /// Arrival checks take as long as replication lags.
+  private var checks: [ArrivalCheck: Task<Void, Never>] = [:]
   private var writesBegun: UInt64 = 0
   private var writesConfirmed: UInt64 = 0
   private var ticker: Scheduled<Void>?
@@ -86,13 +91,19 @@ final class CoordinatorHost: @unchecked Sendable {
     let (ticket, nextWrite): (UInt64, UInt64) = (lastWaiter, writesBegun + 1)
     var waiter: Waiter = Waiter(continuation: continuation)
     // A request's own record is normally that write, so it costs nothing.
-    if case .request(.add, _) = input { waiter.refusalNeeds = nextWrite }
-    if case .request(.end, _) = input { (waiter.successNeeds, waiter.refusalNeeds) = (nextWrite, nextWrite) }
+    switch input {
+    case .request(.add(let id, _), _): (waiter.id, waiter.refusalNeeds) = (id, nextWrite)
+    case .request(.end(let id, _), _):
+      (waiter.id, waiter.successNeeds, waiter.refusalNeeds) = (id, nextWrite, nextWrite)
+    case .question: waiter.successNeeds = nextWrite
+    case .abort(let id): waiter.id = id
+    default: break
+    }
     waiters[ticket] = waiter
     switch input {
     case .request(let request, let caller): feed(.request(ticket, request, by: caller))
     case .abort(let id): feedAfterWrite(.abort(ticket, id))
-    case .question(let question): feedAfterWrite(.question(ticket, question))
+    case .question(let question): feed(.question(ticket, question))
     case .reports(let parts):
       feedAfterWrite(.reported(parts))
       afterWrite.append { self.finish(ticket, CoordinatorOutput()) }
@@ -119,20 +130,40 @@ final class CoordinatorHost: @unchecked Sendable {
     case .answer(let ticket, .done(let id)): finish(ticket, CoordinatorOutput(id: id))
     case .answer(let ticket, .refused(let refusal)): finish(ticket, CoordinatorOutput(refusal: refusal))
     case .answer(let ticket, .unavailable(let reason)):
-      waiters.removeValue(forKey: ticket)?.continuation.resume(throwing: BrokerError.notReady(reason))
+      guard let waiter = waiters.removeValue(forKey: ticket) else { return }
+      let delay: String? = waiter.id.flatMap { delays.reason(for: $0, nowMs: WallClock.nowMs()) }
+      waiter.continuation.resume(throwing: BrokerError.notReady(delay.map { "\(reason). \($0)" } ?? reason))
     case .respond(let ticket, let answer): finish(ticket, CoordinatorOutput(answer: answer))
-    case .ask(let call): run { .answered(call, await $0.ask(call)) }
+    case .ask(let call):
+      // In a rolling upgrade or a rollback, a broker without transactions may answer for the region.
+      let mayBeThere: Bool =
+        if case .end(let id, true, _) = call.question.body { state.view(of: id) != nil } else { false }
+      run { .answered(call, await $0.ask(call, mayBeThere: mayBeThere)) }
     case .survey(let survey): run { [number] in .surveyed(survey, await $0.parts(for: survey, of: number)) }
-    case .checkArrival(let check): run { .checked(check, await $0.result(of: check)) }
+    case .checkArrival(let check): checks[check] = run { .checked(check, await $0.result(of: check)) }
     case .listNamespaces: run { .listed($0.namespacesWithHome()) }
     }
   }
 
-  private func run(_ errand: @escaping @Sendable (CoordinatorErrands) async -> CoordinatorEvent) {
+  @discardableResult
+  private func run(_ errand: @escaping @Sendable (CoordinatorErrands) async -> CoordinatorEvent) -> Task<Void, Never> {
     Task(on: loop) {
       let event: CoordinatorEvent = await errand(self.errands)
-      self.post { if case .surveyed = event { self.feedAfterWrite(event) } else { self.feed(event) } }
+      self.post {
+        if case .checked(let check, _) = event { self.checks[check] = nil }
+        if case .surveyed = event { self.feedAfterWrite(event) } else { self.feed(event) }
+      }
     }
+  }
+
+  private func take(_ reply: ParticipantReply, to sent: AddressedOrder) {
+    if case .retry(let reason) = reply, delays.note(reason, of: sent.order.id, in: sent.topic, nowMs: WallClock.nowMs())
+    {
+      logger.warning(
+        "transaction is waiting for a topic",
+        metadata: ["transaction": "\(sent.order.id)", "topic": "\(sent.topic)", "reason": "\(reason)"])
+    }
+    feed(.replied(sent.topic, sent.order, reply))
   }
 
   private func finish(_ ticket: UInt64, _ output: CoordinatorOutput) {
@@ -151,7 +182,7 @@ final class CoordinatorHost: @unchecked Sendable {
     guard stopReason == nil else { return }
     if !orders.isEmpty {
       errands.participants.send(exchange(&orders, with: []), on: loop) { sent, reply in
-        self.post { self.feed(.replied(sent.topic, sent.order, reply)) }
+        self.post { self.take(reply, to: sent) }
       }
     }
     guard ticker == nil, state.needsTicks else { return }
@@ -178,6 +209,7 @@ final class CoordinatorHost: @unchecked Sendable {
     guard stopReason == nil else { return }
     stopReason = reason
     ticker.take()?.cancel()
+    for (_, check) in exchange(&checks, with: [:]) { check.cancel() }
     (records, afterWrite, orders) = ([], [], [])
     // First, so that a request that is repeated at once finds the next host.
     onStop(Task(on: loop) { [journal] in await journal.close() })

@@ -1,6 +1,7 @@
 import Bytes
 import Catalog
 import EventLoops
+import Ledgers
 import Telemetry
 import TopicLog
 import Topics
@@ -22,8 +23,8 @@ final class CoordinatorJournal: @unchecked Sendable {
 
   private init(_ log: TopicLog) { self.log = log }
 
-  /// No topic of a namespace is stored under such a name.
-  static func name(of coordinator: Int) -> String { "transaction-coordinator-\(coordinator)" }
+  /// No tenant can have such a name, so the keys of its topics and cursors cannot be taken for the log's.
+  static func name(of coordinator: Int) -> String { "transaction-coordinator~\(coordinator)" }
 
   /// Whether the coordinator has ever run in this region.
   static func exists(_ coordinator: Int, in context: BrokerContext) async throws -> Bool {
@@ -41,12 +42,13 @@ final class CoordinatorJournal: @unchecked Sendable {
     (configuration.retentionTime, configuration.retentionSize) = (nil, nil)
     configuration.offload = TopicLogConfiguration().offload
     configuration.minimumRolloverTime = .zero
+    let lost: Int64? = try await lastLostLedger(of: coordinator, loader: loader)
     let opened: CoordinatorJournal = CoordinatorJournal(
       try await TopicLog.open(
         name: name(of: coordinator), ledgers: loader.ledgers, metadata: loader.metadata, configuration: configuration,
         cache: EntryCacheBudget(limit: 0), on: loop, logger: loader.logger, confirmRight: confirmRight))
     do {
-      let history: CoordinatorHistory = try await opened.replay()
+      let history: CoordinatorHistory = try await opened.replay(after: lost)
       return (opened, history)
     } catch {
       await opened.close()
@@ -54,9 +56,25 @@ final class CoordinatorJournal: @unchecked Sendable {
     }
   }
 
-  private func replay() async throws -> CoordinatorHistory {
+  /// The last ledger that the log lists although it does not exist, because an operator has given it up.
+  private static func lastLostLedger(of coordinator: Int, loader: TopicLoader) async throws -> Int64? {
+    func listed() async throws -> [Int64] {
+      try await TopicLog.ledgers(of: name(of: coordinator), in: loader.metadata)?.log ?? []
+    }
+    for id in try await listed().reversed() {
+      do { _ = try await loader.ledgers.ledgerMetadata(id) } catch LedgerError.noSuchLedger {
+        // An owner takes a ledger off the list before it deletes it.
+        if try await listed().contains(id) { return id }
+      }
+    }
+    return nil
+  }
+
+  /// What precedes a `lost` ledger is ignored: it would show transactions as open that have been committed since.
+  private func replay(after lost: Int64?) async throws -> CoordinatorHistory {
     var history: CoordinatorHistory = CoordinatorHistory()
     var (next, start, floor): (Position?, Position, Position) = (log.firstPosition, .earliest, .earliest)
+    if let lost { next = log.firstPosition(atOrAfter: Position(ledgerID: lost + 1, entryID: 0)) }
     while let from = next {
       let entries: LogEntries = try await withCheckedThrowingContinuation { continuation in
         log.read(from: from, maxEntries: 1000, maxBytes: 4 << 20) {
@@ -72,15 +90,18 @@ final class CoordinatorJournal: @unchecked Sendable {
         next = log.firstPosition(atOrAfter: log.position(after: stored.position))
       }
     }
-    if history.checkpoint == nil, log.trimmedThrough != .earliest {
+    let isIncomplete: Bool = history.checkpoint == nil && (lost != nil || log.trimmedThrough != .earliest)
+    if isIncomplete {
       log.logger.error(
-        "transaction coordinator has lost its checkpoint, as after a restore of old metadata; earlier outcomes are lost",
+        "transaction coordinator has lost a part of its log; topics follow their markers and abort the other transactions, so check the results of commits that were not confirmed",
         metadata: ["log": "\(log.name)"])
     }
     checkpointBytes = history.checkpoint?.reduce(0) { $0 + $1.count } ?? 0
     log.trimFloor = floor
     (log.configuration.retentionTime, log.configuration.retentionSize) = (.zero, 0)
     log.onFailure = { [weak self] in self?.fail($0) }
+    // The list forgets a lost ledger, and a later owner must not read what precedes it.
+    if isIncomplete { checkpoint(history.records) }
     return history
   }
 

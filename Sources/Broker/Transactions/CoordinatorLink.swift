@@ -11,25 +11,30 @@ struct CoordinatorLink: Sendable {
   enum Call: Codable, Sendable {
     /// The reply is a ``RegionAnswer``.
     case question(question: RegionQuestion)
-    /// Succeeds once the sender has all that was stored in the namespace before the call. The reply is a `Delivery`.
-    case delivery
+    /// Whether the sender has all that was stored in the namespace before a time of the receiver's clock, or without one
+    /// before the call. The reply is a `Delivery`.
+    case delivery(beforeMs: Int64?)
   }
 
   struct Delivery: Codable, Sendable {
-    /// When entries for the sender were last skipped; 0 if none ever were.
-    var lastSkipMs: Int64
+    /// The time that the reply is about.
+    var beforeMs: Int64
+    /// When entries for the sender were last skipped; 0 if none ever were, and nil while some are on their way.
+    var lastSkipMs: Int64?
   }
 
   private static let maximumBytes: Int = 4 << 20
   /// Less than a link waits for a reply, so that a slow answer does not look like a broken path.
   private static let answerTime: TimeAmount = .seconds(10)
   private static let timeout: TimeAmount = .seconds(20)
+  private static let longestDelivery: TimeAmount = .seconds(600)
 
   let broker: Broker
 
   // MARK: Sending
 
-  func ask(_ question: RegionQuestion, of region: String) async -> RegionAnswer {
+  /// - Parameter mayBeThere: whether the region may have the transaction, although the broker that answers has none.
+  func ask(_ question: RegionQuestion, of region: String, mayBeThere: Bool) async -> RegionAnswer {
     do {
       let answer: RegionAnswer? = try await send(
         .question(question: question), to: region, question.coordinator, in: question.namespace)
@@ -39,7 +44,7 @@ struct CoordinatorLink: Sendable {
     }
     let reason: String = "Region \(region) does not support transactions: upgrade it, and enable them there"
     switch question.body {
-    case .end: return .unknown
+    case .end: return mayBeThere ? .unavailable(reason: reason) : .unknown
     case .add: return .refused(TransactionError(.notAllowed, reason))
     case .status: return .unavailable(reason: reason)
     }
@@ -47,9 +52,25 @@ struct CoordinatorLink: Sendable {
 
   /// Returns ``Delivery/lastSkipMs``, and throws while entries of the region may still be on their way.
   func awaitDelivery(of namespace: NamespaceName, from region: String) async throws -> Int64 {
-    let delivery: Delivery? = try await send(.delivery, to: region, 0, in: namespace)
-    guard let delivery else { throw BrokerError.notReady("Region \(region) does not support transactions") }
-    return delivery.lastSkipMs
+    try await Self.awaitDelivery { beforeMs in
+      let delivery: Delivery? = try await send(.delivery(beforeMs: beforeMs), to: region, 0, in: namespace)
+      guard let delivery else { throw BrokerError.notReady("Region \(region) does not support transactions") }
+      return delivery
+    }
+  }
+
+  /// Keeps asking about the time of the first reply: a stream that always lags never reaches the present.
+  static func awaitDelivery(asking ask: (_ beforeMs: Int64?) async throws -> Delivery) async throws -> Int64 {
+    let start: NIODeadline = .now()
+    var beforeMs: Int64?
+    while true {
+      let delivery: Delivery = try await ask(beforeMs)
+      if let lastSkipMs = delivery.lastSkipMs { return lastSkipMs }
+      beforeMs = beforeMs ?? delivery.beforeMs
+      let waited: TimeAmount = .now() - start
+      guard waited < longestDelivery else { throw BrokerError.notReady("Entries are still being replicated") }
+      try await pause(for: max(TimeAmount.seconds(2), TimeAmount.nanoseconds(waited.nanoseconds / 8)))
+    }
   }
 
   /// Nil if the region does not know the message.
@@ -85,11 +106,11 @@ struct CoordinatorLink: Sendable {
     }
     let (coordinator, loop): (Int, any EventLoop) = (Int(message.coordinator), broker.context.group.any())
     switch try PolicyJSON.decode(Call.self, from: Array(message.body), what: "coordinator call") {
-    case .delivery:
-      let lastSkipMs: Int64 = try await withTimeout(Self.answerTime, on: loop) {
-        try await deliver(namespace, to: sender.region)
+    case .delivery(let beforeMs):
+      let reply: Delivery = try await withTimeout(Self.answerTime, on: loop) {
+        try await delivery(of: namespace, to: sender.region, beforeMs: beforeMs ?? WallClock.nowMs())
       }
-      return try Self.message(Delivery(lastSkipMs: lastSkipMs), coordinator, in: namespace)
+      return try Self.message(reply, coordinator, in: namespace)
     case .question(let asked):
       guard asked.namespace == namespace, asked.coordinator == coordinator, asked.isWellFormed else {
         throw BrokerError.badRequest("Invalid coordinator call: it exceeds a limit or leaves namespace \(namespace)")
@@ -120,10 +141,7 @@ struct CoordinatorLink: Sendable {
     }
     var question: RegionQuestion = asked
     if case .end(let id, let commits, let caller) = asked.body {
-      // A relay is trusted for one namespace only.
-      let scope: [NamespaceName] = (sender.relayedFor.map { [$0] } ?? shared).filter {
-        caller.scope?.contains($0) != false
-      }
+      let scope: [NamespaceName] = shared.filter { caller.scope?.contains($0) != false && mayCarry(sender, for: $0) }
       question.body = .end(id, commits: commits, by: TransactionCaller(role: caller.role, scope: scope))
     } else if !broker.transactions.isEnabled {
       throw TransactionError(
@@ -132,11 +150,24 @@ struct CoordinatorLink: Sendable {
     return question
   }
 
-  private func deliver(_ namespace: NamespaceName, to region: String) async throws -> Int64 {
+  /// Relays are trusted only in the namespaces for which they could have delivered the same message.
+  private func mayCarry(_ sender: LinkSender, for namespace: NamespaceName) -> Bool {
+    guard sender.relayedFor ?? namespace != namespace else { return true }
+    let path: [String] = sender.relayPath
+    guard let plan = broker.policies.replicationPlan(in: namespace), let relay = plan.relay,
+      let carrier = path.dropLast().last, plan.acceptedClusters?.contains(carrier) != false,
+      zip(path, path.dropFirst()).allSatisfy({ relay.isLinked($0, $1) })
+    else { return false }
+    // The refusal only narrows the scope.
+    return (try? broker.linkAdmission.requireReplicator(sender, into: namespace)) != nil
+  }
+
+  private func delivery(of namespace: NamespaceName, to region: String, beforeMs: Int64) async throws -> Delivery {
     let survey: DeliverySurvey = DeliverySurvey(broker: broker)
-    let askedMs: Int64 = WallClock.nowMs()
-    while try await survey.deliveredThroughMs(of: namespace, to: region) < askedMs { try await pause(for: .seconds(2)) }
-    return try await survey.lastSkipMs(in: namespace, to: region)
+    guard try await survey.deliveredThroughMs(of: namespace, to: region) >= beforeMs else {
+      return Delivery(beforeMs: beforeMs)
+    }
+    return Delivery(beforeMs: beforeMs, lastSkipMs: try await survey.lastSkipMs(in: namespace, to: region))
   }
 }
 

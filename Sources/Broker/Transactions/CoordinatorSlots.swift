@@ -2,6 +2,7 @@ import Catalog
 import EventLoops
 import Ownership
 import Telemetry
+import TopicLog
 import Topics
 import Transactions
 
@@ -104,9 +105,15 @@ final class CoordinatorSlots: Sendable {
       return host
     } catch {
       await opened?.close()
+      var reason: String = "\(error)"
+      if case TopicLogError.readFailed = error {
+        reason +=
+          ". Bring back the ledger's bookies. Only if they are lost for good, remove it with `meridian ledgers delete`: "
+          + "the coordinator then continues without its earlier outcomes"
+      }
       context.logger.warning(
-        "failed to load transaction coordinator", metadata: ["coordinator": "\(number)", "reason": "\(error)"])
-      throw BrokerError.notReady("Transaction coordinator \(number) could not be loaded: \(error)")
+        "failed to load transaction coordinator", metadata: ["coordinator": "\(number)", "reason": "\(reason)"])
+      throw BrokerError.notReady("Transaction coordinator \(number) could not be loaded: \(reason)")
     }
   }
 

@@ -7,6 +7,7 @@ import Ownership
 import PulsarWire
 import TestSupport
 import Testing
+import TopicLog
 import Topics
 import Transactions
 
@@ -97,6 +98,30 @@ extension Broker {
       #expect(try await broker.visible(in: topics[1]) == [])
       #expect(await broker.refusal(of: .end(id, commits: true)) == .notFound)
     }
+  }
+
+  @Test func aCoordinatorContinuesWithoutALedgerThatWasGivenUp() async throws {
+    try await with { broker in
+      let id = try await broker.ask(.open(timeoutMs: 600_000))
+      try await broker.ask(.add(id, topics: [topics[0]]))
+      try await broker.publish("m", to: topics[0], in: id)
+      await broker.transactions.slots.unload(1)
+      try await broker.ask(.end(id, commits: true))
+      await broker.transactions.slots.unload(1)
+      let ledgers = try await TopicLog.ledgers(of: CoordinatorJournal.name(of: 1), in: broker.context.metadata)
+      try await broker.context.loader.ledgers.deleteLedger(#require(ledgers?.log.last))
+      for _ in 1...2 {
+        // The earlier ledger shows it as open.
+        #expect(try await broker.transactions.find(id).open == nil)
+        try await broker.ask(.end(broker.ask(.open(timeoutMs: 600_000)), commits: true))
+        await broker.transactions.slots.unload(1)
+      }
+      #expect(try await broker.visible(in: topics[0]) == ["m"])
+    }
+  }
+
+  @Test func noTenantSharesTheKeysOfACoordinatorsLog() {
+    #expect(!NamespaceName.isValidPart(CoordinatorJournal.name(of: 0)))
   }
 
   @Test func nothingIsStoredOrRunUntilTransactionsAreUsed() async throws {
