@@ -4,7 +4,7 @@ import PulsarWire
 extension BrokerError {
   /// It starts with Pulsar's sentence, which clients look for.
   package static let noTransactions: BrokerError = BrokerError(
-    .notAllowed, "Transactions are not enabled. This broker does not support transactions")
+    .notAllowed, "Transactions are not enabled. Set transactionCoordinatorEnabled=true on every broker")
 
   /// The code that a Pulsar client understands.
   public var serverError: ProtoServerError {
