@@ -27,6 +27,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   private var isStopped: Bool = false
   /// How far the log was trimmed when the last read began.
   private var trimmedBeforeRead: Position = .earliest
+  /// Whether the destination may hold a part of a transaction that this lane has sent.
+  private var hasSentParts: Bool = false
   private var isEager: Bool = false
   /// Whether another relay has delivered the origin's entries last.
   private var hasRival: Bool = false
@@ -51,7 +53,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Only a stream tells that the destination does not support transactions.
   private var transactionRule: TransactionRule {
     TransactionRule(
-      peer: stream?.carriesTransactions == false ? .incapable : .capable, historyThrough: state.permit.history)
+      peer: stream?.carriesTransactions != false ? .capable : hasSentParts ? .lapsed : .incapable,
+      historyThrough: state.permit.history)
   }
 
   /// The entry whose transaction the lane waits for.
@@ -183,7 +186,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
   /// Reads on, if there is a reason to and the stream has room.
   func pump() {
     guard !isStopped else { return }
-    if let entry = undecided, transactionRule.treatment(of: entry, in: topic) != .wait { state.endWait() }
+    if let entry = undecided, !transactionRule.treatment(of: entry, in: topic).waits { state.endWait() }
     if let stream {
       // Once the flow is closed, another path may have delivered the entries that this stream left unconfirmed.
       if state.flow == .open, let violation = stream.violation(movingCursorTo: state.place.scan.read) {
@@ -202,6 +205,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     state.noteView(through: topic.history.viewThrough)
     state.advance(to: RelayLaneState.End(local: local, origin: Watermark(stamp)), now: now)
     if failure != nil, state.isCaughtUp { failure = nil }
+    if hasSentParts, state.isCaughtUp, !topic.transactions.hasUndecided { hasSentParts = false }
     if !state.wantsToRead(isEager: isEager, now: now) || isBackingOff || !startRead(through: local) {
       stream?.withdraw()
     }
@@ -351,6 +355,7 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     let bytes: Int = header.entry.readableBytes - header.producerBytesOffset
     let messages: Int = metadata.facts.messageCount(inBytes: bytes)
     let sent: OutboundEntry = noteSent(stamp, at: local, bytes: bytes, messages: messages, now: now)
+    if transaction != nil { hasSentParts = true }
     return stream.write(parts, metadata, stamped: stamp, as: sent, in: transaction)
   }
 
@@ -414,6 +419,8 @@ final class RelayLane: OutboundSource, @unchecked Sendable {
     case .diverged: return "\(here) and \(to) hold different messages of \(origin), which was restored from a backup"
     case .paused: return "replication to \(to) is paused in \(state.permit.pausedBy ?? here)"
     case .denied: return "the residency rules or allowed clusters in \(here) exclude \(to)"
+    case .undecided(let entry) where transactionRule.treatment(of: entry, in: topic) == .waitForPeer:
+      return entry.id.lapseReason(in: to)
     case .barrier, .offering, .undecided, nil: return nil
     }
   }

@@ -47,9 +47,10 @@ extension Replicator: TransactionCarrier {
   /// Applies the ``TransactionRule`` to an entry that the ``EntryFilter`` lets pass.
   func applyTransactionRule(to verdict: EntryFilter.Verdict) -> EntryFilter.Verdict {
     guard case .send(let facts, let header, let metadata) = verdict, header.brokerEntryMetadata?.transaction != nil,
-      let entry = TransactionRule.Entry(
+      var entry = TransactionRule.Entry(
         header, metadata, at: facts.position, isInView: facts.position <= topic.log.trimmedThrough)
     else { return verdict }
+    entry.isOld = facts.storedAtMs < WallClock.nowMs() - TransactionRule.oldAfterMs
     switch sender.treat(entry, facts, after: state.lastRead, by: transactionRule, in: topic) {
     case .sendPlain: return verdict
     case .sendWithID:

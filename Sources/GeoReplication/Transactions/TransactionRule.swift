@@ -14,6 +14,8 @@ struct TransactionRule: Sendable, Equatable {
     var isVoid: Bool = false
     /// Whether it was read from the compacted view.
     var isInView: Bool = false
+    /// Whether this region wrote it more than ``TransactionRule/oldAfterMs`` ago.
+    var isOld: Bool = false
   }
 
   enum Peer: Sendable {
@@ -28,7 +30,12 @@ struct TransactionRule: Sendable, Equatable {
     case wait
     /// Until the peer supports transactions again.
     case waitForPeer
+
+    var waits: Bool { self == .wait || self == .waitForPeer }
   }
+
+  /// Well before coordinators forget an outcome. A receiver would then follow a commit marker that a failover has voided.
+  static let oldAfterMs: Int64 = 3_600_000
 
   var peer: Peer
   /// The entries up to here are history. The other parts of their transactions may have been trimmed long ago.
@@ -37,6 +44,7 @@ struct TransactionRule: Sendable, Equatable {
   /// - Parameter disposition: in the sender's region.
   func treatment(of entry: Entry, _ disposition: @autoclosure () -> TransactionDisposition) -> Treatment {
     if entry.isAtomic, !entry.isInView, entry.position > historyThrough {
+      if peer == .capable, entry.isOld, !entry.isRecord, case .hidden = disposition() { return .skip }
       if peer == .capable { return .sendWithID }
       if peer == .lapsed { return .waitForPeer }
     }
@@ -63,4 +71,10 @@ extension TransactionRule.Entry {
 extension TransactionID {
   /// Why a stream waits at one of the transaction's messages.
   var holdReason: String { "held back by open transaction \(self)" }
+
+  /// Why it waits for a region that has lapsed.
+  func lapseReason(in region: String) -> String {
+    "\(region) may have a part of transaction \(self), but no longer accepts transactions: set "
+      + "transactionCoordinatorEnabled=true there"
+  }
 }

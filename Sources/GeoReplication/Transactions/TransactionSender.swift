@@ -36,7 +36,7 @@ final class TransactionSender {
   ) -> TransactionRule.Treatment {
     let treatment: TransactionRule.Treatment = rule.treatment(of: entry, in: topic)
     sent.note(treatment, of: entry, facts, isCapable: rule.peer == .capable)
-    if treatment == .wait || treatment == .waitForPeer {
+    if treatment.waits {
       let since: NIODeadline = hold.flatMap { $0.entry == entry ? $0.since : nil } ?? .now()
       hold = Hold(entry: entry, after: after, isForPeer: treatment == .waitForPeer, since: since)
     }
@@ -56,10 +56,7 @@ final class TransactionSender {
   func obstacle(in region: String, now: NIODeadline) -> (reason: String, isFault: Bool)? {
     guard let hold, now - hold.since >= Self.reportDelay else { return nil }
     guard hold.isForPeer else { return (hold.entry.id.holdReason, false) }
-    return (
-      "\(region) may have a part of transaction \(hold.entry.id), but no longer accepts transactions: set "
-        + "transactionCoordinatorEnabled=true there", true
-    )
+    return (hold.entry.id.lapseReason(in: region), true)
   }
 }
 

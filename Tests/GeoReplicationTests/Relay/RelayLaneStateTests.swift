@@ -74,6 +74,8 @@ private struct Lane {
     lane.read(0, after: -1)
     lane.open()
     #expect(lane.read(1, after: 0, treatment: .skip) == .passed)
+    #expect(lane.read(2, after: 1, treatment: .waitForPeer) == .halted)
+    lane.state.endWait()
     #expect(lane.read(2, after: 1, treatment: .wait) == .halted)
     #expect(lane.state.lastRead == at(1) && lane.state.offer.kind == .busy)
     lane.state.endWait()

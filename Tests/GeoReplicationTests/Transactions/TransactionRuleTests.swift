@@ -46,6 +46,13 @@ extension SentTransactions {
     }
   }
 
+  @Test func anOldAbortedMessageIsLeftOutButItsRecordsAreSent() {
+    var (message, record) = (entry(5), entry(6, isRecord: true))
+    (message.isOld, record.isOld) = (true, true)
+    #expect(treatments(.init(peer: .capable), message) == [.sendWithID, .sendWithID, .skip])
+    #expect(treatments(.init(peer: .capable), record) == [.sendWithID, .sendWithID, .sendWithID])
+  }
+
   @Test func everyOtherStreamCarriesOnlyCommittedMessages() {
     var inView = entry(5)
     inView.isInView = true

@@ -276,7 +276,7 @@ struct RelayLaneState: Sendable {
     guard permit.pausedBy == nil else { return halted(.paused) }
     guard permit.covers(entry.position, sentUnder: stamp.grantEpoch) else { return halted(.awaitingGrant) }
     guard areTermsCurrent else { return halted(.awaitingOrigin) }
-    if let transaction, transaction.treatment == .wait { return halted(.undecided(transaction.entry)) }
+    if let transaction, transaction.treatment.waits { return halted(.undecided(transaction.entry)) }
     if let notes, let offer = barrier(before: stamp, notes, settled: max(previous, place.floor)) {
       return halted(.barrier(next: entry.position, offer: offer))
     }
