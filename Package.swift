@@ -138,8 +138,9 @@ let targets: [Target] = [
   floor(
     "Topics",
     [
-      "Access", "Catalog", "Compaction", "Election", "Failover", "Inputs", "Ledgers", "MetadataStore", "Protobuf",
-      "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Transactions", "Transport", "Verification",
+      "Access", "Catalog", "Checksums", "Compaction", "Election", "Failover", "Inputs", "Ledgers", "MetadataStore",
+      "Protobuf", "PulsarWire", "Schemas", "Statistics", "Subscriptions", "TopicLog", "Transactions", "Transport",
+      "Verification",
     ] + ground, early),
 
   // Floor 10

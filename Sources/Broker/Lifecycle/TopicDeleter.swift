@@ -213,7 +213,8 @@ public final class TopicDeleter: Sendable {
       try check()
       try await removeTopic(name)
     }
-    for root in SchemaStore.roots + [SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root] {
+    for root in SchemaStore.roots + [SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root]
+    {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()
         try await context.metadata.delete(key)

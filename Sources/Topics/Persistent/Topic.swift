@@ -280,6 +280,10 @@ public final class Topic: @unchecked Sendable {
       throw BrokerError(.persistence, "Topic \(name) could not be deleted: \(error)")
     }
     await logger.attempt("delete the topic epoch") { try await services.metadata.delete(Self.epochKey(name)) }
+    guard await perform({ $0.transactions.isUsed }) else { return }
+    await logger.attempt("delete the IDs of aborted transactions") {
+      try await AbortStore(of: name, in: services.metadata).deleteAll()
+    }
   }
 
   /// Sends every client away and takes no new one. Returns false if that was done before.

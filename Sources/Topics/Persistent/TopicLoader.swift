@@ -95,6 +95,7 @@ package struct TopicLoader: Sendable {
       try await TopicLog.remove(
         name: name.storagePath, ledgers: ledgers, metadata: metadata, on: loop, logger: logger, archives: archives)
       try await metadata.delete(Topic.epochKey(name))
+      if configuration.transactionCoordinatorEnabled { try await AbortStore(of: name, in: metadata).deleteAll() }
     } catch {
       throw BrokerError(.persistence, "Topic \(name) could not be deleted: \(error)")
     }
@@ -137,9 +138,15 @@ package struct TopicLoader: Sendable {
   private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
     let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
     let (progress, position) = try await replay(log, from: cursor, policies)
+    var sealed: SealedAborts?
+    if let buffer: TransactionBuffer = progress.transactions {
+      sealed = try await AbortLoader(store: AbortStore(of: name, in: metadata), log: log, logger: logger).load(
+        for: buffer)
+    }
     let epoch: Int64? = log.isNew ? nil : try await topicEpoch(name)
-    return try await log.eventLoop.submit {
+    return try await log.eventLoop.submit { [sealed] in
       var progress: TopicProgress = progress
+      if let sealed { progress.transactions?.restore(sealed) }
       let savedEpoch: Int64 = cursor.properties[.logEpoch] ?? 0
       if progress.logEpoch > savedEpoch { cursor.properties[.logEpoch] = progress.logEpoch }
       progress.logEpoch = max(progress.logEpoch, savedEpoch)
@@ -150,6 +157,7 @@ package struct TopicLoader: Sendable {
       if let buffer: TransactionBuffer = progress.transactions {
         topic.transactionDesk = TransactionDesk(buffer, effects: progress.missedIntents)
         log.visibility = topic.transactionDesk
+        log.trimFloor = nil
       }
       topic.lifecycle.isTerminated = log.terminatedPosition != nil
       // Nobody reads through it: the tail cache need not wait.
@@ -166,7 +174,11 @@ package struct TopicLoader: Sendable {
     _ log: TopicLog, from cursor: TopicCursor, _ policies: EffectivePolicies
   ) async throws -> (TopicProgress, Position) {
     let limit = configuration.brokerDeduplicationMaxNumberOfProducers
-    let (attachment, markDelete) = try await log.eventLoop.submit { (cursor.attachment, cursor.markDelete) }.get()
+    let (attachment, markDelete) = try await log.eventLoop.submit {
+      // The log does not know yet where the undecided messages start.
+      if cursor.attachment.map(TopicProgress.hasTransactionWork) == true { log.trimFloor = .earliest }
+      return (cursor.attachment, cursor.markDelete)
+    }.get()
     var progress = TopicProgress(maximumProducers: limit)
     var position = markDelete
     if let attachment {

@@ -14,6 +14,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
   var gate: TransactionGate = TransactionGate()
   var refills: HoleRefills = HoleRefills()
   let orders: OrderQueue = OrderQueue()
+  let sealer: AbortSealer = AbortSealer()
   private let reporter: PartReporter = PartReporter()
   private(set) var counters: TopicTransactionStats = TopicTransactionStats()
   private var effects: [TransactionBuffer.Effect]
@@ -140,12 +141,18 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
 
   // MARK: Forgetting
 
-  /// Forgets the aborted transactions whose messages are gone.
+  /// Forgets the aborted transactions whose messages are gone, and has the others sealed.
   func trim(_ topic: Topic, nowMs: Int64) {
+    defer { sealer.runIfDue(self, topic, nowMs: nowMs) }
     guard buffer.aborted.count > 0, abs(nowMs - trimmed.atMs) >= Self.trimDelayMs else { return }
-    if trimmed.ledger > trimmed.told { buffer.trim(throughLedger: trimmed.ledger) }
+    if trimmed.ledger > trimmed.told {
+      buffer.trim(throughLedger: trimmed.ledger)
+      sealer.trim(throughLedger: trimmed.ledger)
+    }
     trimmed = (topic.log.deletedThrough?.ledgerID ?? trimmed.ledger, nowMs, trimmed.ledger)
   }
+
+  func apply(_ change: AbortedTransactions.Change) { buffer.apply(change) }
 
   /// Returns the producers that deduplication must forget.
   func pruneHoles(by deduplication: ProducerDeduplication) -> [String] {

@@ -1,6 +1,7 @@
 import Bytes
 import EventLoops
 import PulsarWire
+import Statistics
 import TestSupport
 import Testing
 import TopicLog
@@ -151,6 +152,62 @@ private struct Scene {
     }
   }
 
+  @Test(arguments: [false, true]) func sealedAbortsStayHiddenAndAreDeletedWithTheTopic(areLost: Bool) async throws {
+    try await Scene.with { scene in
+      func keys() async throws -> [String] {
+        try await scene.region.metadata.keys(prefix: "/topic-aborts/", after: nil, limit: 100)
+      }
+      let (client, keeper) = (try await scene.region.connect(), try await scene.region.connect())
+      try await client.producer(Scene.topic, name: "p")
+      try await keeper.subscribe(Scene.topic, "keeps")
+      try await keeper.close()
+      try await scene.loaded().onLoop { $0.transactions.desk.sealer.threshold = 1 }
+      for number: UInt64 in 1...12 {
+        _ = try await scene.enrol(number)
+        try await scene.send(client, "m\(number)", number, in: number)
+        _ = try await client.receipt()
+        #expect(try await scene.mark(number, number % 2 == 0 ? .committed : .aborted) == .applied)
+      }
+      try await client.close()
+      await eventually {
+        try await scene.loaded().onLoop {
+          $0.transactions.desk.buffer.aborted.bytes == 0 && !$0.transactions.desk.sealer.isRunning
+        }
+      }
+      #expect((1...3).contains(try await keys().count))
+      try await scene.region.broker.operations.unloadTopic(scene.name)
+      if areLost { for key in try await keys() { try await scene.region.metadata.delete(key) } }
+      let consumer = try await scene.region.connect()
+      try await consumer.subscribe(Scene.topic, "s")
+      for number in 1...6 { #expect(try await consumer.text() == "m\(2 * number)") }
+      #expect(try await scene.loaded().onLoop { $0.transactions.stats.aborted } == 6)
+      try await consumer.close()
+      try await scene.loaded().delete()
+      #expect(try await keys().isEmpty)
+    }
+  }
+
+  @Test func aTerminatedTopicEndsItsTransactionsWithoutMarkers() async throws {
+    try await Scene.with { scene in
+      let (client, consumer) = (try await scene.region.connect(), try await scene.region.connect())
+      try await client.producer(Scene.topic, name: "p")
+      try await consumer.subscribe(Scene.topic, "s")
+      for number: UInt64 in 1...2 {
+        _ = try await scene.enrol(number)
+        try await scene.send(client, "m\(number)", number, in: number)
+        _ = try await client.receipt()
+      }
+      try await client.close()
+      let last = try await scene.loaded().terminate()
+      #expect(try await scene.enrol(3) == .refused(TransactionError(.notAllowed, "The topic is terminated")))
+      #expect(try await scene.mark(1, .aborted) == .applied)
+      #expect(try await scene.mark(2, .committed) == .applied)
+      #expect(try await consumer.text() == "m2")
+      #expect(try await scene.loaded().onLoop { $0.log.lastConfirmed == last && !$0.transactions.hasUndecided })
+      try await consumer.close()
+    }
+  }
+
   @Test func anOrderThatCannotBeStoredLeavesNothingBehind() async throws {
     try await Scene.with { scene in
       try await scene.loaded().onLoop {
@@ -168,38 +225,115 @@ private struct Scene {
 }
 
 @Suite(.oneCore) struct InboundTransactionTests {
+  private let begin = TransactionRecord.Begin(
+    role: "r", openedAtMs: 1, deadlineMs: 2, isAtomic: true, isSynchronous: false)
+
+  private func stream(to scene: Scene) async throws -> WireClient {
+    let link = try await scene.region.link(as: "us") { ($0.meridian.region, $0.meridian.incarnation) = ("us", 5) }
+    try await link.producer(Scene.topic, name: "pulsar.repl.us-->eu") {
+      ($0.meridianStream.region, $0.meridianStream.incarnation, $0.meridianStream.epoch) = ("us", 5, 1)
+    }
+    return link
+  }
+
+  private func record(_ record: TransactionRecord) throws -> ByteBuffer {
+    var parts = try MetadataRewriter.rewrite(entry: record.entry(publishTimeMs: 1), replicatedFrom: "us")
+    parts.header.writeImmutableBuffer(parts.payload)
+    return parts.header
+  }
+
+  private func commit(entries: Int) throws -> ByteBuffer {
+    let marker = TransactionRecord.Marker(
+      outcome: .committed, isImmediate: true, participants: ["eu": 2], entries: entries, first: .earliest)
+    return try record(.marker(marker))
+  }
+
+  private func message(_ text: String, _ sequence: UInt64) throws -> ByteBuffer {
+    try WireClient.entry(text, sequence: sequence) { $0.replicatedFrom = "us" }
+  }
+
+  private func send(_ entries: [(UInt64, ByteBuffer)], over link: WireClient, epoch: UInt32 = 0) async throws {
+    for (index, (number, entry)) in entries.enumerated() {
+      var origin = OriginStamp(
+        region: "us", incarnation: 5, ledgerID: 3, entryID: Int64(index), previousLedgerID: index == 0 ? -1 : 3,
+        previousEntryID: Int64(index) - 1, storedAtMs: 1)
+      origin.publishEpoch = epoch
+      try await link.send(
+        SendCommand(producerID: 1, sequenceID: UInt64(index), origin: origin, txnLeastBits: number), entry)
+    }
+  }
+
+  @Test func aGapBreaksATransactionThatLacksEntries() async throws {
+    try await Scene.with(links: true) { scene in
+      let link = try await stream(to: scene)
+      let gap = ReplicationGap(
+        from: Position(ledgerID: 2, entryID: 0), through: Position(ledgerID: 2, entryID: 4),
+        recordedAtMs: WallClock.nowMs(), reason: .skipped)
+      _ = try await scene.loaded().onLoop { $0.noteGaps([gap], from: "us") }
+      try await send(
+        [
+          (1, try message("whole", 0)), (2, try message("torn", 1)), (1, try commit(entries: 1)),
+          (2, try commit(entries: 2)),
+        ], over: link)
+      await eventually { scene.reports[1]?.marker != nil && scene.reports[2]?.marker != nil }
+      #expect(scene.reports[1]?.contents == .whole && scene.reports[2]?.contents == .broken)
+      try await link.close()
+    }
+  }
+
+  @Test func aTransactionThatArrivesAfterAFailoverIsVoid() async throws {
+    try await Scene.with(links: true) { scene in
+      try await scene.region.policies.updateNamespace(.publicDefault) {
+        var home = NamespaceHome()
+        (home.epoch, home.region) = (2, "eu")
+        $0.home = home
+      }
+      await eventually { try await scene.loaded().onLoop { $0.fence?.home.epoch == 2 } }
+      let (link, consumer) = (try await stream(to: scene), try await scene.region.connect())
+      try await consumer.subscribe(Scene.topic, "s")
+      try await send(
+        [
+          (1, try record(.begin(begin))), (1, try message("void", 0)), (1, try commit(entries: 1)),
+          (0, try message("plain", 1)),
+        ], over: link, epoch: 1)
+      #expect(try await consumer.text() == "plain")
+      #expect(try await scene.loaded().onLoop { !$0.transactions.hasUndecided })
+      #expect(try await scene.replayed().transactions == TransactionBuffer())
+      try await consumer.close()
+      try await link.close()
+    }
+  }
+
+  /// A standby cannot tell a message that fills a hole from one whose producer's ID the active region has lowered.
+  @Test func aProducerThatReconnectsContinuesAfterItsLastMessageInAHole() async throws {
+    try await Scene.with(links: true) { scene in
+      let link = try await stream(to: scene)
+      try await send(
+        [
+          (1, try message("aborted", 0)), (0, try message("later", 5)), (0, try message("again", 0)),
+          (1, try commit(entries: 1)),
+        ], over: link)
+      await eventually { scene.reports[1]?.marker != nil }
+      let judge = try await scene.replayed(mirroring: "us").judge
+      let name = try MessageMetadataView(EntryHeader.parse(message("", 0)).metadata).producerName
+      func chosen(_ arrival: ProducerArrival) -> Int64? {
+        judge.mirror.replicated.mark(
+          for: name, arrival, present: judge.deduplication.mark(of: name), region: "eu", incarnation: 1, nowMs: 1)?
+          .sequence
+      }
+      #expect(chosen(.new) == 5 && chosen(.unknown) == 0 && chosen(.moved(createdIn: nil)) == 0)
+      try await link.close()
+    }
+  }
+
   @Test func aStreamsTransactionWaitsForTheCoordinator() async throws {
     try await Scene.with(links: true) { scene in
-      let link = try await scene.region.link(as: "us") { ($0.meridian.region, $0.meridian.incarnation) = ("us", 5) }
-      try await link.producer(Scene.topic, name: "pulsar.repl.us-->eu") {
-        ($0.meridianStream.region, $0.meridianStream.incarnation, $0.meridianStream.epoch) = ("us", 5, 1)
-      }
-      func record(_ record: TransactionRecord) throws -> ByteBuffer {
-        var parts = try MetadataRewriter.rewrite(entry: record.entry(publishTimeMs: 1), replicatedFrom: "us")
-        parts.header.writeImmutableBuffer(parts.payload)
-        return parts.header
-      }
-      func commit(entries: Int) throws -> ByteBuffer {
-        let marker = TransactionRecord.Marker(
-          outcome: .committed, isImmediate: true, participants: ["eu": 2], entries: entries, first: .earliest)
-        return try record(.marker(marker))
-      }
-      func message(_ text: String, _ sequence: UInt64) throws -> ByteBuffer {
-        try WireClient.entry(text, sequence: sequence) { $0.replicatedFrom = "us" }
-      }
-      let begin = TransactionRecord.Begin(
-        role: "r", openedAtMs: 1, deadlineMs: 2, isAtomic: true, isSynchronous: false)
+      let link = try await stream(to: scene)
       let entries: [(UInt64, ByteBuffer)] = [
         (1, try record(.begin(begin))), (2, try message("void", 0)), (1, try message("committed", 1)),
         (0, try message("plain", 2)), (1, try commit(entries: 1)), (2, try commit(entries: 2)),
       ]
-      for (index, (number, entry)) in entries.enumerated() {
-        let origin = OriginStamp(
-          region: "us", incarnation: 5, ledgerID: 3, entryID: Int64(index), previousLedgerID: index == 0 ? -1 : 3,
-          previousEntryID: Int64(index) - 1)
-        try await link.send(
-          SendCommand(producerID: 1, sequenceID: UInt64(index), origin: origin, txnLeastBits: number), entry)
-      }
+      try await send(entries, over: link)
       await eventually { scene.reports[1]?.marker != nil && scene.reports[2]?.marker != nil }
       let (whole, torn) = (try #require(scene.reports[1]), try #require(scene.reports[2]))
       #expect(whole.contents == .whole && whole.begin == begin && whole.region == "us" && !whole.isLocal)

@@ -164,6 +164,10 @@ struct TransactionBuffer: Equatable, Sendable {
   /// The ledgers up to this one are gone for good.
   mutating func trim(throughLedger ledger: Int64) { aborted.trim(throughLedger: ledger) }
 
+  mutating func restore(_ sealed: SealedAborts) { aborted.restore(sealed) }
+
+  mutating func apply(_ change: AbortedTransactions.Change) { aborted.apply(change) }
+
   /// See ``SequenceHoles/prune(isKnown:isBusy:)``.
   mutating func pruneHoles(isKnown: (String) -> Bool, isBusy: (String) -> Bool) -> [String] {
     holes.prune(isKnown: isKnown, isBusy: isBusy)

@@ -126,8 +126,7 @@ struct TransactionGate: Sendable {
 
   private func enrolmentRefusal(_ buffer: TransactionBuffer, _ standing: Standing) -> String? {
     if standing.isTerminated { return "The topic is terminated" }
-    return buffer.aborted.bytes < TransactionLimits.abortedBytesPerTopic
-      ? roomRefusal(buffer, adding: 0) : Self.tooManyAborted
+    return buffer.aborted.refusal(atPercent: 100) ?? roomRefusal(buffer, adding: 0)
   }
 
   private func roomRefusal(_ buffer: TransactionBuffer, adding bytes: Int) -> String? {
@@ -135,9 +134,6 @@ struct TransactionGate: Sendable {
     return "The topic's open transactions have reached their limit of \(TransactionLimits.openBytesPerTopic) bytes: "
       + "use fewer or smaller transactions"
   }
-
-  private static let tooManyAborted: String =
-    "The topic's log holds too many aborted transactions: consume its backlog, or shorten its retention"
 
   private static func ended(_ id: TransactionID) -> TransactionError {
     TransactionError(.invalidStatus, "Transaction \(id) has ended")
@@ -177,7 +173,7 @@ struct TransactionGate: Sendable {
   /// Why a stream must wait before it opens a transaction here. The entries of open ones are always taken.
   mutating func streamRefusal(opening id: TransactionID, _ buffer: TransactionBuffer, nowMs: Int64) -> String? {
     guard buffer.open[id] == nil, buffer.recent[id] == nil else { return nil }
-    guard buffer.aborted.bytes < TransactionLimits.abortedBytesPerTopic * 3 / 2 else { return Self.tooManyAborted }
+    if let reason: String = buffer.aborted.refusal(atPercent: 150) { return reason }
     let excess: Int = buffer.openBytes + bytesInFlight - TransactionLimits.replicatedBytesPerTopic
     guard excess >= 0 else {
       streamWait = nil
