@@ -134,6 +134,7 @@ extension Subscription {
         }
         let description = EntryDescription(index, of: found, offer.facts, messages: offer.messages)
         if case .deliver(let key, let redeliveryCount) = shared.offerReplay(description), let consumer = roster[key] {
+          repeatedBefore = max(repeatedBefore, position.advanced(by: 1))
           hand(index, of: found, offer, redeliveryCount: redeliveryCount, to: consumer)
         }
       }
@@ -156,7 +157,7 @@ extension Subscription {
     if cursor.isAcknowledged(position) { return nil }
     let facts = EntryFacts(index, of: entries, needsKey: needsKey)
     if facts.isMarker {
-      _ = cursor.acknowledge(position)
+      passMarker(at: position)
       return nil
     }
     if facts.mayBeCompacted, !skipCompactedOut(of: entries[index], messages: facts.messages) { return nil }
@@ -170,6 +171,14 @@ extension Subscription {
     }
     // Another region's transaction can leave bits set beyond the batch.
     return Offer(facts: facts, messages: max(1, min(remaining.setBits, facts.messages)), isPartlyAcknowledged: true)
+  }
+
+  private func passMarker(at position: Position) {
+    _ = cursor.acknowledge(position)
+    // Other regions keep an aborted message until it is reported, and no consumer's acknowledgement may follow.
+    guard log.visibility != nil, let reporter: SubscriptionReporter = replica?.reporter else { return }
+    if position > cursor.markDelete { reporter.changed(blockOf: position) }
+    reporter.changed()
   }
 
   @inline(__always)

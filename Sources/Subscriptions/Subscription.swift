@@ -54,6 +54,8 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   /// Nil unless the subscription is durable and the log has had transactions.
   private var sweep: HiddenEntrySweep?
   var replays = ReplayReads()
+  /// Consumers may have received the entries before this one more than once.
+  var repeatedBefore: Position
   var isDispatching = false
   var isRoundScheduled = false
   var needsAnotherRound = false
@@ -95,6 +97,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
     self.properties = properties.isEmpty ? SubscriptionProperties.decode(cursor.attachment ?? []) : properties
     self.isReplicated = isReplicated
     self.wallClockMs = wallClockMs
+    repeatedBefore = log.position(after: log.lastConfirmed)
     self.readAhead = ReadAhead(
       next: log.position(after: cursor.markDelete), minBatch: configuration.dispatcherMaxReadBatchSize,
       maxBatch: configuration.maxCatchUpReadBatchSize, maxBytes: configuration.dispatcherMaxReadSizeBytes)
@@ -244,6 +247,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
 
   /// Drops what was read and begins again with the first unacknowledged entry.
   func rewind() {
+    repeatedBefore = max(repeatedBefore, readAhead.frontier)
     readAhead.rewind(to: min(log.position(after: cursor.markDelete), activeCompacted?.start ?? .latest))
     compacted?.rewind()
     cursor.readPosition = readAhead.next

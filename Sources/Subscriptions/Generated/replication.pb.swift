@@ -196,6 +196,8 @@ struct CodedReport: Message {
   var delivered: CodedMessages { get { _delivered?.value ?? CodedMessages() } set { _delivered = Boxed(newValue) } }
   var hasDelivered: Bool { _delivered != nil }
   mutating func clearDelivered() { _delivered = nil }
+  /// With a barrier: that stream ends with skipped entries, of which the receiver may not know yet.
+  var endsInGap: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _generation: Boxed<CodedGeneration>?
@@ -221,6 +223,7 @@ struct CodedReport: Message {
       case 160: self.idFloor = try reader.int64()
       case 170: try reader.message(&_barrier)
       case 178: try reader.message(&_delivered)
+      case 184: self.endsInGap = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -229,6 +232,7 @@ struct CodedReport: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.endsInGap { writer.bool(184, self.endsInGap) }
     writer.message(178, _delivered)
     writer.message(170, _barrier)
     if self.idFloor != 0 { writer.int64(160, self.idFloor) }
@@ -344,6 +348,8 @@ struct CodedReply: Message {
   var excluded: CodedMessages { get { _excluded?.value ?? CodedMessages() } set { _excluded = Boxed(newValue) } }
   var hasExcluded: Bool { _excluded != nil }
   mutating func clearExcluded() { _excluded = nil }
+  /// With APPLIED: transactions may have kept acknowledgements back, so the sender asks again. A reason says that they have.
+  var isProvisional: Bool = false
   var unknownFields = UnknownFields()
   init() {}
   private var _excluded: Boxed<CodedMessages>?
@@ -355,6 +361,7 @@ struct CodedReply: Message {
       case 18: self.reason = try reader.string("Reply.reason")
       case 24: self.backlogEntries = try reader.int64()
       case 34: try reader.message(&_excluded)
+      case 40: self.isProvisional = try reader.bool()
       default: try reader.keep(tag, &unknownFields)
       }
     }
@@ -363,6 +370,7 @@ struct CodedReply: Message {
   /// From the last field to the first: a length is known when it is written.
   func encode(into writer: inout MessageWriter) {
     writer.write(unknownFields)
+    if self.isProvisional { writer.bool(40, self.isProvisional) }
     writer.message(34, _excluded)
     if self.backlogEntries != 0 { writer.int64(24, self.backlogEntries) }
     if !self.reason.isEmpty { writer.string(18, self.reason) }

@@ -21,6 +21,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   private weak var subscription: Subscription?
   private let cursor: TopicCursor
   private lazy var view: ViewReplica = ViewReplica(index)
+  private var distrusted: DistrustedReports?
   private var savedRevision: UInt64?
   private var acknowledgementStyle: (individual: Bool, cumulative: Bool) = (false, false)
 
@@ -227,7 +228,9 @@ package final class SubscriptionReplica: @unchecked Sendable {
       acknowledged: acknowledged.removeOldest(bytes: ReplicaRecord.maximumEarlyBytes / 2),
       isFlagged: subscription.isFlaggedReplicated, isResync: true,
       properties: subscription.properties.isEmpty ? [] : SubscriptionProperties.encode(subscription.properties),
-      wantsSave: true, idFloor: idFloor.level)
+      wantsSave: true, idFloor: idFloor.level,
+      // It waits for nothing, but a copy that has missed intents must not believe it.
+      barrier: cursor.properties[.hasIntents] == nil ? nil : ReportBarrier(intents: [:], delivered: [:]))
     return SubscriptionReport(subscription.name, .progress(progress))
   }
 
@@ -239,8 +242,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
 
   // MARK: From other regions
 
-  /// - Parameter epoch: the namespace's failover epoch.
-  package func receive(_ progress: SubscriptionReport.Progress, from region: String, epoch: Int) async throws
+  /// - Parameters:
+  ///   - epoch: the namespace's failover epoch.
+  ///   - place: the report's acknowledgements of messages before this position are withheld.
+  package func receive(
+    _ progress: SubscriptionReport.Progress, from region: String, epoch: Int, distrustingBefore place: Position? = nil
+  ) async throws
     -> SubscriptionReply
   {
     idFloor.raise(to: progress.idFloor)
@@ -264,6 +271,12 @@ package final class SubscriptionReplica: @unchecked Sendable {
     }
     let revision = revision
     var rest = replaysTable(in: epoch) ? MessageSet() : progress.acknowledged
+    if place != nil, distrusted == nil { distrusted = DistrustedReports(index, cursor) }
+    let doubts: DistrustedReports? = progress.barrier == nil ? nil : distrusted
+    if let doubts {
+      rest = try await doubts.admit(rest, from: region, before: place)
+      try require(revision)
+    }
     if progress.skippedView, progress.generation == generation, subscription?.counters.out.totalMessages == 0,
       record.skipView(through: progress.start)
     {
@@ -276,13 +289,24 @@ package final class SubscriptionReplica: @unchecked Sendable {
       save()
       reporter.wake()
     }
+    let withheld: Position? = try await doubts?.firstMessage(reportedBy: region) { run, set in
+      try require(revision)
+      acknowledge([run], in: set, of: region)
+      subscription?.resumeAfterRemoteAcknowledgements()
+    }
     try await prepare()
     if progress.wantsSave { try await cursor.flush() }
     try require(revision)
     if isRestarted, !progress.isResync { return .resync }
     var excluded: OriginVector = record.excluded ?? [:]
     if progress.readsView, index.history.viewThrough != nil { excluded = excluded.lowered(to: record.start ?? [:]) }
-    return isKept ? .applied(backlogEntries: cursor.backlogEntries, excluded: excluded) : .busy
+    guard isKept else { return .busy }
+    guard let withheld else { return .applied(backlogEntries: cursor.backlogEntries, excluded: excluded) }
+    let problem: String =
+      "the copy in \(index.local.region) keeps acknowledged messages from \(withheld) on, because a transaction that may "
+      + "have consumed them is void or lost there. A failover delivers them again; to give them up, run "
+      + "`meridian topics expire-messages` there"
+    return .provisional(backlogEntries: cursor.backlogEntries, excluded: excluded, problem: problem)
   }
 
   /// Whether a `readCompacted` consumer may have been sent values here that it had already replaced in another region. That
@@ -415,6 +439,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
     (record, acknowledgedThrough) = (new.following(record), nil)
     revision += 1
     view = ViewReplica(index)
+    distrusted = nil
     save()
     reporter.restart()
   }

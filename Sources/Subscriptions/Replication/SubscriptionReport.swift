@@ -35,12 +35,6 @@ package struct SubscriptionReport: Hashable, Sendable {
     var skippedView: Bool = false
     var idFloor: MessageIDLevel = MessageIDLevel(rawValue: 0)
     package var barrier: ReportBarrier?
-
-    package var withoutAcknowledgements: Progress {
-      var rest: Progress = self
-      rest.acknowledged = MessageSet()
-      return rest
-    }
   }
 
   package enum Content: Hashable, Sendable {
@@ -74,7 +68,9 @@ package struct SubscriptionReport: Hashable, Sendable {
     subscription = coded.subscription
     let barrier: ReportBarrier? =
       coded.hasBarrier
-      ? ReportBarrier(intents: try MessageSet(coded.barrier).ends, delivered: try MessageSet(coded.delivered).ends)
+      ? ReportBarrier(
+        intents: try MessageSet(coded.barrier).ends, delivered: try MessageSet(coded.delivered).ends,
+        endsInGap: coded.endsInGap)
       : nil
     content =
       coded.deletedEpoch > 0
@@ -103,6 +99,7 @@ package struct SubscriptionReport: Hashable, Sendable {
       if let barrier: ReportBarrier = progress.barrier {
         coded.barrier = MessageSet(through: barrier.intents).coded
         coded.delivered = MessageSet(through: barrier.delivered).coded
+        coded.endsInGap = barrier.endsInGap
       }
     }
     return coded
@@ -112,17 +109,24 @@ package struct SubscriptionReport: Hashable, Sendable {
 /// The answer to a ``SubscriptionReport``. See `Reply` in `replication.proto`.
 package enum SubscriptionReply: Hashable, Sendable {
   case applied(backlogEntries: Int64, excluded: OriginVector)
+  /// Applied, except for what transactions keep back. That can change without another acknowledgement.
+  case provisional(backlogEntries: Int64, excluded: OriginVector, problem: String?)
   case busy
   case resync
   case refused(String)
 
   package init(decoding bytes: some Collection<UInt8>) throws {
     let coded = try CodedReply(serializedBytes: bytes)
+    let reason: String = String(decoding: coded.reason.utf8.prefix(500), as: UTF8.self)
     switch coded.outcome {
+    case .applied where coded.isProvisional:
+      self = .provisional(
+        backlogEntries: coded.backlogEntries, excluded: try MessageSet(coded.excluded).ends,
+        problem: reason.isEmpty ? nil : reason)
     case .applied: self = .applied(backlogEntries: coded.backlogEntries, excluded: try MessageSet(coded.excluded).ends)
     case .busy: self = .busy
     case .resync: self = .resync
-    default: self = .refused(String(decoding: coded.reason.utf8.prefix(500), as: UTF8.self))
+    default: self = .refused(reason)
     }
   }
 
@@ -131,6 +135,9 @@ package enum SubscriptionReply: Hashable, Sendable {
     switch self {
     case .applied(let backlog, let excluded):
       (coded.outcome, coded.backlogEntries, coded.excluded) = (.applied, backlog, MessageSet(through: excluded).coded)
+    case .provisional(let backlog, let excluded, let problem):
+      (coded.outcome, coded.backlogEntries, coded.excluded) = (.applied, backlog, MessageSet(through: excluded).coded)
+      (coded.isProvisional, coded.reason) = (true, problem ?? "")
     case .busy: coded.outcome = .busy
     case .resync: coded.outcome = .resync
     case .refused(let reason): (coded.outcome, coded.reason) = (.refused, reason)

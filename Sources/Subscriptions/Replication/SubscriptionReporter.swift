@@ -17,7 +17,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
     var backlogEntries: Int64?
     /// What the copy excludes, and the last entry that was unacknowledged here when that became known.
     var excluded: (vector: OriginVector, lastUnacknowledged: Position?)?
+    /// Set after a provisional reply.
+    var doubt: (askAt: NIODeadline, problem: String?)?
   }
+
+  private static let doubtInterval: TimeAmount = .seconds(2)
 
   private var peers: [String: Peer] = [:]
   /// Consumers' changes are collected here, and copied to the outboxes only when one is read.
@@ -112,7 +116,7 @@ package final class SubscriptionReporter: @unchecked Sendable {
   /// When the next report for a region is due; nil if it has everything.
   package func dueAt(for region: String) -> NIODeadline? {
     collect()
-    return peers[region]?.outbox.dueAt
+    return peers[region]?.outbox.dueAt ?? peers[region]?.doubt?.askAt
   }
 
   /// The next report, with about `bytes` of acknowledgements. ``finish(_:from:of:)`` must follow, even if this throws.
@@ -169,6 +173,11 @@ package final class SubscriptionReporter: @unchecked Sendable {
   @discardableResult
   package func finish(_ reply: SubscriptionReply, from region: String, of replica: SubscriptionReplica) async -> Bool {
     var reply = reply
+    if case .applied = reply { peers[region]?.doubt = nil }
+    if case .provisional(let backlog, let excluded, let problem) = reply {
+      peers[region]?.doubt = (.now() + Self.doubtInterval, problem)
+      reply = .applied(backlogEntries: backlog, excluded: excluded)
+    }
     if case .applied(let backlog, let excluded) = reply {
       peers[region]?.backlogEntries = backlog
       do { try await compare(excluded, of: region, with: replica) } catch { reply = .busy }
@@ -184,7 +193,8 @@ package final class SubscriptionReporter: @unchecked Sendable {
     collect()
     guard let peer = peers[region] else { return nil }
     var stats = SubscriptionCopyStats(
-      subscription: subscription.name, region: region, backlogEntries: peer.backlogEntries, problem: peer.outbox.problem
+      subscription: subscription.name, region: region, backlogEntries: peer.backlogEntries,
+      problem: peer.outbox.problem ?? peer.doubt?.problem
     )
     if peer.outbox.wasCurrent {
       stats.staleSeconds = peer.outbox.staleSince.map { max(0.001, Double((.now() - $0).nanoseconds) / 1e9) } ?? 0

@@ -57,6 +57,13 @@ package struct PendingAcknowledgements: Sendable {
     return (holders[position] ?? []).reduce(remaining) { $0.subtracting($1.part ?? $0) }
   }
 
+  /// Whether a part of an entry, or without one the whole entry, is pending already.
+  func covers(_ position: Position, _ part: BatchPart?) -> Bool {
+    if let part { return free(position, of: part).isEmpty }
+    if let cumulative, position <= cumulative.end { return true }
+    return holders[position]?.contains { $0.part == nil } ?? false
+  }
+
   // MARK: Changes
 
   /// Holds the messages while their intent is written. A transaction may repeat its own acknowledgements.

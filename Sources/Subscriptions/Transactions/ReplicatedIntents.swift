@@ -13,7 +13,7 @@ package struct ReplicatedIntents: Sendable {
 
   private struct Undecided {
     var named: MessageSet = MessageSet()
-    /// After an abort, these turn out to have been acknowledged in another way.
+    /// They may have been acknowledged in another way. They keep their barrier, and are judged again as reports.
     var withheld: [Batch] = []
   }
 
@@ -37,14 +37,13 @@ package struct ReplicatedIntents: Sendable {
     for batch in withheld { Self.add(batch.progress, from: batch.region, to: &ready) }
   }
 
+  /// Also for a void transaction, whose ``MissedIntents`` must be recorded first.
   package mutating func abort(_ id: TransactionID) {
     for batch in undecided.removeValue(forKey: id)?.withheld ?? [] {
       let rest: SubscriptionReport.Progress = filter(batch.progress, from: batch.region)
       if !rest.acknowledged.isEmpty { Self.add(rest, from: batch.region, to: &ready) }
     }
   }
-
-  package mutating func void(_ id: TransactionID) { undecided[id] = nil }
 
   /// A report without the messages that undecided intents name.
   package mutating func filter(_ progress: SubscriptionReport.Progress, from region: String)
@@ -72,11 +71,12 @@ package struct ReplicatedIntents: Sendable {
   private static func add(_ progress: SubscriptionReport.Progress, from region: String, to batches: inout [Batch]) {
     let index: Int? = batches.lastIndex {
       $0.region == region && $0.progress.generation == progress.generation && $0.progress.start == progress.start
+        && ($0.progress.barrier == nil) == (progress.barrier == nil)
     }
     if let index { return batches[index].progress.acknowledged.formUnion(progress.acknowledged) }
     var batch: Batch = Batch(region: region, progress: progress)
     // Nobody could repeat the other acknowledgements, so the copy must not ask for that.
-    (batch.progress.isResync, batch.progress.wantsSave, batch.progress.barrier) = (true, false, nil)
+    (batch.progress.isResync, batch.progress.wantsSave) = (true, false)
     batches.append(batch)
   }
 }

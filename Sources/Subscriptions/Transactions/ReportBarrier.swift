@@ -5,18 +5,28 @@ import TopicLog
 /// these by report: without the transaction's messages, an input would be consumed and its output missing.
 package struct ReportBarrier: Hashable, Sendable {
   /// For each origin, a position at or after the last intent that the sender has applied.
-  var intents: OriginVector
+  package var intents: OriginVector
   /// The receiver has been sent all that it will get of the sender's own entries up to here.
   var delivered: OriginVector
+  /// Whether the last of those were skipped. The report can overtake the notice of that gap.
+  var endsInGap: Bool
 
   /// - Parameter replicated: the cursor of the replicator to the receiver.
-  package init(intents: OriginVector, local: OriginKey, replicated: Position) {
+  package init(intents: OriginVector, local: OriginKey, replicated: Position, endsInGap: Bool = false) {
     // An earlier incarnation sends nothing more.
     self.intents = intents.filter { $0.key == local || $0.key.region != local.region }
     delivered = replicated > .earliest ? [local: replicated] : [:]
+    self.endsInGap = endsInGap
   }
 
-  init(intents: OriginVector, delivered: OriginVector) { (self.intents, self.delivered) = (intents, delivered) }
+  init(intents: OriginVector, delivered: OriginVector, endsInGap: Bool = false) {
+    (self.intents, self.delivered, self.endsInGap) = (intents, delivered, endsInGap)
+  }
+
+  /// Whether intents may be missing at the end of the receiver's log.
+  package func revealsGap(after watermarks: OriginVector) -> Bool {
+    endsInGap && delivered.contains { watermarks[$0.key] ?? .earliest < $0.value }
+  }
 }
 
 /// Decides whether a region has every intent that a ``ReportBarrier`` names.
@@ -47,25 +57,36 @@ package struct BarrierCheck: Sendable {
 /// The last place in a log where an intent was void or may have been lost. Other regions' reports can include its acknowledgements.
 package struct MissedIntents: Hashable, Sendable {
   package var position: Position
+  /// The epoch whose active region has found the same transactions void, so that its reports are believed; 0 if there is none.
   package var epoch: Int64
 
   package init(position: Position, epoch: Int64) { (self.position, self.epoch) = (position, epoch) }
+
+  /// What is missed in its own epoch is missed only here. The region that wrote an intent keeps it after a failback.
+  /// - Parameter writer: nil if it is not known. It cannot be the active region of the very next epoch.
+  package init(position: Position, writtenIn written: Int64, by writer: String?, active: String?, epoch current: Int64)
+  {
+    let isJudged: Bool = written < current && writer.map { $0 != active } ?? (written == current - 1)
+    self.init(position: position, epoch: isJudged ? current : 0)
+  }
 
   package init?(properties: [String: Int64]) {
     guard let position: Position = properties[.missedIntentLedger, .missedIntentEntry] else { return nil }
     self.init(position: position, epoch: properties[.missedIntentEpoch] ?? 0)
   }
 
-  /// Keeps a later place or epoch that the properties have.
-  package func add(to properties: inout [String: Int64]) {
-    let known: MissedIntents = MissedIntents(properties: properties) ?? self
-    properties[.missedIntentLedger, .missedIntentEntry] = max(position, known.position)
-    properties[.missedIntentEpoch] = max(epoch, known.epoch)
+  /// - Parameter backlog: the first entry that any replicated subscription has not acknowledged.
+  package func add(to properties: inout [String: Int64], backlog: Position) {
+    let known: MissedIntents? = MissedIntents(properties: properties)
+    properties[.missedIntentLedger, .missedIntentEntry] = max(position, known?.position ?? position)
+    guard position > backlog || known == nil else { return }
+    properties[.missedIntentEpoch] = known.map { $0.position > backlog && $0.epoch != epoch } == true ? 0 : epoch
   }
 
-  /// Whether to ignore the acknowledgements of a report with a barrier. The active region of a later epoch is believed,
-  /// because its verdict holds everywhere. So is every region once all are active.
-  package func distrusts(_ sender: String, markDelete: Position, active: String?, epoch current: Int64) -> Bool {
-    markDelete < position && active != nil && (sender != active || current <= epoch)
+  /// Whether to withhold what a report with a barrier acknowledges before ``position``. Once all regions are active,
+  /// topics arrive independently, and every region is believed.
+  /// - Parameter backlog: the first entry that the subscription has not acknowledged.
+  package func distrusts(_ sender: String, backlog: Position, active: String?, epoch current: Int64) -> Bool {
+    backlog < position && active != nil && (sender != active || epoch == 0 || current != epoch)
   }
 }

@@ -33,6 +33,11 @@ package final class SubscriptionTransactions {
   ) throws(ClaimRefusal) -> (claim: AcknowledgementClaim, ticket: UInt64) {
     try requireAllowed(isCumulative: isCumulative, by: consumer)
     let claim: AcknowledgementClaim = try AcknowledgementClaim(ids, isCumulative: isCumulative, cursor: cursor)
+    // A transaction may repeat an acknowledgement, unless it may have processed a second delivery as well.
+    for position in ids.lazy.map(\.position)
+    where position < subscription.repeatedBefore && pending.covers(position, claim.batches[position]) {
+      throw .conflict("Message \(position) is pending in a transaction already, and may have been delivered twice.")
+    }
     let ticket: UInt64 = try pending.propose(claim, of: id)
     let (now, nowMs): (NIODeadline, Int64) = (.now(), subscription.wallClockMs())
     consumer.counters.acknowledged.record(messages: ids.count, bytes: 0, now: now)

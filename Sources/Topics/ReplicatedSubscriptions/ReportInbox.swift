@@ -78,7 +78,7 @@ final class ReportInbox: @unchecked Sendable {
     do {
       switch try await apply(batch.progress, to: name, from: batch.region, in: topic) {
       // It is refused if the subscription was deleted or reset since, or is not replicated to this region.
-      case .applied, .refused: return true
+      case .applied, .provisional, .refused: return true
       case .busy, .resync: return false
       }
     } catch {
@@ -160,8 +160,7 @@ final class ReportInbox: @unchecked Sendable {
         isReplicated: progress.isFlagged, replication: replication)
     }
     let replica = try topic.subscriptionSync.replica(of: subscription, flags: progress.isFlagged)
-    let admitted = topic.transactionAcknowledgements.admissible(progress, from: region, for: subscription)
-    let reply = try await replica.receive(admitted, from: region, epoch: Int(topic.policies.failoverEpoch))
+    let reply = try await topic.transactionAcknowledgements.apply(progress, from: region, to: replica, of: subscription)
     return existing == nil && !progress.isResync ? .resync : reply
   }
 

@@ -79,11 +79,11 @@ final class ReportSender: @unchecked Sendable {
   private func report(_ replica: SubscriptionReplica, of topic: Topic, bytes: Int) async -> Bool {
     let reply: SubscriptionReply
     do {
-      let replicated: Position = topic.runningReplicators[region]?.progress?.passed ?? .earliest
+      let stream: ReplicatorProgress? = topic.runningReplicators[region]?.progress
       var report: SubscriptionReport = try await replica.reporter.report(
-        of: replica, for: region, bytes: bytes, replicated: replicated)
+        of: replica, for: region, bytes: bytes, replicated: stream?.passed ?? .earliest)
       if case .progress(var progress) = report.content, let subscription = topic.subscriptions[report.subscription] {
-        progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, replicated: replicated)
+        progress.barrier = topic.transactionAcknowledgements.barrier(of: subscription, stream: stream)
         report.content = .progress(progress)
       }
       reply = await exchange(report, of: topic)

@@ -26,8 +26,7 @@ final class IntentReceiver: @unchecked Sendable {
   ) {
     switch outcome {
     case .committed: bySubscription[name, default: ReplicatedIntents()].commit(progress, of: id, from: region)
-    case .aborted: bySubscription[name]?.abort(id)
-    case .void: bySubscription[name]?.void(id)
+    case .aborted, .void: bySubscription[name]?.abort(id)
     }
     inform(name, in: topic)
   }
@@ -49,6 +48,8 @@ final class IntentReceiver: @unchecked Sendable {
   {
     bySubscription[name]?.filter(progress, from: region) ?? progress
   }
+
+  func isSettled(_ name: Name) -> Bool { bySubscription[name]?.isSettled != false }
 
   /// Tells a subscription whether it has to wait.
   func inform(_ name: Name, in topic: Topic) {

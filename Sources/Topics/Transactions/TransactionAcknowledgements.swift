@@ -32,7 +32,6 @@ package struct TransactionAcknowledgements: Sendable {
     fileprivate var applied: OriginVector
     /// What was told about subscriptions whose cursors are open, but which the topic does not have yet.
     fileprivate var deferred: [Name: [(Topic) -> Void]] = [:]
-    fileprivate var hasWarned: Bool = false
 
     fileprivate init(applied: OriginVector) { self.applied = applied }
   }
@@ -115,7 +114,7 @@ package struct TransactionAcknowledgements: Sendable {
 
   private func end(_ intent: StoredIntent, of id: TransactionID, _ outcome: TransactionOutcome) {
     guard outcome == .committed || intent.origin != nil else { return }
-    if outcome == .void { missedIntents(at: intent.position, epoch: intent.epoch) }
+    if outcome == .void { missedIntents(at: intent.position, epoch: intent.epoch, of: intent.origin?.region) }
     guard let body: IntentBody = body(of: intent, id) else { return }
     let name: Name = intent.intent.subscription
     if intent.origin == nil, let subscription: Subscription = durable(name) {
@@ -136,8 +135,12 @@ package struct TransactionAcknowledgements: Sendable {
   }
 
   /// An intent of `epoch` was stored as void at `position`, or the entry there follows a gap in a stream.
-  func missedIntents(at position: Position, epoch: Int) {
-    MissedIntents(position: position, epoch: Int64(epoch)).add(to: &topic.progressCursor.properties)
+  func missedIntents(at position: Position, epoch: Int, of writer: String? = nil) {
+    let passed: Position? = topic.log.cursors.values.lazy.filter { $0.replication != nil }.map(\.markDelete).min()
+    let missed: MissedIntents = MissedIntents(
+      position: position, writtenIn: Int64(epoch), by: writer, active: activeRegion, epoch: topic.policies.failoverEpoch
+    )
+    missed.add(to: &topic.progressCursor.properties, backlog: passed.map(topic.log.position(after:)) ?? .earliest)
   }
 
   /// The topic has a durable subscription, which has no consumers yet.
@@ -167,15 +170,23 @@ package struct TransactionAcknowledgements: Sendable {
   // MARK: Reports
 
   /// Must be read after the report's acknowledgements.
-  /// - Parameter replicated: the cursor of the replicator to the receiver.
-  func barrier(of subscription: Subscription, replicated: Position) -> ReportBarrier? {
+  /// - Parameter stream: that of the replicator to the receiver.
+  func barrier(of subscription: Subscription, stream: ReplicatorProgress?) -> ReportBarrier? {
     guard subscription.cursor.properties[.hasIntents] != nil else { return nil }
     var intents: OriginVector = state.applied
     intents[local] = subscription.cursor.properties[.lastIntentLedger, .lastIntentEntry]
-    return ReportBarrier(intents: intents, local: local, replicated: replicated)
+    let (passed, stored): (Position, Position) = (stream?.passed ?? .earliest, stream?.watermark ?? .earliest)
+    let endsInGap: Bool =
+      stream?.gaps.contains { $0.reason == .skipped && $0.through > stored && $0.from < passed } == true
+    return ReportBarrier(intents: intents, local: local, replicated: passed, endsInGap: endsInGap)
   }
 
-  func hear(_ barrier: ReportBarrier, from region: String) { state.barriers.hear(barrier, from: region) }
+  func hear(_ barrier: ReportBarrier, from region: String) {
+    if activeRegion != nil, barrier.revealsGap(after: watermarks) {
+      missedIntents(at: topic.log.position(after: topic.log.lastConfirmed), epoch: Int(topic.policies.failoverEpoch))
+    }
+    state.barriers.hear(barrier, from: region)
+  }
 
   /// Whether the topic has every intent whose acknowledgements a report may include.
   func hasArrived(_ barrier: ReportBarrier, from region: String) -> Bool {
@@ -183,22 +194,33 @@ package struct TransactionAcknowledgements: Sendable {
       barrier, from: region, active: activeRegion, local: topic.localCluster, watermarks: watermarks)
   }
 
-  /// The part of a report that may be applied, once its barrier has arrived.
-  func admissible(_ progress: SubscriptionReport.Progress, from region: String, for subscription: Subscription)
-    -> SubscriptionReport.Progress
-  {
-    guard progress.barrier != nil else { return progress }
-    guard let missed: MissedIntents = MissedIntents(properties: topic.progressCursor.properties),
-      missed.distrusts(
-        region, markDelete: subscription.markDelete, active: activeRegion, epoch: topic.policies.failoverEpoch)
-    else { return state.receiver.filter(progress, from: region, for: Name(subscription.name)) }
-    if !state.hasWarned {
-      state.hasWarned = true
-      topic.logger.warning(
-        "ignoring reported acknowledgements until the subscription has passed a void or lost transaction",
-        metadata: ["subscription": "\(subscription.name)", "region": "\(region)", "position": "\(missed.position)"])
+  /// Applies what may be applied of a report whose barrier has arrived. Must run in a task on the loop.
+  func apply(
+    _ progress: SubscriptionReport.Progress, from region: String, to replica: SubscriptionReplica,
+    of subscription: Subscription
+  ) async throws -> SubscriptionReply {
+    let (name, epoch): (Name, Int64) = (Name(subscription.name), topic.policies.failoverEpoch)
+    guard let barrier: ReportBarrier = progress.barrier else {
+      return try await replica.receive(progress, from: region, epoch: Int(epoch))
     }
-    return progress.withoutAcknowledgements
+    // The acknowledgements are passed on, also by a region that got history without the intents.
+    subscription.requireBarrier()
+    for origin in topic.watermarks.keys {
+      if let last: Position = barrier.intents[origin] {
+        state.applied[origin] = max(last, state.applied[origin] ?? last)
+      }
+    }
+    let backlog: Position = topic.log.position(after: subscription.markDelete)
+    let place: Position? = MissedIntents(properties: topic.progressCursor.properties).flatMap {
+      $0.distrusts(region, backlog: backlog, active: activeRegion, epoch: epoch) ? $0.position : nil
+    }
+    // An undecided transaction may turn out to be void.
+    let isFinal: Bool = state.receiver.isSettled(name)
+    let reply: SubscriptionReply = try await replica.receive(
+      state.receiver.filter(progress, from: region, for: name), from: region, epoch: Int(epoch),
+      distrustingBefore: place)
+    guard !isFinal, case .applied(let entries, let excluded) = reply else { return reply }
+    return .provisional(backlogEntries: entries, excluded: excluded, problem: nil)
   }
 }
 

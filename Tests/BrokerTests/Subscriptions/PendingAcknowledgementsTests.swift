@@ -116,14 +116,18 @@ private func report(_ entries: [Int]) -> SubscriptionReport.Progress {
     #expect(messages(removed) == messages(all).intersection(messages(named)))
   }
 
-  @Test func whatAReportLosesToUndecidedIntentsReturnsUnlessTheyAreVoid() {
+  @Test func whatAReportLosesToUndecidedIntentsReturnsAsAReport() {
     var intents = ReplicatedIntents()
     for number in 1...3 { intents.store(report([number]), of: transaction(number)) }
-    #expect(intents.filter(report([0, 1, 2, 3, 4]), from: "us").acknowledged == report([0, 4]).acknowledged)
+    var reported = report([0, 1, 2, 3, 4])
+    reported.barrier = ReportBarrier(intents: [:], delivered: [:])
+    #expect(intents.filter(reported, from: "us").acknowledged == report([0, 4]).acknowledged)
     intents.commit(report([1]), of: transaction(1), from: "us")
-    intents.void(transaction(2))
+    intents.abort(transaction(2))
     intents.abort(transaction(3))
-    #expect(intents.beginApplying().map(\.progress.acknowledged) == [report([1, 3]).acknowledged])
+    let batches = intents.beginApplying().map(\.progress)
+    #expect(batches.map(\.acknowledged) == [report([1]).acknowledged, report([1, 2, 3]).acknowledged])
+    #expect(batches.map(\.barrier) == [nil, reported.barrier])
     #expect(!intents.isSettled)
     intents.finishApplying()
     #expect(intents.isSettled)
@@ -139,7 +143,8 @@ private func report(_ entries: [Int]) -> SubscriptionReport.Progress {
     #expect(hasArrived(active: "us", through: 5))
     #expect(hasArrived(active: "eu", through: 4))
     // The stream has skipped the intent, and only its origin can say so.
-    let skipped = ReportBarrier(intents: [us: at(5)], local: us, replicated: at(6))
+    let skipped = ReportBarrier(intents: [us: at(5)], local: us, replicated: at(6), endsInGap: true)
+    #expect(skipped.revealsGap(after: [us: at(4)]) && !skipped.revealsGap(after: [us: at(7)]))
     check.hear(skipped, from: "eu")
     #expect(!hasArrived(active: "us", through: 4))
     check.hear(skipped, from: "us")
@@ -152,14 +157,24 @@ private func report(_ entries: [Int]) -> SubscriptionReport.Progress {
     }
   }
 
-  @Test func afterAMissedIntentOnlyALaterActiveRegionIsBelieved() throws {
+  @Test func afterAMissedIntentOnlyARegionThatFoundItVoidIsBelieved() throws {
     var properties: [String: Int64] = [:]
-    MissedIntents(position: at(5), epoch: 1).add(to: &properties)
-    MissedIntents(position: at(3), epoch: 0).add(to: &properties)
-    let missed = try #require(MissedIntents(properties: properties))
-    #expect(missed.distrusts("us", markDelete: at(4), active: "us", epoch: 1))
-    #expect(missed.distrusts("us", markDelete: at(4), active: "eu", epoch: 2))
-    #expect(!missed.distrusts("eu", markDelete: at(4), active: "eu", epoch: 2))
-    #expect(!missed.distrusts("us", markDelete: at(5), active: "eu", epoch: 2))
+    func miss(_ entry: Int, writtenIn: Int64, by writer: String?, backlog: Int = 0) throws -> MissedIntents {
+      MissedIntents(position: at(entry), writtenIn: writtenIn, by: writer, active: "eu", epoch: 3)
+        .add(to: &properties, backlog: at(backlog))
+      return try #require(MissedIntents(properties: properties))
+    }
+    let judged = try miss(5, writtenIn: 2, by: nil)
+    #expect(!judged.distrusts("eu", backlog: at(4), active: "eu", epoch: 3))
+    #expect(judged.distrusts("us", backlog: at(4), active: "eu", epoch: 3))
+    #expect(!judged.distrusts("us", backlog: at(5), active: "eu", epoch: 3))
+    // After a failback, `us` still has the transaction's acknowledgements.
+    #expect(judged.distrusts("us", backlog: at(4), active: "us", epoch: 4))
+    #expect(try miss(3, writtenIn: 1, by: "us") == judged)
+    #expect(try miss(3, writtenIn: 1, by: "eu").distrusts("eu", backlog: at(4), active: "eu", epoch: 3))
+    #expect(try miss(7, writtenIn: 2, by: "us").epoch == 0)
+    #expect(try miss(9, writtenIn: 2, by: "us", backlog: 7).epoch == 3)
+    let gap = try miss(11, writtenIn: 3, by: nil)
+    #expect(gap.distrusts("ap", backlog: at(10), active: "ap", epoch: 4))
   }
 }

@@ -34,8 +34,8 @@ extension Subscription {
   @Test(arguments: [SubscriptionType.exclusive, .shared, .keyShared])
   func aPendingMessageComesAgainOnlyAfterAnAbort(type: SubscriptionType) async throws {
     try await SubscriptionHarness.with { harness in
-      let ids = try await harness.append(0..<3, key: "k").map { Acknowledgement($0) }
       let subscription = try await harness.open()
+      let ids = try await harness.append(0..<3, key: "k").map { Acknowledgement($0) }
       let (consumer, sink) = try await harness.consumer(subscription, type: type)
       await harness.wait(sink, count: 3)
       let committed = try await harness.on {
@@ -56,6 +56,26 @@ extension Subscription {
       await harness.wait(again, count: 2)
       #expect(try await harness.texts(again) == ["2", "0"])
       #expect(try await harness.on { subscription.backlogEntries } == 1)
+    }
+  }
+
+  /// Otherwise the transaction would commit the message's output twice.
+  @Test(arguments: [SubscriptionType.exclusive, .shared])
+  func aTransactionCannotAcknowledgeBothDeliveriesOfAMessage(type: SubscriptionType) async throws {
+    try await SubscriptionHarness.with { harness in
+      let subscription = try await harness.open()
+      let id = Acknowledgement(try await harness.append(0..<1)[0])
+      let (consumer, sink) = try await harness.consumer(subscription, type: type)
+      await harness.wait(sink, count: 1)
+      try await harness.on {
+        try subscription.hold([id], by: consumer, in: 1)
+        subscription.end(1)
+      }
+      await harness.wait(sink, count: 2)
+      try await harness.on {
+        try subscription.hold([id], by: consumer, in: 2)
+        #expect(throws: ClaimRefusal.self) { try subscription.hold([id], by: consumer, in: 2) }
+      }
     }
   }
 

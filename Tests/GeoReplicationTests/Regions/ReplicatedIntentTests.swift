@@ -1,12 +1,16 @@
 import Access
 import Bytes
 import EventLoops
+import Failover
 import PulsarWire
+import Statistics
 import TestSupport
 import Testing
 import TopicLog
 import Transactions
 
+@testable import Broker
+@testable import Catalog
 @testable import Subscriptions
 @testable import Topics
 
@@ -82,7 +86,89 @@ extension SubscriptionCopy {
   }
 }
 
+/// Runs `body` with the copies in the active region `us` and in its standby `eu`, which both have three messages.
+private func withStandby(
+  _ links: [String] = ["us-eu"], _ body: (SubscriptionCopy, SubscriptionCopy) async throws -> Void
+) async throws {
+  try await GeoMesh.with(links, relays: links.count > 1, broker: { $0.transactionCoordinatorEnabled = true }) { mesh in
+    let (us, eu) = (try SubscriptionCopy(mesh["us"]), try SubscriptionCopy(mesh["eu"]))
+    var (sites, options) = ([String: any FailoverSite](), FailoverCoordinator.Options())
+    for region in mesh.regions { sites[region.name] = region.broker.failover }
+    options.address = BrokerAddress(
+      ClusterData(serviceUrl: nil, brokerServiceUrl: "pulsar://127.0.0.1:\(us.region.port)"))
+    try await us.region.broker.creator.createTopic(us.name)
+    _ = try await FailoverCoordinator(mesh.namespace, sites: sites).run(to: "us", options)
+    try await us.subscribe()
+    try await us.producer.send(3)
+    // The topic and the copy do not exist at first.
+    await eventually { (try? await eu.backlog()) == ["us-0", "us-1", "us-2"] }
+    try await body(us, eu)
+  }
+}
+
 @Suite(.oneCore, .serialized) struct ReplicatedIntentTests {
+  @Test(.virtualTime, arguments: [["us-eu"], ["us-ap", "ap-eu"]])
+  func aStandbyFollowsACommitAndNotAnAbort(links: [String]) async throws {
+    try await withStandby(links) { us, eu in
+      let (transactions, caller) = (us.region.broker.transactions, TransactionCaller(role: ""))
+      for (text, commits) in [("us-0", false), ("us-1", true)] {
+        let id = try await transactions.handle(.open(timeoutMs: 3_600_000), coordinator: 0, by: caller)
+        _ = try await transactions.handle(.add(id, topics: [us.name]), coordinator: 0, by: caller)
+        #expect(try await us.acknowledge([us.position(text)], in: id.number) == [nil])
+        _ = try await transactions.handle(.end(id, commits: commits), coordinator: 0, by: caller)
+      }
+      try await us.acknowledge(["us-2"])
+      await eventually { try await eu.backlog().filter { $0.hasPrefix("us-") } == ["us-0"] }
+      await eventually { try await !eu.isHeld() }
+      #expect(try await us.stats()?.problem == nil)
+    }
+  }
+
+  @Test(.virtualTime) func aStandbyKeepsTheInputOfAVoidTransactionAndSaysSoUntilItExpires() async throws {
+    try await withStandby { us, eu in
+      let intent = try await us.intent(for: "us-0")
+      let copy = try await eu.copy(intent, from: us, at: "us-1")
+      try await eu.store(copy, 1)
+      try await us.store(intent, 1)
+      try await us.end(intent, 1, .committed)
+      try await us.flush()
+      // Nothing more is acknowledged, so the sender must ask by itself.
+      try await eu.end(copy, 1, .void)
+      await eventually { try await us.stats()?.problem?.contains("void or lost") == true }
+      try await us.acknowledge(["us-1", "us-2"])
+      try await us.flush()
+      #expect(try await eu.backlog() == ["us-0"])
+      _ = try await eu.subscription.expireMessages(through: eu.position("us-0"), isExcluded: false)
+      await eventually { try await us.stats()?.problem == nil }
+    }
+  }
+
+  @Test(.virtualTime) func aReportWaitsForItsIntentsAndCannotOvertakeAGap() async throws {
+    try await withStandby { us, eu in
+      let intent = try await us.intent(for: "us-0")
+      let origin = OriginKey(region: "us", incarnation: us.region.incarnation)
+      let beyond = try await us.position("us-2").advanced(by: 5)
+      func send(replicated: Position, endsInGap: Bool) async throws -> SubscriptionReply? {
+        var progress = try #require(try IntentBody(decoding: intent.intent.body).progress)
+        progress.barrier = ReportBarrier(
+          intents: [origin: beyond], local: origin, replicated: replicated, endsInGap: endsInGap)
+        return try await eu.topic.subscriptionSync.receive([SubscriptionReport("s", .progress(progress))], from: "us")
+          .first
+      }
+      #expect(try await send(replicated: .earliest, endsInGap: false) == .busy)
+      await eventually {
+        guard case .provisional(_, _, let problem) = try await send(replicated: beyond, endsInGap: true) else {
+          return false
+        }
+        return problem != nil
+      }
+      let copy = try await eu.subscription
+      let passedOn = try await eu.topic.onLoop { $0.transactionAcknowledgements.barrier(of: copy, stream: nil) }
+      #expect(passedOn?.intents[origin] == beyond)
+      #expect(try await eu.backlog() == ["us-0", "us-1", "us-2"])
+    }
+  }
+
   @Test(.virtualTime) func acknowledgementsShareAnIntentAndStayPendingAcrossARestart() async throws {
     try await GeoPair.with { pair in
       let us = try SubscriptionCopy(pair.us)
