@@ -61,7 +61,9 @@ extension Topic {
     }
     guard let target, sharedPolicies.value.plan.remoteClusters.contains(target) else { return nil }
     guard let replicator = drainable(to: target) else { return "replication to \(target) has not started" }
-    let reason = (replicator.stallReason ?? failoverTransactions(to: target)?.drainObstacle).map { " (\($0))" } ?? ""
+    // The replicator also names an open transaction, but not what a failover needs done about it.
+    let causes: [String] = [replicator.stallReason, failoverTransactions(to: target)?.drainObstacle].compactMap { $0 }
+    let reason: String = causes.isEmpty ? "" : " (\(causes.joined(separator: "; ")))"
     guard let backlog = replicator.unconfirmedBacklog else { return "the backlog to \(target) is unknown\(reason)" }
     return backlog.messages == 0 ? nil : "\(backlog.messages) messages have not reached \(target)\(reason)"
   }
