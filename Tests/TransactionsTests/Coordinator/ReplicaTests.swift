@@ -93,6 +93,22 @@ import Testing
     #expect(result == .end(.void, .failover))
   }
 
+  @Test func anArrivalCheckCountsAfterItWasRepeated() {
+    let bench = CoordinatorBench(region: "eu", standby)
+    let parts = [part(a, .committed) { $0.contents = .awaited }]
+    bench.handle(.reported(parts))
+    bench.pass(ms: ReplicaRules.patienceMs)
+    bench.answer { _ in .statuses([.ended(.committed, isFinished: true, isVerdict: false)]) }
+    bench.pass(ms: 31_000)
+    let checks = bench.take { if case .checkArrival(let check) = $0 { check } else { nil } }
+    #expect(checks.count == 2)
+    for (check, result) in zip(checks, [ArrivalCheck.Result.delivered(lastGapMs: nil), .pending]) {
+      bench.handle(.checked(check, result))
+    }
+    bench.survey(parts)
+    #expect(bench.reply(.applied) == [.resolve(id, .committed)])
+  }
+
   @Test(arguments: [false, true]) func aPartThatNeverComesIsLostOnlyAfterAGap(hasGap: Bool) {
     let bench = CoordinatorBench(region: "eu", standby)
     let parts = [part(a, .committed) { $0.contents = .awaited }]

@@ -21,7 +21,9 @@ struct Replicas: Sendable {
     var addressee: Addressee?
     var told: RegionAnswer.Status?
     var asking: Attempt = Attempt()
-    var check: UInt64?
+    /// A check that outlasts its attempt is repeated, but its result still counts.
+    var firstCheck: UInt64?
+    var checkedRegions: [String] = []
     var checking: Attempt = Attempt()
     var arrival: ArrivalCheck.Result = .pending
     var arrivedAtCall: UInt64 = 0
@@ -114,9 +116,11 @@ struct Replicas: Sendable {
     _ result: ArrivalCheck.Result, of check: ArrivalCheck, nowMs: Int64, in journal: inout CoordinatorJournal
   ) {
     for id in ids {
-      guard var inquiry = replicas[id]?[check.namespace]?.inquiry, inquiry.check == check.number else { continue }
+      guard var inquiry = replicas[id]?[check.namespace]?.inquiry, inquiry.arrival == .pending,
+        inquiry.firstCheck ?? .max <= check.number, inquiry.checkedRegions == check.regions
+      else { continue }
       inquiry.checking.end(nowMs: nowMs, pauseMs: ReplicaRules.patienceMs)
-      (inquiry.check, inquiry.arrival) = (nil, result)
+      inquiry.arrival = result
       if result != .pending { inquiry.arrivedAtCall = journal.nextCall() }
       replicas[id]?[check.namespace]?.inquiry = inquiry
       journal.touch(id)
@@ -211,7 +215,12 @@ struct Replicas: Sendable {
       let check: ArrivalCheck =
         shared ?? ArrivalCheck(namespace: namespace, regions: regions, number: journal.nextCall())
       if shared == nil { checks.append(check) }
-      replicas[id]?[namespace]?.inquiry.check = check.number
+      guard
+        replicas[id]?[namespace]?.inquiry.checkedRegions != regions
+          || replicas[id]?[namespace]?.inquiry.firstCheck == nil
+      else { return }
+      replicas[id]?[namespace]?.inquiry.firstCheck = check.number
+      replicas[id]?[namespace]?.inquiry.checkedRegions = regions
     case .survey: surveys.start(namespace, epoch: epoch, nowMs: nowMs, in: &journal)
     }
   }
