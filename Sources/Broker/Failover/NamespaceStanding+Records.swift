@@ -14,7 +14,9 @@ extension NamespaceStanding {
       hasSynchronousQuorum: policies?.replicationQuorum?.maxLagMs == 0)
     (lastForcedEpoch, isTarget) = (lastForced, home.transition?.to == local)
     previousRegion = home.previous
-    if hasSynchronousQuorum { peers = (policies?.replicationClusters ?? []).filter { $0 != local }.sorted() }
+    if hasSynchronousQuorum || activeRegion != nil {
+      peers = (policies?.replicationClusters ?? []).filter { $0 != local }.sorted()
+    }
     guard let vote, vote.mandate.needsLease else { return }
     // A lost vote has promised every term for good. No takeover counts its region as a survivor.
     if vote.promised > vote.mandate.version.term && !vote.isLost || vote.mandate.home.epoch > home.epoch {

@@ -120,6 +120,8 @@ final class OrderQueue: @unchecked Sendable {
       case .store(let record, let isAtomic): return (order.id, record, isAtomic)
       case .reply(let reply): completion(reply)
       case .enrolled: completion(.enrolled(destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
+      case .decided(let outcome):
+        completion(.decided(outcome, destinations: topic.sharedPolicies.value.plan.remoteClusters.sorted()))
       case .wait: parked[order.id, default: []].append(request)
       case .resolve(let outcome):
         desk.resolve(order.id, outcome, topic)

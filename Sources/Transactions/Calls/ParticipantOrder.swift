@@ -20,6 +20,8 @@ package enum ParticipantOrder: Codable, Hashable, Sendable {
 package enum ParticipantReply: Codable, Hashable, Sendable {
   /// With the other regions that the topic is replicated to.
   case enrolled(destinations: [String])
+  /// Only for `enrol`: the topic already has this region's marker, or remembers the outcome.
+  case decided(TransactionOutcome, destinations: [String])
   /// The outcome is in effect, or the topic has nothing undecided of the transaction, or does not exist.
   case applied
   /// The marker is stored, has reached the quorum if there is one, and takes effect with `resolve`.

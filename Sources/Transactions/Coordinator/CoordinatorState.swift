@@ -146,8 +146,8 @@ package struct CoordinatorState: Sendable {
     case .status([], _):
       let standing: NamespaceStanding = moment.standing(question.namespace)
       let agrees: Bool = standing.epoch <= question.epoch && !standing.isFrozen
-      journal.emit(
-        .respond(number, agrees ? .statuses([]) : .unavailable(reason: "\(question.namespace) has failed over")))
+      // Not `unavailable`, which the asker could not tell from a region that is down.
+      journal.emit(.respond(number, .statuses(agrees ? [] : [.pending])))
     case .status(let ids, let capacity) where ids.count <= TransactionLimits.batch && ids.allSatisfy(isMine):
       let statuses: [RegionAnswer.Status] = ids.map { status(of: $0, question, as: capacity, at: moment) }
       journal.emitAfterAllRecords(.respond(number, .statuses(statuses)))

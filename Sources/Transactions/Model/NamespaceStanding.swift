@@ -23,7 +23,7 @@ package struct NamespaceStanding: Hashable, Sendable {
   package var hasSynchronousQuorum: Bool
   /// The active region of the epoch before, if there was one. It may have judged what this region has not heard of.
   package var previousRegion: String?
-  /// The other regions that the namespace is replicated to, sorted. Needed only with a synchronous quorum.
+  /// The other regions that the namespace is replicated to, sorted. Needed only with an active region.
   package var peers: [String] = []
 
   package init(

@@ -99,7 +99,7 @@ private struct Scene {
       for _ in 0..<2 { #expect(try await scene.mark(2, .committed) == .applied) }
       try await scene.send(client, "late", 2, in: 2)
       #expect(try await client.receive(.sendError).sendError.error == .notAllowedError)
-      #expect(try await scene.enrol(2) == .refused(TransactionError(.invalidStatus, "Transaction 0:2 has ended")))
+      #expect(try await scene.enrol(2) == .decided(.committed, destinations: []))
       try await scene.send(client, "last", 2)
       _ = try await client.receipt()
       for text in ["again", "last"] { #expect(try await consumer.text() == text) }

@@ -110,7 +110,11 @@ final class ModelTopic {
     case .enrol(let id, let role, let openedAtMs, let deadlineMs, let epoch, let isAtomic):
       if standing.epoch > epoch { return .superseded(epoch: standing.epoch) }
       guard isWritable else { return .retry(reason: "frozen") }
-      if states[id]?.outcome != nil { return .refused(TransactionError(.invalidStatus, "ended")) }
+      if let outcome = states[id]?.outcome { return .decided(outcome, destinations: destinations) }
+      if let marker = states[id]?.part.marker, marker.region == region {
+        return .decided(marker.outcome, destinations: destinations)
+      }
+      if states[id]?.part.isLocal == false { return .refused(TransactionError(.invalidStatus, "ended")) }
       if states[id] == nil {
         let begin = TransactionRecord.Begin(
           role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs, isAtomic: isAtomic,

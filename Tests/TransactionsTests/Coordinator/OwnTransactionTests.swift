@@ -72,6 +72,7 @@ import Testing
     let id = try bench.open([a])
     bench.nowMs += 60_000
     bench.reload()
+    bench.reply(.enrolled(destinations: []))
     #expect(bench.reply(.applied) == [.mark(id, .aborted, epoch: 0, isImmediate: true, participants: [:])])
     #expect(bench.state.view().counters.timedOut == 1 && !bench.state.needsTicks)
   }
@@ -118,6 +119,46 @@ import Testing
     bench.write()
     #expect(bench.reply(.applied) == [.resolve(id, .committed)])
     #expect(bench.state.outcome(of: id) == .committed && bench.state.view(of: id) == nil)
+  }
+
+  @Test(arguments: [TransactionOutcome.committed, .aborted], [false, true])
+  func aDecisionThatTheLogHasLostIsTakenFromTheMarkers(outcome: TransactionOutcome, isExpired: Bool) throws {
+    let bench = CoordinatorBench(NamespaceStanding(activeRegion: "us", hasSynchronousQuorum: true))
+    let id = try bench.open([a, b])
+    if isExpired { bench.nowMs += 60_000 }
+    bench.reload()
+    let end = bench.send(.end(id, commits: outcome != .committed))
+    bench.reply(.enrolled(destinations: ["eu"]), except: [b: .retry(reason: "loading")])
+    #expect(bench.reply(.held) == [])
+    bench.pass(ms: 250)
+    bench.reply(.decided(outcome, destinations: ["eu"]))
+    let mark = ParticipantOrder.mark(id, outcome, epoch: 0, isImmediate: false, participants: ["eu": 2])
+    #expect(bench.reply(.held) == [mark, mark])
+    #expect(bench.reply(.applied) == [.resolve(id, outcome), .resolve(id, outcome)])
+    #expect(bench.refusal(end) == (outcome == .committed ? .invalidStatus : .notFound))
+  }
+
+  @Test func withoutAQuorumAForeignIDIsUnknownUnlessAReachablePeerKnowsOfAFailover() {
+    var standing = active
+    standing.peers = ["eu"]
+    let bench = CoordinatorBench(standing)
+    let unreachable = bench.send(.end(CoordinatorBench.foreign, commits: true))
+    #expect(bench.result(unreachable) == nil)
+    bench.answer { _ in .unavailable(reason: "cut off") }
+    #expect(bench.refusal(unreachable) == .notFound)
+    let silent = bench.send(.end(CoordinatorBench.foreign, commits: true))
+    bench.pass(ms: 3000)
+    #expect(bench.refusal(silent) == .notFound)
+
+    let end = bench.send(.end(CoordinatorBench.foreign, commits: true))
+    bench.answer { _ in .statuses([.pending]) }
+    bench.pass(ms: 5000)
+    bench.answer { _ in .unavailable(reason: "cut off") }
+    #expect(bench.result(end) == nil)
+    bench.standing = NamespaceStanding(epoch: 1, activeRegion: "eu", entry: .forced)
+    bench.pass(ms: 250)
+    bench.answer { _ in .ended(.committed) }
+    #expect(bench.result(end) == .done(CoordinatorBench.foreign))
   }
 
   @Test func anUnknownLocalPartIsAborted() {

@@ -22,6 +22,7 @@ struct TransactionGate: Sendable {
     case reply(ParticipantReply)
     /// The caller knows the destinations.
     case enrolled
+    case decided(TransactionOutcome)
     /// Decide again when the record is stored.
     case store(TransactionRecord, isAtomic: Bool)
     /// Decide again when the begin or the marker that is on its way has come back.
@@ -85,7 +86,10 @@ struct TransactionGate: Sendable {
       if isAtomic, let reply: ParticipantReply = Self.obstacle(to: epoch, standing) { return .reply(reply) }
       let part: OpenPart? = buffer.open[id]
       if let part, part.origin == nil, part.begin != nil, part.marker == nil { return .enrolled }
-      guard part == nil, buffer.recent[id] == nil, !buffer.aborted.contains(id) else {
+      // The coordinator's log may have been restored to a time before its decision.
+      if let marker: OpenPart.Marker = part?.marker, marker.origin == nil { return .decided(marker.record.outcome) }
+      if let outcome: TransactionOutcome = buffer.recent[id] { return .decided(outcome) }
+      guard part == nil, !buffer.aborted.contains(id) else {
         return .reply(.refused(Self.ended(id)))
       }
       if let reason: String = enrolmentRefusal(buffer, standing) ?? refusal(isAtomic) {

@@ -97,11 +97,8 @@ struct EndRouter: Sendable {
     if standing.epoch > 0, journal.outcomes[key.denial] == nil {
       journal.log(.ended(key.denial, following: 0, .aborted, atMs: moment.nowMs), gating: id)
     }
-    guard standing.hasSynchronousQuorum, !standing.peers.isEmpty else { return .unknown }
+    guard standing.hasSynchronousQuorum || !own.numbers.hasOwnTag(id.number) else { return .unknown }
     // A region that was left behind does not know its successor's transactions, and Flink would give up their data.
-    let answers: [RegionAnswer] = standing.peers.compactMap {
-      request.forward(.status([], .predecessor), to: $0, about: namespace, at: moment, in: &journal)
-    }
-    return answers.isEmpty ? nil : .unknown
+    return request.confirmsEpoch(of: namespace, at: moment, in: &journal) ? .unknown : nil
   }
 }

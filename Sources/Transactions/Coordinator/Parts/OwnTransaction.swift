@@ -10,6 +10,8 @@ struct OwnTransaction: Sendable {
     /// Whether a client may have been told that it is enrolled.
     fileprivate var isRecovered: Bool
     fileprivate var isRefused: Bool = false
+    /// Whether it has answered an enrolment since the reload.
+    fileprivate var isHeard: Bool = false
     fileprivate var order: ParticipantOrder?
     fileprivate var attempt: Attempt = Attempt()
     fileprivate var reply: ParticipantReply?
@@ -43,6 +45,8 @@ struct OwnTransaction: Sendable {
   private(set) var effective: TransactionOutcome?
   /// Whether it is to commit, once that can be decided. Not stored: the client asks again.
   private(set) var wish: Bool?
+  /// What a topic has of a decision that the log has lost, as after a restore of old metadata.
+  private var marked: TransactionOutcome?
   private(set) var lastRefusal: TransactionError?
   /// The overtaken namespaces whose verdicts it waits for.
   private(set) var awaited: [NamespaceName] = []
@@ -149,7 +153,15 @@ struct OwnTransaction: Sendable {
     member.attempt.end(nowMs: nowMs)
     journal.touch(key.id)
     switch (order, reply) {
-    case (.enrol, .enrolled(let destinations)): member.destinations = destinations
+    case (.enrol, .enrolled(let destinations)): (member.destinations, member.isHeard) = (destinations, true)
+    case (.enrol, .decided(let outcome, let destinations)) where decision == nil:
+      lastRefusal = TransactionError(.invalidStatus, "transaction \(key.id) has ended")
+      guard member.isRecovered else { return log(.left(key, topic), in: &journal) }
+      (member.destinations, member.isHeard) = (destinations, true)
+      marked = outcome == .committed ? marked ?? .committed : .aborted
+    case (.enrol, .superseded): member.isHeard = true
+    // An adopted transaction's begin is another region's.
+    case (.enrol, .refused) where isAdopted: member.isHeard = true
     case (.enrol, .refused(let error)) where decision == nil:
       lastRefusal = error
       guard member.isRecovered else { return log(.left(key, topic), in: &journal) }
@@ -201,13 +213,16 @@ struct OwnTransaction: Sendable {
     let isOvertaken: Bool = shares.contains(where: \.isOvertaken)
     let isExpired: Bool = moment.nowMs >= terms.deadlineMs
     // The active region of an overtaken one knows the deadline too, and may have committed it in time.
-    let aborts: Bool = !isOvertaken && (wish == false || isExpired)
+    let aborts: Bool = !isOvertaken && (marked.map { $0 != .committed } ?? (wish == false || isExpired))
+    let isDue: Bool = aborts || wish == true || marked != nil
     var isReady: Bool = true
-    for share in shares.indices where !shares[share].isOvertaken && !isAdopted {
+    for share in shares.indices where !shares[share].isOvertaken && (!isAdopted || isDue) {
       for index in shares[share].members.indices {
         let member: Member = shares[share].members[index]
-        guard member.destinations == nil, !member.isRefused else { continue }
-        if aborts {
+        // Only the topic can tell whether it has a marker already.
+        let mayBeMarked: Bool = member.isRecovered && !member.isHeard
+        guard member.destinations == nil, !member.isRefused, !isAdopted || mayBeMarked else { continue }
+        if aborts || marked != nil, !mayBeMarked {
           // A marker must not overtake its begin record.
           if member.attempt.isAwaited(nowMs: moment.nowMs) { isReady = false }
           continue
@@ -222,8 +237,8 @@ struct OwnTransaction: Sendable {
     guard isReady else { return }
     if isOvertaken {
       if let outcome = awaitVerdicts(journal) { log(outcome, isFinal: true, at: moment, in: &journal) }
-    } else if aborts || wish == true, !shares.contains(where: \.isFrozen) {
-      if isExpired, wish != false { journal.counters.timedOut += 1 }
+    } else if isDue, !shares.contains(where: \.isFrozen) {
+      if isExpired, wish != false, marked == nil { journal.counters.timedOut += 1 }
       log(aborts ? .aborted : .committed, isFinal: false, at: moment, in: &journal)
     }
   }

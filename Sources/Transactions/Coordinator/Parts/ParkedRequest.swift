@@ -32,7 +32,12 @@ struct ParkedRequest: Sendable {
     var attempt: Attempt = Attempt()
     var call: UInt64 = 0
     var answer: RegionAnswer?
+    var firstAskedAtMs: Int64?
+    var hasFailed: Bool = false
+    var knowsOfFailover: Bool = false
   }
+
+  private static let peerPatienceMs: Int64 = 3000
 
   let id: TransactionID
   let source: Source
@@ -80,6 +85,7 @@ struct ParkedRequest: Sendable {
     var forward: Forward = forwards[route] ?? Forward()
     if forward.answer == nil, forward.attempt.begin(nowMs: moment.nowMs) {
       forward.call = journal.nextCall()
+      forward.firstAskedAtMs = forward.firstAskedAtMs ?? moment.nowMs
       let question: RegionQuestion = RegionQuestion(
         coordinator: Int(id.coordinator), namespace: namespace, epoch: moment.standing(namespace).epoch, body: body)
       journal.emit(.ask(RegionCall(region: region, question: question, number: forward.call)), for: id)
@@ -89,16 +95,39 @@ struct ParkedRequest: Sendable {
     return forward.answer
   }
 
+  /// Whether no peer that can be reached knows of a later epoch or of a failover. With a quorum, one must have answered.
+  mutating func confirmsEpoch(of namespace: NamespaceName, at moment: Moment, in journal: inout CoordinatorJournal)
+    -> Bool
+  {
+    let standing: NamespaceStanding = moment.standing(namespace)
+    let body: RegionQuestion.Body = .status([], .predecessor)
+    let peers: [Forward] = standing.peers.compactMap {
+      _ = forward(body, to: $0, about: namespace, at: moment, in: &journal)
+      return forwards[Route(namespace, $0, body)]
+    }
+    if peers.contains(where: { $0.answer == nil && $0.knowsOfFailover }) {
+      obstacle = "another region knows of a failover of \(namespace)"
+      return false
+    }
+    if standing.hasSynchronousQuorum { return peers.isEmpty || peers.contains { $0.answer != nil } }
+    return peers.allSatisfy {
+      $0.answer != nil || $0.hasFailed || moment.nowMs - ($0.firstAskedAtMs ?? 0) >= Self.peerPatienceMs
+    }
+  }
+
   /// Whether the call was this request's.
   mutating func take(_ answer: RegionAnswer, to call: RegionCall, nowMs: Int64) -> Bool {
     let route: Route = Route(call.question.namespace, call.region, call.question.body)
     guard forwards[route]?.call == call.number else { return false }
     forwards[route]?.attempt.end(nowMs: nowMs)
     switch (answer, call.question.body) {
+    case (.statuses(let list), .status) where !list.isEmpty: forwards[route]?.knowsOfFailover = true
     case (.added, .add), (.refused, .add), (.ended, .end), (.unknown, .end), (.refused, .end), (.statuses, .status):
       forwards[route]?.answer = answer
-    case (.unavailable(let reason), _): obstacle = "region \(call.region): \(reason)"
-    default: break
+    case (.unavailable(let reason), _):
+      obstacle = "region \(call.region): \(reason)"
+      forwards[route]?.hasFailed = true
+    default: forwards[route]?.hasFailed = true
     }
     return true
   }

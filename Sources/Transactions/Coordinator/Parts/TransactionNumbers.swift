@@ -17,6 +17,8 @@ struct TransactionNumbers: Sendable {
 
   static func tag(of number: UInt64) -> UInt64 { number >> counterBits }
 
+  func hasOwnTag(_ number: UInt64) -> Bool { Self.tag(of: number) == tag }
+
   mutating func restore(reserved: UInt64) { self.reserved = max(self.reserved, reserved) }
 
   /// A new reservation must be durable before the number is used. Nil if the counter is exhausted.
