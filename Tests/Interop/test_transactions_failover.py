@@ -50,6 +50,13 @@ def cluster_and_standalone(directory):
         yield sites, cluster
 
 
+def assert_each_once(seen, expected, where):
+    """Names a few items, because pytest needs minutes to show how two large counters differ."""
+    missing, repeated = sorted(expected - seen.keys()), sorted(seen - collections.Counter(expected))
+    if missing or repeated:
+        pytest.fail(f"{where}: {len(missing)} missing {missing[:40]}, {len(repeated)} repeated {repeated[:40]}")
+
+
 class Shop:
     """Two workers that copy a partitioned topic to two others. All clients have a token of `us`."""
 
@@ -61,8 +68,14 @@ class Shop:
         clients = [self.client(f"pulsar+ssl://{brokers}"), self.client(f"{sites.eu.tls_url},{brokers}")]
         self.workers = [self.worker(client) for client in clients]
         self.inputs = clients[0].producer(topic=f"{ORDERS}/inputs", avro=True, settings={"batchingMaxMessages": 8})
-        self.outputs = clients[0].reader(topic=f"{ORDERS}/invoices", avro=True)
-        self.expected, self.seen = collections.Counter(), collections.Counter()
+        self.home, self.outputs, self.expected = clients[0], None, set()
+        self.read_anew()
+
+    def read_anew(self):
+        """A reader that a failover moves may get messages again, which would look like repeated output."""
+        if self.outputs:
+            self.outputs.close()
+        self.outputs, self.seen = self.home.reader(topic=f"{ORDERS}/invoices", avro=True), collections.Counter()
 
     def client(self, url):
         return self.java.client(url, token=self.sites.us.token("shop"), trust=str(self.trust))
@@ -86,13 +99,11 @@ class Shop:
         eventually(lambda: self.commits() > before, within=90, every=0.01, what=f"a commit before {phase}")
         yield
         try:
-            while self.expected - self.seen:
+            while len(self.seen) < len(self.expected):
                 self.seen[self.outputs.receive().value()["item"]] += 1
         finally:
             print(f"{phase}: {[worker.progress() for worker in self.workers]}")
-            for name, items in {"missing": self.expected - self.seen, "repeated": self.seen - self.expected}.items():
-                print(f"{items.total()} {name}:", *sorted(items)[:40])
-        assert self.seen == self.expected
+            assert_each_once(self.seen, self.expected, phase)
 
     def prepare(self, site, name):
         """Writes a checkpoint as Flink's sink does, and leaves the commit to another client."""
@@ -110,7 +121,7 @@ class Shop:
             for name, compacted in (("invoices", None), ("parcels", None), ("parcels", True)):
                 reader = client.reader(topic=f"{ORDERS}/{name}", avro=True, compacted=compacted)
                 items = [order["item"] for order in reader.take(len(self.expected)) + reader.rest()]
-                assert collections.Counter(items) == self.expected, f"{name} in {site.name}"
+                assert_each_once(collections.Counter(items), self.expected, f"{name} in {site.name}")
             assert client.reader(topic=f"{ORDERS}/checkpoints").take(2) == ["planned", "forced"]
 
 
@@ -155,6 +166,7 @@ def test_a_pipeline_yields_each_input_once_through_kills_and_failovers(tmp_path)
         eventually(lambda: cli(sites, f"failover plan {ORDERS} --to=eu"), within=60, every=0.5)
         with shop.working("planned", count=1000):
             cli(sites, f"failover run {ORDERS} --to=eu --yes")
+            shop.read_anew()
         shop.commit(eu, checkpoint)
 
         eventually(lambda: quorum_is_in_force(eu), within=60)
@@ -163,6 +175,7 @@ def test_a_pipeline_yields_each_input_once_through_kills_and_failovers(tmp_path)
             eu.kill()
             cli(sites, f"failover run {ORDERS} --to=us --force --yes --timeout=3s")
             cli(sites, f"namespaces remove-replication-quorum {ORDERS} --context=us")
+            shop.read_anew()
         shop.commit(us, checkpoint)
 
         eu.start()
