@@ -58,7 +58,9 @@ package final class TopicHolder: Sendable {
   }
 
   /// The topics that must not be unloaded.
-  var heldNames: Set<TopicName> { heldTopics.withLockedValue { $0.values.reduce(into: []) { $0.formUnion($1.names) } } }
+  package var heldNames: Set<TopicName> {
+    heldTopics.withLockedValue { $0.values.reduce(into: []) { $0.formUnion($1.names) } }
+  }
 
   /// Loads this broker's topics of a namespace, so that their watermarks are known, and keeps them loaded until
   /// ``releaseTopics(except:)``. The namespaces share half of `maxLoadedTopics` equally, and each prefers the topics that

@@ -1,4 +1,5 @@
 import AdminClient
+import Broker
 import Catalog
 import EventLoops
 import Statistics
@@ -193,7 +194,10 @@ final class Bank: @unchecked Sendable {
     var loaded: [(broker: BrokerHost, topic: TopicName)] = admin.regions.flatMap(\.brokers).flatMap { broker in
       Self.topics.map { (broker, $0) }
     }
+    let hasLostRegion: Bool = mesh.history.lives.contains(where: \.isLost)
     func stillLoaded() -> String? {
+      // A broker holds topics for the report on a lost region, with or without transactions.
+      loaded.removeAll { hasLostRegion && $0.broker.core?.broker.holder.heldNames.contains($0.topic) == true }
       loaded.removeAll { !$0.broker.topics.map(\.name).contains($0.topic) }
       return loaded.first.map { "\($0.broker.name) does not unload \($0.topic)" }
     }

@@ -54,7 +54,9 @@ final class Lookout: @unchecked Sendable {
   func load(in regions: [RegionLife]) {
     for host in regions.flatMap(\.brokers) {
       guard let broker = host.core?.broker else { continue }
-      for name in Bank.topics where broker.topics.loadedTopic(name) == nil {
+      // Outside the broker's loops, `loadedTopic` would note a use by the real clock, and the topic would never be idle.
+      let loaded: [TopicName] = host.topics.map(\.name)
+      for name in Bank.topics where !loaded.contains(name) {
         // Only the owner succeeds.
         host.machine?.run { _ = try? await broker.topics.loadIfExists(name) }
       }
