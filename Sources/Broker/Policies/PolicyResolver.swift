@@ -85,8 +85,13 @@ package final class PolicyResolver: Sendable {
   package func transactionStanding(of namespace: NamespaceName) -> NamespaceStanding {
     // The vote first: a finished takeover must not be paired with the record from before it.
     let vote: NamespaceVote? = context.votes.vote(of: namespace)
-    return NamespaceStanding(
+    var standing: NamespaceStanding = NamespaceStanding(
       context.policies.cachedPolicies(for: namespace), vote: vote, in: context.policies.localCluster)
+    if vote?.mandate.needsLease == true {
+      let lease: NamespaceLease = context.loader.leases.lease(of: namespace)
+      standing.holdsLease = lease.terms.needsLease && lease.isHeld
+    }
+    return standing
   }
 
   func destinations(of namespace: NamespaceName) -> Set<String> {

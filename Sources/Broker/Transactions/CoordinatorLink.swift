@@ -182,7 +182,7 @@ extension RegionQuestion {
     case .add(let id, let terms, let topics):
       return id.coordinator == coordinator && topics.count <= TransactionLimits.participants
         && topics.allSatisfy { $0.namespace == namespace } && terms.role.utf8.count <= 16 << 10
-        && times.contains(terms.openedAtMs) && times.contains(terms.deadlineMs)
+        && times.contains(terms.openedAtMs) && times.contains(terms.deadlineMs) && times.contains(askedAtMs ?? 0)
     case .end(let id, _, _): return id.coordinator == coordinator
     }
   }

@@ -152,9 +152,11 @@ package struct CoordinatorState: Sendable {
       let statuses: [RegionAnswer.Status] = ids.map { status(of: $0, question, as: capacity, at: moment) }
       journal.emitAfterAllRecords(.respond(number, .statuses(statuses)))
     case .add(let id, let terms, let topics) where topics.allSatisfy({ $0.namespace == question.namespace }):
+      // The regions' clocks may differ by more than the timeout, so what counts is the time that is left.
+      let local: TransactionTerms = question.askedAtMs.map { terms.shifted(by: moment.nowMs &- $0) } ?? terms
       park(
         ParkedRequest(
-          id, .add(topics, terms), from: source, by: TransactionCaller(role: terms.role), nowMs: moment.nowMs))
+          id, .add(topics, local), from: source, by: TransactionCaller(role: terms.role), nowMs: moment.nowMs))
     case .end(let id, let commits, let caller):
       park(ParkedRequest(id, .end(commits: commits), from: source, by: caller, nowMs: moment.nowMs))
     case .status, .add:

@@ -21,6 +21,8 @@ package struct NamespaceStanding: Hashable, Sendable {
   /// The latest epoch before this one that is not known to have begun with a drain.
   package var lastForcedEpoch: Int = 0
   package var hasSynchronousQuorum: Bool
+  /// Whether this region has the lease of automatic failover now, so that no other can have been elected.
+  package var holdsLease: Bool = false
   /// The active region of the epoch before, if there was one. It may have judged what this region has not heard of.
   package var previousRegion: String?
   /// The other regions that the namespace is replicated to, sorted. Needed only with an active region.

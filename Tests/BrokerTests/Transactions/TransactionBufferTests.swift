@@ -301,6 +301,17 @@ private struct Log {
     #expect(!isAdmitted { $0.isServing = false })
   }
 
+  @Test(arguments: [(Int64(50), Int64(100)), (5000, 5099)])
+  func aClockThatIsFarAheadLeavesATransactionItsTimeout(nowMs: Int64, deadlineMs: Int64) {
+    var standing = active
+    standing.nowMs = nowMs
+    let order = ParticipantOrder.enrol(id(1), role: "app", openedAtMs: 1, deadlineMs: 100, epoch: 1, isAtomic: true)
+    let step = TransactionGate().decide(order, Log().buffer, standing) { _ in nil }
+    let begin = TransactionRecord.Begin(
+      role: "app", openedAtMs: 1, deadlineMs: deadlineMs, isAtomic: true, isSynchronous: false)
+    #expect(step == .store(.begin(begin), isAtomic: true))
+  }
+
   @Test func aStreamAtTheLimitWaitsButNotForEver() {
     var (gate, log) = (TransactionGate(), Log())
     log.store(1, intent(at(0), bytes: TransactionLimits.replicatedBytesPerTopic), from: us)

@@ -220,6 +220,38 @@ import Testing
     #expect(bench.answers[end] == .done(id) && !bench.state.needsTicks)
   }
 
+  @Test(arguments: [Int64(-3_600_000), 3_600_000])
+  func aDelegatedTransactionKeepsItsTimeoutOnAnotherClock(aheadMs: Int64) throws {
+    let (standby, home) = (CoordinatorBench(region: "eu", active), CoordinatorBench(active))
+    home.nowMs += aheadMs
+    let id = try standby.open(timeoutMs: 10_000)
+    standby.pass(ms: 4000)
+    for (number, topic) in [(UInt64(1), a), (2, b)] {
+      standby.send(.add(id, topics: [topic]))
+      let call = try #require(standby.answer { _ in .added }.first)
+      home.handle(.question(number, call.question))
+      home.reply(.enrolled(destinations: ["eu"]))
+      #expect(home.take { $0 } == [.respond(number, .added)])
+      home.pass(ms: 2900)
+    }
+    #expect(home.state.view(of: id)?.status == .open)
+    home.pass(ms: 200)
+    #expect(home.state.view(of: id)?.status == .aborting)
+  }
+
+  @Test(arguments: [false, true]) func aRegionThatContinuesAloneEndsAnUnknownID(commits: Bool) {
+    var standing = NamespaceStanding(activeRegion: "us", hasSynchronousQuorum: true)
+    (standing.peers, standing.holdsLease) = (["eu"], true)
+    let bench = CoordinatorBench(standing)
+    let end = bench.send(.end(CoordinatorBench.foreign, commits: commits))
+    bench.answer { _ in .statuses([.pending]) }
+    #expect(bench.answers[end] == nil, "A peer that knows of a failover outranks the lease.")
+    let alone = CoordinatorBench(standing)
+    let last = alone.send(.end(CoordinatorBench.foreign, commits: commits))
+    alone.answer { _ in .unavailable(reason: "lost") }
+    #expect(commits ? alone.refusal(last) == .notFound : alone.answers[last] == .done(CoordinatorBench.foreign))
+  }
+
   @Test func aRegionCannotEndATransactionThroughAnotherNamespace() throws {
     let bench = CoordinatorBench(active)
     let id = try bench.open([other])

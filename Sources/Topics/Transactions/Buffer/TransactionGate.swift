@@ -95,8 +95,10 @@ struct TransactionGate: Sendable {
       if let reason: String = enrolmentRefusal(buffer, standing) ?? refusal(isAtomic) {
         return .reply(.refused(TransactionError(.notAllowed, reason)))
       }
+      // A broker whose clock is far ahead of the coordinator's would refuse every send. The coordinator still aborts in time.
+      let aheadMs: Int64 = standing.nowMs >= deadlineMs ? standing.nowMs &- openedAtMs : 0
       let begin: TransactionRecord.Begin = TransactionRecord.Begin(
-        role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs, isAtomic: isAtomic,
+        role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs &+ aheadMs, isAtomic: isAtomic,
         isSynchronous: isAtomic && standing.isSynchronous)
       return .store(.begin(begin), isAtomic: isAtomic)
     case .mark(_, let outcome, let epoch, let isImmediate, let participants):

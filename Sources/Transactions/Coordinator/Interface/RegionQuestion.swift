@@ -28,6 +28,8 @@ package struct RegionQuestion: Codable, Hashable, Sendable {
   /// The namespace's epoch in the asking region.
   package var epoch: Int
   package var body: Body
+  /// For an `add`, the time on the clock that its terms refer to.
+  package var askedAtMs: Int64?
 
   package init(coordinator: Int, namespace: NamespaceName, epoch: Int, body: Body) {
     (self.coordinator, self.namespace, self.epoch, self.body) = (coordinator, namespace, epoch, body)
@@ -71,5 +73,13 @@ package struct TransactionTerms: Codable, Hashable, Sendable {
 
   package init(role: String, openedAtMs: Int64, deadlineMs: Int64) {
     (self.role, self.openedAtMs, self.deadlineMs) = (role, openedAtMs, deadlineMs)
+  }
+
+  var timeoutMs: Int64 { deadlineMs &- openedAtMs }
+
+  /// The same terms on a clock that is `ms` ahead.
+  func shifted(by ms: Int64) -> TransactionTerms {
+    func shift(_ time: Int64) -> Int64 { min(max(time &+ ms, 0), 1 << 53) }
+    return TransactionTerms(role: role, openedAtMs: shift(openedAtMs), deadlineMs: shift(deadlineMs))
   }
 }

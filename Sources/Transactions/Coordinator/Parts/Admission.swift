@@ -22,7 +22,9 @@ enum Admission {
         if let message = own.exceededLimit(role: terms.role) { return refused(.notAllowed, message) }
         own.begin(key, terms, in: &journal)
       }
-      guard own[key]?.terms == terms, own[key]?.delegation == nil else { return overtaken(id, namespace) }
+      guard let known = own[key], known.terms.role == terms.role, known.terms.timeoutMs == terms.timeoutMs,
+        known.delegation == nil
+      else { return overtaken(id, namespace) }
     }
     guard let transaction = own[key] else {
       let isKnown: Bool = journal.outcomes[key] != nil || !journal.outcomes.namespaces(of: id).isEmpty

@@ -86,8 +86,9 @@ struct ParkedRequest: Sendable {
     if forward.answer == nil, forward.attempt.begin(nowMs: moment.nowMs) {
       forward.call = journal.nextCall()
       forward.firstAskedAtMs = forward.firstAskedAtMs ?? moment.nowMs
-      let question: RegionQuestion = RegionQuestion(
+      var question: RegionQuestion = RegionQuestion(
         coordinator: Int(id.coordinator), namespace: namespace, epoch: moment.standing(namespace).epoch, body: body)
+      if case .add = body { question.askedAtMs = moment.nowMs }
       journal.emit(.ask(RegionCall(region: region, question: question, number: forward.call)), for: id)
       obstacle = "region \(region) has not answered"
     }
@@ -95,7 +96,8 @@ struct ParkedRequest: Sendable {
     return forward.answer
   }
 
-  /// Whether no peer that can be reached knows of a later epoch or of a failover. With a quorum, one must have answered.
+  /// Whether no peer that can be reached knows of a later epoch or of a failover. With a quorum, one must have answered,
+  /// unless the lease rules out a successor: a region that continues alone has no peer left.
   mutating func confirmsEpoch(of namespace: NamespaceName, at moment: Moment, in journal: inout CoordinatorJournal)
     -> Bool
   {
@@ -109,7 +111,10 @@ struct ParkedRequest: Sendable {
       obstacle = "another region knows of a failover of \(namespace)"
       return false
     }
-    if standing.hasSynchronousQuorum { return peers.isEmpty || peers.contains { $0.answer != nil } }
+    if standing.hasSynchronousQuorum {
+      if peers.isEmpty || peers.contains(where: { $0.answer != nil }) { return true }
+      guard standing.holdsLease else { return false }
+    }
     return peers.allSatisfy {
       $0.answer != nil || $0.hasFailed || moment.nowMs - ($0.firstAskedAtMs ?? 0) >= Self.peerPatienceMs
     }
