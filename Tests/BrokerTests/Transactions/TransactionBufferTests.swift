@@ -301,15 +301,18 @@ private struct Log {
     #expect(!isAdmitted { $0.isServing = false })
   }
 
-  @Test(arguments: [(Int64(50), Int64(100)), (5000, 5099)])
-  func aClockThatIsFarAheadLeavesATransactionItsTimeout(nowMs: Int64, deadlineMs: Int64) {
-    var standing = active
-    standing.nowMs = nowMs
-    let order = ParticipantOrder.enrol(id(1), role: "app", openedAtMs: 1, deadlineMs: 100, epoch: 1, isAtomic: true)
-    let step = TransactionGate().decide(order, Log().buffer, standing) { _ in nil }
-    let begin = TransactionRecord.Begin(
-      role: "app", openedAtMs: 1, deadlineMs: deadlineMs, isAtomic: true, isSynchronous: false)
-    #expect(step == .store(.begin(begin), isAtomic: true))
+  @Test(arguments: [Int64(1), 95, 5000]) func aClockThatIsAheadLeavesATransactionItsTimeout(enrolledAtMs: Int64) {
+    var log = Log()
+    let entry = TransactionEntry(
+      id: id(1), content: begin(), epoch: active.epoch, isAtomic: false, storedAtMs: enrolledAtMs)
+    log.buffer.store(entry, at: at(0), effects: &log.effects)
+    func isAdmitted(afterMs: Int64) -> Bool {
+      var standing = active
+      standing.nowMs = enrolledAtMs + afterMs
+      return (try? TransactionGate().admit(to: id(1), role: "app", adding: nil, log.buffer, standing)) != nil
+    }
+    #expect(isAdmitted(afterMs: 98))
+    #expect(!isAdmitted(afterMs: 99))
   }
 
   @Test func aStreamAtTheLimitWaitsButNotForEver() {

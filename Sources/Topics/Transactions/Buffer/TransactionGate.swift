@@ -95,10 +95,8 @@ struct TransactionGate: Sendable {
       if let reason: String = enrolmentRefusal(buffer, standing) ?? refusal(isAtomic) {
         return .reply(.refused(TransactionError(.notAllowed, reason)))
       }
-      // A broker whose clock is far ahead of the coordinator's would refuse every send. The coordinator still aborts in time.
-      let aheadMs: Int64 = standing.nowMs >= deadlineMs ? standing.nowMs &- openedAtMs : 0
       let begin: TransactionRecord.Begin = TransactionRecord.Begin(
-        role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs &+ aheadMs, isAtomic: isAtomic,
+        role: role, openedAtMs: openedAtMs, deadlineMs: deadlineMs, isAtomic: isAtomic,
         isSynchronous: isAtomic && standing.isSynchronous)
       return .store(.begin(begin), isAtomic: isAtomic)
     case .mark(_, let outcome, let epoch, let isImmediate, let participants):
@@ -164,7 +162,9 @@ struct TransactionGate: Sendable {
     else { throw refuse("Transaction \(id) began before a failover: end it, and open another") }
     guard begin.role.utf8.elementsEqual(role.utf8) else { throw refuse("Transaction \(id) belongs to another role") }
     guard part.marker == nil, flights[id]?.controls ?? 0 == 0 else { throw Self.ended(id) }
-    guard standing.nowMs < begin.deadlineMs else {
+    // The deadline is by the coordinator's clock, which may be behind this broker's. The coordinator still aborts in time.
+    let ageMs: Int64 = standing.nowMs &- part.first.storedAtMs
+    guard standing.nowMs < begin.deadlineMs || ageMs < begin.deadlineMs &- begin.openedAtMs else {
       throw TransactionError(.invalidStatus, "Transaction \(id) has timed out")
     }
     if standing.isTerminated { throw refuse("The topic is terminated") }
