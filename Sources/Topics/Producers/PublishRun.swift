@@ -19,6 +19,8 @@ package struct PublishRun: Sendable {
     let highestSequenceID: UInt64
     fileprivate(set) var isChunk: Bool
     let isMarker: Bool
+    /// Here it fills padding. Above 128 bytes, each copy of a `Send` would call `memcpy`.
+    fileprivate var transaction: UInt32 = .max
     /// The producer's bytes: checksum, metadata, payload.
     fileprivate(set) var body: Range<Int>
     /// Their CRC32C, where it saves reading them again.
@@ -38,7 +40,6 @@ package struct PublishRun: Sendable {
     var isTransactional: Bool { transaction != .max }
     /// False if its metadata name a region, a marker, a delay or a schema: the topic has to look at those.
     fileprivate(set) var isPlain = true
-    fileprivate var transaction: UInt32 = .max
     fileprivate var metadata = 0..<0
     fileprivate var step: Int32?
     fileprivate var fault: Int32?
