@@ -27,7 +27,10 @@ final class DistrustedReports: @unchecked Sendable {
       rest.formUnion(withheld.removeValue(forKey: region) ?? MessageSet())
       return rest
     }
-    if bound?.place != place { bound = (place, try await index.vector(at: place.preceding)) }
+    if bound?.place != place {
+      let vector: OriginVector = try await index.vector(at: place.preceding)
+      bound = (place, vector)
+    }
     withheld[region, default: MessageSet()].formUnion(rest.remove(MessageSet(through: bound?.vector ?? [:])))
     return rest
   }
