@@ -120,8 +120,8 @@ struct PulsarTransactionRoutes: Sendable {
     var seen: Set<TopicName> = []
     let topics: [TopicName] = Array(
       transactions.flatMap(\.topics).filter { seen.insert($0).inserted }.prefix(TransactionAdmin.examinedTopics))
-    // A topic that does not answer is listed without a position.
     let answers: [TopicTransactionStatus?] = await topics.concurrentMap(atOnce: 32) {
+      // A topic that does not answer is listed without a position.
       try? await admin.stats(of: $0, includesParts: true).transactions
     }
     let statuses: [TopicName: TopicTransactionStatus] = zip(topics, answers).reduce(into: [:]) { $0[$1.0] = $1.1 }
