@@ -51,12 +51,16 @@ extension AcknowledgementClaim {
   init(_ ids: [Acknowledgement], isCumulative: Bool, cursor: TopicCursor) throws(ClaimRefusal) {
     self.init()
     let visible: Position = cursor.log.lastVisible
+    var padding: Int = 0
     for id in isCumulative ? ids.prefix(1) : ids[...] {
       guard id.position <= visible, cursor.log.contains(id.position), !cursor.isAcknowledged(id.position) else {
         throw .conflict(
           "Message \(id.position) is already acknowledged, has expired, or was received from another region.")
       }
       let part: BatchPart? = try Self.part(id, remaining: cursor.remainingBatchBits(id.position), isCumulative)
+      // A claimed batch size costs the client nothing. No topic would accept more than this 1 MiB.
+      padding += max(0, (part?.words.count ?? 0) - (id.effectiveAckSet?.count ?? 0))
+      guard padding <= 1 << 17 else { throw .notAllowed("The acknowledgement names too many messages: split it.") }
       if isCumulative { add(through: part == nil ? id.position : id.position.preceding, to: cursor) }
       insert(id.position, part)
     }

@@ -44,6 +44,10 @@ struct TransactionalSends: Sendable {
     guard topic.configuration.transactionCoordinatorEnabled, let id: TransactionID = run.transaction(of: send) else {
       return .failure(.noTransactions)
     }
+    // No coordinator would ever decide it.
+    guard id.coordinator < UInt64(TransactionLimits.coordinators), id.number >> 63 == 0 else {
+      return .failure(BrokerError(.notAllowed, "Transaction \(id) has an invalid ID"))
+    }
     // The cause of a failure makes no difference to the sender.
     guard let header = try? EntryHeader.parse(run.bytes.subslice(send.body)),
       let content = TransactionEntry.Content(header)

@@ -151,6 +151,10 @@ package struct CoordinatorState: Sendable {
     case .status(let ids, let capacity) where ids.count <= TransactionLimits.batch && ids.allSatisfy(isMine):
       let statuses: [RegionAnswer.Status] = ids.map { status(of: $0, question, as: capacity, at: moment) }
       journal.emitAfterAllRecords(.respond(number, .statuses(statuses)))
+    case .add(_, let terms, _) where terms.timeoutMs > settings.maximumTimeoutMs:
+      let message: String =
+        "a transaction's timeout must be at most \(settings.maximumTimeoutMs) ms in \(moment.region)"
+      journal.emit(.respond(number, .refused(TransactionError(.notAllowed, message))))
     case .add(let id, let terms, let topics) where topics.allSatisfy({ $0.namespace == question.namespace }):
       // The regions' clocks may differ by more than the timeout, so what counts is the time that is left.
       let local: TransactionTerms = question.askedAtMs.map { terms.shifted(by: moment.nowMs &- $0) } ?? terms
@@ -191,7 +195,8 @@ package struct CoordinatorState: Sendable {
       return .pending
     }
     if journal.outcomes.mayHaveForgotten(id) { return .forgotten }
-    journal.store(.void, for: key, nowMs: moment.nowMs)
+    // A stored answer would spoil the transaction that gets the ID.
+    if !own.numbers.isUnissued(id.number, nowMs: moment.nowMs) { journal.store(.void, for: key, nowMs: moment.nowMs) }
     return .ended(.void, isFinished: true, isVerdict: capacity != .origin)
   }
 

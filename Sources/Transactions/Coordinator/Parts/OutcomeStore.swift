@@ -81,9 +81,12 @@ struct OutcomeStore: Sendable {
       + all.map { .ended($0.key, following: $0.run.last - $0.run.first, $0.run.outcome, atMs: $0.run.atMs) }
   }
 
-  /// Drops the oldest quarter. Void ones go last: once forgotten, a transaction follows its commit marker.
+  /// Drops a quarter. Denials go first, because any client can cause them, and then the oldest. Void ones go last: once
+  /// forgotten, a transaction follows its commit marker.
   private mutating func shrink() {
-    func rank(_ run: Run) -> (Int, Int64, UInt64) { (run.outcome == .void ? 1 : 0, run.atMs, run.first) }
+    func rank(_ run: Run) -> (Int, Int64, UInt64) {
+      (run.first >> 63 == 1 ? -1 : run.outcome == .void ? 1 : 0, run.atMs, run.first)
+    }
     let limit: (Int, Int64, UInt64) = runs.values.joined().map(rank).sorted(by: <)[runCount / 4]
     drop { _, run in rank(run) <= limit }
   }

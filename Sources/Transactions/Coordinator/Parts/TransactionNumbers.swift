@@ -19,6 +19,12 @@ struct TransactionNumbers: Sendable {
 
   func hasOwnTag(_ number: UInt64) -> Bool { Self.tag(of: number) == tag }
 
+  /// Whether a later transaction may get the number.
+  func isUnissued(_ number: UInt64, nowMs: Int64) -> Bool {
+    var copy: TransactionNumbers = self
+    return hasOwnTag(number) && copy.next(nowMs: nowMs).map { number >= $0.number } == true
+  }
+
   mutating func restore(reserved: UInt64) { self.reserved = max(self.reserved, reserved) }
 
   /// A new reservation must be durable before the number is used. Nil if the counter is exhausted.
