@@ -79,6 +79,21 @@ extension Subscription {
     }
   }
 
+  @Test func claimedBatchSizesAreBounded() async throws {
+    try await SubscriptionHarness.with { harness in
+      let positions = try await harness.append(try (0..<20).map { try StoredEntry.make("batch \($0)", messages: 3) })
+      let ids = positions.map { Acknowledgement($0, ackSet: [0], batchSize: 1 << 20) }
+      let subscription = try await harness.open()
+      let refusal = try await harness.on { () -> String in
+        do throws(ClaimRefusal) {
+          _ = try AcknowledgementClaim(ids, isCumulative: false, cursor: subscription.cursor)
+          return ""
+        } catch { return "\(error)" }
+      }
+      #expect(refusal.contains("too many messages"))
+    }
+  }
+
   @Test func aCommitAndAnAbortInOneBatchStayApart() async throws {
     try await SubscriptionHarness.with { harness in
       let batch = try await harness.append([try StoredEntry.make("batch", messages: 3)])[0]

@@ -281,6 +281,16 @@ private struct Scene {
     }
   }
 
+  @Test func aStreamCannotNameATransactionThatNoCoordinatorDecides() async throws {
+    try await Scene.with(links: true) { scene in
+      let link = try await stream(to: scene)
+      try await send([(1 << 63 | 1, try message("stuck", 0))], over: link)
+      #expect(try await link.receive(.sendError).sendError.message.contains("invalid ID"))
+      #expect(try await scene.loaded().onLoop { !$0.transactions.hasUndecided })
+      try await link.close()
+    }
+  }
+
   @Test func aTransactionThatArrivesAfterAFailoverIsVoid() async throws {
     try await Scene.with(links: true) { scene in
       try await scene.region.policies.updateNamespace(.publicDefault) {

@@ -87,6 +87,14 @@ import Testing
     }
   }
 
+  @Test func denialsDoNotEvictCommits() {
+    var store = OutcomeStore(maximumRuns: 10)
+    func key(_ number: UInt64) -> TransactionKey { TransactionKey(TransactionID(coordinator: 0, number: number)) }
+    store.insert(key(1), .committed, atMs: 0)
+    for number in UInt64(1)...100 { store.insert(key(10 * number).denial, .void, atMs: Int64(number)) }
+    #expect(store[key(1)] == .committed)
+  }
+
   @Test func consecutiveOutcomesShareARange() {
     var store = OutcomeStore(maximumRuns: 10)
     for number: UInt64 in [1, 3, 2, 5, 4] {

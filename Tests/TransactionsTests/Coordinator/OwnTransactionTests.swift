@@ -252,6 +252,27 @@ import Testing
     #expect(commits ? alone.refusal(last) == .notFound : alone.answers[last] == .done(CoordinatorBench.foreign))
   }
 
+  @Test func aDelegatedTransactionObeysTheActiveRegionsMaximumTimeout() throws {
+    let standby = CoordinatorBench(region: "eu", active)
+    let home = CoordinatorBench(active) { $0.maximumTimeoutMs = 5000 }
+    let id = try standby.open(timeoutMs: 10_000)
+    standby.send(.add(id, topics: [a]))
+    let call = try #require(standby.answer { _ in .added }.first)
+    home.handle(.question(1, call.question))
+    let error = TransactionError(.notAllowed, "a transaction's timeout must be at most 5000 ms in us")
+    #expect(home.take { $0 } == [.respond(1, .refused(error))])
+  }
+
+  @Test func aRegionCannotSpoilAnIDByAskingAboutIt() throws {
+    let bench = CoordinatorBench(NamespaceStanding(activeRegion: "us"))
+    let next = TransactionID(coordinator: 0, number: try bench.open().number + 1)
+    bench.handle(
+      .question(7, RegionQuestion(coordinator: 0, namespace: a.namespace, epoch: 0, body: .status([next], .origin))))
+    #expect(bench.take { $0 } == [.respond(7, .statuses([.ended(.void, isFinished: true, isVerdict: false)]))])
+    #expect(try bench.open() == next)
+    #expect(bench.state.outcome(of: next) == nil)
+  }
+
   @Test func aRegionCannotEndATransactionThroughAnotherNamespace() throws {
     let bench = CoordinatorBench(active)
     let id = try bench.open([other])
