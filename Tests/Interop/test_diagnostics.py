@@ -116,6 +116,9 @@ def test_the_summary_without_a_working_mesh(tmp_path, hanging):
 
 def test_the_summary_of_two_sites(sites, tmp_path):
     eventually(lambda: summary(tmp_path, **sites.environment).startswith("MESH  OK  2 regions, 2 links"))
+    # With this token only us answers, and the report that it relays of eu may be older than eu's link.
+    only_us = {"MERIDIAN_TOKEN": sites.us.token("admin"), **sites.environment}
+    eventually(lambda: "2 links" in summary(tmp_path, **only_us))
     for token, problem in [
         (sites.us.token("admin"), "credentials rejected"),
         (sites.us.token("app"), "permission denied"),

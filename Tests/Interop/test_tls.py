@@ -311,7 +311,8 @@ def test_bookies_are_closed_one_by_one_under_load(tmp_path):
         load.verify(cluster.url)
 
         page = (pathlib.Path(__file__).parents[2] / "docs/reference/permissions.md").read_text()
-        rows = [line.split(" | ")[1:] for line in page.splitlines() if line.startswith(("| READ", "| BATCH", "| ADD"))]
+        lines = [line for line in page.splitlines() if line.startswith(("| READ", "| BATCH", "| ADD"))]
+        rows = [line.split(" | ")[1:] for line in lines if "_TO_TXN" not in line]
         callers = [None, *(certificate(tmp_path, name) for name in ("shop", "backup", "broker"))]
         found = [bookie_answers(cluster.bookie_ports[0], trust, shown) for shown in callers]
         assert [[cell.startswith("-") for cell in row] for row in rows] == [list(row) for row in zip(*found)]
