@@ -176,12 +176,13 @@ private struct OpenTransaction: Sendable {
       try await activate(mesh)
       let open = try await OpenTransaction("a", to: topic, in: mesh["us"])
       try await open.producer.send(1)
-      try await mesh.cut("us", "eu")
-      // It may give up before the link is back, and is repeated below.
+      let scope = ReplicationPause.Scope(to: "eu")
+      _ = try await mesh["us"].policies.pauseReplication(ReplicationPause(scope, sinceMs: 1, reason: ""), force: true)
+      // It may give up before the pause ends, and is repeated below.
       async let first: Void? = try? open.end(commits: true)
       await expect(["r", "a-0*", "r"], in: mesh["us"])
       try await mesh["us"].broker.topics.existingTopic(topic).skipReplication(before: nil, to: "eu")
-      try await mesh.heal("us", "eu")
+      _ = try await mesh["us"].policies.resumeReplication(scope)
       await expect(["r", "a-0*", "r", "r"], in: mesh["us"])
       await expect(["r", "a-0*", "r"], in: mesh["eu"])
       _ = await first
