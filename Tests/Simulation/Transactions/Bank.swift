@@ -196,8 +196,10 @@ final class Bank: @unchecked Sendable {
     }
     let hasLostRegion: Bool = mesh.history.lives.contains(where: \.isLost)
     func stillLoaded() -> String? {
-      // A broker holds topics for the report on a lost region, with or without transactions.
-      loaded.removeAll { hasLostRegion && $0.broker.core?.broker.holder.heldNames.contains($0.topic) == true }
+      // A broker holds topics for the report on a lost region, with or without transactions. Their streams stay open, and
+      // keep the copies in other regions loaded.
+      let held: [TopicName] = admin.regions.flatMap(\.brokers).flatMap { $0.core?.broker.holder.heldNames ?? [] }
+      loaded.removeAll { hasLostRegion && held.contains($0.topic) }
       loaded.removeAll { !$0.broker.topics.map(\.name).contains($0.topic) }
       return loaded.first.map { "\($0.broker.name) does not unload \($0.topic)" }
     }
