@@ -18,7 +18,7 @@ extension NamespaceStanding {
       peers = (policies?.replicationClusters ?? []).filter { $0 != local }.sorted()
     }
     guard let vote, vote.mandate.needsLease else { return }
-    // A lost vote has promised every term for good. No takeover counts its region as a survivor.
+    // A lost vote has promised every future term. No takeover counts its region as a survivor.
     if vote.promised > vote.mandate.version.term && !vote.isLost || vote.mandate.home.epoch > home.epoch {
       (isFrozen, isTarget) = (true, false)
     } else if TakeoverPlan(vote.mandate)?.isDone(in: home) == false {

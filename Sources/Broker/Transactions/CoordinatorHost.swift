@@ -63,7 +63,7 @@ final class CoordinatorHost: @unchecked Sendable {
 
   func tick() { post { self.isTickDue = true } }
 
-  /// Lets the writes that are under way finish, and fails the requests that wait.
+  /// Lets the writes that are in progress finish, and fails the requests that wait.
   func stop(_ reason: BrokerError) {
     post {
       self.flush()

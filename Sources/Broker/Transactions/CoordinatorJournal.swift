@@ -130,7 +130,7 @@ final class CoordinatorJournal: @unchecked Sendable {
     (bytesSinceCheckpoint, checkpointBytes) = (0, state.reduce(0) { $0 + $1.count })
   }
 
-  /// Waits for the writes that are under way.
+  /// Waits for the writes that are in progress.
   func close() async {
     // The next owner recovers a log that is left open.
     try? await log.close()

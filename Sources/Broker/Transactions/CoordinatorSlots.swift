@@ -108,7 +108,7 @@ final class CoordinatorSlots: Sendable {
       var reason: String = "\(error)"
       if case TopicLogError.readFailed = error {
         reason +=
-          ". Bring back the ledger's bookies. Only if they are lost for good, remove it with `meridian ledgers delete`: "
+          ". Bring back the ledger's bookies. Only if they cannot return, remove it with `meridian ledgers delete`: "
           + "the coordinator then continues without its earlier outcomes"
       }
       context.logger.warning(

@@ -5,7 +5,7 @@ import Transactions
 
 /// Takes the reports of this broker's topics to the coordinators, in order and in batches. Thread-safe.
 ///
-/// Each coordinator has one batch under way. Meanwhile a newer report of a part replaces the one that waits, so a
+/// Each coordinator has one batch in flight. Meanwhile a newer report of a part replaces the one that waits, so a
 /// coordinator that is down costs no more memory than the parts themselves.
 final class ReportCourier: TransactionReporter {
   typealias Delivery = @Sendable ([TransactionPart], _ coordinator: Int) async -> Void

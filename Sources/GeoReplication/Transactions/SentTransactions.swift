@@ -54,7 +54,7 @@ struct SentTransactions: Sendable, Equatable {
     }
   }
 
-  /// The region starts anew, or has begun to support transactions.
+  /// The region starts empty, or has begun to support transactions.
   mutating func beginHistory(through end: Position) { (historyThrough, last) = (max(historyThrough, end), nil) }
 
   /// The region has the whole log, and no transaction is undecided.

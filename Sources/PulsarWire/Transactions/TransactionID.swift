@@ -1,4 +1,4 @@
-/// Names a transaction in every region, for good.
+/// Names a transaction in every region. An ID is never reused.
 public struct TransactionID: Codable, Hashable, Comparable, Sendable, BitwiseCopyable, CustomStringConvertible {
   /// The high half: the number of the coordinator. Clients route their requests by it.
   public var coordinator: UInt64

@@ -125,7 +125,7 @@ package final class SubscriptionTransactions {
     subscription.resumeAfterRemoteAcknowledgements()
   }
 
-  /// Delivers again what the transaction has acknowledged individually, unless it is acknowledged for good.
+  /// Delivers again what the transaction has acknowledged individually, unless it is acknowledged outside it.
   package func end(_ id: TransactionID) {
     let wasCumulative: Bool = pending.cumulativeOwner == id
     let held: [PendingAcknowledgements.Released] = pending.end(id)

@@ -9,7 +9,7 @@ final class AbortSealer: @unchecked Sendable {
   /// So many ranges are sealed at once.
   var threshold: Int = 2048
   private(set) var isRunning: Bool = false
-  /// The ledgers up to this one are gone for good.
+  /// The ledgers up to this one are deleted.
   private var trimmedLedger: Int64 = -1
   private var mayHaveExpired: Bool = false
   private var failedAtMs: Int64?

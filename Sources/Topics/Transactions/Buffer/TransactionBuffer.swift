@@ -161,7 +161,7 @@ struct TransactionBuffer: Equatable, Sendable {
   /// The acknowledgements of a committed transaction are in saved cursors.
   mutating func intentsSaved(_ id: TransactionID) { partBytes -= unsaved.removeValue(forKey: id)?.bytes ?? 0 }
 
-  /// The ledgers up to this one are gone for good.
+  /// The ledgers up to this one are deleted.
   mutating func trim(throughLedger ledger: Int64) { aborted.trim(throughLedger: ledger) }
 
   mutating func restore(_ sealed: SealedAborts) { aborted.restore(sealed) }
