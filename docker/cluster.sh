@@ -122,8 +122,38 @@ roll_cluster() { # region
   done
 }
 
+all_services() { COMPOSE_PROFILES=tools,observability,object-store compose "$@"; }
+
+remove_volumes() { # region
+  local names name
+  names=$(all_services "$1" config --volumes) || fail "$1: failed to list the volumes"
+  for name in $names; do
+    name=$(project "$1")_$name
+    docker volume inspect "$name" >/dev/null 2>&1 || continue
+    quietly docker volume rm "$name" || fail "$1: failed to remove the volume $name"
+  done
+}
+
+remove_networks() { # region
+  local name
+  for name in $(docker network ls --format '{{.Name}}' -f "label=com.docker.compose.project=$(project "$1")"); do
+    docker network rm "$name" >/dev/null 2>&1 ||
+      echo "$1: kept the network $name, which Docker reports as in use; it holds no data, and can be removed after Docker restarts" >&2
+  done
+}
+
 stop_cluster() { # region, flags of `down`...
-  COMPOSE_PROFILES=tools,observability,object-store quietly compose "$1" down "${@:2}" || fail "$1: failed to remove the containers"
+  local output
+  # The first attempt can race with Docker's cleanup of containers that have just exited.
+  if ! all_services "$1" down "${@:2}" >/dev/null 2>&1 && ! output=$(all_services "$1" down "${@:2}" 2>&1); then
+    if has_containers "$1" || [[ $output != *"has active endpoints"* ]]; then
+      echo "$output" >&2
+      fail "$1: failed to remove the containers"
+    fi
+    # Docker can miscount a network's endpoints until it restarts (moby/moby#42119). Compose then stops before the volumes.
+    remove_networks "$1"
+    case " ${*:2} " in *" -v "* | *" --volumes "*) remove_volumes "$1" ;; esac
+  fi
   echo "$1: stopped"
 }
 

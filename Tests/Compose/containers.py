@@ -27,3 +27,16 @@ def docker_objects(pattern):
         ["network", "ls", "--format={{.Name}}"],
     )
     return [name for listing in listings for name in call("docker", *listing, "-f", f"name={pattern}").split()]
+
+
+def is_stuck(name):
+    """Whether Docker refuses to remove a network without containers, which it can do until it restarts (moby/moby#42119)."""
+    attached = call("docker", "network", "inspect", "-f", "{{len .Containers}}", name, codes=(0, 1))
+    return attached == "0" and "has active endpoints" in call(
+        "docker", "network", "rm", name, codes=(0, 1), merged=True
+    )
+
+
+def leftovers(pattern):
+    """What a teardown should have removed, and has not."""
+    return [name for name in docker_objects(pattern) if not is_stuck(name)]

@@ -7,7 +7,7 @@ import pulsar
 import pytest
 import requests
 
-from containers import IMAGE, call, docker_objects
+from containers import IMAGE, call, docker_objects, leftovers
 from guarded import bearer
 from load import Load
 from meridian import eventually
@@ -38,7 +38,7 @@ def mesh(tmp_path):
     yield run
     print(run("eu", "logs", "--tail=30", "broker-1", "broker-2", "proxy", codes=(0, 1)))
     run("down", "-v")
-    assert docker_objects(OBJECTS) == []
+    assert leftovers(OBJECTS) == []
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ import pulsar
 import pytest
 import requests
 
-from containers import call, docker_objects
+from containers import call, docker_objects, leftovers
 from guarded import bearer
 from load import Load
 from meridian import BINARY, eventually
@@ -143,9 +143,9 @@ def sites(tmp_path_factory):
     finally:
         last = "set +e; s=docker/site.sh; $s compose logs --tail=40 broker-1 broker-2; $s compose kill; $s down -v"
         witness = (WITNESS, last.replace("broker-1 broker-2", "witness"))
-        sites.on_both([*((site, last) for site in SITES), witness], codes=(0, 1))
+        sites.on_both([*((site, last) for site in SITES), witness], codes=(0, 1), merged=True)
         call("docker", "network", "rm", *networks.values())
-    assert docker_objects("^meridian-(wan-)?site-") == []
+    assert leftovers("^meridian-(wan-)?site-") == []
 
 
 def test_the_page_needs_at_most_five_commands_per_site_and_two_more():
