@@ -84,7 +84,7 @@ final class TopicFence: @unchecked Sendable {
     topic.eventLoop.assertInEventLoop()
     let (entered, pushed, local) = (home, topic.writer.pushedCounters.nextIndex, topic.localCluster)
     // The entries in flight belong to the epoch before.
-    while topic.writer.isSavingSnapshot
+    while topic.snapshots.isSaving
       || topic.lifecycle.pendingAppends > 0 && topic.writer.counters.nextIndex < pushed
     {
       try topic.requireOpen()
@@ -96,15 +96,15 @@ final class TopicFence: @unchecked Sendable {
     topic.writer.forgetEarlierMirrors()
     if EpochEntry.forgetsProducers(
       entering: home, trail, local: local, topic.progressCursor.properties,
-      isSnapshotComplete: topic.writer.entriesSinceSnapshot == 0)
+      isSnapshotComplete: topic.snapshots.unsavedEntries == 0)
     {
       // Its producers went on in the active region from lower sequence IDs, and would lose messages after a failback.
       topic.writer.forgetSequenceIDs()
     }
     let cuts = home.region == local ? topic.watermarks.filter { lost.contains($0.key.region) } : [:]
     EpochEntry.write(home, cuts: cuts, into: &topic.progressCursor.properties)
-    let snapshot: [UInt8] = topic.writer.beginSnapshot()
-    defer { topic.writer.endSnapshot() }
+    let snapshot: [UInt8] = topic.snapshots.begin()
+    defer { topic.snapshots.end() }
     if topic.writer.position > .earliest {
       try await topic.progressCursor.setMarkDelete(topic.writer.position, attachment: snapshot)
     } else {

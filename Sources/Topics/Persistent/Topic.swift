@@ -69,6 +69,7 @@ public final class Topic: @unchecked Sendable {
   // inline, so a part costs no memory. Holding a part keeps the topic alive, so timers capture `[weak topic]` instead.
   // The publish path uses single fields of a `State`, because a copy would retain all of them.
   var writer: TopicWriter { TopicWriter(self) }
+  var snapshots: TopicSnapshots { TopicSnapshots(self) }
   var entryCheck: EntryCheck { EntryCheck(self) }
   var producers: ProducerRegistry { ProducerRegistry(self) }
   var inbound: InboundStreams { InboundStreams(self) }
@@ -82,6 +83,7 @@ public final class Topic: @unchecked Sendable {
   package var transactions: TopicTransactions { TopicTransactions(self) }
 
   var writerState: TopicWriter.State
+  var snapshotState: TopicSnapshots.State
   var entryCheckState: EntryCheck.State = EntryCheck.State()
   var producerState: ProducerRegistry.State = ProducerRegistry.State()
   var inboundState: InboundStreams.State = InboundStreams.State()
@@ -97,7 +99,7 @@ public final class Topic: @unchecked Sendable {
   var transactionDesk: TransactionDesk?
 
   init(
-    name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker,
+    name: TopicName, log: TopicLog, progressCursor: TopicCursor, progress: ProgressTracker, isSaved: Bool,
     policies: Boxed<EffectivePolicies>, topicEpoch: Int64?, services: TopicServices, createdAtMs: Int64
   ) {
     self.name = name
@@ -109,6 +111,7 @@ public final class Topic: @unchecked Sendable {
     self.createdAtMs = createdAtMs
     lease = services.leases.lease(of: name.namespace)
     writerState = TopicWriter.State(progress)
+    snapshotState = TopicSnapshots.State(isSaved: isSaved)
     usageState = TopicUsage.State(loadedAtMs: createdAtMs)
     admission = TopicAdmission(policies.value, topicEpoch: topicEpoch)
   }
@@ -260,7 +263,7 @@ public final class Topic: @unchecked Sendable {
     await replicators.stopAll(of: self)
     await perform { $0.replicators.markCursors(of: $0, parked: parked) }
     await drain()
-    await perform { $0.writer.stageSnapshot() }
+    await perform { $0.snapshots.stage() }
     leave(await perform { $0.log.stored })
     await logger.attempt("close the topic log", level: .info) { try await log.close() }
   }

@@ -152,7 +152,7 @@ package struct TopicLoader: Sendable {
       progress.logEpoch = max(progress.logEpoch, savedEpoch)
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
-        progress: ProgressTracker(progress, at: position, isSaved: position <= cursor.markDelete),
+        progress: ProgressTracker(progress, at: position), isSaved: position <= cursor.markDelete,
         policies: lastPolicies.box(policies), topicEpoch: epoch, services: services, createdAtMs: WallClock.nowMs())
       if let buffer: TransactionBuffer = progress.transactions {
         topic.transactionDesk = TransactionDesk(buffer, effects: progress.missedIntents)

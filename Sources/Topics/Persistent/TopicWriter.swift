@@ -9,7 +9,7 @@ import TopicLog
 import Transactions
 
 /// The part of a topic that appends to its log. It alone changes the counters, sequence IDs and watermarks that follow
-/// from the log, and saves their snapshots. Synchronous members are used on the topic's loop.
+/// from the log. Used on the topic's loop.
 struct TopicWriter: Sendable {
   struct State {
     fileprivate var progress: ProgressTracker
@@ -83,12 +83,18 @@ struct TopicWriter: Sendable {
         continue
       }
       var pending = PendingPublish(send)
-      if send.isTransactional, !admit(at: index, of: run, from: producer, nowMs: nowMs, into: &transactional) {
+      if send.isTransactional,
+        let refusal = TransactionalAdmission(topic).admit(
+          at: index, of: run, from: producer, nowMs: nowMs, into: &transactional)
+      {
+        refuse(producer, send, of: run, refusal)
         continue
       }
       var verdict: PublishJudge.Verdict = topic.writerState.progress.judge.decide(
         send, of: run, from: kind, named: name, deduplicates: deduplicates, &pending, &mark)
-      if deduplicates, isOfClient, case .answer = verdict { reconsider(&verdict, on: send, of: run, name, &mark) }
+      if deduplicates, isOfClient, case .answer = verdict {
+        TransactionalAdmission(topic).reconsider(&verdict, on: send, of: run, name, &mark)
+      }
       switch verdict {
       case .store:
         if deduplicates || !isOfClient {
@@ -156,7 +162,12 @@ struct TopicWriter: Sendable {
       }
       var hasSequence: Bool = deduplicates
       if send.isTransactional {
-        guard admit(at: index - 1, of: run, from: producer, nowMs: nowMs, into: &transactional) else { continue }
+        if let refusal = TransactionalAdmission(topic).admit(
+          at: index - 1, of: run, from: producer, nowMs: nowMs, into: &transactional)
+        {
+          refuse(producer, send, of: run, refusal)
+          continue
+        }
         if let entry = transactional[pending.indexInRun], entry.isRecord || entry.isVoid { hasSequence = false }
       }
       switch topic.writerState.progress.judge.decide(
@@ -222,48 +233,12 @@ struct TopicWriter: Sendable {
 
   // MARK: Transactions
 
-  /// Refuses the SEND, or describes it in `transactional`.
-  @inline(never)
-  private func admit(
-    at index: Int, of run: PublishRun, from producer: TopicProducer, nowMs: Int64,
-    into transactional: inout TransactionalSends.Entries
-  ) -> Bool {
-    let (send, sends): (PublishRun.Send, TransactionalSends) = (run.sends[index], TransactionalSends(topic))
-    let result: Result<TransactionEntry, BrokerError>
-    if case .stream(let origin, _) = producer.kind {
-      var epoch: UInt32 = run.origin(of: send)?.publishEpoch ?? 0
-      if logEpoch > 0, epoch == 0 { epoch = assumedEpoch(of: origin, from: producer) }
-      result = sends.admit(replicated: send, of: run, epoch: Int(epoch), nowMs: nowMs)
-    } else {
-      result = sends.admit(send, of: run, from: producer, nowMs: nowMs)
-    }
-    switch result {
-    case .success(let entry):
-      transactional[Int32(truncatingIfNeeded: index)] = entry
-      return true
-    case .failure(let error):
-      refuse(producer, send, of: run, error)
-      return false
-    }
-  }
-
-  /// A client's duplicate may repeat a message that was aborted, or that may still be.
-  @inline(never)
-  private func reconsider(
-    _ verdict: inout PublishJudge.Verdict, on send: PublishRun.Send, of run: PublishRun, _ name: String,
+  /// Judges a message whose sequence IDs fall in a hole that an aborted one has left.
+  func refill(
+    _ name: String, _ sequence: ProducerDeduplication.Sequence, _ refills: inout HoleRefills,
     _ mark: inout PublishJudge.Mark
-  ) {
-    guard let desk: TransactionDesk = topic.transactionDesk else { return }
-    switch desk.buffer.holes.verdict(
-      on: send.sequence, of: name, in: run.transaction(of: send), mark: lastSequenceID(of: name))
-    {
-    case .duplicate: break
-    case .refused(let reason):
-      verdict = .refuse(
-        BrokerError(.notAllowed, "Message \(send.sequence.first) of producer \(name) is refused: \(reason)"))
-    case .fillsHole:
-      verdict = topic.writerState.progress.judge.refill(name, send.sequence, &desk.refills, &mark)
-    }
+  ) -> PublishJudge.Verdict {
+    topic.writerState.progress.judge.refill(name, sequence, &refills, &mark)
   }
 
   /// Counts a record in as one local message that is handed to the log, and completes its header.
@@ -288,7 +263,8 @@ struct TopicWriter: Sendable {
         return nil
       }
       let last: Position = Position(ledgerID: first.ledgerID, entryID: first.entryID + Int64(count - 1))
-      topic.writerState.progress.confirm(entries: count, through: last, counters: counters)
+      topic.writerState.progress.confirm(through: last, counters: counters)
+      topic.snapshots.confirmed(entries: count)
       topic.maintenance.wake()
       finishRecovery()
       return first
@@ -310,7 +286,7 @@ struct TopicWriter: Sendable {
   }
 
   /// An entry of an unknown epoch counts as new, unless a forced failover has left its region behind.
-  private func assumedEpoch(of origin: OriginKey, from producer: TopicProducer) -> UInt32 {
+  func assumedEpoch(of origin: OriginKey, from producer: TopicProducer) -> UInt32 {
     // Entries that were stored during a rollback have no epoch, and must not lose to older ones of their origin.
     guard !producer.spec.namesEpochs else { return topic.order.admittedEpoch(of: origin) }
     let reached: UInt32 = topic.writerState.progress.logEpoch
@@ -411,8 +387,8 @@ struct TopicWriter: Sendable {
       return
     }
     topic.lifecycle.appendEnded(count: part.count)
-    topic.writerState.progress.confirm(
-      entries: part.count, through: position(part.endIndex - 1), counters: last.counters)
+    topic.writerState.progress.confirm(through: position(part.endIndex - 1), counters: last.counters)
+    topic.snapshots.confirmed(entries: part.count)
     count(sum, of: producer)
     defer { finishRecovery() }
     if Int(sum.bytes) <= Self.smallRunBytes, producer.kind != .client || !topic.policies.plan.remoteClusters.isEmpty {
@@ -550,22 +526,8 @@ struct TopicWriter: Sendable {
 
   // MARK: Snapshots
 
-  var isSavingSnapshot: Bool { topic.writerState.progress.isSavingSnapshot }
-  var entriesSinceSnapshot: Int { topic.writerState.progress.entriesSinceSnapshot }
-  var lastSnapshotMs: Int64 { topic.writerState.progress.lastSnapshotMs }
-
-  func startSnapshotInterval(nowMs: Int64) { topic.writerState.progress.startSnapshotInterval(nowMs: nowMs) }
-
-  /// No snapshot is due until more entries are confirmed.
-  func markSaved() { topic.writerState.progress.markSaved() }
-
-  /// Returns the snapshot at ``position`` for the caller to save. No other is due until ``endSnapshot()``.
-  func beginSnapshot() -> [UInt8] {
-    topic.writerState.progress.beginSnapshot()
-    return encodeSnapshot()
-  }
-
-  private func encodeSnapshot() -> [UInt8] {
+  /// The snapshot at ``position``. It first drops what the transactions no longer need.
+  func encodeSnapshot() -> [UInt8] {
     guard topic.transactions.isUsed, let desk: TransactionDesk = topic.transactionDesk else {
       return topic.writerState.progress.encode()
     }
@@ -576,60 +538,8 @@ struct TopicWriter: Sendable {
     return topic.writerState.progress.encode(transactions: desk.buffer)
   }
 
-  /// Something that no entry records has changed.
-  func requireSnapshot() {
-    topic.writerState.progress.markChanged()
-    topic.maintenance.wake()
-  }
-
-  func endSnapshot() { topic.writerState.progress.endSnapshot() }
-
-  func takeSnapshotIfDue(nowMs: Int64) {
-    let isDue: Bool = topic.writerState.progress.isSnapshotDue(
-      entries: topic.configuration.brokerDeduplicationEntriesInterval,
-      intervalMs: topic.policies.deduplicationSnapshotMs, nowMs: nowMs)
-    if isDue { takeSnapshot(nowMs: nowMs) }
-  }
-
-  /// Saves what the log taught, together with how far in the log that is.
-  private func takeSnapshot(nowMs: Int64) {
-    let bytes: [UInt8] = beginSnapshot()
-    markSaved()
-    startSnapshotInterval(nowMs: nowMs)
-    let position = topic.writerState.progress.position
-    let crowdedOut = topic.writerState.progress.takeCrowdedOut()
-    if crowdedOut > 0 {
-      topic.logger.warning(
-        """
-        too many producers to fit in the deduplication snapshot; duplicates from inactive producers may not \
-        be detected when they reconnect
-        """,
-        metadata: ["producers": "\(crowdedOut)"])
-    }
-    Task(on: topic.eventLoop) {
-      do {
-        try await topic.progressCursor.setMarkDelete(position, attachment: bytes)
-      } catch {
-        topic.logger.warning("failed to save the deduplication snapshot", metadata: ["reason": "\(error)"])
-      }
-      await topic.perform { $0.writer.endSnapshot() }
-    }
-  }
-
-  /// Leaves it to the log's close to save it.
-  func stageSnapshot() {
-    guard entriesSinceSnapshot > 0, position > .earliest else { return }
-    topic.progressCursor.stageMarkDelete(position, attachment: encodeSnapshot())
-  }
-
-  /// Saves it; returns when it is durable.
-  func saveSnapshot() async throws {
-    let (position, bytes, isNew) = try await topic.onLoop { topic in
-      (self.position, encodeSnapshot(), entriesSinceSnapshot > 0)
-    }
-    guard isNew, position > .earliest else { return }
-    try await topic.progressCursor.setMarkDelete(position, attachment: bytes)
-  }
+  /// How many producers have not fitted in the snapshot.
+  var crowdedOutProducers: Int { topic.writerState.progress.judge.deduplication.crowdedOut }
 
   // MARK: Statistics
 

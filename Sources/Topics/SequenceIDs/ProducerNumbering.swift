@@ -47,12 +47,12 @@ struct ProducerNumbering: Sendable {
     let needed: UInt32 = topic.writer.lowerings.made
     while topic.writer.lowerings.saved < needed {
       try topic.requireOpen()
-      if topic.writer.isSavingSnapshot {
+      if topic.snapshots.isSaving {
         try await pause(for: Self.pollInterval)
         continue
       }
-      let (made, snapshot): (UInt32, [UInt8]) = (topic.writer.lowerings.made, topic.writer.beginSnapshot())
-      defer { topic.writer.endSnapshot() }
+      let (made, snapshot): (UInt32, [UInt8]) = (topic.writer.lowerings.made, topic.snapshots.begin())
+      defer { topic.snapshots.end() }
       do { try await topic.progressCursor.setMarkDelete(topic.writer.position, attachment: snapshot) } catch {
         throw BrokerError.notReady("Topic \(topic.name) failed to save its sequence IDs: \(error)")
       }

@@ -102,7 +102,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     buffer.resolve(id, outcome, effects: &effects)
     guard !effects.isEmpty else { return }
     // No entry says so, and the coordinator does not keep the outcome for ever.
-    topic.writer.requireSnapshot()
+    topic.snapshots.markChanged()
     settle(topic)
   }
 
@@ -135,7 +135,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     guard !intents.isEmpty else { return }
     topic.transactionAcknowledgements.ended(id, outcome, intents: intents) { [weak self, weak topic] in
       self?.buffer.intentsSaved(id)
-      topic?.writer.requireSnapshot()
+      topic?.snapshots.markChanged()
     }
   }
 

@@ -66,7 +66,7 @@ package struct TopicMaintenance: Sendable {
     ran(.trim, atMs: nowMs)
     ran(.expiry, atMs: nowMs)
     ran(.backlogAge, atMs: nowMs)
-    topic.writer.startSnapshotInterval(nowMs: nowMs)
+    topic.snapshots.startInterval(nowMs: nowMs)
     // Loading closes the last ledger, and an earlier owner may have left an upload.
     topic.log.offloadSoon()
     // Spread over the second: a broker has thousands of topics.
@@ -107,9 +107,9 @@ package struct TopicMaintenance: Sendable {
     func due(_ lastMs: Int64, everyMs interval: Int64) {
       pause = min(pause ?? .max, max(MaintenanceSchedule.tickMs, interval - max(0, nowMs - lastMs)))
     }
-    if topic.writer.entriesSinceSnapshot > 0 {
-      let isMuch = topic.writer.entriesSinceSnapshot >= topic.configuration.brokerDeduplicationEntriesInterval
-      due(topic.writer.lastSnapshotMs, everyMs: isMuch ? 0 : topic.policies.deduplicationSnapshotMs)
+    if topic.snapshots.unsavedEntries > 0 {
+      let isMuch = topic.snapshots.unsavedEntries >= topic.configuration.brokerDeduplicationEntriesInterval
+      due(topic.snapshots.intervalStartMs, everyMs: isMuch ? 0 : topic.policies.deduplicationSnapshotMs)
     }
     if topic.log.holdsLedgers {
       due(schedule.lastMs(.trim), everyMs: topic.configuration.retentionCheckInterval.milliseconds)
@@ -142,7 +142,7 @@ package struct TopicMaintenance: Sendable {
   private func maintain(nowMs: Int64) {
     guard topic.state == .open else { return }
     sampleRates(nowMs: nowMs)
-    topic.writer.takeSnapshotIfDue(nowMs: nowMs)
+    topic.snapshots.takeIfDue(nowMs: nowMs)
     if takeTurn(.trim, everyMs: topic.configuration.retentionCheckInterval.milliseconds, nowMs: nowMs) {
       trim()
       topic.log.offloadSoon()
@@ -181,7 +181,7 @@ package struct TopicMaintenance: Sendable {
   /// Deletes the closed ledgers that no subscription, replicator or compaction needs, whatever the retention is.
   package func truncate() async throws {
     // The log is kept from the last snapshot on.
-    try await topic.writer.saveSnapshot()
+    try await topic.snapshots.save()
     try await topic.log.truncate()
   }
 
@@ -344,7 +344,7 @@ package struct TopicMaintenance: Sendable {
     if slow.contains(.compaction) { await topic.compactor.compactIfDue() }
     await step("trim the topic's old ledgers") {
       // What all have acknowledged is deleted once that is saved.
-      try await topic.writer.saveSnapshot()
+      try await topic.snapshots.save()
       for subscription in subscriptions { try await subscription.cursor.flush() }
       try await topic.log.trim()
     }

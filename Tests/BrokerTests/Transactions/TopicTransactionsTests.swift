@@ -120,7 +120,7 @@ private struct Scene {
       func hasWork() async throws -> Bool {
         let topic = try await scene.loaded()
         let stored = try await topic.onLoop {
-          $0.writer.stageSnapshot()
+          $0.snapshots.stage()
           return $0.log.stored
         }
         return IdleTopic(try #require(stored), idleSinceMs: 0).log.needsOpening

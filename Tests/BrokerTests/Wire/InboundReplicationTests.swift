@@ -94,7 +94,7 @@ import TopicLog
       let loaded = try #require(region.broker.topics.loadedTopic(name))
       // As after a crash: the snapshot knows nothing.
       try await loaded.progressCursor.setMarkDelete(Position(ledgerID: -1, entryID: -1), attachment: nil)
-      _ = try await loaded.onLoop { $0.writer.markSaved() }
+      _ = try await loaded.onLoop { $0.snapshots.markSaved() }
       try await client.close()
       try await region.stop()
       region = try await TestRegion.start(in: directory, links: true)

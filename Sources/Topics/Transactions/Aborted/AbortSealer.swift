@@ -55,7 +55,7 @@ final class AbortSealer: @unchecked Sendable {
     }
     guard topic.state != .closed else { return false }
     desk.apply(change)
-    topic.writer.requireSnapshot()
+    topic.snapshots.markChanged()
     garbage += change.removed
     return true
   }
