@@ -34,6 +34,8 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   package var isLocal: Bool
   /// Nil if the topic has missed it.
   package var begin: TransactionRecord.Begin?
+  /// When the topic stored the first entry, by this region's clock. Nil if the part is local.
+  package var arrivedAtMs: Int64?
   package var marker: Marker?
   package var messages: Int = 0
   package var hasIntents: Bool = false
@@ -49,4 +51,19 @@ package struct TransactionPart: Codable, Hashable, Sendable {
   package init(id: TransactionID, topic: TopicName, region: String, epoch: Int, isLocal: Bool) {
     (self.id, self.topic, self.region, self.epoch, self.isLocal) = (id, topic, region, epoch, isLocal)
   }
+
+  /// The begin's terms on this region's clock. Another region's clock may differ by more than the timeout, so its
+  /// transactions count from their arrival, which is never before they were opened.
+  func terms(nowMs: Int64) -> TransactionTerms? {
+    guard let begin else { return nil }
+    var terms: TransactionTerms = TransactionTerms(
+      role: begin.role, openedAtMs: begin.openedAtMs, deadlineMs: begin.deadlineMs)
+    guard let arrivedAtMs else { return terms }
+    // The shift must not overflow.
+    terms.deadlineMs = min(max(terms.deadlineMs, 0), 1 << 53)
+    return terms.shifted(by: min(arrivedAtMs, nowMs) &- begin.openedAtMs)
+  }
+
+  /// A part without a begin has no time left.
+  func isExpired(nowMs: Int64) -> Bool { terms(nowMs: nowMs)?.deadlineMs ?? .min <= nowMs }
 }

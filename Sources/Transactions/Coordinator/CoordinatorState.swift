@@ -207,7 +207,7 @@ package struct CoordinatorState: Sendable {
       let standing: NamespaceStanding = moment.standing(namespace)
       let isRunning: Bool = (replicas.parts(of: id, in: namespace) ?? []).contains {
         $0.marker == nil && standing.leavesAlone(epoch: $0.epoch, of: $0.region)
-          && $0.begin?.deadlineMs ?? .min > moment.nowMs
+          && !$0.isExpired(nowMs: moment.nowMs)
       }
       let hasMarker: Bool = replicas.parts(of: id, in: namespace)?.contains { $0.marker != nil } ?? false
       guard hasMarker || !isRunning else { continue }

@@ -349,6 +349,7 @@ private struct Scene {
       #expect(whole.contents == .whole && whole.begin == begin && whole.region == "us" && !whole.isLocal)
       #expect(whole.marker == .init(outcome: .committed, epoch: 0, region: "us", participants: 2))
       #expect(torn.contents == .awaited && torn.begin == nil)
+      #expect(try #require(whole.arrivedAtMs) > begin.deadlineMs)
       let (live, published) = try await scene.loaded().onLoop { ($0.transactionDesk?.buffer, $0.writer.published) }
       #expect(try await scene.replayed().transactions == live)
       #expect(published.messages == 3)

@@ -138,6 +138,25 @@ import Testing
     #expect(bench.answers[end] == .done(id))
   }
 
+  @Test(arguments: [Int64(-7_200_000), 0, 7_200_000]) func aTimeoutCountsFromTheArrivalHere(skewMs: Int64) {
+    let bench = CoordinatorBench(region: "eu", judge(.drained))
+    let nowMs = bench.nowMs
+    let parts = [(a, Int64(1000)), (b, 4000)].map { topic, ageMs in
+      part(topic, nil) {
+        $0.begin?.openedAtMs = nowMs + skewMs - 4000
+        $0.begin?.deadlineMs = nowMs + skewMs + 6000
+        $0.arrivedAtMs = nowMs - ageMs
+      }
+    }
+    #expect(step(parts, judge(.drained)) { $0.nowMs += 5999 } == .adopt)
+    #expect(step(parts, judge(.drained)) { $0.nowMs += 6000 } == .verdict(.void))
+    bench.handle(.reported(parts))
+    bench.survey(parts)
+    let adopted = bench.state.view(of: id)
+    #expect(adopted?.status == .adopted)
+    #expect(adopted?.terms == TransactionTerms(role: "app", openedAtMs: nowMs - 4000, deadlineMs: nowMs + 6000))
+  }
+
   @Test func aVerdictThatACrashCutsShortIsNoAdoption() {
     let bench = CoordinatorBench(region: "eu", judge(.forced))
     bench.handle(.reported([part(a, nil)]))

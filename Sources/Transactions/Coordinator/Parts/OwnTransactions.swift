@@ -102,10 +102,8 @@ struct OwnTransactions: Sendable {
     in journal: inout CoordinatorJournal
   ) {
     guard let namespace = key.namespace else { return }
-    let begin: TransactionRecord.Begin? = parts.lazy.compactMap(\.begin).first
-    let terms: TransactionTerms = TransactionTerms(
-      role: begin?.role ?? "", openedAtMs: begin?.openedAtMs ?? nowMs, deadlineMs: begin?.deadlineMs ?? nowMs)
-    self.begin(key, terms, in: &journal)
+    let earliest: TransactionTerms? = parts.compactMap { $0.terms(nowMs: nowMs) }.min { $0.deadlineMs < $1.deadlineMs }
+    begin(key, earliest ?? TransactionTerms(role: "", openedAtMs: nowMs, deadlineMs: nowMs), in: &journal)
     update(key) { transaction in
       transaction.join(parts.map(\.topic), epoch: epoch, isAtomic: true, in: &journal)
       transaction.log(

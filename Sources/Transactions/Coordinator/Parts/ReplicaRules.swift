@@ -85,7 +85,7 @@ struct ReplicaRules {
       if outcome != .committed { return .end(outcome, cause) }
     case .forgotten: if marker?.outcome != .committed { return .end(.void, cause) }
     case .pending, .open, nil:
-      let isOverdue: Bool = marker != nil || parts.contains { $0.begin?.deadlineMs ?? .min <= nowMs }
+      let isOverdue: Bool = marker != nil || parts.contains { $0.isExpired(nowMs: nowMs) }
       let asks: Bool = capacity == .judge || ageMs >= (isOverdue ? Self.patienceMs : Self.longPatienceMs)
       return asks ? .ask(decider, capacity) : .wait
     }
@@ -152,7 +152,7 @@ struct ReplicaRules {
     case .drained: break
     }
     if marker != nil { return commit }
-    return hasIntents || parts.contains { $0.begin?.deadlineMs ?? .min <= nowMs } ? .verdict(.void) : .adopt
+    return hasIntents || parts.contains { $0.isExpired(nowMs: nowMs) } ? .verdict(.void) : .adopt
   }
 
   // MARK: Markers
