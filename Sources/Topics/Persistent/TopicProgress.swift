@@ -114,9 +114,9 @@ extension TopicProgress {
           let name: String = metadata.producerName
           let sequence: ProducerDeduplication.Sequence = .init(metadata.facts, highest: nil)
           if origin.region == judge.mirror.source {
-            let kept: ProducerDeduplication.Mark? = markToKeep(after: sequence, of: name, in: id)
+            _ = transactions?.store(sequence, of: name, in: id)
+            // Also into a hole: the active region may have forgotten the name, and a higher mark would drop new messages.
             judge.deduplication.follow(name, sequence)
-            if let kept { judge.deduplication.raise(name, to: kept) }
           }
           judge.mirror.replicated.record(
             name, .after(sequence), region: origin.region, incarnation: origin.incarnation,

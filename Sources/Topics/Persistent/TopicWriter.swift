@@ -327,9 +327,9 @@ struct TopicWriter: Sendable {
         if producer.kind == .client { topic.log.backgroundPacer?.published(Int(sum.bytes), from: start, to: now) }
         var rest = accepted[indices]
         // The entries are readable from now on, so the buffer comes before everything that could start a read.
-        var kept: [(String, ProducerDeduplication.Mark)]?
-        if topic.transactionDesk != nil {
-          kept = TransactionalSends(topic).stored(
+        let hasTransactions: Bool = topic.transactionDesk != nil
+        if hasTransactions {
+          TransactionalSends(topic).stored(
             rest, transactional, of: run, from: producer, at: position, hasMarks: !marks.isEmpty)
         }
         while !rest.isEmpty {
@@ -339,8 +339,7 @@ struct TopicWriter: Sendable {
           position = Position(ledgerID: position.ledgerID, entryID: position.entryID + Int64(part.count))
           rest = rest.dropFirst(part.count)
         }
-        guard let kept else { return }
-        for (name, mark) in kept { topic.writerState.progress.judge.deduplication.raise(name, to: mark) }
+        guard hasTransactions else { return }
         if producer.kind.isReplicator, !transactional.isEmpty {
           topic.writerState.traffic.omit(TransactionalSends.records(in: accepted[indices], transactional))
         }
@@ -510,10 +509,6 @@ struct TopicWriter: Sendable {
 
   /// The region whose sequence IDs this one follows.
   var mirroredRegion: String? { topic.writerState.progress.judge.mirror.source }
-
-  func mark(of name: String) -> ProducerDeduplication.Mark? {
-    topic.writerState.progress.judge.deduplication.mark(of: name)
-  }
 
   func forgetEarlierMirrors() { topic.writerState.progress.judge.mirror.forgetEarlierSources() }
 

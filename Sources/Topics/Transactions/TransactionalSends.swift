@@ -31,20 +31,18 @@ struct TransactionalSends: Sendable {
 
   /// Tells the buffer of entries that the log has just confirmed.
   /// - Parameter hasMarks: whether a client's entries were deduplicated.
-  /// - Returns: the marks that mirroring these entries must not lower, because they fill holes.
   @inline(never)
   func stored(
     _ part: ArraySlice<PendingPublish>, _ entries: Entries, of run: PublishRun, from producer: TopicProducer,
     at first: Position, hasMarks: Bool
-  ) -> [(String, ProducerDeduplication.Mark)] {
+  ) {
     var tracksSequences: Bool = producer.kind == .client && hasMarks
     if case .stream(let origin, _) = producer.kind, topic.sharedPolicies.value.isDeduplicationEnabled {
       tracksSequences = origin.region == topic.writer.mirroredRegion
     }
     guard let desk: TransactionDesk = topic.transactionDesk,
       !entries.isEmpty || tracksSequences && !(desk.buffer.holes.isEmpty && desk.refills.isEmpty)
-    else { return [] }
-    var kept: [(String, ProducerDeduplication.Mark)] = []
+    else { return }
     for (offset, pending) in part.enumerated() {
       let entry: TransactionEntry? = entries[pending.indexInRun]
       if let entry {
@@ -53,13 +51,8 @@ struct TransactionalSends: Sendable {
       guard tracksSequences, entry?.isRecord != true, entry?.isVoid != true else { continue }
       let send: PublishRun.Send = run.sends[Int(pending.indexInRun)]
       let name: String = producer.kind == .client ? producer.name : run.metadata(of: send).producerName
-      if desk.stored(send.sequence, of: name, in: entry?.id), producer.kind != .client,
-        let mark: ProducerDeduplication.Mark = topic.writer.mark(of: name)
-      {
-        kept.append((name, mark))
-      }
+      _ = desk.stored(send.sequence, of: name, in: entry?.id)
     }
-    return kept
   }
 
   static func records(in part: ArraySlice<PendingPublish>, _ entries: Entries) -> PublishCounters {

@@ -315,23 +315,33 @@ private struct Scene {
   }
 
   /// A standby cannot tell a message that fills a hole from one whose producer's ID the active region has lowered.
-  @Test func aProducerThatReconnectsContinuesAfterItsLastMessageInAHole() async throws {
+  @Test func everyProducerContinuesAfterTheLastMessageInAHole() async throws {
     try await Scene.with(links: true) { scene in
+      try await scene.region.policies.updateNamespace(.publicDefault) {
+        var home = NamespaceHome()
+        (home.epoch, home.region) = (1, "us")
+        $0.home = home
+      }
+      await eventually { try await scene.loaded().onLoop { $0.writer.mirroredRegion == "us" } }
       let link = try await stream(to: scene)
       try await send(
         [
           (1, try message("aborted", 0)), (0, try message("later", 5)), (0, try message("again", 0)),
           (1, try commit(entries: 1)),
-        ], over: link)
+        ], over: link, epoch: 1)
       await eventually { scene.reports[1]?.marker != nil }
-      let judge = try await scene.replayed(mirroring: "us").judge
       let name = try MessageMetadataView(EntryHeader.parse(message("", 0)).metadata).producerName
-      func chosen(_ arrival: ProducerArrival) -> Int64? {
-        judge.mirror.replicated.mark(
-          for: name, arrival, present: judge.deduplication.mark(of: name), region: "eu", incarnation: 1, nowMs: 1)?
-          .sequence
+      let live = try await scene.loaded().onLoop { $0.writerState.progress.judge }
+      for var judge in [live, try await scene.replayed(mirroring: "us").judge] {
+        let chosen = [ProducerArrival.new, .unknown, .moved(createdIn: nil)].map {
+          judge.mirror.replicated.mark(
+            for: name, $0, present: judge.deduplication.mark(of: name), region: "eu", incarnation: 1, nowMs: 1)?
+            .sequence
+        }
+        let verdicts = [Int64(0), 1].map { judge.deduplication.push(name, .init($0)) }
+        #expect(chosen == [0, 0, 0])
+        #expect(verdicts == [.duplicate, .store])
       }
-      #expect(chosen(.new) == 5 && chosen(.unknown) == 0 && chosen(.moved(createdIn: nil)) == 0)
       try await link.close()
     }
   }
