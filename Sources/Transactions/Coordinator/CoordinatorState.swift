@@ -196,7 +196,10 @@ package struct CoordinatorState: Sendable {
     }
     if journal.outcomes.mayHaveForgotten(id) { return .forgotten }
     // A stored answer would spoil the transaction that gets the ID.
-    if !own.numbers.isUnissued(id.number, nowMs: moment.nowMs) { journal.store(.void, for: key, nowMs: moment.nowMs) }
+    if !own.numbers.isUnissued(id.number, nowMs: moment.nowMs) {
+      guard journal.outcomes.hasRoomForVoid(in: question.namespace) else { return .pending }
+      journal.store(.void, for: key, nowMs: moment.nowMs)
+    }
     return .ended(.void, isFinished: true, isVerdict: capacity != .origin)
   }
 

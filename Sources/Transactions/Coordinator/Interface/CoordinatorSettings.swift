@@ -14,7 +14,8 @@ package struct CoordinatorSettings: Hashable, Sendable {
   package var maximumOpen: Int = 25_000
   package var maximumOpenPerRole: Int = 10_000
   package var outcomeRetentionMs: Int64 = 24 * 3_600_000
-  /// Runs of consecutive IDs with the same outcome. Beyond it, the oldest are forgotten early.
+  /// Runs of consecutive IDs with the same outcome. Beyond it, the oldest are forgotten early. Void outcomes and
+  /// denials are each counted apart.
   package var maximumOutcomeRanges: Int = 100_000
   /// Void transactions that are listed.
   package var maximumVoid: Int = 1000

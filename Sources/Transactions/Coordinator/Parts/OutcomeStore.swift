@@ -25,13 +25,43 @@ struct OutcomeStore: Sendable {
     var atMs: Int64
   }
 
+  /// Each kind has its own limit. Any client can cause denials, and any peer void outcomes, so neither may displace the rest.
+  private enum Kind: Int, CaseIterable {
+    case denial, void, decided
+
+    init(_ run: Run) { self = run.first >> 63 == 1 ? .denial : run.outcome == .void ? .void : .decided }
+  }
+
+  private struct Tally {
+    private var byKind: [Int] = Kind.allCases.map { _ in 0 }
+    private(set) var voidByNamespace: [NamespaceName: Int] = [:]
+
+    subscript(kind: Kind) -> Int { byKind[kind.rawValue] }
+
+    mutating func count(_ run: Run, in scope: Scope, by change: Int) {
+      let kind: Kind = Kind(run)
+      byKind[kind.rawValue] += change
+      guard kind == .void, let namespace = scope.namespace else { return }
+      let count: Int = voidByNamespace[namespace, default: 0] + change
+      voidByNamespace[namespace] = count == 0 ? nil : count
+    }
+  }
+
   private var runs: [Scope: [Run]] = [:]
   /// By tag, the highest ID whose outcome was dropped.
   private var forgotten: [UInt64: UInt64] = [:]
   private let maximumRuns: Int
-  private(set) var runCount: Int = 0
+  private var tally: Tally = Tally()
 
   init(maximumRuns: Int) { self.maximumRuns = maximumRuns }
+
+  var runCount: Int { tally[.denial] + tally[.void] + tally[.decided] }
+
+  /// Whether a peer's question may add a void outcome. It must displace none, because a forgotten transaction follows its
+  /// commit marker, and one namespace must leave room for the others.
+  func hasRoomForVoid(in namespace: NamespaceName) -> Bool {
+    tally[.void] < maximumRuns - maximumRuns / 4 && tally.voidByNamespace[namespace, default: 0] < maximumRuns / 4
+  }
 
   subscript(key: TransactionKey) -> TransactionOutcome? {
     guard let list = runs[Scope(key)] else { return nil }
@@ -57,8 +87,10 @@ struct OutcomeStore: Sendable {
 
   mutating func insert(_ key: TransactionKey, following: UInt64 = 0, _ outcome: TransactionOutcome, atMs: Int64) {
     let run: Run = Run(first: key.id.number, last: key.id.number + following, outcome: outcome, atMs: atMs)
-    runCount += Self.insert(run, into: &runs[Scope(key), default: []])
-    if runCount > maximumRuns { shrink() }
+    let scope: Scope = Scope(key)
+    Self.insert(run, into: &runs[scope, default: []], of: scope, tally: &tally)
+    // Splitting a run adds one of another kind.
+    for kind in Kind.allCases where tally[kind] > maximumRuns { shrink(kind) }
   }
 
   mutating func forget(through number: UInt64) {
@@ -81,14 +113,11 @@ struct OutcomeStore: Sendable {
       + all.map { .ended($0.key, following: $0.run.last - $0.run.first, $0.run.outcome, atMs: $0.run.atMs) }
   }
 
-  /// Drops a quarter. Denials go first, because any client can cause them, and then the oldest. Void ones go last: once
-  /// forgotten, a transaction follows its commit marker.
-  private mutating func shrink() {
-    func rank(_ run: Run) -> (Int, Int64, UInt64) {
-      (run.first >> 63 == 1 ? -1 : run.outcome == .void ? 1 : 0, run.atMs, run.first)
-    }
-    let limit: (Int, Int64, UInt64) = runs.values.joined().map(rank).sorted(by: <)[runCount / 4]
-    drop { _, run in rank(run) <= limit }
+  /// Drops the oldest quarter.
+  private mutating func shrink(_ kind: Kind) {
+    let ages: [(Int64, UInt64)] = runs.values.joined().filter { Kind($0) == kind }.map { ($0.atMs, $0.first) }
+    let limit: (Int64, UInt64) = ages.sorted(by: <)[ages.count / 4]
+    drop { _, run in Kind(run) == kind && (run.atMs, run.first) <= limit }
   }
 
   private mutating func drop(where isDropped: (Scope, Run) -> Bool) {
@@ -96,13 +125,12 @@ struct OutcomeStore: Sendable {
       guard let last = list.last(where: { isDropped(scope, $0) }) else { continue }
       forget(through: last.last)
       let kept: [Run] = list.filter { !isDropped(scope, $0) }
-      runCount -= list.count - kept.count
+      for run in list where isDropped(scope, run) { tally.count(run, in: scope, by: -1) }
       runs[scope] = kept.isEmpty ? nil : kept
     }
   }
 
-  /// Returns by how many runs the list has grown.
-  private static func insert(_ run: Run, into list: inout [Run]) -> Int {
+  private static func insert(_ run: Run, into list: inout [Run], of scope: Scope, tally: inout Tally) {
     let start: Int = firstIndex(in: list, reaching: run.first == 0 ? 0 : run.first - 1)
     var end: Int = start
     var merged: Run = run
@@ -110,6 +138,7 @@ struct OutcomeStore: Sendable {
     while end < list.count, run.last == .max || list[end].first <= run.last + 1 {
       let old: Run = list[end]
       end += 1
+      tally.count(old, in: scope, by: -1)
       if old.outcome == run.outcome {
         (merged.first, merged.last) = (min(merged.first, old.first), max(merged.last, old.last))
         merged.atMs = max(merged.atMs, old.atMs)
@@ -122,7 +151,7 @@ struct OutcomeStore: Sendable {
     }
     let replacement: [Run] = [before, merged, after].compactMap { $0 }
     list.replaceSubrange(start..<end, with: replacement)
-    return replacement.count - (end - start)
+    for new in replacement { tally.count(new, in: scope, by: 1) }
   }
 
   private static func firstIndex(in list: [Run], reaching number: UInt64) -> Int {
