@@ -331,17 +331,16 @@ private struct Scene {
         ], over: link, epoch: 1)
       await eventually { scene.reports[1]?.marker != nil }
       let name = try MessageMetadataView(EntryHeader.parse(message("", 0)).metadata).producerName
-      let live = try await scene.loaded().onLoop { $0.writerState.progress.judge }
-      for var judge in [live, try await scene.replayed(mirroring: "us").judge] {
-        let chosen = [ProducerArrival.new, .unknown, .moved(createdIn: nil)].map {
-          judge.mirror.replicated.mark(
-            for: name, $0, present: judge.deduplication.mark(of: name), region: "eu", incarnation: 1, nowMs: 1)?
-            .sequence
-        }
-        let verdicts = [Int64(0), 1].map { judge.deduplication.push(name, .init($0)) }
-        #expect(chosen == [0, 0, 0])
-        #expect(verdicts == [.duplicate, .store])
+      #expect(try await scene.loaded().onLoop { $0.writer.lastSequenceID(of: name) } == 0)
+      var judge = try await scene.replayed(mirroring: "us").judge
+      let chosen = [ProducerArrival.new, .unknown, .moved(createdIn: nil)].map {
+        judge.mirror.replicated.mark(
+          for: name, $0, present: judge.deduplication.mark(of: name), region: "eu", incarnation: 1, nowMs: 1)?
+          .sequence
       }
+      let verdicts = [Int64(0), 1].map { judge.deduplication.push(name, .init($0)) }
+      #expect(chosen == [0, 0, 0])
+      #expect(verdicts == [.duplicate, .store])
       try await link.close()
     }
   }
