@@ -182,7 +182,7 @@ package struct CoordinatorState: Sendable {
       case .judge: isActive
       case .predecessor: true
       }
-    guard isEntitled, standing.epoch >= question.epoch else { return .pending }
+    guard isEntitled, standing.hasEverHadActiveRegion, standing.epoch >= question.epoch else { return .pending }
     if let outcome = journal.outcomes.applying(to: key) {
       return .ended(outcome, isFinished: !own.governs(key), isVerdict: journal.outcomes[key] != nil)
     }

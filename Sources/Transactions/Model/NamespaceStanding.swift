@@ -36,6 +36,9 @@ package struct NamespaceStanding: Hashable, Sendable {
     (self.entry, self.hasSynchronousQuorum) = (entry, hasSynchronousQuorum)
   }
 
+  /// Without an active region, other regions get no parts of transactions, and pass on no requests.
+  var hasEverHadActiveRegion: Bool { epoch > 0 || activeRegion != nil }
+
   /// How much of an earlier epoch's transactions is known to have reached the active region. A drain does not bring
   /// back what an earlier failover left behind.
   package func entry(after earlierEpoch: Int) -> Entry { earlierEpoch < lastForcedEpoch ? .forced : entry }

@@ -35,7 +35,10 @@ struct EndRouter: Sendable {
         own.update(key) { $0.wish(commits: commits, in: &journal) }
         return nil
       }
-    } else if let outcome = journal.outcomes[key] {
+    } else if let outcome = journal.outcomes[key],
+      request.namespace.map({ moment.standing($0).hasEverHadActiveRegion }) ?? true
+    {
+      // The outcome does not say which namespaces it concerns, so only a region that may need it is told.
       return .ended(outcome)
     }
     if let namespace = request.namespace {
