@@ -142,7 +142,9 @@ struct CoordinatorLink: Sendable {
     var question: RegionQuestion = asked
     if case .end(let id, let commits, let caller) = asked.body {
       let scope: [NamespaceName] = shared.filter { caller.scope?.contains($0) != false && mayCarry(sender, for: $0) }
-      question.body = .end(id, commits: commits, by: TransactionCaller(role: caller.role, scope: scope))
+      var limited: TransactionCaller = TransactionCaller(role: caller.role, scope: scope)
+      limited.issuer = caller.issuer ?? sender.region
+      question.body = .end(id, commits: commits, by: limited)
     } else if !broker.transactions.isEnabled {
       throw TransactionError(
         .notAllowed, "Namespace \(asked.namespace) is active in \(local): set transactionCoordinatorEnabled=true there")

@@ -17,6 +17,8 @@ package struct TransactionCaller: Codable, Hashable, Sendable {
   package var isSuperuser: Bool
   /// Set for another region's shared credential, which stands for its role only in these namespaces. Sorted.
   package var scope: [NamespaceName]?
+  /// The region whose credential proves the role; nil for the region that has the request.
+  package var issuer: String?
 
   package init(role: String, isSuperuser: Bool = false, scope: [NamespaceName]? = nil) {
     (self.role, self.isSuperuser, self.scope) = (role, isSuperuser, scope)

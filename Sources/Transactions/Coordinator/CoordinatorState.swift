@@ -65,7 +65,7 @@ package struct CoordinatorState: Sendable {
     let nowMs: Int64 = moment.nowMs
     switch event {
     case .request(let number, .open(let timeoutMs), let caller):
-      own.open(request: number, timeoutMs: timeoutMs, role: caller.role, nowMs: nowMs, in: &journal)
+      own.open(request: number, timeoutMs: timeoutMs, by: caller, nowMs: nowMs, in: &journal)
     case .request(let number, .add(let id, let topics), let caller):
       park(ParkedRequest(id, .add(topics, nil), from: .client(number), by: caller, nowMs: nowMs))
     case .request(let number, .end(let id, let commits), let caller):

@@ -48,6 +48,7 @@ import Transactions
     }
     #expect(mayUse(guest, shared) && !mayUse(guest, shared, closed))
     #expect(mayUse(Principal(role: "shop"), shared, closed) && !mayUse(Principal(role: "other"), shared))
+    #expect(TransactionCaller(guest, settings).issuer == "us")
     var root = Principal(role: "root")
     #expect(mayUse(root, closed))
     root.proxy = .init("gate")

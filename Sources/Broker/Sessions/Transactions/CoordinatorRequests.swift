@@ -132,6 +132,7 @@ extension TransactionCaller {
     self.init(
       role: principal.transactionRole, isSuperuser: principal.isSuperuser(in: settings),
       scope: principal.guest?.namespaces.sorted())
+    issuer = principal.guest?.region
   }
 }
 

@@ -67,9 +67,13 @@ package struct RegionCall: Hashable, Sendable {
 
 /// Whose a transaction is, and how long it may stay open.
 package struct TransactionTerms: Codable, Hashable, Sendable {
+  private enum CodingKeys: String, CodingKey { case role, openedAtMs, deadlineMs }
+
   package var role: String
   package var openedAtMs: Int64
   package var deadlineMs: Int64
+  /// The region whose credential opened it. Only the coordinator that gave it its ID knows, and only with authentication.
+  var issuer: String?
 
   package init(role: String, openedAtMs: Int64, deadlineMs: Int64) {
     (self.role, self.openedAtMs, self.deadlineMs) = (role, openedAtMs, deadlineMs)

@@ -53,10 +53,11 @@ private struct RecordWriter {
       bytes.append(1)
       put(counter)
     case .opened(let key, let terms):
-      start(2, key)
+      start(terms.issuer == nil ? 2 : 14, key)
       put(terms.role)
       put(signed: terms.openedAtMs)
       put(signed: terms.deadlineMs)
+      if let issuer = terms.issuer { put(issuer) }
     case .joined(let key, let epoch, let isAtomic, let topics):
       start(3, key)
       put(signed: epoch)
@@ -178,6 +179,11 @@ private struct RecordReader {
         VoidTransaction(
           id: id(), namespace: namespace(text()), region: text(), epoch: integer(), cause: one(of: causes),
           atMs: time(), topics: topics(), topicCount: integer(), messages: integer()))
+    case 14:
+      let opened: TransactionKey = try key()
+      var terms: TransactionTerms = try TransactionTerms(role: text(), openedAtMs: time(), deadlineMs: time())
+      terms.issuer = try text()
+      return .opened(opened, terms)
     default: throw damaged("kind of record")
     }
   }

@@ -54,14 +54,14 @@ struct OwnTransactions: Sendable {
 
   /// Answers without waiting for the transaction's record: if that is lost, nothing was added to it.
   mutating func open(
-    request: UInt64, timeoutMs: Int64, role: String, nowMs: Int64, in journal: inout CoordinatorJournal
+    request: UInt64, timeoutMs: Int64, by caller: TransactionCaller, nowMs: Int64, in journal: inout CoordinatorJournal
   ) {
     func refuse(_ message: String) { journal.emit(.answer(request, .refused(TransactionError(.notAllowed, message)))) }
     let (deadlineMs, overflows): (Int64, Bool) = nowMs.addingReportingOverflow(timeoutMs)
     guard timeoutMs >= 0, timeoutMs <= settings.maximumTimeoutMs, !overflows else {
       return refuse("a transaction's timeout must be 0 to \(settings.maximumTimeoutMs) ms (got \(timeoutMs))")
     }
-    if let message = exceededLimit(role: role) {
+    if let message = exceededLimit(role: caller.role) {
       journal.counters.refused += 1
       return refuse(message)
     }
@@ -70,7 +70,9 @@ struct OwnTransactions: Sendable {
     }
     if let reservation { reservationRecord = journal.log(.reserved(reservation), gating: nil) }
     let id: TransactionID = TransactionID(coordinator: UInt64(settings.number), number: number)
-    begin(TransactionKey(id), TransactionTerms(role: role, openedAtMs: nowMs, deadlineMs: deadlineMs), in: &journal)
+    var terms: TransactionTerms = TransactionTerms(role: caller.role, openedAtMs: nowMs, deadlineMs: deadlineMs)
+    if !caller.role.isEmpty { terms.issuer = caller.issuer ?? settings.region }
+    begin(TransactionKey(id), terms, in: &journal)
     journal.counters.opened += 1
     journal.emit(.answer(request, .done(id)), afterRecord: reservationRecord)
   }

@@ -72,8 +72,15 @@ struct ParkedRequest: Sendable {
   func refusal(by transaction: OwnTransaction) -> RegionAnswer? {
     let namespaces: [NamespaceName] =
       transaction.shares.map(\.namespace) + (transaction.delegation?.epochs.keys.sorted() ?? [])
-    if caller.mayUse(transactionOf: transaction.terms.role, in: namespaces) { return nil }
-    return .refused(TransactionError(.notAllowed, "transaction \(id) does not belong to the role '\(caller.role)'"))
+    guard caller.mayUse(transactionOf: transaction.terms.role, in: namespaces) else {
+      return .refused(TransactionError(.notAllowed, "transaction \(id) does not belong to the role '\(caller.role)'"))
+    }
+    // Two regions' roles of one name are the same only in a shared namespace, and an empty transaction is in none.
+    guard namespaces.isEmpty, let issuer = caller.issuer, let opener = transaction.terms.issuer, issuer != opener else {
+      return nil
+    }
+    let message: String = "transaction \(id) has no topics yet; use the credential of region \(opener) that opened it"
+    return .refused(TransactionError(.notAllowed, message))
   }
 
   /// The region's answer, once there is one.
