@@ -140,6 +140,14 @@ package struct RefillPlan: Sendable {
         }
       }
     }
+    if combinesCopies {
+      warn(
+        "A region that a forced failover left behind keeps transactions that are void elsewhere. Unless all the copies "
+          + "that this refill combines agree, \(target) can show only a part of such a transaction. To avoid that, refill "
+          + "the whole namespace into an empty region, and use --without for the regions that were left behind. "
+          + "This affects"
+      ) { $0.target?.mayHaveVoidOutput == true || $0.sources.values.contains { $0.mayHaveVoidOutput == true } }
+    }
     guard needsPreparation else { return lines }
     if replaces {
       warn("\(target) stores more entries than any source, and those that no source retains will be lost") { topic in
@@ -163,6 +171,12 @@ package struct RefillPlan: Sendable {
       subscriptions(of: topic).contains { $0.subscription.report == nil }
     }
     return lines
+  }
+
+  /// Whether the target's topics can end up with different regions' views of one transaction.
+  private var combinesCopies: Bool {
+    order.topic != nil || Set(topics.flatMap(\.sources.keys)).count > 1
+      || needsPreparation && topics.contains { $0.target?.isUnused == false }
   }
 
   /// The origins whose messages the sources hold.

@@ -124,6 +124,8 @@ package struct RefillTopic: Codable, Hashable, Sendable {
   package var lateOrigins: [String] = []
   /// True if it has recorded that it lacks messages which their origin could no longer send.
   package var hasLoss: Bool?
+  /// True if it has had transactions, and the namespace a failover that may have made some void in only some regions.
+  package var mayHaveVoidOutput: Bool?
   /// The regions that it is replicated to.
   package var destinations: [String] = []
   /// Whether the topic's own list of regions leaves out the target.
