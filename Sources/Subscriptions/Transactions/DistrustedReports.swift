@@ -20,18 +20,23 @@ final class DistrustedReports: @unchecked Sendable {
 
   init(_ index: OriginIndex, _ cursor: TopicCursor) { (self.index, self.cursor) = (index, cursor) }
 
-  /// What may be applied of a report. Without a `place`, that includes what was withheld earlier.
-  func admit(_ reported: MessageSet, from region: String, before place: Position?) async throws -> MessageSet {
-    var rest: MessageSet = reported
-    guard let place else {
+  /// What may be applied of a report. Without a `place`, what was withheld earlier is judged again.
+  /// - Parameter skipped: where each origin's last gap ends. The messages up to there are in doubt wherever they are stored.
+  func admit(_ reported: MessageSet, from region: String, before place: Position?, skipped: OriginVector) async throws
+    -> MessageSet
+  {
+    var (rest, doubted): (MessageSet, OriginVector) = (reported, skipped)
+    if let place {
+      if bound?.place != place {
+        let vector: OriginVector = try await index.vector(at: place.preceding)
+        bound = (place, vector)
+      }
+      doubted.merge(bound?.vector ?? [:], uniquingKeysWith: max)
+    } else {
       rest.formUnion(withheld.removeValue(forKey: region) ?? MessageSet())
-      return rest
+      guard !skipped.isEmpty else { return rest }
     }
-    if bound?.place != place {
-      let vector: OriginVector = try await index.vector(at: place.preceding)
-      bound = (place, vector)
-    }
-    withheld[region, default: MessageSet()].formUnion(rest.remove(MessageSet(through: bound?.vector ?? [:])))
+    withheld[region, default: MessageSet()].formUnion(rest.remove(MessageSet(through: doubted)))
     return rest
   }
 

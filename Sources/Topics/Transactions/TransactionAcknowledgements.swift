@@ -2,6 +2,7 @@ import Access
 import Bytes
 import Catalog
 import PulsarWire
+import Statistics
 import Subscriptions
 import TopicLog
 import Transactions
@@ -218,9 +219,22 @@ package struct TransactionAcknowledgements: Sendable {
     let isFinal: Bool = state.receiver.isSettled(name)
     let reply: SubscriptionReply = try await replica.receive(
       state.receiver.filter(progress, from: region, for: name), from: region, epoch: Int(epoch),
-      distrustingBefore: place)
+      distrustingBefore: place, skipped: skipped(among: barrier))
     guard !isFinal, case .applied(let entries, let excluded) = reply else { return reply }
     return .provisional(backlogEntries: entries, excluded: excluded, problem: nil)
+  }
+
+  /// Where each origin's last skipped gap ends. The ``MissedIntents`` are not enough: the notice of a gap can overtake
+  /// messages whose intents are in it, or come before this region has heard that there is an active one.
+  private func skipped(among barrier: ReportBarrier) -> OriginVector {
+    guard activeRegion != nil, case let gaps = topic.inboundGaps, !gaps.isEmpty else { return [:] }
+    let origins: Set<OriginKey> = Set(topic.watermarks.keys).union(barrier.intents.keys)
+    var ends: OriginVector = [:]
+    // A gap does not say which incarnation its positions belong to.
+    for origin in origins where !origins.contains(where: { $0.region == origin.region && $0 != origin }) {
+      ends[origin] = gaps[origin.region]?.records.filter { $0.reason == .skipped }.map(\.through).max()
+    }
+    return ends
   }
 }
 

@@ -169,6 +169,24 @@ private func withStandby(
     }
   }
 
+  @Test(.virtualTime) func anInputThatArrivesAfterTheNoticeOfItsGapIsKept() async throws {
+    try await withStandby { us, eu in
+      let last = try await us.position("us-2")
+      let gap = ReplicationGap(
+        from: last, through: last.advanced(by: 1), recordedAtMs: WallClock.nowMs(), reason: .skipped)
+      _ = try await eu.topic.onLoop { $0.noteGaps([gap], from: "us") }
+      try await us.producer.send(2)
+      await eu.wait(entries: 5)
+      // The standby never gets this intent.
+      let intent = try await us.intent(for: "us-3")
+      try await us.store(intent, 1)
+      try await us.end(intent, 1, .committed)
+      try await us.acknowledge(["us-4"])
+      try await us.flush()
+      #expect(try await eu.backlog() == ["us-0", "us-1", "us-2", "us-3"])
+    }
+  }
+
   @Test(.virtualTime) func acknowledgementsShareAnIntentAndStayPendingAcrossARestart() async throws {
     try await GeoPair.with { pair in
       let us = try SubscriptionCopy(pair.us)
