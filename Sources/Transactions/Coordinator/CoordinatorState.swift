@@ -128,11 +128,15 @@ package struct CoordinatorState: Sendable {
       }
     } else if part.isLocal, own.all(of: part.id).allSatisfy(\.awaited.isEmpty) {
       let stored: TransactionOutcome? = journal.outcomes.applying(to: key)
-      if stored == nil, part.marker == nil, part.begin?.isAtomic == true {
+      let known: TransactionOutcome? = stored ?? UnknownPart.outcome(of: part, by: journal.outcomes)
+      if known == nil, let lost = UnknownPart.loss(of: part, nowMs: moment.nowMs) {
+        journal.log(.voided(lost), gating: part.id)
+      }
+      if stored == nil, known != .committed, part.marker == nil, part.begin?.isAtomic == true {
         // Without a marker, the next active region would adopt it.
         return own.take([part], as: key, verdict: .aborted, epoch: part.epoch, nowMs: moment.nowMs, in: &journal)
       }
-      let outcome: TransactionOutcome = stored ?? part.marker?.outcome ?? .aborted
+      let outcome: TransactionOutcome = known ?? .aborted
       if stored == nil { journal.store(outcome, for: key, nowMs: moment.nowMs) }
       journal.emit(.order(part.topic, .resolve(part.id, outcome)), for: part.id)
     } else if !part.isLocal {

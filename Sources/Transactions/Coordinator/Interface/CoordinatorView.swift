@@ -72,7 +72,7 @@ package struct VoidTransaction: Codable, Hashable, Sendable {
   package enum Cause: String, Codable, Sendable, CaseIterable {
     /// It was incomplete at a failover.
     case failover
-    /// A gap has swallowed a part of it or of its inputs.
+    /// A gap has swallowed a part of it or of its inputs, or the coordinator's log has lost it.
     case lost
     case `operator`
   }
