@@ -9,8 +9,6 @@ import Transactions
 final class PartReporter: @unchecked Sendable {
   /// Reports can be lost, so they are repeated.
   private static let intervalMs: Int64 = 2000
-  /// How far the clocks of two regions may differ when a gap is compared with a transaction.
-  private static let skewMs: Int64 = 60_000
 
   private var changed: Set<TransactionID> = []
   /// Parts whose last report said that they wait for inputs.
@@ -98,7 +96,7 @@ final class PartReporter: @unchecked Sendable {
 
   private static func hasGap(_ part: OpenPart, _ marker: OpenPart.Marker, _ gaps: [ReplicationGap]) -> Bool {
     // The positions of an earlier incarnation's gaps say nothing.
-    let sinceMs: Int64 = (part.begin?.openedAtMs ?? part.first.storedAtMs) - skewMs
+    let sinceMs: Int64 = (part.begin?.openedAtMs ?? part.first.storedAtMs) - TransactionLimits.clockSkewMs
     return gaps.contains {
       $0.recordedAtMs >= sinceMs
         && Position(ledgerID: $0.throughLedgerId, entryID: $0.throughEntryId) >= marker.record.first

@@ -10,6 +10,8 @@ package enum TransactionLimits {
   package static let replicatedBytesPerTopic: Int = 2 << 20
   /// Bytes that a topic spends on the aborted transactions in its log before it refuses new transactions.
   package static let abortedBytesPerTopic: Int = 1 << 20
+  /// How far the clocks of two regions may differ when a gap is compared with a transaction.
+  package static let clockSkewMs: Int64 = 60_000
   /// The items of one call between coordinators, topics and regions.
   package static let batch: Int = 1000
 }

@@ -109,7 +109,9 @@ import Testing
     #expect(bench.reply(.applied) == [.resolve(id, .committed)])
   }
 
-  @Test(arguments: [false, true]) func aPartThatNeverComesIsLostOnlyAfterAGap(hasGap: Bool) {
+  /// A gap that seems to precede the transaction by seconds may have been recorded on a slow clock.
+  @Test(arguments: [(0 as Int64, true), (30_000, true), (120_000, false)])
+  func aPartThatNeverComesIsLostOnlyAfterAGap(ageMs: Int64, hasGap: Bool) {
     let bench = CoordinatorBench(region: "eu", standby)
     let parts = [part(a, .committed) { $0.contents = .awaited }]
     bench.handle(.reported(parts))
@@ -117,7 +119,7 @@ import Testing
     #expect(
       bench.answer { _ in .statuses([.ended(.committed, isFinished: true, isVerdict: false)]) }.map(\.region) == ["us"])
     for check in bench.take({ if case .checkArrival(let check) = $0 { check } else { nil } }) {
-      bench.handle(.checked(check, .delivered(lastGapMs: bench.nowMs - (hasGap ? 0 : 10_000))))
+      bench.handle(.checked(check, .delivered(lastGapMs: bench.nowMs - ageMs)))
     }
     #expect(bench.reply(.applied) == [])
     bench.survey(parts)

@@ -101,7 +101,9 @@ struct ReplicaRules {
     }
     // What has arrived may not have been reported yet.
     guard isSurveyed else { return .survey }
-    if let lastGapMs, lastGapMs >= begins.first?.openedAtMs ?? .min { return .end(.void, .lost) }
+    if let lastGapMs, lastGapMs >= begins.first.map({ $0.openedAtMs &- TransactionLimits.clockSkewMs }) ?? .min {
+      return .end(.void, .lost)
+    }
     // What is missing has come as history or belongs to a deleted topic, unless a failover has left it behind: this
     // region may have stored it as late while it was active.
     let mayBeLate: Bool = isJudged && parts.contains { standing.entry(after: $0.epoch) != .drained }
