@@ -3,7 +3,7 @@ import Checksums
 import TopicLog
 
 /// The end of a ledger's object: which ledger it is, and the place and checksum of each block.
-/// docs/internals/tiered-storage.md describes the format.
+/// docs/internals/storage.md describes the format.
 struct ObjectIndex: Hashable, Sendable {
   static let version: UInt32 = 1
   /// "MRDNLDGR"

@@ -12,7 +12,7 @@ An unknown key is an error. Changes take effect after a restart. Keys marked **D
 [changed at run time](../guides/configure.md#change-settings-without-a-restart).
 
 `meridian config show` prints the effective values, and `meridian config explain KEY` describes one key.
-See [Configure a server](../guides/configure.md) for examples. In the tables, an empty default means "not set".
+See [the guide](../guides/configure.md) for examples. In the tables, an empty default means "not set".
 """
 
 # The settings tables in the code keep related keys together. Each key below starts a new section.

@@ -2,7 +2,7 @@ import AdminClient
 import Inputs
 import Transport
 
-/// Decides which regions a command talks to, and with which identity. docs/guides/contexts.md lists the rules.
+/// Decides which regions a command talks to, and with which identity. docs/guides/configure.md lists the rules.
 ///
 /// Stored credentials go only to the addresses stored with them, unless `--context` is combined with another address.
 /// The resolver does no I/O itself, and asks for contexts and the local mesh only when the answer depends on them.
