@@ -77,6 +77,8 @@ package enum CursorKey: String, CaseIterable, Sendable {
 
   /// When a gap of skipped entries was last recorded or extended.
   case lastSkipMs = "meridian.skipped.atMs"
+  /// The time of the last adoption of ledgers that the snapshot accounts for.
+  case adoptedAtMs = "meridian.adopted.atMs"
   case homeEpoch = "meridian.home/epoch"
   case homeSinceMs = "meridian.home/since"
   case cutLedger = "meridian.home/*/ledger"

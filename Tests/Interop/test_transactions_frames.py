@@ -15,7 +15,7 @@ import requests
 import transaction_frames as frames
 import wire
 from guarded import bearer, token, with_tokens
-from meridian import Region, eventually
+from meridian import BINARY, Region, eventually
 from transaction_frames import CONFLICT, COORDINATORS, INVALID_STATUS, NOT_ALLOWED, NOT_FOUND, SHARED, UNAUTHORIZED
 
 
@@ -294,3 +294,49 @@ def test_a_delayed_end_never_meets_a_new_transaction_even_after_a_restore(region
     assert [client.abort(transaction) for transaction in old] == [None] * 6
     assert [client.commit(transaction) for transaction in new] == [None] * 3
     assert client.visible(topic) == [b"new"] * 3
+
+
+@pytest.mark.parametrize("publishes_first", [False, True])
+def test_adopted_ledgers_show_only_committed_messages(tmp_path, publishes_first):
+    region, topic = TransactionalRegion(tmp_path).start(), "persistent://public/default/restored"
+    metadata, backup, clients = tmp_path / "data/metadata", tmp_path / "backup", []
+
+    def connect():
+        clients.append(frames.Client(region.pulsar_port, token("app")))
+        return clients[-1]
+
+    try:
+        region.admin("POST", "namespaces/public/default/permissions/app", ["produce", "consume"])
+        client = connect()
+        kept, dropped = (client.begin(topic, payload, timeout_ms=600_000) for payload in (b"kept 1", b"dropped 1"))
+        region.stop()
+        shutil.copytree(metadata, backup)
+        region.start()
+        client = connect()
+        assert client.send(topic, b"kept 2", kept) is None and client.commit(kept) is None
+        assert client.send(topic, b"dropped 2", dropped) is None and client.abort(dropped) is None
+        assert client.commit(client.begin(topic, b"committed")) is None
+        assert client.abort(client.begin(topic, b"aborted")) is None
+        client.begin(topic, b"undecided")
+        region.stop()
+        shutil.rmtree(metadata)
+        shutil.copytree(backup, metadata)
+        region.start()
+        if publishes_first:
+            client = connect()
+            # As their timeouts would.
+            assert client.abort(kept) is None and client.abort(dropped) is None
+            assert client.visible(topic) == []
+            client.close()
+            region.admin("PUT", f"{path(topic)}/unload")
+        adopt = [BINARY, "ledgers", "adopt", topic, "--admin-url", region.admin_url]
+        subprocess.run(adopt, check=True, timeout=90)
+        # The second load starts from the corrected snapshot.
+        for _ in range(2):
+            region.stop()
+            region.start()
+            assert connect().visible(topic) == [b"kept 1", b"kept 2", b"committed"]
+    finally:
+        for client in clients:
+            client.close()
+        region.stop()

@@ -34,6 +34,9 @@ extension TopicLog {
     return (record.ledgers.map(\.ledgerID), record.condemnedLedgers + record.sideLedgers)
   }
 
+  /// When each adopted ledger was adopted. Later adoptions have later times. Call it on the log's loop.
+  package var adoptionTimes: [Int64: Int64] { TopicRecord.adoptionTimes(in: properties) }
+
   /// Whether a topic has a durable cursor of that name.
   public static func hasCursor(_ cursor: String, of name: String, in metadata: any MetadataStore) async throws -> Bool {
     try await metadata.get(TopicKeys(name: name).cursor(cursor)) != nil
@@ -88,6 +91,7 @@ extension TopicLog {
       }
       record.ledgers.sort { $0.ledgerID < $1.ledgerID }
       record.condemnedLedgers.removeAll { id in ledgers.contains { $0.ledgerID == id } }
+      record.noteAdoption(of: ledgers.map(\.ledgerID), nowMs: nowMs)
       // Another owner: who has the log open must not write over this.
       record.epoch += 1
       record.owner = Chance.number(in: 1 ... .max)
@@ -99,5 +103,27 @@ extension TopicLog {
         try Task.checkCancellation()
       }
     }
+  }
+}
+
+/// Adoptions are noted in the record's properties, which every release keeps.
+extension TopicRecord {
+  private static let adoptionPrefix: String = "meridian.adopted."
+
+  fileprivate static func adoptionTimes(in properties: [String: String]) -> [Int64: Int64] {
+    var times: [Int64: Int64] = [:]
+    for (key, value) in properties where key.hasPrefix(adoptionPrefix) {
+      if let ledger = Int64(key.dropFirst(adoptionPrefix.count)) { times[ledger] = Int64(value) }
+    }
+    return times
+  }
+
+  fileprivate mutating func noteAdoption(of adopted: [Int64], nowMs: Int64) {
+    let earlier: [Int64: Int64] = Self.adoptionTimes(in: properties)
+    let atMs: Int64 = max(nowMs, (earlier.values.max() ?? 0) &+ 1)
+    for trimmed in Set(earlier.keys).subtracting(ledgers.map(\.ledgerID)) {
+      properties["\(Self.adoptionPrefix)\(trimmed)"] = nil
+    }
+    for ledger in adopted { properties["\(Self.adoptionPrefix)\(ledger)"] = "\(atMs)" }
   }
 }

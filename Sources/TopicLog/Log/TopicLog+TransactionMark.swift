@@ -8,5 +8,9 @@ extension TopicLog {
   }
 
   /// ``trimmedThrough`` if no crash can bring the trimmed entries back; otherwise nil.
-  package var deletedThrough: Position? { record.hasGarbage ? nil : trimmedThrough }
+  package var deletedThrough: Position? {
+    // Adopted ledgers may precede ledgers that were trimmed earlier.
+    let hasEarlier: Bool = chain.segments.first.map { $0.ledgerID < trimmedThrough.ledgerID } ?? false
+    return record.hasGarbage || hasEarlier ? nil : trimmedThrough
+  }
 }

@@ -137,19 +137,29 @@ package struct TopicLoader: Sendable {
 
   private func makeTopic(_ name: TopicName, _ log: TopicLog, _ policies: EffectivePolicies) async throws -> Topic {
     let cursor = try await log.openCursor(Topic.progressCursorName, initial: .earliest)
-    let (progress, position) = try await replay(log, from: cursor, policies)
+    var (progress, position) = try await replay(log, from: cursor, policies)
+    let adoption: (atMs: Int64, found: AdoptedTransactions)? = try await unreadAdoption(log, cursor)
+    if adoption?.found.isEmpty == false, progress.transactions == nil { progress.transactions = TransactionBuffer() }
     var sealed: SealedAborts?
     if let buffer: TransactionBuffer = progress.transactions {
       sealed = try await AbortLoader(store: AbortStore(of: name, in: metadata), log: log, logger: logger).load(
         for: buffer)
     }
     let epoch: Int64? = log.isNew ? nil : try await topicEpoch(name)
-    return try await log.eventLoop.submit { [sealed] in
+    return try await log.eventLoop.submit { [sealed, progress, position] in
       var progress: TopicProgress = progress
       if let sealed { progress.transactions?.restore(sealed) }
       let savedEpoch: Int64 = cursor.properties[.logEpoch] ?? 0
       if progress.logEpoch > savedEpoch { cursor.properties[.logEpoch] = progress.logEpoch }
       progress.logEpoch = max(progress.logEpoch, savedEpoch)
+      if let adoption {
+        if !adoption.found.isEmpty {
+          correct(&progress, by: adoption.found, log)
+          cursor.stageMarkDelete(position, attachment: progress.encode())
+        }
+        // It is saved with the snapshot, so after a crash the ledgers are read again.
+        cursor.properties[.adoptedAtMs] = adoption.atMs
+      }
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position), isSaved: position <= cursor.markDelete,
@@ -165,6 +175,31 @@ package struct TopicLoader: Sendable {
       log.firstHeader = { BrokerEntryMetadataView.front($0, naming: name.description) }
       return topic
     }.get()
+  }
+
+  // MARK: Adopted ledgers
+
+  /// The transactions in the ledgers that were adopted since the snapshot; nil if none were adopted.
+  private func unreadAdoption(
+    _ log: TopicLog, _ cursor: TopicCursor
+  ) async throws -> (atMs: Int64, found: AdoptedTransactions)? {
+    guard !log.isNew else { return nil }
+    let unread: [Int64: Int64] = await log.eventLoop.perform {
+      log.adoptionTimes.filter { $0.value > cursor.properties[.adoptedAtMs] ?? 0 }
+    }
+    guard let atMs: Int64 = unread.values.max() else { return nil }
+    return (atMs, try await AdoptionReader(log: log).transactions(in: unread.keys.sorted()))
+  }
+
+  private func correct(_ progress: inout TopicProgress, by found: AdoptedTransactions, _ log: TopicLog) {
+    var buffer: TransactionBuffer = progress.transactions ?? TransactionBuffer()
+    let overruled: [TransactionID] = found.correct(&buffer)
+    progress.transactions = buffer
+    log.requireTransactionMark()
+    guard !overruled.isEmpty else { return }
+    logger.warning(
+      "transactions in adopted ledgers were both committed and aborted; their messages stay hidden",
+      metadata: ["topic": "\(log.name)", "count": "\(overruled.count)", "first": "\(Array(overruled.prefix(20)))"])
   }
 
   // MARK: Replay

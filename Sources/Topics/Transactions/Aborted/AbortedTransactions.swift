@@ -76,6 +76,20 @@ struct AbortedTransactions: Hashable, Sendable {
     runs[id.issuer] = all
   }
 
+  /// Takes an abort back, unless it is sealed.
+  mutating func removeUnsealed(_ id: TransactionID) {
+    guard var all: [Run] = runs[id.issuer] else { return }
+    let index: Int = all.firstIndex(sortedWhere: { $0.last >= id.number })
+    guard index < all.count, case let run:Run = all[index], run.first <= id.number else { return }
+    var rest: [Run] = []
+    if run.first < id.number { rest.append(Run(first: run.first, last: id.number - 1, ledger: run.ledger)) }
+    if id.number < run.last { rest.append(Run(first: id.number + 1, last: run.last, ledger: run.ledger)) }
+    all.replaceSubrange(index...index, with: rest)
+    runs[id.issuer] = all.isEmpty ? nil : all
+    bytes += (rest.count - 1) * Self.runBytes
+    unsealedCount -= 1
+  }
+
   /// Forgets the unsealed transactions that have no message after this ledger.
   mutating func trim(throughLedger ledger: Int64) { keep { run, _ in run.ledger > ledger } }
 

@@ -77,6 +77,23 @@ struct OpenPart: Hashable, Sendable {
     }
   }
 
+  /// This part, which was read from the log, with the records that only the buffer still has.
+  func withTrimmedEntries(of known: OpenPart) -> OpenPart {
+    var part: OpenPart = self
+    part.hasVoidInputs = known.hasVoidInputs
+    guard known.first.position < first.position else { return part }
+    (part.origin, part.epoch, part.first, part.marker) = (
+      known.origin, known.epoch, known.first, marker ?? known.marker
+    )
+    if begin == nil, let record: TransactionRecord.Begin = known.begin { part.keep(record) }
+    for intent in known.intents where intent.position < first.position {
+      part.entries += 1
+      part.keep(intent)
+    }
+    part.intents.sort { $0.position < $1.position }
+    return part
+  }
+
   private mutating func keep(_ record: TransactionRecord.Begin) {
     begin = record
     bytes += record.role.utf8.count

@@ -173,6 +173,35 @@ struct TransactionBuffer: Equatable, Sendable {
     holes.prune(isKnown: isKnown, isBusy: isBusy)
   }
 
+  // MARK: Adopted ledgers
+
+  /// Ends a transaction as the whole log says, whatever was assumed while ledgers were missing.
+  /// - Parameter ledger: that of its last message, if it has any.
+  mutating func correct(_ id: TransactionID, to outcome: TransactionOutcome, throughLedger ledger: Int64?) {
+    // The topic is not loaded yet, and starts from the buffer.
+    var effects: [Effect] = []
+    if open[id] != nil { resolve(id, outcome, effects: &effects) }
+    if outcome == .committed { aborted.removeUnsealed(id) }
+    // A sealed abort cannot be taken back, and must then cover all messages.
+    if let ledger, outcome != .committed || aborted.contains(id) { aborted.insert(id, throughLedger: ledger) }
+  }
+
+  /// Takes undecided parts as the whole log has them.
+  mutating func reopen(_ parts: [TransactionID: OpenPart]) {
+    open.merge(parts) { known, found in found.withTrimmedEntries(of: known) }
+    index()
+  }
+
+  /// Computes what follows from the parts.
+  private mutating func index() {
+    (holders, holdersByEpoch) = ([], [:])
+    partBytes = (Array(open.values) + unsaved.values).reduce(0) { $0 + $1.bytes }
+    let holding: [(Position, TransactionID, Int)] = open.compactMap { id, part in
+      part.firstMessage.map { ($0.position, id, part.epoch) }
+    }
+    for (position, id, epoch) in holding.sorted(by: <) { hold(id, at: position, epoch: epoch) }
+  }
+
   // MARK: Snapshot
 
   func encode() -> [UInt8] {
@@ -203,11 +232,7 @@ struct TransactionBuffer: Equatable, Sendable {
       holes = try SequenceHoles(from: &reader)
       try reader.requireEnd()
     } catch { return nil }
-    partBytes = (Array(open.values) + unsaved.values).reduce(0) { $0 + $1.bytes }
-    let holding: [(Position, TransactionID, Int)] = open.compactMap { id, part in
-      part.firstMessage.map { ($0.position, id, part.epoch) }
-    }
-    for (position, id, epoch) in holding.sorted(by: <) { hold(id, at: position, epoch: epoch) }
+    index()
   }
 
   private static func parts(from reader: inout VarintReader) throws(VarintReader.Damaged) -> [TransactionID: OpenPart] {
