@@ -29,6 +29,8 @@ bulk=(--size 1K --batch-max-bytes 128K --max-pending 10000)
 "$meridian" mesh up "$topology" --data mesh --detach >/dev/null
 measure "1,000 messages a second to the other region, 75 ms round trip" \
   perf replicate demo/orders/r0 --from us --to eu --rate 1000 --no-batching --duration 15s --data mesh
+measure "80,000 messages a second in batches to the other region, 75 ms round trip" \
+  perf replicate demo/orders/steady --from us --to eu --rate 80000 "${bulk[@]}" --data mesh --no-limits
 measure "Bulk to the other region, 75 ms round trip" \
   perf replicate demo/orders/r1 --from us --to eu "${bulk[@]}" --data mesh --no-limits
 "$meridian" mesh wan us eu --rtt 0ms --data mesh >/dev/null
