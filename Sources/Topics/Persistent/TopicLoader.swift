@@ -188,7 +188,8 @@ package struct TopicLoader: Sendable {
       log.adoptionTimes.filter { $0.value > cursor.properties[.adoptedAtMs] ?? 0 }
     }
     guard let atMs: Int64 = unread.values.max() else { return nil }
-    return (atMs, try await AdoptionReader(log: log).transactions(in: unread.keys.sorted()))
+    let found: AdoptedTransactions = try await AdoptionReader(log: log).transactions(in: unread.keys.sorted())
+    return (atMs, found)
   }
 
   private func correct(_ progress: inout TopicProgress, by found: AdoptedTransactions, _ log: TopicLog) {
