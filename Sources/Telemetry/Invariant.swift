@@ -20,6 +20,12 @@ public enum Invariant: String, Sendable, CaseIterable {
   case honestLag = "R7"
   /// Data that a cursor still needs is not trimmed.
   case safeTrim = "R8"
+  /// With a synchronous quorum of N regions, a receipt means that N regions store the message.
+  case quorumReceipt = "R12"
+  /// With automatic failover, only the region that holds the lease sends receipts and dispatches messages.
+  case leasedService = "R17"
+  /// No consumer gets a message of an aborted or undecided transaction.
+  case committedDelivery = "R18"
   /// The positions of a log and of its cursors only grow, and a cursor never passes the end of the log.
   case growingPositions = "positions"
 
