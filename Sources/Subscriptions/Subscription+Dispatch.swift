@@ -210,6 +210,7 @@ extension Subscription {
     for consumer in round where !consumer.outgoing.isEmpty {
       let batch = consumer.outgoing
       consumer.outgoing = Deliveries()
+      if let visibility = log.visibility, !passesAudit(batch, to: consumer, by: visibility) { continue }
       counters.out.record(messages: batch.messages, bytes: batch.bytes, now: now)
       consumer.counters.sent(
         messages: batch.messages, bytes: batch.bytes, entries: batch.entries.count, now: now, nowMs: nowMs)
@@ -219,6 +220,21 @@ extension Subscription {
       }
       consumer.sink.deliver(batch)
     }
+  }
+
+  /// Checks R18 where messages leave. After a violation nothing is sent, because a consumer would get the rest with a gap.
+  private func passesAudit(_ batch: Deliveries, to consumer: SubscriptionConsumer, by visibility: any EntryVisibility)
+    -> Bool
+  {
+    let readsCompacted: Bool = consumer.options.wantsCompacted
+    for index in batch.entries.indices {
+      let position: Position = batch.entries.label(at: index).position
+      let violation: String? = batch.entries.withBytes(at: index) {
+        visibility.violation(delivering: $0, at: position, readsCompacted: readsCompacted)
+      }
+      if let violation { log.fence(violating: .committedDelivery, violation) }
+    }
+    return !log.hasViolatedInvariant
   }
 
   // MARK: Reading

@@ -3,6 +3,7 @@ import Statistics
 import Catalog
 import EventLoops
 import PulsarWire
+import Telemetry
 import TopicLog
 
 /// A topic that this broker serves, of either domain.
@@ -28,6 +29,18 @@ package enum LoadedTopic: Sendable {
     switch self {
     case .persistent(let topic): topic.lease
     case .nonPersistent(let topic): topic.lease
+    }
+  }
+
+  /// Reports a violated invariant, and fences the topic if it has a log. From any thread.
+  package func fence(violating invariant: Invariant, _ detail: String) {
+    switch self {
+    case .persistent(let topic): topic.eventLoop.execute { topic.log.fence(violating: invariant, detail) }
+    case .nonPersistent(let topic):
+      invariant.countViolation()
+      topic.logger.error(
+        "invariant violated; this is a bug, please report it",
+        metadata: ["invariant": invariant.rawValue, "detail": detail])
     }
   }
 

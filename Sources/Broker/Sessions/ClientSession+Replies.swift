@@ -11,8 +11,14 @@ extension ClientSession {
     eventLoop.assertInEventLoop()
     guard !isClosed, mayServe() else { return }
     var buffer = ByteBuffer(capacity: replies.reduce(0) { $0 + 40 * max(0, $1.settled) })
-    let checksLeases: Bool = broker.leases.isInUse
-    for reply in replies where !checksLeases || !leaseHold.keeps(reply) { encode(reply, into: &buffer) }
+    let audit: LeaseAudit? = broker.leases.isInUse ? LeaseAudit(self) : nil
+    for reply in replies {
+      if let audit {
+        if leaseHold.keeps(reply) { continue }
+        guard audit.allows(reply) else { return }
+      }
+      encode(reply, into: &buffer)
+    }
     if buffer.readableBytes > 0 { write(buffer) }
     if pending.isHalfFree(
       count: broker.initialConfiguration.maxPendingPublishRequestsPerConnection,

@@ -424,7 +424,10 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   func deliver(_ batch: Deliveries, epoch: UInt64?, to sink: SessionConsumerSink) {
     eventLoop.assertInEventLoop()
     guard !isClosed, sink.isAttached, mayServe(), let client else { return }
-    if broker.leases.isInUse, leaseHold.keeps(batch, epoch: epoch, for: sink) { return }
+    if broker.leases.isInUse {
+      let audit: LeaseAudit = LeaseAudit(self)
+      guard !leaseHold.keeps(batch, epoch: epoch, for: sink), audit.allowsMessages(to: sink) else { return }
+    }
     let keepsBrokerMetadata = client.getsBrokerEntryMetadata
     var command = MessageCommand(
       consumerID: sink.consumerID, messageID: MessageIDData(ledgerID: 0, entryID: 0, partition: sink.partition))

@@ -5,4 +5,7 @@ package protocol EntryVisibility: AnyObject {
 
   /// Whether a stored entry before ``firstUndecided`` is never shown: a transaction's record, or an aborted or void message.
   func hides(_ entry: UnsafeRawBufferPointer) -> Bool
+
+  /// Why a consumer must not get this entry, judged without ``firstUndecided`` and ``hides(_:)``; nil if it may.
+  func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String?
 }

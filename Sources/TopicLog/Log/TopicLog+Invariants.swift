@@ -9,6 +9,11 @@ extension TopicLog {
     return condition
   }
 
+  /// Whether a violated invariant has ended the log.
+  package var hasViolatedInvariant: Bool {
+    if case .invariantViolated = endReason { true } else { false }
+  }
+
   /// Logs and counts a violated invariant, and ends the log at once, so that nothing is acknowledged, saved or trimmed on the
   /// basis of the wrong state. The broker unloads the topic, and the next load rebuilds its state from storage.
   @inline(never) public func fence(violating invariant: Invariant, _ detail: String) {

@@ -19,6 +19,8 @@ package final class NamespaceLease: Sendable {
 
   /// By the boot clock; `.max` if no lease is needed.
   private let endMs: Atomic<Int64> = Atomic(.max)
+  /// The last time at which an earlier value of `endMs` applied. Used only under the lock of `current`.
+  private let lastHeldMs: Atomic<Int64> = Atomic(.min)
   private let current: NIOLockedValueBox<Terms> = NIOLockedValueBox(Terms())
   private let isAnyNeeded: ManagedAtomic<Bool>
 
@@ -33,6 +35,14 @@ package final class NamespaceLease: Sendable {
     return end == .max || BootClock.nowMs() < end
   }
 
+  /// Whether the lease was held at some moment from `start` on, even if it has run out or was revoked since.
+  package func wasHeld(since start: BootTime) -> Bool {
+    if endMs.load(ordering: .acquiring) > start.milliseconds { return true }
+    return current.withLockedValue { _ in
+      endMs.load(ordering: .relaxed) > start.milliseconds || lastHeldMs.load(ordering: .relaxed) >= start.milliseconds
+    }
+  }
+
   /// Returns whether topics must be told: the terms have changed, or a lapsed lease has returned.
   @discardableResult
   package func update(_ terms: Terms, until end: BootTime) -> Bool {
@@ -43,6 +53,7 @@ package final class NamespaceLease: Sendable {
       let old: Int64 = endMs.exchange(new, ordering: .acquiringAndReleasing)
       // Read after the exchange, so that it covers every lapse that a topic can have seen.
       let now: Int64 = BootClock.nowMs()
+      lastHeldMs.max(min(old - 1, now), ordering: .relaxed)
       return isChanged || old <= now && now < new
     }
   }

@@ -24,12 +24,13 @@ final class TopicQuorum: @unchecked Sendable {
 
   private weak var topic: Topic?
   private var gate: ReceiptGate
+  private var audit: QuorumAudit = QuorumAudit()
   private var batches: Deque<Batch> = []
   /// The record in the cursor, and the quorum of the last one that is durable.
   private var written: QuorumRecord?
   private var durable: ReplicationQuorum?
   /// Who waits for the gate's records, by ticket.
-  private var waiters: [Int64: (Bool) -> Void] = [:]
+  private var waiters: [Int64: (position: Position, completion: (Bool) -> Void)] = [:]
   private var lastTicket: Int64 = 0
   private var failedReceipts: Int64 = 0
   private var isSaving: Bool = false
@@ -45,6 +46,7 @@ final class TopicQuorum: @unchecked Sendable {
       hasLocalEntries: topic.writer.counters.localMessages > 0, now: .now())
     gate.apply(QuorumFence(topic.lease.terms), now: .now())
     gate.apply(Self.standing(of: topic))
+    audit.setRegions(topic.policies.plan.remoteClusters)
   }
 
   /// Judges the held receipts by the namespace's present permit.
@@ -59,6 +61,7 @@ final class TopicQuorum: @unchecked Sendable {
   func apply(_ quorum: ReplicationQuorum) {
     guard let topic else { return }
     gate.apply(quorum, regions: topic.policies.plan.remoteClusters, head: topic.writer.position, now: .now())
+    audit.setRegions(topic.policies.plan.remoteClusters)
     advance()
   }
 
@@ -78,12 +81,13 @@ final class TopicQuorum: @unchecked Sendable {
     for replicator in topic.replicators.all {
       guard let progress = replicator.progress else { continue }
       gate.update(progress, head: topic.writer.position, now: now)
+      audit.update(progress)
       // Only a stream tells what the region has promised.
       if gate.copies.fence?.permit != nil, progress.promised == nil, gate.holdingSince != nil { replicator.wake() }
       if let position = gate.awaitedVouch, position > progress.vouched.through { replicator.wake() }
     }
     release()
-    while let (ticket, isVouched) = gate.nextRecord() { waiters.removeValue(forKey: ticket)?(isVouched) }
+    releaseRecords()
     inherit(from: topic)
     saveSoon(topic)
   }
@@ -110,6 +114,7 @@ final class TopicQuorum: @unchecked Sendable {
     for (receipt, pending) in zip(receipts, part) {
       let send = run.sends[Int(pending.indexInRun)]
       let audience = send.hasReplicateTo ? gate.copies.audience(of: run.metadata(of: send).replicateTo) : nil
+      if let audience { audit.restrict(receipt.position, to: audience) }
       let round: UInt32 = send.isTransactional ? gate.round : 0
       gate.hold(
         .init(at: receipt.position, of: answers.sender, send.sequence, audience: audience, round: round), now: now)
@@ -137,11 +142,51 @@ final class TopicQuorum: @unchecked Sendable {
       if verdict == .release {
         released += 1
       } else {
+        guard passesAudit(released) else { return }
         send(exchange(&released, with: 0))
         failFirst(verdict)
       }
     }
-    send(released)
+    if passesAudit(released) { send(released) }
+  }
+
+  private func releaseRecords() {
+    while let (ticket, isVouched) = gate.nextRecord() {
+      if isVouched, let position: Position = waiters[ticket]?.position,
+        let violation: String = audit.confirming(recordAt: position, under: gate.rule, excluded: excluded)
+      {
+        return fence(violation)
+      }
+      waiters.removeValue(forKey: ticket)?.completion(isVouched)
+    }
+  }
+
+  private var excluded: [String] { gate.copies.fence?.permit?.excluded ?? [] }
+
+  /// Checks the receipts among the next `count` answers. If it returns false, the quorum has ended.
+  private func passesAudit(_ count: Int) -> Bool {
+    guard count > 0 else { return true }
+    let (rule, excluded): (ReplicationQuorum?, [String]) = (gate.rule, excluded)
+    var (left, index): (Int, Int) = (count, 0)
+    while left > 0 {
+      let receipts: ArraySlice<PublishReply.Receipt> = batches[index].receipts.prefix(left)
+      for receipt in receipts {
+        guard let violation: String = audit.releasing(receipt.position, under: rule, excluded: excluded) else {
+          continue
+        }
+        fence(violation)
+        return false
+      }
+      (left, index) = (left - max(1, receipts.count), index + 1)
+    }
+    return true
+  }
+
+  /// The gate's state is wrong, so it is not saved.
+  private func fence(_ violation: String) {
+    isEnded = true
+    topic?.log.fence(violating: .quorumReceipt, violation)
+    abandonAll()
   }
 
   /// Removes up to `count` answers of the first batch.
@@ -165,6 +210,7 @@ final class TopicQuorum: @unchecked Sendable {
 
   private func failFirst(_ verdict: ReceiptGate.Verdict) {
     let batch = take(1)
+    if let receipt = batch.receipts.first { audit.failing(receipt.position) }
     var (first, highest) = (batch.receipts.first?.sequenceID ?? 0, batch.receipts.first?.highestSequenceID ?? 0)
     if case .receipt(let sequenceID, let last, _) = batch.outcome { (first, highest) = (sequenceID, last) }
     let text: String =
@@ -202,7 +248,7 @@ final class TopicQuorum: @unchecked Sendable {
     // A change of the lease does not reach a topic that is still being loaded.
     if waiters.isEmpty { leaseChanged() }
     lastTicket += 1
-    waiters[lastTicket] = completion
+    waiters[lastTicket] = (position, completion)
     gate.hold(recordAt: position, ticket: lastTicket, now: .now())
     // Later ones wait behind the first.
     if waiters.count == 1 { advance() }
@@ -214,7 +260,7 @@ final class TopicQuorum: @unchecked Sendable {
   }
 
   private func failWaiters() {
-    for (_, completion) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { completion(false) }
+    for (_, waiter) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { waiter.completion(false) }
   }
 
   // MARK: Producers
@@ -327,6 +373,10 @@ final class TopicQuorum: @unchecked Sendable {
     guard let topic, !isEnded else { return }
     isEnded = true
     if !topic.lifecycle.isDeleted { write(to: topic) }
+    abandonAll()
+  }
+
+  private func abandonAll() {
     while let batch = batches.popFirst() { batch.answers.abandon(batch.producer) }
     failWaiters()
   }

@@ -17,6 +17,7 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
   let sealer: AbortSealer = AbortSealer()
   private let reporter: PartReporter = PartReporter()
   private(set) var counters: TopicTransactionStats = TopicTransactionStats()
+  private var audit: DeliveryAudit = DeliveryAudit()
   private var effects: [TransactionBuffer.Effect]
   private var (pushes, returns): (UInt64, UInt64) = (0, 0)
   /// The topic's epoch, and how many entries had been pushed when it began.
@@ -36,10 +37,17 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
     return stamp.isRecord || stamp.isVoid || buffer.aborted.contains(stamp.id)
   }
 
+  func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String? {
+    TransactionStamp(entry).flatMap {
+      audit.delivering($0, at: position, readsCompacted: readsCompacted, open: buffer.open)
+    }
+  }
+
   // MARK: Lifecycle
 
   /// Tells what the load has found.
   func start(_ topic: Topic) {
+    audit.loadedThrough = topic.log.lastConfirmed
     let acknowledgements: TransactionAcknowledgements = topic.transactionAcknowledgements
     for (id, part) in buffer.unsaved.sorted(by: { $0.value.first.position < $1.value.first.position }) {
       tell(id, .committed, part.intents, topic)
@@ -83,7 +91,9 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
   /// Must be called in the turn in which the log confirms the entry, before anything can read it. ``settle(_:)`` follows.
   func stored(_ entry: TransactionEntry, at position: Position) {
     returned(entry)
+    let known: Int = effects.count
     buffer.store(entry, at: position, effects: &effects)
+    audit.note(effects[known...])
   }
 
   /// The entry is stored, or the log has failed to store it.
@@ -99,7 +109,9 @@ final class TransactionDesk: EntryVisibility, @unchecked Sendable {
   }
 
   func resolve(_ id: TransactionID, _ outcome: TransactionOutcome, _ topic: Topic) {
+    let known: Int = effects.count
     buffer.resolve(id, outcome, effects: &effects)
+    audit.note(effects[known...])
     guard !effects.isEmpty else { return }
     // No entry says so, and the coordinator does not keep the outcome for ever.
     topic.snapshots.markChanged()

@@ -3,7 +3,8 @@ import EventLoops
 import PulsarWire
 import TopicLog
 
-/// Hides markers, and messages whose text begins with "aborted". Confined to the log's loop.
+/// Hides markers, and messages whose text begins with "aborted". It fails to hide those that begin with "leaked".
+/// Confined to the log's loop.
 final class FakeVisibility: EntryVisibility, @unchecked Sendable {
   private(set) var firstUndecided: Position?
   /// How many entries readers have asked about.
@@ -27,5 +28,9 @@ final class FakeVisibility: EntryVisibility, @unchecked Sendable {
     let bytes = ByteBuffer(bytes: Array(entry))
     return RecordingSink.text(bytes).hasPrefix("aborted")
       || LogEntry(position: .earliest, payload: bytes, cumulativeLength: 0).isMarker
+  }
+
+  func violation(delivering entry: UnsafeRawBufferPointer, at position: Position, readsCompacted: Bool) -> String? {
+    RecordingSink.text(ByteBuffer(bytes: Array(entry))).hasPrefix("leaked") ? "leaked" : nil
   }
 }

@@ -76,6 +76,20 @@ import Testing
     }
   }
 
+  @Test(arguments: [SubscriptionType.exclusive, .shared])
+  func aMessageThatSlipsThroughTheFilterFencesTheTopic(type: SubscriptionType) async throws {
+    try await with(["a", "leaked", "b"], undecided: 1) { harness, visibility, _ in
+      let (_, sink) = try await harness.consumer(harness.open(), type: type)
+      await harness.wait(sink, count: 1)
+      await visibility.hold(from: nil)
+      await eventually(on: harness.loop) { harness.log.hasViolatedInvariant }
+      #expect(
+        try await harness.on { harness.log.endReason }
+          == .invariantViolated(topic: harness.log.name, reason: "R18: leaked"))
+      #expect(try await harness.texts(sink) == ["a"])
+    }
+  }
+
   @Test func anAbortedMessageIsNotDelayed() async throws {
     try await with([]) { harness, _, _ in
       try await harness.append([StoredEntry.make("aborted", deliverAtMs: 2_000_000), StoredEntry.make("a")])
