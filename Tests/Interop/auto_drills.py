@@ -37,8 +37,8 @@ Figures = collections.namedtuple("Figures", "name producers consumers acknowledg
 class Voter(KeyedSite):
     """Clients reach it at `public_url`, through the emulated network."""
 
-    def __init__(self, directory, name):
-        super().__init__(directory, name)
+    def __init__(self, directory, name, **settings):
+        super().__init__(directory, name, **settings)
         self.public_port, self.public_https_port = free_ports(2)
         self.public_url = f"pulsar+ssl://127.0.0.1:{self.public_port}"
         if name == WITNESS:
@@ -50,8 +50,8 @@ class Voter(KeyedSite):
 class Voters(Sites):
     """The commands reach every admin API during a cut, so that a drill can watch both sides."""
 
-    def __init__(self, directory, names=("us", "eu", WITNESS)):
-        super().__init__(directory, names, kind=Voter)
+    def __init__(self, directory, names=("us", "eu", WITNESS), **settings):
+        super().__init__(directory, names, kind=Voter, **settings)
         self.directory, self.names, self.network = directory, names, Network()
         self.regions = [name for name in names if name != WITNESS]
         self._link_ports = {pair: free_ports(1)[0] for pair in itertools.permutations(names, 2)}

@@ -20,6 +20,7 @@ from processes import run
 class Site(Region):
     """A secured region. Its CA is in `authority`, and the broker's files are in `certs`. The superuser is `admin`."""
 
+    binary = BINARY
     ca = property(lambda self: str(self.certs / "ca.crt"))
 
     def __init__(self, directory, name, **settings):
@@ -56,7 +57,7 @@ class Site(Region):
 
     def start(self, *arguments, **options):
         self.write_settings()
-        return super().start(f"--config={self.directory}/conf", *arguments, **options)
+        return super().start(f"--config={self.directory}/conf", *arguments, **{"binary": self.binary} | options)
 
     def call(self, method, path, body=None):
         """As superuser. A path without a leading slash is below /admin/v2."""

@@ -2,7 +2,6 @@
 
 import datetime
 import json
-import os
 import re
 import subprocess
 import time
@@ -13,6 +12,7 @@ import requests
 
 from meridian import Mesh, Region, eventually, free_ports, quiet
 from processes import Cluster, run
+from releases import V0_1_0
 from verification import differences, verify
 
 NAMESPACE = "demo/orders"
@@ -142,9 +142,9 @@ def test_the_limit_covers_all_brokers_of_a_region(tmp_path):
         eventually(is_cut, every=0.5)
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_an_earlier_release_reads_the_gap_the_report_and_the_data(tmp_path):
-    earlier = os.environ["MERIDIAN_EARLIER"]
+    earlier = V0_1_0.binary
     us, eu = Region(tmp_path / "us", "us"), Region(tmp_path / "eu", "eu")
     run("certs", "create-ca", "--dir", tmp_path)
 

@@ -2,7 +2,6 @@
 
 import itertools
 import json
-import os
 import re
 import signal
 import subprocess
@@ -16,6 +15,7 @@ import wire
 from load import Load, connect
 from meridian import BINARY, Region, eventually, freeze
 from processes import Cluster, run
+from releases import V0_1_0
 from topology import ROOT
 from verification import verify
 
@@ -303,14 +303,9 @@ def test_a_producer_is_told_the_next_owner(tmp_path):
         one.close()
 
 
-needs_earlier = pytest.mark.skipif(
-    "MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER names no binary of an earlier release"
-)
-
-
-@needs_earlier
+@V0_1_0.required
 def test_upgrade_and_rollback_region_by_region(tmp_path):
-    earlier, regions = os.environ["MERIDIAN_EARLIER"], [Region(tmp_path / name, name) for name in ("us", "eu")]
+    earlier, regions = V0_1_0.binary, [Region(tmp_path / name, name) for name in ("us", "eu")]
 
     def restart(region, binary):
         region.stop()
@@ -349,9 +344,9 @@ def test_upgrade_and_rollback_region_by_region(tmp_path):
             region.stop()
 
 
-@needs_earlier
+@V0_1_0.required
 def test_upgrade_and_rollback_under_load(tmp_path):
-    earlier = os.environ["MERIDIAN_EARLIER"]
+    earlier = V0_1_0.binary
     if "bundles" in subprocess.run([earlier, "--help"], capture_output=True, text=True, timeout=30).stdout.split():
         pytest.skip("this upgrade starts from a version with one broker per region; MERIDIAN_EARLIER supports several")
     cluster = Cluster(tmp_path)

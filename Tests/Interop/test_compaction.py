@@ -1,7 +1,6 @@
 """Topic compaction with the real client and real processes."""
 
 import contextlib
-import os
 import subprocess
 
 import pulsar
@@ -9,9 +8,9 @@ import pytest
 
 from meridian import BINARY, Region, eventually, quiet
 from processes import run
+from releases import V0_1_0
 from verification import verify
 
-EARLIER = os.environ.get("MERIDIAN_EARLIER")
 EARLIEST = pulsar.InitialPosition.Earliest
 
 
@@ -228,10 +227,10 @@ def test_a_killed_compaction_is_invisible_and_resumes(tmp_path, topic):
         region.stop()
 
 
-@pytest.mark.skipif(not EARLIER, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_the_earlier_release_stores_a_threshold_and_then_refuses_the_compacted_topic(tmp_path, topic):
     pairs = [(f"k{number % 3}", str(number)) for number in range(30)]
-    region = Region(tmp_path).start(binary=EARLIER)
+    region = Region(tmp_path).start(binary=V0_1_0.binary)
     try:
         with contextlib.closing(region.client()) as client:
             client.subscribe(topic, "keep").close()
@@ -243,7 +242,7 @@ def test_the_earlier_release_stores_a_threshold_and_then_refuses_the_compacted_t
         eventually(lambda: region.admin("GET", f"{path(topic)}/internalStats")["compactedLedger"]["entries"] == 3)
         region.stop()
 
-        region.start(binary=EARLIER)
+        region.start(binary=V0_1_0.binary)
         for method, end in [("GET", "/internalStats"), ("POST", "/trim"), ("DELETE", "?force=true")]:
             region.admin(method, path(topic) + end, ok=range(400, 600))
         client = pulsar.Client(region.url, operation_timeout_seconds=1, logger=quiet())

@@ -18,6 +18,7 @@ import requests
 
 from meridian import BINARY, Region, eventually, free_ports
 from processes import Cluster, run
+from releases import V0_1_0
 from sites import Sites
 
 
@@ -244,11 +245,11 @@ def test_every_broker_is_collected_through_a_proxy(tmp_path):
             assert answer.headers["X-Meridian-Broker"].endswith(str(ports[2]))
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_a_bundle_of_an_earlier_release_has_no_secrets(tmp_path):
     region = Region(tmp_path)
     try:
-        plant_secrets(region.start(binary=os.environ["MERIDIAN_EARLIER"]))
+        plant_secrets(region.start(binary=V0_1_0.binary))
         run("debug-bundle", "--admin-url", region.admin_url, "-o", tmp_path / "b.tar.gz")
     finally:
         region.stop()

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 import shutil
 
 import pytest
@@ -12,9 +11,9 @@ from guarded import bearer
 from meridian import eventually
 from object_stores import OffloadingRegion
 from processes import run
+from releases import V0_2_0
 from sites import Sites
 
-PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
 ACCEPT = "accept-loss --link us:eu --namespace acme/orders --confirm us:eu"
 ROUTE = "/meridian/v1/mesh/accepted-gaps"
 
@@ -109,10 +108,10 @@ def test_a_skip_needs_no_acceptance(sites):
     assert "accepted already" in cli(sites, ACCEPT)
 
 
-@pytest.mark.skipif(not PREVIOUS, reason="MERIDIAN_PREVIOUS is not set")
+@V0_2_0.required
 def test_the_destination_accepts_the_gaps_of_a_source_that_runs_0_2_0(sites):
     sites.us.stop()
-    sites.us.start(binary=PREVIOUS)
+    sites.us.start(binary=V0_2_0.binary)
     publish(sites, "t", 1)
     eventually(lambda: link(sites).get("behindMessages") == 0)
     drop_messages(sites, "t")
@@ -123,7 +122,7 @@ def test_the_destination_accepts_the_gaps_of_a_source_that_runs_0_2_0(sites):
     assert "the broker cannot check object stores" in cli(sites, "doctor --json", 1)
 
     sites.eu.stop()
-    sites.eu.start(binary=PREVIOUS)
+    sites.eu.start(binary=V0_2_0.binary)
     expect_lag(sites, 1, "messages are missing in eu")
     for site in sites.all:
         site.stop()

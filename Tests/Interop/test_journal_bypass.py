@@ -1,7 +1,6 @@
 """Large runs go straight to an entry log. They survive SIGKILL, and a rollback never skips them."""
 
 import contextlib
-import os
 import pathlib
 import re
 
@@ -9,9 +8,9 @@ import pulsar
 import pytest
 import requests
 
-from meridian import Region, eventually, quiet
+from meridian import BINARY, Region, eventually, quiet
+from releases import V0_2_0, V0_3_0, assert_runs
 
-PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
 TOPIC = "persistent://public/default/large"
 
 
@@ -67,18 +66,33 @@ def test_each_byte_of_a_replica_is_written_once(region):
     assert written() - before <= 1.3 * replicas
 
 
-def test_entries_that_only_the_journal_names_survive_a_kill(region):
+def publish_and_kill(region, count, binary=BINARY):
+    """Leaves entries that only the journal names."""
     (region.directory / "conf").write_text("flushInterval=3600000\n")
-    region.start(f"--config={region.directory}/conf")
-    publish(region, 3000)
+    region.start(f"--config={region.directory}/conf", binary=binary)
+    publish(region, count)
     assert metric(region, "bookie_journal_meridian_bypassed_bytes") > 0
     region.kill()
-    if PREVIOUS:
+
+
+def test_entries_that_only_the_journal_names_survive_a_kill(region):
+    publish_and_kill(region, 3000)
+    if V0_2_0.is_available:
         with pytest.raises(AssertionError, match="only Meridian 0.3.0 or later can replay it"):
-            region.start(binary=PREVIOUS)
+            region.start(binary=V0_2_0.binary)
     region.start()
     assert_whole(region, 3000)
-    if PREVIOUS:
+    if V0_2_0.is_available:
         region.stop()
-        region.start(binary=PREVIOUS)
+        region.start(binary=V0_2_0.binary)
         assert_whole(region, 3000)
+
+
+@V0_3_0.required
+@pytest.mark.parametrize("is_rollback", [False, True], ids=["upgrade", "rollback"])
+def test_the_journal_of_a_killed_region_is_replayed_by_the_other_release(region, is_rollback):
+    killed, replaying = (BINARY, V0_3_0.binary) if is_rollback else (V0_3_0.binary, BINARY)
+    publish_and_kill(region, 3000, killed)
+    region.start(binary=replaying)
+    assert_runs(region.admin_url, replaying)
+    assert_whole(region, 3000)

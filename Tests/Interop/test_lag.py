@@ -17,6 +17,7 @@ import requests
 from guarded import Guarded, bearer, token, with_tokens
 from meridian import BINARY, Region, eventually, free_ports, freeze
 from processes import Cluster
+from releases import V0_1_0
 from verification import differences, verify
 
 NAMES = ("us", "eu", "ap")
@@ -297,11 +298,11 @@ def test_doctor_fails_for_an_address_that_the_region_itself_cannot_reach(tmp_pat
         region.stop()
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_a_region_of_the_previous_release_is_asked_directly(tmp_path):
     us, eu = Guarded(tmp_path, "us", **SECURED), Guarded(tmp_path, "eu", **SECURED)
     with us, contextlib.ExitStack() as stack:
-        stack.callback(eu.start(f"--config={eu.directory}/conf", binary=os.environ["MERIDIAN_EARLIER"]).stop)
+        stack.callback(eu.start(f"--config={eu.directory}/conf", binary=V0_1_0.binary).stop)
         replicate(us, [eu])
         replicate(eu, [us])
         produce(eu, 1)

@@ -12,6 +12,7 @@ import requests
 from guarded import bearer, openssl
 from meridian import Region, eventually, free_ports, freeze
 from processes import Cluster, run
+from releases import V0_1_0
 from sites import Sites
 
 
@@ -118,12 +119,12 @@ def test_brokers_and_regions_that_do_not_answer(tmp_path):
         assert "total (incomplete)" in fits(run("replication", "cost", *both))
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_a_region_of_an_earlier_release(tmp_path):
     us, eu = Region(tmp_path / "us", "us"), Region(tmp_path / "eu", "eu")
     try:
         us.start()
-        eu.start(binary=os.environ["MERIDIAN_EARLIER"])
+        eu.start(binary=V0_1_0.binary)
         for region, other in (us, eu), (eu, us):
             region.admin(
                 "PUT", f"clusters/{other.name}", {"serviceUrl": other.admin_url, "brokerServiceUrl": other.url}

@@ -15,13 +15,12 @@ from guarded import bearer
 from meridian import eventually, quiet
 from object_stores import EAGER, OffloadingRegion, s3_server, wait_for_rollover
 from processes import run
+from releases import V0_1_0
 from sites import Sites
 from verification import verify
 
-EARLIER = os.environ.get("MERIDIAN_EARLIER")
 AT_ONCE = {"managedLedgerOffloadThresholdInBytes": 0}
 EVERYTHING = {"ledgerId": 2**62, "entryId": 0}
-needs_earlier = pytest.mark.skipif(not EARLIER, reason="MERIDIAN_EARLIER is not set")
 
 
 @pytest.fixture(scope="module")
@@ -423,11 +422,11 @@ def test_a_replicator_sends_offloaded_data(sites, store):
     assert verify(topic, **sites.environment)["comparedMessages"] == len(payloads)
 
 
-@needs_earlier
+@V0_1_0.required
 def test_the_earlier_release_stores_a_policy_and_then_refuses_the_offloaded_topic(tmp_path):
     topic, plain, archive = "public/default/old", "public/default/plain", tmp_path / "archive"
     with OffloadingRegion(tmp_path, **EAGER) as region:
-        region.start(binary=EARLIER)
+        region.start(binary=V0_1_0.binary)
         region.admin("POST", f"persistent/{topic}/offloadPolicies", directory_policy(archive) | AT_ONCE)
         region.admin("POST", f"persistent/{plain}/offloadPolicies", {"managedLedgerOffloadDriver": "filesystem"})
         payloads, others = publish(region, topic), publish(region, plain)
@@ -439,7 +438,7 @@ def test_the_earlier_release_stores_a_policy_and_then_refuses_the_offloaded_topi
         region.stop()
         objects = {file: file.read_bytes() for file in archive.rglob("*.ledger")}
 
-        region.start(binary=EARLIER)
+        region.start(binary=V0_1_0.binary)
         refused = range(400, 600)
         region.admin("GET", f"persistent/{topic}/internalStats", ok=refused)
         region.admin("POST", f"persistent/{topic}/trim", ok=refused)

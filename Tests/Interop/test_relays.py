@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 import socket
 import threading
 
@@ -10,6 +9,7 @@ import pulsar
 import pytest
 
 from meridian import eventually
+from releases import V0_1_0
 from sites import Site, Sites
 
 NAMESPACE = "acme/orders"
@@ -186,12 +186,12 @@ def test_survivors_converge_after_the_origin_is_killed(sites, cut):
     sites.run("verify", NAMESPACE, "--exclude", "us")
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="needs the binary of an earlier release")
+@V0_1_0.required
 def test_an_earlier_release_cannot_be_reached_through_relays(tmp_path):
     old = Site(tmp_path, "ap", auditLogFile=None)
     with Sites(tmp_path) as sites, contextlib.ExitStack() as stack:
         stack.callback(old.stop)
-        old.start(binary=os.environ["MERIDIAN_EARLIER"])
+        old.start(binary=V0_1_0.binary)
         sites.add_context("ap", old)
         sites.run("join", "us", "eu")
         assert "region ap runs an earlier release" in sites.run(*ENABLE, "--relay", code=1)

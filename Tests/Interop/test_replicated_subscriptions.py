@@ -10,6 +10,7 @@ import pytest
 
 from meridian import BINARY, eventually
 from processes import run
+from releases import V0_1_0
 from test_topic_lifecycle import joined
 from verification import verify
 
@@ -259,14 +260,14 @@ def test_a_third_region_is_down_and_then_the_active_one_is_killed(sites, name):
     verify(f"demo/orders/{name}", *(f"--admin-url={site.admin_url}" for site in sites))
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_a_subscription_of_the_earlier_release_comes_alive_in_a_rolling_upgrade(tmp_path):
     def upgrade(site):
         site.stop()
         site.binary = BINARY
         site.up()
 
-    with joined(tmp_path, us=os.environ["MERIDIAN_EARLIER"], eu=os.environ["MERIDIAN_EARLIER"]) as (us, eu):
+    with joined(tmp_path, us=V0_1_0.binary, eu=V0_1_0.binary) as (us, eu):
         us.publish("t", *"abcd")
         eu.publish("t", *"ef")
         acknowledge(us, "t", 6, "abdf")

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 
 import _pulsar
 import pulsar
@@ -10,6 +9,7 @@ import pytest
 
 from meridian import Region, eventually
 from processes import run
+from releases import V0_1_0
 from schema_verdicts import STRING, A, X, avro, field, pair, record
 from verification import verify
 
@@ -42,7 +42,7 @@ def stored(region):
     return [[version["data"] for version in answer["getSchemaResponses"]] for answer in answers]
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER is not set")
+@V0_1_0.required
 def test_they_serve_their_clients_replicate_and_verify(tmp_path):
     us, eu = Region(tmp_path / "us", "us"), Region(tmp_path / "eu", "eu")
     path, upload = f"schemas/{NAMESPACE}/uploaded/schema", pair(STRING, avro(X))
@@ -55,7 +55,7 @@ def test_they_serve_their_clients_replicate_and_verify(tmp_path):
         region.start(f"--tls-cert={files}.crt", f"--tls-key={files}.key", f"--tls-trust={tmp_path}/ca.crt", **options)
 
     try:
-        start(us, binary=os.environ["MERIDIAN_EARLIER"])
+        start(us, binary=V0_1_0.binary)
         if "reason" in us.admin("POST", "schemas/public/default/t/compatibility", avro({})):
             pytest.skip("MERIDIAN_EARLIER already refuses these schemas")
         start(eu)

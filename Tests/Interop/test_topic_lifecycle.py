@@ -1,8 +1,7 @@
-"""The end of replicated topics, and links to the previous release, with real processes."""
+"""The end of replicated topics, and links to earlier releases, with real processes."""
 
 import contextlib
 import json
-import os
 import subprocess
 
 import pulsar
@@ -10,6 +9,7 @@ import pytest
 
 from meridian import BINARY, Region, eventually
 from processes import run
+from releases import V0_1_0, V0_3_0, each_release
 from verification import verify
 
 FOREVER = {"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}
@@ -158,9 +158,9 @@ def test_an_inactive_copy_stays_while_another_region_retains_the_topic(sites):
     assert eu.read("retained") == ["a"]
 
 
-@pytest.mark.skipif("MERIDIAN_EARLIER" not in os.environ, reason="MERIDIAN_EARLIER names no binary of Meridian 0.1")
-def test_links_to_the_previous_release_work_in_both_directions(tmp_path):
-    with joined(tmp_path, new=BINARY, old=os.environ["MERIDIAN_EARLIER"]) as (new, old):
+@each_release(V0_1_0, V0_3_0)
+def test_links_to_an_earlier_release_work_in_both_directions(tmp_path, release):
+    with joined(tmp_path, new=BINARY, old=release.binary) as (new, old):
         directions = ((new, old), (old, new))
         for here, there in directions:
             name = here.name
@@ -189,7 +189,13 @@ def test_links_to_the_previous_release_work_in_both_directions(tmp_path):
             assert there.topic("GET", stats)["replication"][here.name]["inboundGaps"] == [gap]
 
         eventually(lambda: new.topic("GET", "new/stats")["replication"]["old"]["connected"])
-        assert "too old" in new.delete("delete", "new", code=1).stdout
-        assert old.read("new") == ["a", "b", "c"]
-        (omission,) = verify("demo/orders/old", "--admin-url", new.admin_url, expect="notCompared")["notCompared"]
-        assert omission["region"] == "old" and "earlier release" in omission["reason"]
+        if release is V0_1_0:
+            assert "too old" in new.delete("delete", "new", code=1).stdout
+            assert old.read("new") == ["a", "b", "c"]
+            (omission,) = verify("demo/orders/old", "--admin-url", new.admin_url, expect="notCompared")["notCompared"]
+            assert omission["region"] == "old" and "earlier release" in omission["reason"]
+        else:
+            for here, there in directions:
+                verify(f"demo/orders/{here.name}", "--admin-url", here.admin_url)
+                here.delete("delete", here.name)
+                assert here.name not in here.topics() | there.topics()

@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import json
-import os
 import pathlib
 import signal
 
@@ -15,12 +14,12 @@ from guarded import certificate
 from java_transactions import Java, needs_java, print_logs
 from meridian import Region, eventually, free_ports
 from processes import Cluster
+from releases import V0_2_0
 from sites import KeyedSite, Sites
 from test_pulsar_subscriptions import start as start_pulsar
 from test_relays import Path
 from verification import verify
 
-PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
 ORDERS = "acme/orders"
 
 
@@ -281,11 +280,11 @@ def test_a_cut_link_blocks_no_consumer_while_all_regions_are_active(sites, conne
         eventually(lambda: here.add(here.open(timeout_ms=1000), topic) == frames.NOT_ALLOWED)
 
 
-@pytest.mark.skipif(not PREVIOUS, reason="MERIDIAN_PREVIOUS is not set")
-def test_the_previous_release_gets_only_committed_messages_and_refuses_a_topic_with_transactions(sites, connect):
+@V0_2_0.required
+def test_release_0_2_0_gets_only_committed_messages_and_refuses_a_topic_with_transactions(sites, connect):
     us, eu = sites.all
     eu.stop()
-    eu.start(binary=PREVIOUS)
+    eu.start(binary=V0_2_0.binary)
     cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d")
     everywhere, atomic, plain = (f"persistent://{ORDERS}/{name}" for name in ("everywhere", "atomic", "plain"))
     client = connect(us)
@@ -302,7 +301,7 @@ def test_the_previous_release_gets_only_committed_messages_and_refuses_a_topic_w
         assert entries(eu, topic) == 2
 
     us.stop()
-    us.start(binary=PREVIOUS)
+    us.start(binary=V0_2_0.binary)
     assert connect(us).visible(plain) == [b"plain"]
     for topic in (everywhere, atomic):
         client = connect(us)

@@ -1,12 +1,11 @@
-"""A rolling upgrade from the previous release and a rollback, under load. Skipped unless MERIDIAN_PREVIOUS is set.
+"""A rolling upgrade from an earlier release and a rollback, under load.
 
-Each feature is a generator. A step checks the state that the steps before it left, often with the other release, and adds to it.
+Each feature is an iterator. A step checks the state that the steps before it left, often with the other release, and adds to it.
 """
 
 import contextlib
 import itertools
 import json
-import os
 import signal
 import subprocess
 
@@ -18,15 +17,14 @@ from pulsar.schema import AvroSchema
 import test_compaction as compaction
 import test_offload as offload
 import test_replicated_subscriptions as subscriptions
+import transaction_frames as frames
 from load import Load, connect
 from meridian import BINARY, eventually
 from object_stores import EAGER, s3_server
 from processes import Cluster, run
+from releases import V0_2_0, V0_3_0, assert_runs, each_release
 from test_topic_lifecycle import FOREVER, Site, joined
 from verification import verify
-
-PREVIOUS = os.environ.get("MERIDIAN_PREVIOUS")
-pytestmark = pytest.mark.skipif(not PREVIOUS, reason="MERIDIAN_PREVIOUS is not set")
 
 
 class ClusterSite(Cluster):
@@ -36,8 +34,8 @@ class ClusterSite(Cluster):
     admin_url = property(lambda self: f"http://{self.names[0]}")
     publish, read, topic, topics = Site.publish, Site.read, Site.topic, Site.topics
 
-    def __init__(self, directory, binary):
-        super().__init__(directory, metadataStoreSessionTimeoutMillis=10_000)
+    def __init__(self, directory, binary, **settings):
+        super().__init__(directory, metadataStoreSessionTimeoutMillis=10_000, **settings)
         run("certs", "issue", "us", "--dir", directory)
         tls = [f"--tls-cert={directory}/us.crt", f"--tls-key={directory}/us.key", f"--tls-trust={directory}/ca.crt"]
         for process in self.commands.keys() - {"etcd"}:
@@ -132,13 +130,83 @@ def truncation(site):
         yield
 
 
+def connect_to_owner(site, topic):
+    answer = requests.get(f"{site.admin_url}/lookup/v2/topic/{topic.replace('://', '/')}", timeout=60)
+    assert answer.ok, answer.text
+    return contextlib.closing(frames.Client(int(answer.json()["brokerUrl"].rpartition(":")[2])))
+
+
+class Transactions:
+    """A feature whose steps leave two transactions open, each with a message and an acknowledgement."""
+
+    def __init__(self, near, far):
+        self.near, self.far = near, far
+        self.inputs, self.outputs = (f"persistent://demo/orders/{name}-{near.name}" for name in ("inputs", "outputs"))
+        self.committed, self.aborted, self.visible, self.unacknowledged = [], [], [], []
+
+    @contextlib.contextmanager
+    def clients(self):
+        with (
+            connect_to_owner(self.near, f"{frames.COORDINATORS}-partition-1") as coordinator,
+            connect_to_owner(self.near, self.inputs) as source,
+            connect_to_owner(self.near, self.outputs) as sink,
+        ):
+            yield coordinator, source, sink
+
+    def decide(self):
+        """Commits one open transaction and aborts the other. The earlier ones must have kept their outcomes."""
+        last = b"step %d" % len(self.committed)
+        with self.clients() as (coordinator, source, sink), connect_to_owner(self.far, self.outputs) as remote:
+            for kept, dropped in zip(self.committed, self.aborted):
+                assert (coordinator.commit(kept), coordinator.abort(dropped)) == (None, None)
+                assert coordinator.commit(dropped) == frames.NOT_FOUND
+            assert (sink.send(self.outputs, last), source.send(self.inputs, last)) == (None, None)
+            for client in (sink, remote):
+                assert client.receive_until(client.reader(self.outputs), last) == self.visible
+            assert source.receive_until(source.subscribe(self.inputs, kind=frames.SHARED), last) == self.unacknowledged
+        self.visible.append(last)
+        self.unacknowledged.append(last)
+
+    def __next__(self):
+        self.decide()
+        kept, dropped = (b"%s %d" % (word, len(self.committed)) for word in (b"kept", b"dropped"))
+        with self.clients() as (coordinator, source, sink):
+            consumer = source.subscribe(self.inputs, kind=frames.SHARED)
+            for outcome, payload in (self.committed, kept), (self.aborted, dropped):
+                transaction = coordinator.open(timeout_ms=3_600_000)
+                assert coordinator.add(transaction, self.outputs) is None
+                assert coordinator.add_subscription(transaction, self.inputs) is None
+                assert source.send(self.inputs, payload) is None
+                while (entry := source.receive(consumer)).payload != payload:
+                    pass
+                assert source.acknowledge(consumer, entry.position, transaction) is None
+                assert sink.send(self.outputs, payload, transaction) is None
+                outcome.append(transaction)
+        self.visible.append(kept)
+        self.unacknowledged.append(dropped)
+
+
+def configure(site, settings):
+    with open(site.directory / "broker.conf", "a") as file:
+        file.writelines(f"{key}={value}\n" for key, value in settings.items())
+
+
+def restart(site, binary):
+    site.stop()
+    site.binary = binary
+    site.up()
+    assert_runs(site.admin_url, binary)
+
+
 @pytest.fixture
-def sites(tmp_path):
+def sites(tmp_path, release):
     run("certs", "create-ca", "--dir", tmp_path)
-    eu = Site(tmp_path, "eu", PREVIOUS)
+    settings = {} if release is V0_2_0 else {"transactionCoordinatorEnabled": True}
+    eu = Site(tmp_path, "eu", release.binary)
+    configure(eu, settings)
     try:
         eu.up()
-        with ClusterSite(tmp_path, PREVIOUS) as us:
+        with ClusterSite(tmp_path, release.binary, **settings) as us:
             run("join", f"us={us.admin_url}", f"eu={eu.admin_url}", "--namespace", "demo/orders")
             for site in (us, eu):
                 site.admin("POST", "namespaces/demo/orders/deduplication", True)
@@ -148,13 +216,18 @@ def sites(tmp_path):
         eu.stop()
 
 
-def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
+@each_release(V0_2_0, V0_3_0)
+def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites, release):
     us, eu = sites
-    features = [
-        feature(near, far)
-        for feature in (deduplication, schemas, compacted_view, replicated_subscription)
-        for near, far in itertools.permutations(sites)
-    ] + [truncation(us)]
+    replicated = (deduplication, schemas, compacted_view, replicated_subscription)
+    features = [feature(us, eu) for feature in replicated]
+    if release is V0_2_0:
+        transactions = None
+        features += [*(feature(eu, us) for feature in replicated), truncation(us)]
+    else:
+        # One direction saves time and still tests both pairs: `us` is newer in the upgrade, and older in the rollback.
+        transactions = Transactions(us, eu)
+        features.append(transactions)
     loads = [Load(site.url, [f"persistent://demo/orders/{site.name}-{n}" for n in range(2)]) for site in sites]
 
     def check(stage):
@@ -165,8 +238,8 @@ def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
             next(feature)
 
     with loads[0], loads[1]:
-        check("the previous release")
-        for binary in (BINARY, PREVIOUS):
+        check(f"release {release.number}")
+        for binary in (BINARY, release.binary):
             us.cli("autorecovery", "disable")
             for number in (1, 2, 3):
                 us.replace(f"bookie-{number}", binary)
@@ -174,19 +247,20 @@ def test_a_mesh_is_upgraded_and_rolled_back_process_by_process(sites):
             us.cli("autorecovery", "enable")
             for broker in (0, 1):
                 us.replace(broker, binary)
+                assert_runs(f"http://{us.names[broker]}", binary)
                 check(f"broker {broker} of us with {binary}")
-            eu.stop()
-            eu.binary = binary
-            eu.up()
+            restart(eu, binary)
             check(f"both regions with {binary}")
+    if transactions:
+        # `verify` does not compare a topic with an undecided transaction.
+        transactions.decide()
     for load, site in itertools.product(loads, sites):
         load.verify(site.url)
     verify("demo/orders", *(f"--admin-url={site.admin_url}" for site in sites))
 
 
+@V0_2_0.required
 def test_release_0_2_0_refuses_a_log_with_compacted_batches(tmp_path):
-    if "0.2.0" not in subprocess.check_output([PREVIOUS, "--version"], text=True):
-        pytest.skip("later releases read such a log")
     with joined(tmp_path, us=BINARY, eu=BINARY) as (us, eu):
         topics = {name: f"persistent://demo/orders/{name}" for name in ("ordinary", "copied")}
         us.admin("POST", "namespaces/demo/orders/retention", {"retentionTimeInMinutes": 0, "retentionSizeInMB": 0})
@@ -202,9 +276,7 @@ def test_release_0_2_0_refuses_a_log_with_compacted_batches(tmp_path):
         regions = [f"--admin-url={site.admin_url}" for site in (us, eu)]
         run("replication", "refill", topics["copied"], "--region", "eu", "--replace", "--yes", *regions)
         for site in (us, eu):
-            site.stop()
-            site.binary = PREVIOUS
-            site.up()
+            restart(site, V0_2_0.binary)
         for site, name in [(us, "ordinary"), (us, "copied"), (eu, "ordinary")]:
             with contextlib.closing(site.client()) as client:
                 assert compaction.read(client, topics[name]) == [("b", "1"), ("a", "2")]
@@ -212,23 +284,16 @@ def test_release_0_2_0_refuses_a_log_with_compacted_batches(tmp_path):
         assert not answer.ok and "compacted-batches" in answer.text
 
 
+@V0_2_0.required
 def test_a_global_offload_policy_of_release_0_2_0_is_ignored_and_its_ledgers_stay(tmp_path):
-    if "0.2.0" not in subprocess.check_output([PREVIOUS, "--version"], text=True):
-        pytest.skip("later releases do not send offload policies")
     topic = "demo/orders/history"
 
     def value(site, policy):
         return site.topic("GET", f"history/{policy}?isGlobal=true")
 
-    def restart(site, binary):
-        site.stop()
-        site.binary = binary
-        site.up()
-
-    with s3_server(tmp_path) as store, joined(tmp_path, us=PREVIOUS, eu=PREVIOUS) as (us, eu):
-        with open(us.directory / "broker.conf", "a") as settings:
-            settings.writelines(f"{key}={setting}\n" for key, setting in EAGER.items())
-        restart(us, PREVIOUS)
+    with s3_server(tmp_path) as store, joined(tmp_path, us=V0_2_0.binary, eu=V0_2_0.binary) as (us, eu):
+        configure(us, EAGER)
+        restart(us, V0_2_0.binary)
         bucket = store.bucket()
         eu.topic("POST", "history/offloadPolicies?isGlobal=true", store.policy(bucket) | offload.AT_ONCE)
         eventually(lambda: value(us, "offloadPolicies"))
