@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import re
+from unittest import mock
 
 import pulsar
 import pytest
@@ -78,8 +79,10 @@ def publish_and_kill(region, count, binary=BINARY):
 def test_entries_that_only_the_journal_names_survive_a_kill(region):
     publish_and_kill(region, 3000)
     if V0_2_0.is_available:
-        with pytest.raises(AssertionError, match="only Meridian 0.3.0 or later can replay it"):
-            region.start(binary=V0_2_0.binary)
+        # `start` would wait a minute for a process that has exited.
+        with mock.patch.object(region, "is_serving", lambda: region.process.poll() is not None):
+            assert region.start(binary=V0_2_0.binary).process.returncode != 0
+        assert "only Meridian 0.3.0 or later can replay it" in (region.directory / "log").read_text()
     region.start()
     assert_whole(region, 3000)
     if V0_2_0.is_available:
