@@ -57,8 +57,8 @@ test-kubernetes: $(if $(MERIDIAN_BIN),,build) ## Run two regions on a real Kuber
 fuzz: setup ## Run libFuzzer on each parser, or on those in TARGETS, for SECONDS_TO_FUZZ seconds
 	Tools/fuzz/fuzz.py --seconds $(SECONDS_TO_FUZZ) $(TARGETS)
 
-simulate: setup ## Simulate SEEDS bookies, ledger clusters and meshes under faults, starting at seed MERIDIAN_SEED
-	@scripts/simulate.sh --seeds $(SEEDS)
+simulate: setup ## Simulate SEEDS bookies, ledger clusters and meshes under faults from seed MERIDIAN_SEED on, or with MINUTES=N, new random seeds of every simulation
+	@scripts/simulate.sh $(if $(filter command line,$(origin MINUTES)),--minutes '$(MINUTES)',--seeds $(SEEDS))
 
 replay: setup ## Print the log of the simulated mesh of SEED
 	@scripts/simulate.sh --replay $(SEED)

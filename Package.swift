@@ -347,7 +347,7 @@ let package = Package(
 // SwiftPM cannot build a single test target, and optimizing all of them would take several times as long.
 if isSimulating {
   var needed: Set<String> = ["EmbedAssets"]
-  var pending: [String] = ["Simulator", "SimulationTests"]
+  var pending: [String] = ["Simulator", "SimulationTests", "ElectionTests", "TransactionsTests"]
   while let name = pending.popLast() {
     guard needed.insert(name).inserted, let target = targets.first(where: { $0.name == name }) else { continue }
     for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }

@@ -1,15 +1,22 @@
 #!/usr/bin/env bash
 # Runs the simulations in an optimized build that keeps assertions, exclusivity checks and the promise leak detector.
 #
-#   simulate.sh --seeds COUNT    storage, ledgers and meshes
-#   simulate.sh --replay SEED    the log of one mesh
+#   simulate.sh --seeds COUNT        storage, ledgers and meshes, from MERIDIAN_SEED on
+#   simulate.sh --minutes MINUTES    new random seeds of every simulation
+#   simulate.sh --replay SEED        the log of one mesh
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+if [ "$1" = --minutes ] && ! [[ $# -eq 2 && $2 =~ ^[0-9]*\.?[0-9]+$ && $2 =~ [1-9] ]]; then
+  echo "simulate: invalid MINUTES \"${*:2}\": expected a number above 0, such as 10 or 0.5" >&2
+  exit 2
+fi
 
 export MERIDIAN_SIMULATING=1
 options=(-c release --scratch-path .build/simulation)
 swift build "${options[@]}" --build-tests -Xswiftc -enable-testing -Xswiftc -gline-tables-only \
   -Xswiftc -assert-config -Xswiftc Debug -Xswiftc -DDEBUG
+if [ "$1" = --minutes ]; then exec Tools/simulate/explore.py "$@"; fi
 if [ "$1" = --seeds ]; then
   MERIDIAN_SEEDS=$2 swift test "${options[@]}" --skip-build --filter 'SimulationTests.*/(storage|region)'
 fi

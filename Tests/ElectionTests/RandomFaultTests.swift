@@ -7,11 +7,12 @@ import Testing
 @Suite(.oneCore) struct RandomFaultTests {
   /// Set `MERIDIAN_ELECTION_SEEDS` for a longer search.
   static let seeds = UInt64(ProcessInfo.processInfo.environment["MERIDIAN_ELECTION_SEEDS"] ?? "") ?? 24
+  static let first = UInt64(ProcessInfo.processInfo.environment["MERIDIAN_SEED"] ?? "") ?? 0
   static let links = ["ab", "ac", "ba", "bc", "ca", "cb"]
 
   @Test(arguments: Shape.allCases) func oneRegionServesAndNothingIsLost(shape: Shape) {
     var moves = 0
-    for seed in 0..<Self.seeds {
+    for seed in Self.first..<Self.first + Self.seeds {
       let world = World(shape, seed: seed, namespaces: 2) { $0.continuesAlone = seed % 4 != 3 }
       (world.duplicates, world.clocksHaveStopped) = (true, seed % 3 == 2)
       drift(world)

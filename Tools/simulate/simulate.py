@@ -30,6 +30,8 @@ SEEDS_PER_TRANSACTION_PLOT: int = 16
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
 # Unoptimized code allocates all the time: with larger caches and pages a seed takes a tenth less.
 HEAP = {"GLIBC_TUNABLES": "glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=16777216:glibc.malloc.hugetlb=1"}
+# Ends an endless loop. It counts CPU time, because the seeds may run at idle priority beside other tests.
+CPU_LIMIT: list[str] = ["prlimit", "--cpu=300"]
 
 
 @dataclass
@@ -50,7 +52,7 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     """A crash or an endless loop fails the seed that was running."""
     with tempfile.TemporaryDirectory() as directory:
         process = subprocess.run(
-            ["timeout", "300", binary, *map(str, seeds)],
+            [*CPU_LIMIT, binary, *map(str, seeds)],
             env={
                 **os.environ,
                 **REPEATABLE,
@@ -98,6 +100,11 @@ def with_stories(seeds: range) -> list[int]:
     return mixed
 
 
+def replay_command(binary: Path, seed: int) -> str:
+    """The optimizer removes suspensions, so another build can order a seed's events differently."""
+    return f"Tools/simulate/simulate.py --binary {os.path.relpath(binary)} --replay {seed}"
+
+
 def simulate(binary: Path, seeds: Sequence[int]) -> bool:
     begun = time.monotonic()
     counts: Counter[str] = Counter()
@@ -107,8 +114,7 @@ def simulate(binary: Path, seeds: Sequence[int]) -> bool:
         runs.append(run)
         counts.update(run.counts)
         if run.failure:
-            # The optimizer removes suspensions, so another build can order a seed's events differently.
-            replay: str = f"Tools/simulate/simulate.py --binary {os.path.relpath(binary)} --replay {run.seed}"
+            replay: str = replay_command(binary, run.seed)
             print(f"error: seed {run.seed}: {run.failure}; see it with `{replay}`", flush=True)
     # In another process and another order.
     last = runs[:-6:-1]

@@ -1,3 +1,4 @@
+import Foundation
 import PulsarWire
 import TestSupport
 import Testing
@@ -7,10 +8,21 @@ import Testing
 @Suite(.oneCore) struct CoordinatorModelTests {
   enum Script: CaseIterable { case calm, planned, plannedTwice, forced, forcedAndBack }
 
+  /// `MERIDIAN_SEEDS` of them from `MERIDIAN_SEED` on, if both are set.
+  static var seeds: [UInt64] {
+    let environment = ProcessInfo.processInfo.environment
+    guard let first = UInt64(environment["MERIDIAN_SEED"] ?? ""),
+      let count = UInt64(environment["MERIDIAN_SEEDS"] ?? "")
+    else {
+      // The last four have found mistakes around a quick failback.
+      return Array(0..<10) + [12, 25, 39, 94]
+    }
+    return Array(first..<first + count)
+  }
+
   @Test(arguments: Script.allCases, [false, true])
   func transactionsStayWhole(_ script: Script, isSynchronous: Bool) throws {
-    // The last four have found mistakes around a quick failback.
-    for seed in Array(UInt64(0)..<10) + [12, 25, 39, 94] {
+    for seed in Self.seeds {
       let failures = try Self.run(script, isSynchronous: isSynchronous, seed: seed)
       #expect(failures == [], "seed \(seed)")
     }
