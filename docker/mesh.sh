@@ -291,6 +291,9 @@ done
 case $command in
   up)
     [ $# -eq 0 ] || usage_error "up expects no arguments"
+    if [ -n "$(items settings)" ]; then
+      echo "warning: \`settings\` in $topology_file applies only to \`meridian mesh up\`; set BROKER_ENV or BROKER_CONFIG in REGION.env" >&2
+    fi
     up
     ;;
   lag | doctor)

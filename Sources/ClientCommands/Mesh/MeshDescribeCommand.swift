@@ -13,6 +13,7 @@ struct MeshDescribeCommand: AsyncParsableCommand {
 
         region NAME PULSAR_PORT TLS_PORT ADMIN_PORT
         witness NAME PULSAR_PORT TLS_PORT ADMIN_PORT
+        settings NAME KEYS
         link REGION REGION
         tenant NAME REGIONS
         namespace NAME REGIONS SEND_TO DEDUPLICATION START_AT MINUTES MEGABYTES SYNC
@@ -24,18 +25,24 @@ struct MeshDescribeCommand: AsyncParsableCommand {
 
       The lines after "namespace" appear only for namespaces with these keys. A quorum or limit that is off has no values.
 
-      Example: meridian mesh describe topologies/two-region.yaml
+      Example: meridian mesh describe mesh.yaml
       """)
 
   @Argument(help: "Topology file (YAML).") var topology: String
 
   func run() async throws {
-    let parsed = try TopologyFile.parse(try TextFile.read(topology), file: topology)
+    var rules: SettingsRules = .current
+    // The files that the settings specify may exist only on the machine that runs the mesh.
+    rules.validate = { _, _ in }
+    let parsed: Topology = try TopologyFile.parse(try TextFile.read(topology), file: topology, rules: rules)
     for region in parsed.regions {
       print("region \(region.name) \(region.pulsarPort) \(region.pulsarTLSPort) \(region.adminPort)")
     }
     if let witness = parsed.witness {
       print("witness \(witness.name) \(witness.pulsarPort) \(witness.pulsarTLSPort) \(witness.adminPort)")
+    }
+    for member in parsed.members where !member.settings.isEmpty {
+      print("settings \(member.name) \(Self.list(member.settings.keys.sorted()))")
     }
     for link in parsed.links { print("link \(link.ends.joined(separator: " "))") }
     for tenant in parsed.tenants { print("tenant \(tenant.name) \(Self.list(tenant.regions))") }

@@ -15,7 +15,7 @@ struct MeshProvisioner {
   /// What a namespace is made with; the rest of its policies are the region's to choose.
   private struct NewNamespace: Encodable {
     var replication_clusters: [String]
-    var deduplicationEnabled: Bool
+    var deduplicationEnabled: Bool?
     var replicationStartAt: String?
     var relay: RelayTopology?
   }
@@ -98,8 +98,11 @@ struct MeshProvisioner {
       let destinations: [String] = topology.destinations(of: namespace, from: region.name)
       let clusters: [String] = namespace.regions.filter { $0 == region.name || destinations.contains($0) }
       let declared: [String] = namespace.settings.keys + (namespace.overrides[region.name]?.settings.keys ?? [])
+      // A policy would override the broker's setting.
+      let followsBroker: Bool =
+        !namespace.declaresDeduplication && region.settings["brokerDeduplicationEnabled"] != nil
       let body = NewNamespace(
-        replication_clusters: clusters, deduplicationEnabled: namespace.deduplication,
+        replication_clusters: clusters, deduplicationEnabled: followsBroker ? nil : namespace.deduplication,
         replicationStartAt: namespace.replicationStartAt, relay: topology.relayTopology(of: namespace))
       try await put(client, "namespaces/\(namespace.name)", body, updatable: false)
       if let relay = body.relay { try await send(client, "POST", "namespaces/\(namespace.name)/relay", relay) }
@@ -110,7 +113,12 @@ struct MeshProvisioner {
         try await send(client, "POST", "namespaces/\(namespace.name)/replicateSubscriptions", isOn)
       }
       if !declared.contains("deduplication") {
-        try await send(client, "POST", "namespaces/\(namespace.name)/deduplication", namespace.deduplication)
+        let path: String = "namespaces/\(namespace.name)/deduplication"
+        if followsBroker {
+          try await client.delete("/admin/v2/\(path)")
+        } else {
+          try await send(client, "POST", path, namespace.deduplication)
+        }
       }
       // Relay neighbors report their progress to each other, even if messages flow in one direction only.
       for peer in topology.peers(of: region.name)

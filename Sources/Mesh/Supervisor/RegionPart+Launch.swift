@@ -16,16 +16,28 @@ extension RegionPart {
   /// Its configuration file.
   /// - Parameter tokens: of a mesh with authentication.
   /// - Parameter ways: the port of the emulated WAN by which each other region reaches it.
-  func settings(in directory: MeshDirectory, tokens: MeshTokens?, ways: [(region: String, port: Int)]) -> [String:
-    String]
-  {
-    var settings = places(in: directory, ways: ways)
+  /// - Parameter rules: decide which of the topology's settings are for bookies.
+  func settings(
+    in directory: MeshDirectory, tokens: MeshTokens?, ways: [(region: String, port: Int)],
+    rules: SettingsRules = .current
+  ) -> [String: String] {
+    var settings: [String: String] = declared(rules).merging(places(in: directory, ways: ways)) { $1 }
     guard let tokens, role != .etcd else { return settings }
     if role == .broker {
       settings["brokerClientAuthenticationPlugin"] = "token"
       settings["brokerClientAuthenticationParameters"] = tokens.adminTokenURL
     }
     return settings.merging(tokens.settings) { $1 }
+  }
+
+  /// Its share of the region's settings in the topology file.
+  private func declared(_ rules: SettingsRules) -> [String: String] {
+    switch role {
+    case .standalone, .witness: region.settings
+    case .broker: region.settings.filter { !rules.isForBookies($0.key) }
+    case .bookie: region.settings.filter { rules.isForBookies($0.key) }
+    case .etcd: [:]
+    }
   }
 
   private func places(in directory: MeshDirectory, ways: [(region: String, port: Int)]) -> [String: String] {

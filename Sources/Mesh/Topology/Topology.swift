@@ -22,6 +22,8 @@ public struct Topology: Sendable, Equatable {
     public var bookies = 3
     /// Whether it is the witness, which is one process and has no namespaces.
     public internal(set) var isWitness: Bool = false
+    /// Its broker settings, including those that the file gives all regions. Only a local mesh uses them.
+    package internal(set) var settings: [String: String] = [:]
     /// The context that leads to it, if that is not its name. A local mesh ignores this and the next two.
     package var context: String?
     /// As `meridian join --link-url`.
@@ -171,7 +173,7 @@ public struct Topology: Sendable, Equatable {
   public var witness: Region?
 
   /// The regions, and then the witness.
-  var members: [Region] { regions + [witness].compactMap { $0 } }
+  package var members: [Region] { regions + [witness].compactMap { $0 } }
 
   /// The region or witness of that name.
   public func region(_ name: String) -> Region? {

@@ -11,6 +11,7 @@ public struct TopologyFile {
   private let nodes: TopologyNodes
   /// Whether the regions exist already, so that the file gives them no ports.
   private let isForApply: Bool
+  private let brokerSettings: BrokerSettingsReader
   /// For a better error where the witness is listed as a region.
   private var witnessName: String?
 
@@ -24,12 +25,19 @@ public struct TopologyFile {
     try parse(text, file: file, isForApply: false)
   }
 
+  /// Parses a file, and also checks the keys and values of its `settings`.
+  package static func parse(_ text: String, file: String, rules: SettingsRules) throws -> Topology {
+    try parse(text, file: file, isForApply: false, rules: rules)
+  }
+
   /// Parses a file for `meridian mesh apply`.
   package static func parse(applying text: String, file: String) throws -> Topology {
     try parse(text, file: file, isForApply: true)
   }
 
-  private static func parse(_ text: String, file: String, isForApply: Bool) throws -> Topology {
+  private static func parse(_ text: String, file: String, isForApply: Bool, rules: SettingsRules? = nil) throws
+    -> Topology
+  {
     let root: YAMLNode?
     do {
       root = try YAMLReader.read(text)
@@ -37,7 +45,9 @@ public struct TopologyFile {
       throw TopologyError(file, line: nil, "not valid YAML: \(error)\(isForApply ? remedy(for: error) : "")")
     }
     guard let root else { throw TopologyError(file, line: nil, "the file is empty; it needs a `regions` section") }
-    var reader: TopologyFile = TopologyFile(nodes: TopologyNodes(file: file), isForApply: isForApply)
+    let nodes: TopologyNodes = TopologyNodes(file: file)
+    var reader: TopologyFile = TopologyFile(
+      nodes: nodes, isForApply: isForApply, brokerSettings: BrokerSettingsReader(nodes: nodes, rules: rules))
     return try reader.topology(root)
   }
 
@@ -51,17 +61,20 @@ public struct TopologyFile {
       root, "the file",
       allowed: [
         "regions", "links", "tenants", "namespaces", "authentication", "adminFrom", "witness", "shareCredentials",
+        "settings",
       ])
     guard let regionsNode = fields["regions"] else { throw nodes.fail(root, "there is no `regions` section") }
     var topology = Topology(regions: [], links: [], tenants: [], namespaces: [])
     if let node = fields["authentication"] {
       topology.authenticates = try nodes.value(node, "authentication", BooleanText.read)
     }
+    try brokerSettings.check(common: fields["settings"])
 
     for (index, (name, node)) in try nodes.entries(regionsNode, "regions").enumerated() {
       try checkName(name, node)
       let region = try nodes.mapping(
-        node, "region \(name)", allowed: ["pulsar", "pulsarTls", "admin", "brokers", "bookies"] + Self.joinKeys)
+        node, "region \(name)",
+        allowed: ["pulsar", "pulsarTls", "admin", "brokers", "bookies", "settings"] + Self.joinKeys)
       let base = 10_000 * (index + 1)
       topology.regions.append(
         .init(
@@ -69,9 +82,12 @@ public struct TopologyFile {
           pulsarTLSPort: try port(region["pulsarTls"], default: base + 6651),
           adminPort: try port(region["admin"], default: base + 8080)))
       try readJoin(region, into: &topology.regions[index])
-      guard region["brokers"] != nil || region["bookies"] != nil else { continue }
-      topology.regions[index].brokers = try count(region["brokers"], "brokers", 1...9)
-      topology.regions[index].bookies = try count(region["bookies"], "bookies", 3...9)
+      if region["brokers"] != nil || region["bookies"] != nil {
+        topology.regions[index].brokers = try count(region["brokers"], "brokers", 1...9)
+        topology.regions[index].bookies = try count(region["bookies"], "bookies", 3...9)
+      }
+      topology.regions[index].settings = try brokerSettings.settings(
+        of: topology.regions[index], own: region["settings"], common: fields["settings"])
     }
     guard !topology.regions.isEmpty else { throw nodes.fail(regionsNode, "`regions` must list at least one region") }
     topology.witness = try fields["witness"].map { try witness($0, topology) }
@@ -154,7 +170,8 @@ public struct TopologyFile {
   private func witness(_ node: YAMLNode, _ topology: Topology) throws -> Topology.Region {
     var values: [String: YAMLNode] = ["name": node]
     if node.mapping != nil {
-      values = try nodes.mapping(node, "witness", allowed: ["name", "pulsar", "pulsarTls", "admin"] + Self.joinKeys)
+      values = try nodes.mapping(
+        node, "witness", allowed: ["name", "pulsar", "pulsarTls", "admin", "settings"] + Self.joinKeys)
     }
     guard let name = values["name"]?.string, node.mapping != nil || (try? BooleanText.read(name)) == nil else {
       throw nodes.fail(
@@ -172,6 +189,8 @@ public struct TopologyFile {
       adminPort: try port(values["admin"], default: base + 8080))
     witness.isWitness = true
     try readJoin(values, into: &witness)
+    // The common settings are for brokers with topics and clients, and a witness refuses some of them.
+    witness.settings = try brokerSettings.settings(of: witness, own: values["settings"], common: nil)
     return witness
   }
 

@@ -101,11 +101,11 @@ import Testing
     ),
     (
       "regions:\n  us: { pulsr: 1 }",
-      "mesh.yaml, line 2: unknown key `pulsr` in region us (did you mean `pulsar`?); expected one of pulsar, pulsarTls, admin, brokers, bookies, context, linkUrl, listener"
+      "mesh.yaml, line 2: unknown key `pulsr` in region us (did you mean `pulsar`?); expected one of pulsar, pulsarTls, admin, brokers, bookies, settings, context, linkUrl, listener"
     ),
     (
       "regions:\n  us:\nlink: []",
-      "mesh.yaml, line 3: unknown key `link` in the file (did you mean `links`?); expected one of regions, links, tenants, namespaces, authentication, adminFrom, witness, shareCredentials"
+      "mesh.yaml, line 3: unknown key `link` in the file (did you mean `links`?); expected one of regions, links, tenants, namespaces, authentication, adminFrom, witness, shareCredentials, settings"
     ),
     (
       "regions:\n  us:\n  eu:\nlinks:\n  - { between: [us, ap] }",
