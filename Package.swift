@@ -220,7 +220,7 @@ let targets: [Target] = [
     dependencies: named(
       [
         "Admin", "AdminAPI", "Bookie", "BookieWire", "Catalog", "Checksums", "ClientCommands", "Commands", "Inputs",
-        "JSONCoding", "Ledgers", "MeshHealth", "MetadataStore", "Region", "Transport",
+        "JSONCoding", "Ledgers", "Mesh", "MeshHealth", "MetadataStore", "Region", "Transport",
       ] + ground), swiftSettings: strict + cold),
 
   // Tests

@@ -1,5 +1,6 @@
 import ClientCommands
 import Commands
+import Mesh
 
 /// The command line: every role and every tool is a subcommand.
 @main
@@ -8,7 +9,10 @@ struct Meridian: AsyncParsableCommand {
     commandName: "meridian",
     abstract: "A geo-replicated messaging mesh that speaks the Pulsar protocol.",
     discussion: """
-      Two regions on this machine, with live lag: meridian mesh up topologies/two-region.yaml --demo
+      Two regions on this machine, with live lag:
+
+        meridian mesh up --demo --data ~/meridian-demo
+
       Addresses and credentials of a region: meridian context add, then --context or MERIDIAN_CONTEXT.
       Overrides: MERIDIAN_ADMIN_URL, MERIDIAN_SERVICE_URL, MERIDIAN_TLS_TRUST (CA certificates), and MERIDIAN_TOKEN \
       (a token, or file:///path) or MERIDIAN_AUTH_PLUGIN with MERIDIAN_AUTH_PARAMS.
@@ -47,5 +51,8 @@ struct Meridian: AsyncParsableCommand {
         "Storage", [BookieCommand.self, ClientCommand.ledgers, ClientCommand.autoRecovery, MetadataCommand.self]),
     ])
 
-  static func main() async { await runAsRoot(completing: ProxyCommand.addingVariables) }
+  static func main() async {
+    SettingsRules.current = .ofServers
+    await runAsRoot(completing: ProxyCommand.addingVariables)
+  }
 }

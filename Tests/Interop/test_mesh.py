@@ -1,11 +1,13 @@
-"""Local meshes whose processes are killed, and what their recorded numbers mean afterwards."""
+"""Local meshes: their broker settings, and what the recorded numbers of killed processes mean afterwards."""
 
+import contextlib
 import json
 import os
 import signal
 import subprocess
 
 import pytest
+import transaction_frames as frames
 from meridian import BINARY, Mesh, eventually, freeze, is_running
 
 
@@ -100,3 +102,71 @@ def test_a_mesh_that_is_interrupted_while_it_starts_leaves_nothing_running(own_m
     recorded = state(own_mesh)
     assert recorded["processes"] == {}
     eventually(lambda: not is_running(recorded["supervisor"]), what="the supervisor has ended")
+
+
+@pytest.fixture
+def unstarted(tmp_path):
+    mesh = Mesh(tmp_path / "own")
+    yield mesh
+    mesh.down()
+
+
+def refusal(mesh):
+    return mesh.cli("mesh", "up", str(mesh.topology), "--data", str(mesh.data), "--detach", ok=(1,)).stderr
+
+
+def setting(mesh, region, key):
+    return mesh.admin(region, "GET", "brokers/configuration/runtime")[key]
+
+
+def test_the_topology_file_enables_transactions(unstarted):
+    mesh, topic = unstarted, "persistent://demo/orders/paid"
+    plain = mesh.topology.read_text()
+    common = "settings: { transactionCoordinatorEnabled: true, maxTopicsPerNamespace: 50 }\n"
+    mesh.topology.write_text(common + plain.replace("eu: { ", "eu: { settings: { maxTopicsPerNamespace: 70 }, "))
+    mesh.up()
+    mesh.kill("us")
+    # Without a file, the directory's own mesh is started.
+    mesh.cli("mesh", "up", "--data", str(mesh.data), "--detach")
+    assert [setting(mesh, region, "maxTopicsPerNamespace") for region in mesh.names] == ["50", "70"]
+    with (
+        contextlib.closing(frames.Client(mesh.ports["us"][0])) as us,
+        contextlib.closing(frames.Client(mesh.ports["eu"][0])) as eu,
+    ):
+        consumer = eu.subscribe(topic)
+        assert us.abort(us.begin(topic, b"aborted")) is None
+        assert us.commit(us.begin(topic, b"committed")) is None
+        assert us.send(topic, b"last") is None
+        assert eu.receive_until(consumer, b"last") == [b"committed"]
+
+
+def test_changed_settings_need_a_restart_and_apply_ignores_them(unstarted):
+    mesh = unstarted
+    plain = mesh.topology.read_text().replace("deduplication: true, ", "")
+    mesh.topology.write_text(plain + "settings: { maxTopicsPerNamespace: 50, logLevel: notice }\n")
+    mesh.up()
+    mesh.topology.write_text(plain + "settings: { maxTopicsPerNamespace: 60, brokerDeduplicationEnabled: true }\n")
+    assert "meridian mesh down" in refusal(mesh)
+    mesh.cli("mesh", "apply", str(mesh.topology), "--data", str(mesh.data), "--dry-run")
+    assert setting(mesh, "us", "maxTopicsPerNamespace") == "50"
+    mesh.down()
+    mesh.up()
+    assert (setting(mesh, "us", "maxTopicsPerNamespace"), setting(mesh, "us", "logLevel")) == ("60", "info")
+    assert mesh.admin("us", "GET", "namespaces/demo/orders/deduplication") is None, "a policy overrides the setting"
+
+
+@pytest.mark.parametrize(
+    "line, expected",
+    [
+        ("transactionCoordinatorEnable: true", "did you mean `transactionCoordinatorEnabled`?"),
+        ("transactionCoordinatorEnabled: maybe", "`maybe` is neither true nor false"),
+        ("webServicePort: 1", "`webServicePort` is managed by `mesh up`"),
+        ("managedLedgerDefaultEnsembleSize: 4", "must not be above numberOfBookies"),
+    ],
+)
+def test_wrong_settings_are_refused_before_anything_starts(unstarted, line, expected):
+    mesh = unstarted
+    mesh.topology.write_text(f"settings: {{ {line} }}\n" + mesh.topology.read_text())
+    error = refusal(mesh)
+    assert f"{mesh.topology}, line 1: " in error and expected in error
+    assert not mesh.data.exists()

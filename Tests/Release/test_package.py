@@ -1,14 +1,24 @@
 """What `make package` has made."""
 
 import gzip
+import os
 import pathlib
+import re
+import signal
 import subprocess
+import sys
 
 import meridian
 import pulsar
 import pytest
 
 PACKAGES = pathlib.Path(__file__).parents[2] / ".build/package"
+# Brings up the loopback interface of a new network namespace (SIOCSIFFLAGS, IFF_UP), and becomes the command.
+WITH_LOOPBACK = """
+import fcntl, os, socket, struct, sys
+fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))
+os.execvp(sys.argv[1], sys.argv[1:])
+"""
 
 
 @pytest.fixture(scope="module")
@@ -62,3 +72,35 @@ def test_the_binary_serves_with_the_packaged_settings(root, tmp_path, monkeypatc
     finally:
         client.close()
         region.stop()
+
+
+@pytest.fixture
+def own_network():
+    """The start of a command line that gets its own ports, because other tests use those of the example."""
+    user = [] if os.geteuid() == 0 else ["--map-root-user"]
+    prefix = ["unshare", *user, "--net", sys.executable, "-c", WITH_LOOPBACK]
+    if subprocess.run([*prefix, "true"], capture_output=True).returncode != 0:
+        pytest.skip("this machine does not allow network namespaces")
+    return prefix
+
+
+def test_the_first_example_of_the_help_runs_from_any_directory(root, own_network, tmp_path_factory):
+    binary, home = root / "usr/bin/meridian", tmp_path_factory.mktemp("home")
+    example = re.search(r"\bmeridian [a-z].*", subprocess.check_output([binary, "--help"], text=True))[0]
+    # The path is too long for a Unix socket, so the example cannot keep its data here.
+    directory = tmp_path_factory.mktemp("elsewhere") / ("x" * 120)
+    directory.mkdir()
+    log, environment = home / "output", {"HOME": str(home), "PATH": f"{binary.parent}:{os.environ['PATH']}"}
+    with open(log, "w") as output:
+        command = [*own_network, "sh", "-c", f"exec {example}"]
+        demo = subprocess.Popen(command, cwd=directory, env=environment, stdout=output, stderr=output)
+    try:
+        replicated = re.compile(r"us out \d+ in \d+\+[1-9]\d*  eu out \d+ in \d+\+[1-9]")
+        meridian.eventually(lambda: demo.poll() is not None or replicated.search(log.read_text()), within=120)
+        demo.send_signal(signal.SIGINT)
+        assert demo.wait(60) == 0 and "Verdict: EQUAL" in log.read_text(), log.read_text()
+        assert list(directory.iterdir()) == []
+    finally:
+        demo.kill()
+        for state in home.glob("*/mesh.json"):
+            subprocess.run([binary, "mesh", "down", "--data", state.parent], capture_output=True, timeout=60)

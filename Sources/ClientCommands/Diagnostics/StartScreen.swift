@@ -11,7 +11,7 @@ enum StartScreen {
   private static let timeout: Duration = .seconds(2)
 
   private static let forSetup: [Suggestion] = [
-    ("mesh up <file> --demo", "Run a mesh on this machine"),
+    ("mesh up --demo", "Run a mesh on this machine"),
     ("standalone", "Run a single region"),
     ("context add --help", "Store a region's address and credentials"),
     ("lag --admin-url <url>", "Show the lag of an existing mesh"),

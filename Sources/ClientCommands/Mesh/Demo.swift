@@ -17,7 +17,6 @@ struct Demo {
 
   let directory: MeshDirectory
   let status: MeshStatus
-  let topologyFile: String
   let interrupt: Interrupt
 
   func run() async throws {
@@ -77,9 +76,12 @@ struct Demo {
 
   /// `created` in the first namespace that is replicated.
   private func findTopic() throws -> String {
-    let topology = try TopologyFile.parse(try TextFile.read(topologyFile), file: topologyFile)
+    guard let source = try TopologySource.last(in: directory) else {
+      throw CommandFailure("there is no mesh in \(directory.path); start one with `meridian mesh up`")
+    }
+    let topology: Topology = try TopologyFile.parse(source.text, file: source.file)
     guard let namespace = topology.namespaces.first(where: { $0.regions.count > 1 }) else {
-      throw CommandFailure("\(topologyFile) replicates no namespace; --demo requires at least one")
+      throw CommandFailure("\(source.file) replicates no namespace; --demo requires at least one")
     }
     return "persistent://\(namespace.name)/created"
   }

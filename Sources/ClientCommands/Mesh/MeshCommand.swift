@@ -10,7 +10,7 @@ struct MeshCommand: AsyncParsableCommand {
     discussion: """
       Example:
 
-        meridian mesh up topologies/two-region.yaml --detach
+        meridian mesh up --detach
         meridian mesh wan us eu --rtt 150ms
         meridian mesh down
         meridian mesh apply mesh.yaml --dry-run

@@ -11,10 +11,22 @@ struct MeshUpCommand: AsyncParsableCommand {
       A second run starts only missing processes and keeps existing data. Without --detach, it waits until Ctrl-C
       stops every region. With `authentication: true` in the file, clients need a token or a certificate.
 
-      Example: meridian mesh up topologies/two-region.yaml --detach
+      Without a file, it starts the mesh of the data directory again. If there is none, it writes topology.yaml
+      there and starts it: the regions us and eu, which replicate the namespace demo/orders.
+
+      `settings` in the file gives broker settings to all regions, or to one region, whose values take precedence.
+      `meridian config show` lists the keys. To change them, run `meridian mesh down` first.
+
+        settings: { transactionCoordinatorEnabled: true }
+        regions: { us: { settings: { logLevel: debug } }, eu: {} }
+
+      Examples:
+        meridian mesh up --detach
+        meridian mesh up mesh.yaml --data ./mesh --detach
       """)
 
-  @Argument(help: "Topology file (YAML).") var topology: String
+  @Argument(help: "Topology file (YAML); defaults to the last topology, or to two example regions.")
+  var topology: String?
   @OptionGroup var mesh: LocalMeshOptions
   @Flag(help: "Return when the mesh is up, and leave it running.") var detach = false
   @Flag(help: "Produce and consume in every region, show the live lag, and verify at the end.") var demo = false
@@ -41,7 +53,7 @@ struct MeshUpCommand: AsyncParsableCommand {
     }
     if demo {
       do {
-        try await Demo(directory: mesh.directory, status: status, topologyFile: topology, interrupt: interrupt).run()
+        try await Demo(directory: mesh.directory, status: status, interrupt: interrupt).run()
       } catch {
         // The failure that led here is the one to report.
         _ = try? await mesh.local.down()

@@ -10,6 +10,8 @@ public struct MeshDirectory: Sendable {
 
   /// What runs, and on which ports.
   public var stateFile: String { path + "/mesh.json" }
+  /// The topology that `mesh up` writes and uses if it is given none.
+  var topologyFile: String { path + "/topology.yaml" }
   /// What `meridian lag` and the other commands read to find the regions.
   public var contextFile: String { path + "/context.json" }
   /// Socket on which the supervisor takes orders.

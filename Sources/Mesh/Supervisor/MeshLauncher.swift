@@ -3,7 +3,6 @@ import MeshOperations
 import EventLoops
 import FoundationEssentials
 import Glibc
-import Inputs
 import Transport
 
 /// Brings a local mesh up from a command: starts the supervisor if none runs, and has it start what is missing.
@@ -19,19 +18,22 @@ public struct MeshLauncher: Sendable {
 
   /// Brings the mesh of a topology file up; returns when every region serves and every link is connected.
   ///
+  /// - Parameter topologyFile: nil starts the directory's mesh again, or two example regions if it has none.
+  /// - Parameter progress: receives a line for each step.
   /// - Throws: ``TopologyError`` or ``MeshError``; then nothing runs that did not run before.
-  public func up(topologyFile: String, progress: @escaping @Sendable (String) -> Void) async throws -> MeshStatus {
-    let text = try TextFile.read(topologyFile)
-    let topology = try TopologyFile.parse(text, file: topologyFile)
-    for warning in topology.warnings { progress("warning: \(warning)") }
+  public func up(topologyFile: String?, progress: @escaping @Sendable (String) -> Void) async throws -> MeshStatus {
     do {
       _ = try SocketAddress(unixDomainSocketPath: directory.controlSocket)
     } catch {
       throw MeshError("\(error); specify a shorter directory with --data")
     }
+    let source: TopologySource =
+      try topologyFile.map(TopologySource.read) ?? TopologySource.standard(in: directory, progress: progress)
+    let topology: Topology = try TopologyFile.parse(source.text, file: source.file, rules: .current)
+    for warning in topology.warnings { progress("warning: \(warning)") }
     let isNew = !FileManager.default.fileExists(atPath: directory.path)
     try DataDirectory.create(directory.path)
-    let wanted = MeshState(topologyText: text, topologyFile: topologyFile)
+    let wanted = MeshState(topologyText: source.text, topologyFile: source.file)
     let supervisor = try await startSupervisor(wanted, topology, progress)
     do {
       guard case .status(let status) = try await client.call(.up, progress: progress) else {
