@@ -347,8 +347,11 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
     try admin.send(
       "PUT", "\(path)/subscription/\(name)", query: ["replicated": "true"],
       body: #"{"ledgerId":-1,"entryId":-1,"properties":{"team":"audit"}}"#, in: region.name)
+    cutOffStandby(of: region)
     disturb()
     try admin.send("POST", "\(path)/partitions", body: "\(shop.partitions + 1)", in: region.name)
+    stage.after(.seconds(1)) { self.links.heal() }
+    calm = max(calm, stage.now + .seconds(1))
     try shop.discoverPartition()
     let stats: TopicStats = try admin.get(
       AdminClient.path(of: witness.topic(shop.partitions - 1)) + "/stats", in: region.name)
@@ -358,6 +361,16 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       witness.report("R14, new partitions", "the subscription \(name) has lost its replication or its properties")
     }
     stage.tally.note(.partitions)
+  }
+
+  /// Cuts the links of a standby that a client is configured with. Otherwise replication would bring it the new partition
+  /// count before the client asks, and an answer from its own metadata would be right.
+  private func cutOffStandby(of active: RegionLife) {
+    let standbys: [RegionLife] = shop.clients.map { admin.region($0.regions[0]) }
+      .filter { $0 !== active && $0.home(of: .moving).region == active.name }
+    for standby in dice.pick(1, of: standbys) {
+      for other in admin.regions where other !== standby { links.cut(standby, from: other) }
+    }
   }
 
   private func pause(untilFull: Bool) throws {
