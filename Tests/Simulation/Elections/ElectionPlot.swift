@@ -4,7 +4,7 @@ import Catalog
 struct ElectionPlot {
   enum Step: String, CaseIterable {
     /// These strike the active region. Each elects a standby, unless the voters only observe or have moved before.
-    case kill, isolate, deafen, mute, freeze, stopClock, sicken, killBesideIdleTopics
+    case kill, isolate, deafen, mute, freeze, stopClock, sicken, loseMetadata, killBesideIdleTopics
     /// These must not move the namespace.
     case cutLink, cutEachLink, loseStandby, loseWitness, wipeWitness, restart, changeLeader, addNamespaces
     case plannedFailover, forcedFailover, disable
@@ -39,7 +39,7 @@ struct ElectionPlot {
     ([.stopClock], nil, .synchronous),
     ([.storm], true, .continuingAlone),
     ([.deafen], nil, nil),
-    ([.plannedFailover, .changeLeader], nil, nil),
+    ([.plannedFailover, .changeLeader, .loseMetadata], nil, nil),
     ([.kill, .forcedFailover], nil, nil),
     ([.wipeWitness, .mute], true, nil),
     ([.storm], false, nil),

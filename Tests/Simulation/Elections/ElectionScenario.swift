@@ -135,6 +135,8 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     case .deafen: try strike(.deafen, takesAtMost: .seconds(25))()
     // The write check fails for 30 seconds, and the region then waits out its leases.
     case .sicken: try strike(.sicken, takesAtMost: .seconds(60))()
+    // The seat ends within three seconds. An elector that outlived it would keep renewing, so no standby could win.
+    case .loseMetadata: try strike(.loseMetadata, takesAtMost: .seconds(25))()
     case .stopClock: try strike(.stopClock)()
     case .killBesideIdleTopics: try killBesideIdleTopics()
     case .loseForGood: try loseForGood()

@@ -7,6 +7,8 @@ enum Outage: String {
   case isolate, deafen, mute
   /// Its bookies are down.
   case sicken
+  /// Its metadata store is down. Its brokers still reach the other voters.
+  case loseMetadata
   /// Its brokers run on, and their leases never end.
   case stopClock
 
@@ -25,6 +27,10 @@ enum Outage: String {
       for broker in brokers { broker.crash(for: .milliseconds(100), losesPower: losesPower) }
       for bookie in voter.bookies { bookie.crash(for: .milliseconds(100), losesPower: losesPower) }
       return { count(-1) }
+    case .loseMetadata:
+      let clients: [MetadataClient] = voter.metadata.clients
+      for client in clients { client.isCut = true }
+      return { for client in clients { client.isCut = false } }
     case .freeze:
       let machines: [Machine] = voter.machines
       for machine in machines { machine.process.isStopped = true }
