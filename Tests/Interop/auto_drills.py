@@ -18,13 +18,13 @@ import pulsar
 import requests
 
 from drills import PARTITIONS, SUBSCRIPTIONS, Application
-from meridian import eventually, free_ports, freeze
+from meridian import IS_SANITIZED, eventually, free_ports, freeze
 from network import Network
 from sites import KeyedSite, Sites
 from verification import verify
 
 ROUND_TRIP = 0.075
-RATE = 50
+RATE = 2 if IS_SANITIZED else 50
 # The limit of each wait. Clients with default settings need more than a minute.
 TIMEOUT = 180
 # Longer than a voter's promise and an election, so that a failover that is not due has the time to happen.
@@ -284,7 +284,7 @@ class AutoDrill:
     def _watch(self, region):
         """Records when each question was asked and answered, if the region said that it is active."""
         url = self.voters[region].admin_url + self.path("active")
-        while not self._ended.wait(0.1):
+        while not self._ended.wait(1 if IS_SANITIZED else 0.1):
             asked = time.monotonic()
             with contextlib.suppress(requests.RequestException):
                 if requests.get(url, timeout=30).status_code == 200:

@@ -18,13 +18,13 @@ import pulsar
 import requests
 
 from guarded import bearer
-from meridian import BINARY, eventually, is_running, quiet
+from meridian import BINARY, IS_SANITIZED, eventually, is_running, quiet
 from processes import run
 from topology import Topology
 
 HERE = pathlib.Path(__file__).parent
 IS_FULL = os.environ.get("MERIDIAN_DRILLS") == "full"
-RATE, PARTITIONS = (500, 4) if IS_FULL else (50, 2)
+RATE, PARTITIONS = (500, 4) if IS_FULL else (4 if IS_SANITIZED else 50, 2)
 NAMESPACE = "demo/orders"
 SUBSCRIPTIONS = ("cumulative", "shared")
 CLIENTS = {"python": [sys.executable, HERE / "drill_application.py"]}

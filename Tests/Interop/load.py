@@ -8,7 +8,9 @@ import time
 import pulsar
 
 from history import History
-from meridian import eventually, quiet
+from meridian import IS_SANITIZED, eventually, quiet
+
+INTERVAL = 1 if IS_SANITIZED else 0.02
 
 
 def connect(url, **options):
@@ -16,7 +18,7 @@ def connect(url, **options):
 
 
 class Load:
-    """A message to each topic every 20 ms, for ten minutes at most. `waits` has the longest wait for a receipt of each."""
+    """A message to each topic every `INTERVAL`, 30,000 at most. `waits` has the longest wait for a receipt of each."""
 
     def __init__(self, url, topics, **options):
         self.topics, self.history, self.errors = list(topics), History(), []
@@ -32,7 +34,7 @@ class Load:
         self.thread = threading.Thread(target=self.publish, daemon=True)
 
     def publish(self):
-        for number in itertools.takewhile(lambda _: not self.stopping.wait(0.02), range(30_000)):
+        for number in itertools.takewhile(lambda _: not self.stopping.wait(INTERVAL), range(30_000)):
             for topic, producer in self.producers.items():
                 self.history.send(topic, number)
                 producer.send_async(b"%d" % number, functools.partial(self.answered, topic, number, time.monotonic()))

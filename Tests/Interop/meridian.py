@@ -13,10 +13,14 @@ import requests
 from ports import free_ports
 
 BINARY = os.environ.get("MERIDIAN_BIN", str(pathlib.Path(__file__).parents[2] / ".build/debug/meridian"))
+# Set by scripts/test-tsan.sh. Those servers are many times slower, so tests send less, poll less often and wait longer.
+IS_SANITIZED = "TSAN_OPTIONS" in os.environ
 
 
 def eventually(check, within=20, every=0.05, what="the condition"):
     """Waits until `check()` is truthy and returns it; an exception counts as not yet."""
+    if IS_SANITIZED:
+        within, every = 3 * within, min(1, 10 * every)
     deadline = time.monotonic() + within
     last = None
     while time.monotonic() < deadline:

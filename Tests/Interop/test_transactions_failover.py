@@ -10,6 +10,7 @@ import pytest
 
 import transaction_frames as frames
 import wire
+from frame_pipeline import Pipeline
 from guarded import certificate
 from java_transactions import Java, needs_java, print_logs
 from meridian import Region, eventually, free_ports
@@ -244,6 +245,31 @@ def test_a_forced_failover_without_a_quorum_voids_a_torn_transaction(sites, conn
     for topic, reader in readers.items():
         assert client.receive_until(reader, b"plain") == []
         assert client.visible(topic) == [b"whole", b"plain"]
+
+
+def test_running_transactions_yield_each_input_once_through_failovers(sites):
+    def is_in_force(site, topic):
+        return site.admin("GET", f"{topic.replace('://', '/')}/stats")["replicationQuorum"]["isInForce"]
+
+    us, eu = sites.all
+    cli(sites, f"replication enable {ORDERS} --regions=us,eu --retention=1d --subscriptions")
+    cli(sites, f"failover run {ORDERS} --to=us --yes")
+    cli(sites, f"namespaces set-replication-quorum {ORDERS} --regions=2 --context=us")
+    with Pipeline(ORDERS, us.pulsar_port, us.token("admin")) as pipeline:
+        pipeline.flows()
+        # The sites share no credentials, so the plan objects to the clients.
+        cli(sites, f"failover run {ORDERS} --to=eu --yes --ignore-problems")
+        pipeline.move(eu.pulsar_port, eu.token("admin"))
+        eventually(lambda: all(is_in_force(eu, topic) for topic in pipeline.inputs + pipeline.outputs), within=60)
+        pipeline.flows()
+        eu.kill()
+        cli(sites, f"failover run {ORDERS} --to=us --force --yes --timeout=3s")
+        cli(sites, f"namespaces remove-replication-quorum {ORDERS} --context=us")
+        pipeline.move(us.pulsar_port, us.token("admin"))
+        pipeline.flows()
+        eu.start()
+        eventually(lambda: cli(sites, f"failover divergence {ORDERS}"), within=60, every=0.5)
+        pipeline.verify()
 
 
 def write_both_outcomes(client, topic):
