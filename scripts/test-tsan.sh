@@ -6,7 +6,6 @@ cd "$(dirname "$0")/.."
 
 # None of these needs Java, and none may be skipped.
 selection=(
-  test_{client,replication}.py
   # Planned and forced failovers
   test_failover_drills.py::test_planned_failover_and_failback
   test_failover_drills.py::test_the_active_region_is_killed_without_a_quorum
@@ -21,6 +20,8 @@ selection=(
   test_transactions_failover.py::test_a_cut_link_blocks_no_consumer_while_all_regions_are_active
   # Unloading, also of bundles and coordinators between brokers
   test_unloading.py
+  # Last, because their shared servers use CPU until the run ends
+  sanitizer_checks.py test_{client,replication}.py
 )
 
 fail() {
@@ -54,7 +55,7 @@ rm "$reports"/*
 is_default=false
 if [ $# -eq 0 ]; then
   is_default=true
-  set -- Tests/Interop/sanitizer_checks.py "${selection[@]/#/Tests/Interop/}"
+  set -- "${selection[@]/#/Tests/Interop/}"
 fi
 status=0
 .build/interop-venv/bin/pytest --junitxml="$results" "$@" || status=$?
