@@ -19,9 +19,9 @@ ACCESS: re.Pattern[str] = re.compile(r"^  \S.* by (?:main thread|thread T\d+).*:
 def read_suppressions(file: pathlib.Path) -> list[str]:
     lines: list[str] = [line for line in file.read_text().splitlines() if line and not line.startswith("#")]
     for line in lines:
-        if not re.fullmatch(r"race_top:\S+", line):
-            sys.exit(f'invalid suppression "{line}" in {file}: expected race_top: and a part of a mangled name')
-    return [line.removeprefix("race_top:") for line in lines]
+        if not re.fullmatch(r"(race|access)_top:\S+", line):
+            sys.exit(f'invalid suppression "{line}" in {file}: expected race_top:NAME or access_top:NAME')
+    return lines
 
 
 def look_up(frames: list[Frame]) -> dict[Frame, str]:
@@ -33,9 +33,12 @@ def look_up(frames: list[Frame]) -> dict[Frame, str]:
 
 
 def is_suppressed(report: str, suppressions: list[str]) -> bool:
-    if not report.startswith("WARNING: ThreadSanitizer: data race"):
-        return False
-    return any(name in function for function in ACCESS.findall(report)[:2] for name in suppressions)
+    functions: list[str] = ACCESS.findall(report)[:2]
+    for kind, _, name in (line.partition(":") for line in suppressions):
+        title, count = ("data race", 1) if kind == "race_top" else ("Swift access race", 2)
+        if report.startswith(f"WARNING: ThreadSanitizer: {title}") and sum(name in one for one in functions) >= count:
+            return True
+    return False
 
 
 def main(directory: pathlib.Path, suppressions: list[str]) -> int:
