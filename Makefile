@@ -42,7 +42,7 @@ test-release: package ## Test the release build: per-message cost limits and the
 test-install: package ## Install the packages on bare Debian 12 and 13, and run them under systemd (as root)
 	@scripts/test-install.sh
 
-test-tsan: setup ## Run the client and replication tests, or the pytest files in TESTS, against servers built with ThreadSanitizer
+test-tsan: setup ## Run a selection of the interoperability tests, or the pytest files in TESTS, against servers built with ThreadSanitizer
 	@scripts/test-tsan.sh $(TESTS)
 
 test-compose: ## Bring up two regions with Docker Compose and verify replication with pulsar-client, or run the pytest files in TESTS
