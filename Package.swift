@@ -7,6 +7,12 @@ let strict: [SwiftSetting] = Context.environment["CI"] == nil ? [] : [.treatAllW
 /// `make simulate` builds only the simulations: optimized, but with the checks of a debug build.
 let isSimulating: Bool = Context.environment["MERIDIAN_SIMULATING"] != nil
 
+/// SwiftPM finds tests through the index, so they need one even in a build with `--disable-index-store`.
+let indexed: [SwiftSetting] =
+  Context.environment["MERIDIAN_TEST_INDEX"].map {
+    [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules"])]
+  } ?? []
+
 /// Only for the data path, where checking each access for overlap is costly. Debug builds and the simulations still check it.
 let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
@@ -46,7 +52,7 @@ func floor(
 func tests(_ name: String, _ dependencies: [String]) -> Target {
   .testTarget(
     name: "\(name)Tests", dependencies: named([name, "TestSupport"] + dependencies),
-    swiftSettings: strict)
+    swiftSettings: strict + indexed)
 }
 
 let targets: [Target] = [
@@ -304,7 +310,7 @@ let targets: [Target] = [
     dependencies: [
       "TestSupport", "Ledgers", "MetadataStore", "Checksums", "Transport", "Bytes", "Queues", "EventLoops",
       "Telemetry",
-    ], swiftSettings: strict),
+    ], swiftSettings: strict + indexed),
   .target(
     name: "Simulation",
     dependencies: named(

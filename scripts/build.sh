@@ -1,9 +1,20 @@
 #!/usr/bin/env bash
 # Builds .build/release/meridian: one file that needs nothing of the system but its C library and libcrypt.
-# `build.sh Simulator` links the mesh simulation against the same object files.
+# `build.sh Simulator` links the mesh simulation against the same object files. `build.sh --tests` builds the debug
+# binaries and the Swift tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 product=${1:-meridian}
+
+# The compiler spends a tenth of its time on small blocks of memory.
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=65535:glibc.malloc.top_pad=67108864}
+
+if [ "$product" = --tests ]; then
+  if [ -z "${CI:-}" ]; then exec swift build --build-tests; fi
+  # Nobody debugs or edits in CI, so only the tests are indexed (see Package.swift).
+  MERIDIAN_TEST_INDEX=$(swift build --show-bin-path)/index/store \
+    exec swift build --build-tests -debug-info-format none --disable-index-store
+fi
 
 # The linker takes the first library that it finds. One that the system has no archive of stays a shared one.
 archives=$PWD/.build/archives
@@ -18,9 +29,6 @@ linker=(--no-export-dynamic --icf=all -O2 --build-id --as-needed)
 if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort -C -V; then linker+=(-zpack-relative-relocs); fi
 flags=(-Xswiftc -use-ld=lld -Xlinker "-L$archives")
 for flag in "${linker[@]}"; do flags+=(-Xlinker "$flag"); done
-
-# The compiler spends a tenth of its time on small blocks of memory.
-export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=65535:glibc.malloc.top_pad=67108864}
 
 # The integrated driver compiles targets beside those that they import. Lines are enough to read a crash by, and a fifth
 # faster to build than all of a debugger's information. A function with a section of its own can be left out by the linker.

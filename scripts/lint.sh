@@ -40,8 +40,8 @@ find Sources -name '*.swift' -exec awk '
   { before = $0 }
   END { exit failed }' {} + >&2
 
-if grep -rn --include='*.swift' '@Suite' Tests | grep -vE 'oneCore|allCores|\($'; then
-  echo "lint: these suites do not wait for a core; add .oneCore or .allCores." >&2
+if grep -rn --include='*.swift' '@Suite' Tests | grep -vE 'oneCore|mostlyWaiting|allCores|\($'; then
+  echo "lint: these suites do not wait for a core; add .oneCore, .mostlyWaiting or .allCores." >&2
   exit 1
 fi
 

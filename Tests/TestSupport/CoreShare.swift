@@ -7,27 +7,28 @@ import Testing
 /// every `await`, while the other side's clock runs.
 public struct CoreShare: SuiteTrait, TestTrait, TestScoping {
   private actor Cores {
-    private var free = System.coreCount
-    private var waiting: [(cores: Int, turn: CheckedContinuation<Void, Never>)] = []
+    private var free = 4 * System.coreCount
+    private var waiting: [(quarters: Int, turn: CheckedContinuation<Void, Never>)] = []
 
-    func take(_ cores: Int) async {
+    func take(_ quarters: Int) async {
       await withCheckedContinuation {
-        waiting.append((cores, $0))
+        waiting.append((quarters, $0))
         give(0)
       }
     }
 
-    func give(_ cores: Int) {
-      free += cores
-      while let next = waiting.first, next.cores <= free {
-        free -= next.cores
+    func give(_ quarters: Int) {
+      free += quarters
+      while let next = waiting.first, next.quarters <= free {
+        free -= next.quarters
         waiting.removeFirst().turn.resume()
       }
     }
   }
 
   private static let all = Cores()
-  fileprivate let cores: Int
+  /// Of a core.
+  fileprivate let quarters: Int
 
   /// It holds for every test of a suite.
   public var isRecursive: Bool { true }
@@ -41,15 +42,17 @@ public struct CoreShare: SuiteTrait, TestTrait, TestScoping {
   public func provideScope(for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void)
     async throws
   {
-    await Self.all.take(cores)
-    defer { Task { await Self.all.give(cores) } }
+    await Self.all.take(quarters)
+    defer { Task { await Self.all.give(quarters) } }
     try await function()
   }
 }
 
 extension Trait where Self == CoreShare {
   /// The usual test.
-  public static var oneCore: Self { Self(cores: 1) }
+  public static var oneCore: Self { Self(quarters: 4) }
+  /// A test that spends most of its time waiting for a real clock, process or disk.
+  public static var mostlyWaiting: Self { Self(quarters: 1) }
   /// A test that keeps the whole machine busy.
-  public static var allCores: Self { Self(cores: System.coreCount) }
+  public static var allCores: Self { Self(quarters: 4 * System.coreCount) }
 }

@@ -12,7 +12,7 @@ import Testing
 @testable import Topics
 
 /// What the readers of a log do with aborted and undecided messages, and with the records of transactions.
-@Suite(.oneCore) struct VisibilityTests {
+@Suite(.mostlyWaiting) struct VisibilityTests {
   private typealias Body = (SubscriptionHarness, FakeVisibility, [Position]) async throws -> Void
 
   /// Ledgers have about two entries. "|" is a record, and the part of a text after "=" is its key.

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetadataStore
 
-@Suite(.oneCore, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct EtcdConnectionTests {
+@Suite(.mostlyWaiting, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct EtcdConnectionTests {
   private func open(_ port: Int) async throws -> EtcdStore {
     var configuration = EtcdConfiguration(endpoints: [.init(host: "127.0.0.1", port: port)])
     // Shorter than the 15 seconds in which pings find a silent connection.

@@ -7,7 +7,7 @@ import Transport
 
 @testable import MetadataStore
 
-@Suite(.oneCore, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct EtcdStoreTests {
+@Suite(.mostlyWaiting, .enabled(if: EtcdServer.program != nil, "etcd is not installed")) struct EtcdStoreTests {
   private func open(
     _ ports: [Int], operationTimeout: Duration = .seconds(20), attemptTimeout: Duration = .seconds(1)
   ) async throws -> EtcdStore {
