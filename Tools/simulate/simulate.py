@@ -100,6 +100,12 @@ def with_stories(seeds: range) -> list[int]:
     return mixed
 
 
+def kept_seeds() -> list[int]:
+    """The first word of each line of kept-seeds.txt, except for comments."""
+    lines: list[str] = Path(__file__).with_name("kept-seeds.txt").read_text().splitlines()
+    return [int(line.split()[0]) for line in lines if line.strip() and not line.startswith("#")]
+
+
 def replay_command(binary: Path, seed: int) -> str:
     """The optimizer removes suspensions, so another build can order a seed's events differently."""
     return f"Tools/simulate/simulate.py --binary {os.path.relpath(binary)} --replay {seed}"
@@ -133,13 +139,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--first", type=int, default=os.environ.get("MERIDIAN_SEED", "0"), help="the first seed")
     parser.add_argument("--seeds", type=int, default=os.environ.get("MERIDIAN_SEEDS", "500"), help="how many")
+    parser.add_argument("--kept", action="store_true", help="also run the seeds of kept-seeds.txt")
     parser.add_argument("--replay", type=int, metavar="SEED", help="print the log of one seed")
     parser.add_argument("--binary", type=Path, default=ROOT / ".build/debug/Simulator")
     options = parser.parse_args()
     if options.replay is not None:
         command = ["stdbuf", "-oL", options.binary, "--log", str(options.replay)]
         return subprocess.run(command, env={**os.environ, **REPEATABLE}).returncode
-    return 0 if simulate(options.binary, with_stories(range(options.first, options.first + options.seeds))) else 1
+    seeds: list[int] = with_stories(range(options.first, options.first + options.seeds))
+    return 0 if simulate(options.binary, seeds + (kept_seeds() if options.kept else [])) else 1
 
 
 if __name__ == "__main__":
