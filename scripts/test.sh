@@ -51,6 +51,7 @@ case "${1:-}" in
     interop debug
     ;;
   "")
+    if [ -n "${MERIDIAN_TEST_ALL:-}" ]; then scripts/setup.sh valgrind || exit; fi
     run "release build" scripts/build.sh || finish
     # Tests with real processes mostly wait. Builds and seeds have no deadlines, so they get the idle time.
     start "simulator and debug builds" builds

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from simulate import CPU_LIMIT, ELECTIONS, REPEATABLE, ROOT, STORIES, TRANSACTIONS, replay_command, run_process
+from simulate import ELECTIONS, LIMITS, REPEATABLE, ROOT, STORIES, TRANSACTIONS, replay_command, run_process
 
 # After the ranges that select a scenario.
 OTHER_SEEDS: range = range(5_000_000, 1 << 40)
@@ -63,7 +63,7 @@ def swift_test(binary: Path, test: str, count_variable: str = "MERIDIAN_SEEDS") 
     def run(seeds: range) -> Batch:
         environment = os.environ | variables(seeds) | {"SWIFT_BACKTRACE": "enable=no"}
         ended = subprocess.run(
-            [*CPU_LIMIT, *command], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+            [*LIMITS, *command], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
         )
         # A filter that matches nothing also exits with 0.
         if ended.returncode == 0 and re.search(r"Test run with [1-9].* passed", ended.stdout):

@@ -30,8 +30,8 @@ SEEDS_PER_TRANSACTION_PLOT: int = 16
 REPEATABLE = {"SWIFT_DETERMINISTIC_HASHING": "1", "OPENSSL_CONF": os.devnull}
 # Unoptimized code allocates all the time: with larger caches and pages a seed takes a tenth less.
 HEAP = {"GLIBC_TUNABLES": "glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=16777216:glibc.malloc.hugetlb=1"}
-# Ends an endless loop. It counts CPU time, because the seeds may run at idle priority beside other tests.
-CPU_LIMIT: list[str] = ["prlimit", "--cpu=300"]
+# CPU time ends an endless loop. The limit for a deadlock is longer, because the seeds may run at idle priority during other tests.
+LIMITS: list[str] = ["timeout", "--foreground", "30m", "prlimit", "--cpu=300"]
 
 
 @dataclass
@@ -52,7 +52,7 @@ def run_process(binary: Path, seeds: Sequence[int], environment: dict[str, str])
     """A crash or an endless loop fails the seed that was running."""
     with tempfile.TemporaryDirectory() as directory:
         process = subprocess.run(
-            [*CPU_LIMIT, binary, *map(str, seeds)],
+            [*LIMITS, binary, *map(str, seeds)],
             env={
                 **os.environ,
                 **REPEATABLE,
