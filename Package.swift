@@ -238,6 +238,9 @@ let targets: [Target] = [
     dependencies: ["Bookie", "Bytes", "EventLoops", "MetadataStore", "SimulatedStore", "Telemetry", "Transport"],
     path: "Tests/TestSupport",
     swiftSettings: strict),
+  .target(
+    name: "FailoverFixtures", dependencies: ["Catalog", "Election", "Failover"], path: "Tests/FailoverFixtures",
+    swiftSettings: strict),
   tests("Bytes", []),
   tests("Queues", []),
   tests("Election", []),
@@ -258,6 +261,7 @@ let targets: [Target] = [
   tests("Catalog", ["Election", "JSONCoding", "MetadataStore", "Topics"] + ground),
   tests("Access", ["Catalog", "Credentials", "JSONCoding", "Transport"] + ground),
   tests("Transactions", ["Catalog", "LogModel", "PulsarWire"] + ground),
+  tests("Failover", ["Catalog", "Election", "FailoverFixtures", "LogModel"] + ground),
   tests("Ownership", ["Catalog", "MetadataStore"] + ground),
   tests("Console", ["Bytes", "HTTP"]),
   tests("Proxy", ["PulsarWire", "Transport"] + ground),
@@ -282,7 +286,7 @@ let targets: [Target] = [
     "GeoReplication",
     [
       "Access", "Bookie", "Broker", "Catalog", "Election", "Failover", "Ledgers", "MetadataStore", "PulsarClient",
-      "PulsarWire",
+      "FailoverFixtures", "PulsarWire",
       "JSONCoding", "LinkWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transactions", "Transport", "Verification",
     ] + ground),

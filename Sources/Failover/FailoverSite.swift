@@ -1,4 +1,5 @@
 import Catalog
+import Election
 
 /// One region, as a ``FailoverCoordinator`` sees it. Every call can be repeated.
 package protocol FailoverSite: Sendable {
@@ -33,6 +34,12 @@ extension FailoverSite {
   package func sendSchemas(_ request: SchemaPreparation, of namespace: NamespaceName) async throws -> Bool { true }
 }
 
+/// One region, as the winner of an election sees it.
+package protocol TakeoverSite: FailoverSite {
+  /// Returns once every broker has applied `term`, so that no later confirmation counts for the region that served last.
+  func fence(_ term: Term, in namespace: NamespaceName) async throws -> FailoverState
+}
+
 /// A new record, and the one that it follows from.
 package struct FailoverDecision: Codable, Hashable, Sendable {
   package var home: NamespaceHome
@@ -43,6 +50,13 @@ package struct FailoverDecision: Codable, Hashable, Sendable {
   package var isCollected: Bool?
 
   package init(_ home: NamespaceHome, basedOn: NamespaceHome) { (self.home, self.basedOn) = (home, basedOn) }
+
+  /// A decision of a command that leaves the activation to the voters.
+  package static func askingVoters(_ home: NamespaceHome, basedOn: NamespaceHome) -> FailoverDecision {
+    var decision = FailoverDecision(home, basedOn: basedOn)
+    decision.asksVoters = true
+    return decision
+  }
 }
 
 /// What one region knows about the failover of a namespace.

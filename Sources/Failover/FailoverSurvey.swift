@@ -1,4 +1,5 @@
 import Catalog
+import Election
 import Statistics
 
 /// What all regions of a namespace answered at one moment.
@@ -54,6 +55,28 @@ package struct FailoverSurvey: Sendable {
       return []
     }
     return regions.subtracting([target, previous]).sorted()
+  }
+
+  /// What the region with the latest mandate knows; nil without automatic failover.
+  package var auto: AutoFailoverState? {
+    let all: [AutoFailoverState] = states.sorted { $0.key < $1.key }.compactMap(\.value.auto)
+    return all.max { ($0.term, $0.revision) < ($1.term, $1.revision) }.flatMap { $0.isDisabled ? nil : $0 }
+  }
+
+  /// The active region according to the voters; nil unless only they can change it.
+  package var electedRegion: String? { auto.flatMap { $0.needsLease ? $0.activeRegion : nil } }
+
+  /// The region that the voters are moving the namespace to. Such a move cannot be cancelled.
+  package var electedTarget: String? {
+    guard let auto, auto.needsLease else { return nil }
+    if let successor = auto.successor { return successor }
+    if auto.takeover != nil { return auto.activeRegion }
+    return home.transition.flatMap { $0.handoverTerm == auto.term ? $0.to : nil }
+  }
+
+  /// Throws if automatic failover keeps the namespace from being active in all regions.
+  package func requireNoElections(of namespace: NamespaceName) throws(FailoverError) {
+    if auto != nil { throw FailoverError(.refused, HomeRules.releaseRefusal(of: namespace)) }
   }
 
   package func requireNoHold() throws(FailoverError) {

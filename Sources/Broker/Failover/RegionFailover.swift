@@ -161,9 +161,9 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
   }
 
   package func savedWatermarks(of topics: [TopicName], in namespace: NamespaceName) async throws -> [SavedWatermarks] {
-    guard topics.count <= TakeoverRun.topicsPerCall, topics.allSatisfy({ $0.namespace == namespace }) else {
+    guard topics.count <= SavedWatermarks.topicsPerCall, topics.allSatisfy({ $0.namespace == namespace }) else {
       throw BrokerError.badRequest(
-        "Invalid topics: expected at most \(TakeoverRun.topicsPerCall) of namespace \(namespace)")
+        "Invalid topics: expected at most \(SavedWatermarks.topicsPerCall) of namespace \(namespace)")
     }
     return await topics.concurrentMap(atOnce: 64) {
       (try? await SavedWatermarks(of: $0, in: broker.context.metadata)) ?? .unknown

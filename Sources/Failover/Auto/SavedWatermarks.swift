@@ -4,6 +4,9 @@ package struct SavedWatermarks: Codable, Hashable, Sendable {
   /// False if the copy may have stored more since.
   private let isComplete: Bool
 
+  /// The most topics that one call may ask for.
+  package static let topicsPerCall: Int = 1000
+
   /// For a copy whose snapshot cannot be read.
   package static let unknown: SavedWatermarks = SavedWatermarks(origins: [], isComplete: false)
 

@@ -3,19 +3,25 @@ import Election
 
 /// The decisions of the failover that follows an election. A value without I/O.
 package struct TakeoverPlan: Sendable {
-  private let winner: String
-  private let policy: ElectionPolicy
-  private let known: NamespaceHome
+  let winner: String
+  let term: Term
+  let policy: ElectionPolicy
+  /// The record that the voters keep.
+  let known: NamespaceHome
   private let takeover: NamespaceMandate.Takeover
 
   /// Nil if the holder has finished its takeover.
   package init?(_ mandate: NamespaceMandate) {
     guard let takeover = mandate.takeover else { return nil }
     (winner, policy, known, self.takeover) = (mandate.holder, mandate.policy, mandate.home, takeover)
+    term = mandate.version.term
   }
 
   /// The region that served last.
   package var from: String { takeover.from }
+
+  /// Whether an operator ordered the election although the winner may lack acknowledged messages.
+  var isLossAccepted: Bool { takeover.cause == .operatorAcceptsLoss }
 
   /// Each winner that did not finish may have used an epoch.
   private var lastUsedEpoch: Int { known.epoch + Int(min(takeover.abandoned, Int64(NamespaceHome.epochsPerCycle))) }

@@ -16,6 +16,9 @@ struct SurvivorCollection: Sendable {
     var wasFrozen: Bool = true
     /// True if a region that is left behind was a source itself, so that the others kept what they have of it.
     var isPartial: Bool = false
+
+    /// Whether the target has everything that the survivors have confirmed.
+    var isExhaustive: Bool { problems.isEmpty && wasFrozen && !isPartial }
   }
 
   private let namespace: NamespaceName

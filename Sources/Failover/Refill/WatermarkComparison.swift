@@ -14,11 +14,11 @@ struct WatermarkComparison: Sendable {
   func complete(_ topics: [TopicName], in survivor: (any FailoverSite)?) async -> Set<TopicName> {
     guard let survivor else { return [] }
     var complete: Set<TopicName> = []
-    for start in stride(from: 0, to: topics.count, by: TakeoverRun.topicsPerCall) {
+    for start in stride(from: 0, to: topics.count, by: SavedWatermarks.topicsPerCall) {
       let now: NIODeadline = .now()
       guard now < deadline else { break }
       let limit: TimeAmount = min(deadline, now + .seconds(10)) - now
-      let page: [TopicName] = Array(topics[start...].prefix(TakeoverRun.topicsPerCall))
+      let page: [TopicName] = Array(topics[start...].prefix(SavedWatermarks.topicsPerCall))
       let copies: [[SavedWatermarks]] = await [target, survivor].concurrentMap { site in
         // Without an answer, the topics are loaded.
         (try? await withTimeout(limit) { try await site.savedWatermarks(of: page, in: namespace) }) ?? []

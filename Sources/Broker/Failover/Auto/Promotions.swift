@@ -85,14 +85,17 @@ final class Promotions: Sendable {
       others[region] = LinkedRegion(region: region, replication: broker.replication)
     }
     // Without a lease, the voters only follow a command that has already moved the namespace.
-    guard mandate.needsLease, var run = TakeoverRun(namespace, mandate, own: broker.failover, others: others) else {
+    guard mandate.needsLease, let plan = TakeoverPlan(mandate) else {
       return await broker.elector.report(.promoted(term: term, broker.resolver.home(of: namespace)), in: namespace)
     }
     let stored: TakeoverOptions? = try await TakeoverOptions.read(of: namespace, in: broker.context)
-    let options: TakeoverOptions? = stored?.apply(to: mandate) == true ? stored : nil
-    (run.holds, run.acceptsLoss, run.address) = (options?.holds == true, options?.acceptsLoss == true, options?.address)
-    let decision: FailoverDecision = try await run.run(
-      sources: sources, silent: broker.elector.view?.silentVoters ?? [])
+    var options = FailoverCoordinator.Options()
+    if let stored, stored.apply(to: mandate) {
+      (options.holds, options.acceptsLoss, options.address) = (stored.holds, stored.acceptsLoss, stored.address)
+    }
+    let decision: FailoverDecision = try await FailoverCoordinator.takeOver(
+      namespace, plan, options, own: broker.failover, others: others, sources: sources,
+      silent: broker.elector.view?.silentVoters ?? [])
     guard Self.mandate(of: namespace, in: term, broker) != nil else { return }
     let home: NamespaceHome = try await broker.failover.storeForVoters(
       decision.home, of: namespace, basedOn: decision.basedOn, entry: decision.isCollected == true ? .collected : nil)

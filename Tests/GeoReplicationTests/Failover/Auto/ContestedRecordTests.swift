@@ -1,3 +1,4 @@
+import FailoverFixtures
 import Broker
 import Catalog
 import Election

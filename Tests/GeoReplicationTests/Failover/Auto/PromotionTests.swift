@@ -2,6 +2,7 @@ import Catalog
 import Election
 import EventLoops
 import Failover
+import FailoverFixtures
 import LinkWire
 import Ownership
 import TestSupport

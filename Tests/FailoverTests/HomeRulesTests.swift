@@ -1,3 +1,4 @@
+import FailoverFixtures
 import Catalog
 import Election
 import Failover

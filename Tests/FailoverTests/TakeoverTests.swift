@@ -1,13 +1,14 @@
+import FailoverFixtures
 import Catalog
 import Election
 import EventLoops
 import Failover
+import LogModel
 import TestSupport
 import Testing
-import TopicLog
 
 /// `eu` takes over from `us`, against regions that only store their records.
-@Suite(.oneCore, .virtualTime) struct TakeoverRunTests {
+@Suite(.oneCore, .virtualTime) struct TakeoverTests {
   private struct Down: Error {}
 
   private struct World {
@@ -90,9 +91,11 @@ import TopicLog
     var others: [String: any TakeoverSite] = [:]
     for name in sketch.policy.regions where name != "eu" { others[name] = Site(name: name, world: world) }
     let mandate = try sketch.vote().mandate
-    var run = try #require(TakeoverRun(.publicDefault, mandate, own: Site(name: "eu", world: world), others: others))
-    run.acceptsLoss = acceptsLoss
-    let decision = try await run.run(sources: [], silent: silent)
+    let plan = try #require(TakeoverPlan(mandate))
+    var options = FailoverCoordinator.Options()
+    options.acceptsLoss = acceptsLoss
+    let decision = try await FailoverCoordinator.takeOver(
+      .publicDefault, plan, options, own: Site(name: "eu", world: world), others: others, sources: [], silent: silent)
     #expect(world.withLockedValue { $0.homes["eu"] } ?? NamespaceHome() <= decision.basedOn)
     return decision.home
   }

@@ -1,0 +1,188 @@
+import Catalog
+
+/// The state machine of a failover, whoever starts it. A value without I/O.
+///
+/// Its driver carries out one action at a time, and passes the result to ``handle(_:nowMs:)``. Nothing of it is stored:
+/// an interrupted failover starts again from the regions' records.
+struct FailoverSteps: Sendable {
+  private let course: FailoverCourse
+  private var step: FailoverStep?
+  private var remaining: [FailoverStep]
+  private var home: NamespaceHome
+  /// The record that the schemas were sent for.
+  private var planned: NamespaceHome?
+  private var lost: Set<String>
+  private var collection: SurvivorCollection.Outcome = .init()
+  private var needsCollection: Bool = true
+  /// For each drain that has run, the regions that did not finish it.
+  private var undrained: [FailoverStep: Set<String>] = [:]
+
+  /// The result of a command, once no action is left.
+  private(set) var outcome: FailoverCoordinator.Outcome
+  /// The result of an election's winner, once no action is left. Until then, it changes nothing.
+  private(set) var activation: FailoverDecision
+
+  init(_ course: FailoverCourse) {
+    (self.course, home, lost) = (course, course.home, course.lost)
+    remaining = FailoverStep.allCases.filter(course.steps.contains)
+    outcome = FailoverCoordinator.Outcome(home: course.home, unconfirmed: [:])
+    activation = FailoverDecision(course.home, basedOn: course.home)
+  }
+
+  /// Returns the first action, or nil if none is needed.
+  mutating func start(nowMs: Int64) throws(FailoverError) -> FailoverAction? { try advance(nowMs: nowMs) }
+
+  /// Takes the result of the last action. Returns the next one, or nil at the end.
+  mutating func handle(_ event: FailoverStepEvent, nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+    switch event {
+    case .done: break
+    case .answered(let answer):
+      guard step == .activate, let error = handover?.refusal(in: answer) else { break }
+      remaining = []
+      return .giveUp(error)
+    case .collected(let result):
+      collection = result
+      // The drain freezes every broker of the regions that are not lost.
+      needsCollection = course.needsFreeze && !result.wasFrozen
+    case .drained(let slow):
+      if let step { undrained[step] = slow }
+      // Not after the second step: a forced failover accepts that consumers repeat what was not reported.
+      if step == .drain { leaveBehind(slow) }
+    case .elected(let record):
+      try handover?.requireHold(in: record)
+      home = record
+    case .announced(let result):
+      outcome = result
+      outcome.uncollected = collection.problems
+      guard !collection.isExhaustive else { break }
+      outcome.missedSurvivors = course.survey.standbys(among: lost.union(course.survey.states.keys), before: home)
+    }
+    return try advance(nowMs: nowMs)
+  }
+
+  private mutating func advance(nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+    while !remaining.isEmpty {
+      let next: FailoverStep = remaining.removeFirst()
+      step = next
+      if let action = try enter(next, nowMs: nowMs) { return action }
+    }
+    return nil
+  }
+
+  /// Returns nil if the step needs no call.
+  private mutating func enter(_ step: FailoverStep, nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+    switch step {
+    case .reportCancelling: return .report(.cancelling)
+    case .cancel:
+      let next: NamespaceHome = home.cancelling()
+      return .conclude(course.options.address.map(next.changingAddress) ?? next)
+    case .prepare: return handover?.preparation
+    case .sendSchemas:
+      let next: NamespaceHome = home.beginning(to: course.target, nowMs: nowMs)
+      planned = next
+      return course.options.isForced ? nil : .sendSchemas(from: course.schemaSources, before: next)
+    case .reportDraining: return .report(.draining)
+    case .begin: return begin(nowMs: nowMs)
+    case .copy: return .copy(decision(basedOn: home), to: course.followers)
+    case .collectBeforeDrain, .collect: return needsCollection ? collect() : nil
+    case .drain: return drain()
+    case .reportMovingSubscriptions: return .report(.movingSubscriptions)
+    case .moveSubscriptions:
+      home = home.movingSubscriptions()
+      return drain()
+    case .drainSurvivor: return course.debtor.map { .drain(home, in: [$0], isRequired: false) }
+    case .reportActivating: return .report(.activating)
+    case .activate: return try activate(nowMs: nowMs)
+    case .awaitElection: return handover?.wait
+    case .reportRedirecting: return .report(.redirecting)
+    case .announce: return .announce(home)
+    }
+  }
+
+  private var handover: HandoverPlan? {
+    if case .voted(let plan) = course.kind { plan } else { nil }
+  }
+
+  private func decision(basedOn base: NamespaceHome) -> FailoverDecision {
+    if case .manual = course.kind { FailoverDecision(home, basedOn: base) } else { .askingVoters(home, basedOn: base) }
+  }
+
+  /// The region that could end a failover in progress stores the record first.
+  private mutating func begin(nowMs: Int64) -> FailoverAction? {
+    let base: NamespaceHome = home
+    home = base.beginning(to: course.target, nowMs: nowMs)
+    switch course.kind {
+    case .manual: return home == base ? nil : .decide(decision(basedOn: base), in: base.transition?.to ?? course.target)
+    case .voted(let plan):
+      home = planned ?? home
+      return .decide(decision(basedOn: base), in: plan.holder)
+    case .elected: return .decide(decision(basedOn: home), in: course.target)
+    }
+  }
+
+  private func collect() -> FailoverAction? {
+    // The target rejects the messages that an earlier failover holds.
+    let origins: Set<String> = lost.subtracting(home.heldRegions)
+    var survivors: Set<String> = Set(course.survey.states.keys).subtracting([course.target])
+    if case .elected(let plan) = course.kind {
+      guard plan.needsCollection(lost: origins) else { return nil }
+      survivors.subtract(lost)
+    }
+    return origins.isEmpty ? nil : .collect(origins: origins, from: survivors)
+  }
+
+  private func drain() -> FailoverAction {
+    let regions: Set<String> = course.draining.subtracting(lost)
+    guard case .elected = course.kind else { return .drain(home, in: regions, isRequired: !course.options.isForced) }
+    // Both steps at once, so that each topic that can still drain also sends its acknowledgements.
+    return .drain(home.movingSubscriptions(), in: regions, isRequired: false)
+  }
+
+  private mutating func leaveBehind(_ slow: Set<String>) {
+    if let handover {
+      // The winner of the election decides which regions are lost.
+      guard slow.contains(handover.holder) else { return }
+      remaining.removeAll { $0 == .reportMovingSubscriptions || $0 == .moveSubscriptions }
+    } else if !slow.isSubset(of: [course.target]) {
+      lost.formUnion(slow.subtracting([course.target]))
+      needsCollection = true
+    }
+  }
+
+  private mutating func activate(nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+    let (base, options): (NamespaceHome, FailoverCoordinator.Options) = (home, course.options)
+    switch course.kind {
+    case .manual:
+      home = base.activating(course.target, at: course.address, lost: lost, holds: options.holds, nowMs: nowMs)
+      activation = FailoverDecision(home, basedOn: base)
+      if collection.isExhaustive, course.steps.contains(.drain), !lost.isEmpty { activation.isCollected = true }
+      return .decide(activation, in: course.target)
+    case .voted(let plan): return plan.order(isDrained: undrained[.moveSubscriptions]?.contains(plan.holder) == false)
+    case .elected(let plan):
+      let isLossAccepted: Bool = options.acceptsLoss || plan.isLossAccepted
+      if !isLossAccepted { try requireNothingMissing(plan) }
+      home = plan.activation(after: base, lost: lost, holds: options.holds, at: course.address, nowMs: nowMs)
+      activation = FailoverDecision(home, basedOn: max(base, base.movingSubscriptions()))
+      // The term has frozen the survivors, and a region that has not applied it counts as lost.
+      if home.takeover != nil, !isLossAccepted, !plan.policy.allowsLoss { activation.isCollected = true }
+      // The winner's broker stores it, if the term is still the latest.
+      return nil
+    }
+  }
+
+  private func requireNothingMissing(_ plan: TakeoverPlan) throws(FailoverError) {
+    func backlogs(after step: FailoverStep) -> [String] {
+      undrained[step, default: []].sorted().map { "\($0) has not sent its backlog" }
+    }
+    let missing: [String] = collection.problems + backlogs(after: .drainSurvivor)
+    guard !missing.isEmpty else { return }
+    let unfenced: [String] = plan.policy.regions.compactMap { region in
+      course.survey.unreachable[region].map { "\(region): \($0)" }
+    }
+    let reasons: String = (missing + unfenced + backlogs(after: .drain)).joined(separator: "; ")
+    throw FailoverError(
+      .timedOut,
+      "\(course.target) may lack acknowledged messages (\(reasons)). To go on without them, run "
+        + "`meridian failover run \(course.namespace) --to \(course.target) --force --allow-loss`")
+  }
+}
