@@ -46,6 +46,13 @@ struct FailoverCallReceiver: Sendable {
       var order: AutoFailoverOrder = AutoFailoverOrder(.prepare)
       order.address = address
       return try await broker.autoFailover.obey(order, in: namespace)
+    case .handOver(let target, let isDrained):
+      guard target == region else {
+        throw BrokerError(.notAllowed, "Region \(region) may request a handover only to itself")
+      }
+      var order = AutoFailoverOrder(.handOver)
+      (order.region, order.isDrained) = (region, isDrained)
+      return try await broker.autoFailover.obey(order, in: namespace)
     case .watermarks(let topics): return try await broker.failover.savedWatermarks(of: topics, in: namespace)
     case .collectionState: return try await broker.refill.refillState(of: namespace, to: region)
     case .collect(let order):

@@ -12,6 +12,8 @@ enum FailoverCall: Codable, Sendable {
   case decide(decision: FailoverDecision)
   case settle(home: NamespaceHome)
   case prepare(address: BrokerAddress?)
+  /// The target must be the sender. Release 0.3.0 cannot decode this call.
+  case handOver(target: String, isDrained: Bool)
   case watermarks(topics: [TopicName])
   /// The steps of a collection, whose target is the sender.
   case collectionState
@@ -45,8 +47,12 @@ struct LinkedRegion: TakeoverSite, RefillSite {
   }
 
   func obey(_ order: AutoFailoverOrder, in namespace: NamespaceName) async throws -> AutoFailoverAnswer {
-    guard order.action == .prepare else { throw Self.unsupported("Orders to a voter") }
-    return try await ask(.prepare(address: order.address), namespace)
+    switch (order.action, order.region) {
+    case (.prepare, _): return try await ask(.prepare(address: order.address), namespace)
+    case (.handOver, let target?):
+      return try await ask(.handOver(target: target, isDrained: order.isDrained == true), namespace)
+    default: throw Self.unsupported("Orders to a voter")
+    }
   }
 
   func discardHeld(of namespace: NamespaceName) async throws -> FailoverState { throw Self.unsupported("Discards") }

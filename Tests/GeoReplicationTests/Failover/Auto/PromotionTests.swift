@@ -1,8 +1,8 @@
+import FailoverFixtures
 import Catalog
 import Election
 import EventLoops
 import Failover
-import FailoverFixtures
 import LinkWire
 import Ownership
 import TestSupport
@@ -101,6 +101,26 @@ import Testing
         } == true
       }
       #expect(broker.resolver.home(of: mesh.namespace).region == "us")
+    }
+  }
+
+  @Test(arguments: [false, true]) func aLinkCarriesAHandoverOnlyToItsSender(isDrained: Bool) async throws {
+    try await withVoters { mesh in
+      let holder = LinkedRegion(region: "us", replication: mesh["eu"].broker.replication)
+      var order = AutoFailoverOrder(.handOver)
+      (order.region, order.isDrained) = ("ap", isDrained)
+      let error = await #expect(throws: (any Error).self) { [order] in try await holder.obey(order, in: mesh.namespace)
+      }
+      #expect(String(describing: error).contains("only to itself"))
+      if isDrained {
+        var sites: [String: any FailoverSite] = ["us": holder]
+        for name in ["eu", "ap"] { sites[name] = mesh[name].broker.failover }
+        #expect(try await FailoverCoordinator(mesh.namespace, sites: sites).run(to: "eu").home.takeover == nil)
+      } else {
+        order.region = "eu"
+        #expect(try await holder.obey(order, in: mesh.namespace).refusal == nil)
+      }
+      await waitUntilServing("eu", in: mesh)
     }
   }
 
