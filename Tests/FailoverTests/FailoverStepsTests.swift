@@ -137,7 +137,7 @@ import Testing
     return words.joined(separator: ", ")
   }
 
-  private func text(of action: FailoverAction) -> String? {
+  private func text(of action: FailoverStepAction) -> String? {
     func line(_ verb: String, _ regions: Set<String>) -> String { ([verb] + regions.sorted()).joined(separator: " ") }
     return switch action {
     case .report: nil

@@ -22,7 +22,7 @@ struct StepScene: Sendable {
   var refusal: ElectionDecision.Refusal?
 
   struct Trace {
-    var actions: [FailoverAction] = []
+    var actions: [FailoverStepAction] = []
     /// Nil unless the steps have activated the target.
     var activation: FailoverDecision?
     var error: FailoverError?
@@ -69,7 +69,7 @@ struct StepScene: Sendable {
     return state
   }
 
-  private func answer(_ action: FailoverAction) throws -> FailoverStepEvent {
+  private func answer(_ action: FailoverStepAction) throws -> FailoverStepEvent {
     switch action {
     case .report, .sendSchemas, .decide, .copy: .done
     case .order: .answered(AutoFailoverAnswer(refusal: refusal, state: nil))

@@ -46,16 +46,18 @@ struct HandoverPlan: Sendable {
 
   var moves: Bool { route != .stay }
   var drains: Bool { route == .handOver && !isCutOff }
-  var wait: FailoverAction { .awaitElection(takesOver: moves, failingAs: route == .handOver ? .timedOut : .refused) }
+  var wait: FailoverStepAction {
+    .awaitElection(takesOver: moves, failingAs: route == .handOver ? .timedOut : .refused)
+  }
 
-  var preparation: FailoverAction {
+  var preparation: FailoverStepAction {
     var order = AutoFailoverOrder(.prepare)
     (order.holds, order.acceptsLoss, order.address) = (options.holds, options.acceptsLoss, options.address)
     return .order(order, to: target)
   }
 
   /// The order that starts the election; nil if none is needed.
-  func order(isDrained: Bool) -> FailoverAction? {
+  func order(isDrained: Bool) -> FailoverStepAction? {
     switch route {
     case .stay, .underWay: return nil
     case .handOver, .passOn:

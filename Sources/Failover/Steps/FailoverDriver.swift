@@ -22,7 +22,7 @@ struct FailoverDriver: Sendable {
   /// Returns the state machine at its end.
   func run(_ course: FailoverCourse) async throws -> FailoverSteps {
     var steps = FailoverSteps(course)
-    var next: FailoverAction? = try steps.start(nowMs: WallClock.nowMs())
+    var next: FailoverStepAction? = try steps.start(nowMs: WallClock.nowMs())
     while let action = next {
       let event: FailoverStepEvent = try await perform(action, course)
       next = try steps.handle(event, nowMs: WallClock.nowMs())
@@ -30,7 +30,7 @@ struct FailoverDriver: Sendable {
     return steps
   }
 
-  private func perform(_ action: FailoverAction, _ course: FailoverCourse) async throws -> FailoverStepEvent {
+  private func perform(_ action: FailoverStepAction, _ course: FailoverCourse) async throws -> FailoverStepEvent {
     switch action {
     case .report(let event): try await onEvent(event)
     case .order(let order, let region): return .answered(try await give(order, to: region))

@@ -30,10 +30,10 @@ struct FailoverSteps: Sendable {
   }
 
   /// Returns the first action, or nil if none is needed.
-  mutating func start(nowMs: Int64) throws(FailoverError) -> FailoverAction? { try advance(nowMs: nowMs) }
+  mutating func start(nowMs: Int64) throws(FailoverError) -> FailoverStepAction? { try advance(nowMs: nowMs) }
 
   /// Takes the result of the last action. Returns the next one, or nil at the end.
-  mutating func handle(_ event: FailoverStepEvent, nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+  mutating func handle(_ event: FailoverStepEvent, nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     switch event {
     case .done: break
     case .answered(let answer):
@@ -60,7 +60,7 @@ struct FailoverSteps: Sendable {
     return try advance(nowMs: nowMs)
   }
 
-  private mutating func advance(nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+  private mutating func advance(nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     while !remaining.isEmpty {
       let next: FailoverStep = remaining.removeFirst()
       step = next
@@ -70,7 +70,7 @@ struct FailoverSteps: Sendable {
   }
 
   /// Returns nil if the step needs no call.
-  private mutating func enter(_ step: FailoverStep, nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+  private mutating func enter(_ step: FailoverStep, nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     switch step {
     case .reportCancelling: return .report(.cancelling)
     case .cancel:
@@ -108,7 +108,7 @@ struct FailoverSteps: Sendable {
   }
 
   /// The region that could end a failover in progress stores the record first.
-  private mutating func begin(nowMs: Int64) -> FailoverAction? {
+  private mutating func begin(nowMs: Int64) -> FailoverStepAction? {
     let base: NamespaceHome = home
     home = base.beginning(to: course.target, nowMs: nowMs)
     switch course.kind {
@@ -120,7 +120,7 @@ struct FailoverSteps: Sendable {
     }
   }
 
-  private func collect() -> FailoverAction? {
+  private func collect() -> FailoverStepAction? {
     // The target rejects the messages that an earlier failover holds.
     let origins: Set<String> = lost.subtracting(home.heldRegions)
     var survivors: Set<String> = Set(course.survey.states.keys).subtracting([course.target])
@@ -131,7 +131,7 @@ struct FailoverSteps: Sendable {
     return origins.isEmpty ? nil : .collect(origins: origins, from: survivors)
   }
 
-  private func drain() -> FailoverAction {
+  private func drain() -> FailoverStepAction {
     let regions: Set<String> = course.draining.subtracting(lost)
     guard case .elected = course.kind else { return .drain(home, in: regions, isRequired: !course.options.isForced) }
     // Both steps at once, so that each topic that can still drain also sends its acknowledgements.
@@ -149,7 +149,7 @@ struct FailoverSteps: Sendable {
     }
   }
 
-  private mutating func activate(nowMs: Int64) throws(FailoverError) -> FailoverAction? {
+  private mutating func activate(nowMs: Int64) throws(FailoverError) -> FailoverStepAction? {
     let (base, options): (NamespaceHome, FailoverCoordinator.Options) = (home, course.options)
     switch course.kind {
     case .manual:

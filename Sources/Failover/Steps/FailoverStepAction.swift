@@ -1,7 +1,7 @@
 import Catalog
 
 /// What ``FailoverSteps`` asks its driver to do. An action that fails ends the failover.
-enum FailoverAction: Equatable, Sendable {
+enum FailoverStepAction: Equatable, Sendable {
   case report(FailoverCoordinator.Event)
   case order(AutoFailoverOrder, to: String)
   case sendSchemas(from: [String], before: NamespaceHome)
@@ -21,7 +21,7 @@ enum FailoverAction: Equatable, Sendable {
   case giveUp(FailoverError)
 }
 
-/// How a ``FailoverAction`` ended.
+/// How a ``FailoverStepAction`` ended.
 enum FailoverStepEvent: Sendable {
   /// For the actions without a result.
   case done
