@@ -30,6 +30,9 @@ struct ClientLibrary: Sendable {
   /// Whether it sends a request again after `TransactionCoordinatorNotFound`.
   var repeatsCoordinatorRequests: Bool { family == .java || family == .meridian }
 
+  /// Whether it reconnects after that error, but never sends the request again over TLS. It waits for another response.
+  var losesCoordinatorRequestsOverTLS: Bool { family == .java }
+
   /// These clients give up at once only after `NotAllowedError`.
   var retriesInvalidTopicName: Bool { family == .cPlusPlus }
 

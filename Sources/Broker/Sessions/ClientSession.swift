@@ -56,6 +56,7 @@ final class ClientSession: ConnectionOwner, PulsarFrameHandler, @unchecked Senda
   var failoverViews: [NamespaceName: FailoverView] = [:]
   var leaseState: LeaseHold.State = LeaseHold.State()
   var leaseHold: LeaseHold { LeaseHold(self) }
+  var coordinatorWaits: CoordinatorWaits = CoordinatorWaits()
   /// Nil until the client lists or watches topics.
   private(set) var usedTopicLists: TopicListRequests?
   let address: String

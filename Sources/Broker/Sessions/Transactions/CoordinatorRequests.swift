@@ -6,12 +6,13 @@ import Transactions
 
 /// The part of a session that authorizes a client's requests to transaction coordinators, and passes them on.
 ///
-/// A transaction belongs to a role, so the session keeps nothing about it. Used on the session's loop.
+/// A transaction belongs to a role, so it outlives the session. Used on the session's loop.
 struct CoordinatorRequests {
   /// How long a temporary failure is retried here. Go fails at any error, and waits 30 s for a response.
   private static let longestParking: TimeAmount = .seconds(25)
   /// The same for a client that repeats the request itself, and may then find a better broker.
   private static let shortParking: TimeAmount = .seconds(3)
+  private static let reviewInterval: TimeAmount = .milliseconds(250)
 
   private let session: ClientSession
 
@@ -38,13 +39,55 @@ struct CoordinatorRequests {
     session.flushOutboxes()
     let caller: TransactionCaller = TransactionCaller(session.identity.principal, session.doorkeeper.settings)
     let parking: TimeAmount = session.library.repeatsCoordinatorRequests ? Self.shortParking : Self.longestParking
+    let ticket: UInt64? = watch(request, command, requestID)
     session.run(needing: Permission(.probe)) { [session] in
       try await Self.pass(request, to: Int(command.id.coordinator), by: caller, of: session, until: .now() + parking)
     } then: { session, result in
       let requests: CoordinatorRequests = CoordinatorRequests(session)
       if case .failure(let error) = result { requests.audit(error, of: request) }
+      if let ticket, !session.coordinatorWaits.end(ticket) { return }
       requests.respond(to: command, requestID, result)
     }
+  }
+
+  /// Nil for a request that never fails early. A client that cannot move to another region is better off waiting.
+  private func watch(_ request: CoordinatorRequest, _ command: TransactionCommand, _ requestID: UInt64) -> UInt64? {
+    guard session.library.repeatsCoordinatorRequests else { return nil }
+    let added: NamespaceName? = if case .add(_, let topics) = request { topics.first?.namespace } else { nil }
+    let ticket: UInt64? = session.coordinatorWaits.begin(command, requestID: requestID, adding: added, at: .now())
+    scheduleReview()
+    return ticket
+  }
+
+  private func scheduleReview() {
+    guard !session.coordinatorWaits.isEmpty, !session.coordinatorWaits.isReviewScheduled else { return }
+    session.coordinatorWaits.isReviewScheduled = true
+    _ = session.eventLoop.scheduleTask(in: Self.reviewInterval) { [session] in CoordinatorRequests(session).review() }
+  }
+
+  private func review() {
+    session.coordinatorWaits.isReviewScheduled = false
+    guard !session.isClosed else { return }
+    let (failed, moves) = session.coordinatorWaits.review(at: .now(), reach: reach)
+    // A proxy may have terminated TLS.
+    let isLost: Bool =
+      session.library.losesCoordinatorRequestsOverTLS && (session.isTLS || session.client?.isProxied == true)
+    // The first code makes Java try its next host, and the second fails the request.
+    var codes: [ProtoServerError] = moves ? [.transactionCoordinatorNotFound] : []
+    if isLost || !moves { codes.append(.serviceNotReady) }
+    for request in failed {
+      let message: String = cutOffMessage(request.namespace)
+      for code in codes { session.send(request.command.response(to: request.requestID, failure: (code, message))) }
+    }
+    scheduleReview()
+  }
+
+  private func reach(of namespace: NamespaceName) -> CoordinatorWaits.Reach {
+    CoordinatorWaits.Reach(of: namespace, at: session.broker)
+  }
+
+  private func cutOffMessage(_ namespace: NamespaceName) -> String {
+    "Region \(session.broker.policies.localCluster) cannot reach an active region of \(namespace): try another region"
   }
 
   /// Nil if the command needs no coordinator.
@@ -58,7 +101,11 @@ struct CoordinatorRequests {
         "There is no transaction coordinator \(command.id.coordinator): a region has \(TransactionLimits.coordinators)")
     }
     switch command {
-    case .connect: return nil
+    case .connect:
+      // Refusing the lookup instead would make Java close the connection, with its producers and consumers.
+      let blocked: NamespaceName? = session.coordinatorWaits.refuseConnect(to: command.id.coordinator, reach: reach)
+      if let blocked { throw TransactionError(.coordinatorNotFound, cutOffMessage(blocked)) }
+      return nil
     case .open(_, let timeoutMs): return .open(timeoutMs: Int64(clamping: timeoutMs))
     case .addTopics(let id, let names):
       return .add(id, topics: try admit(names.map { (topic: $0, subscription: nil) }))
