@@ -10,7 +10,6 @@ its `trustFile` for a client with the library's defaults.
 import functools
 import json
 import os
-import pathlib
 import sys
 import threading
 import time
@@ -77,8 +76,8 @@ def produce(producer, rate, stopping):
 
 def connect(url, token, failover_url):
     if "settings" in SETUP:
-        names = {"pulsar": pulsar, "Path": pathlib.Path}
-        exec(SETUP["settings"]["python"].partition("\nproducer = ")[0], names)
+        names = {}
+        exec(SETUP["settings"]["python"], names)
         return names["client"]
     if SETUP:
         return pulsar.Client(url, pulsar.AuthenticationToken(token), tls_trust_certs_file_path=SETUP["trustFile"])

@@ -20,10 +20,6 @@ from sites import KeyedSite, Sites
 HAS_JAVA = "PULSAR_HOME" in os.environ and shutil.which("javac")
 # Publishes each line of its input, and prints what it then receives.
 JAVA = """
-import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
-import org.apache.pulsar.client.api.*;
-
 public class Shop {
   public static void main(String[] arguments) throws Exception {
     String topic = "acme/orders/java";
@@ -200,13 +196,15 @@ class Applications(contextlib.ExitStack):
 
     def start(self, settings, directory, *java_arguments):
         self.java, self.log = None, directory / "java.log"
-        self.python = {"pulsar": pulsar, "Path": Path, "topic": "acme/orders/python"}
+        self.python = {}
         exec(settings["python"], self.python)
         self.callback(self.python["client"].close)
+        self.producer = self.python["create_producer"]("acme/orders/python")
         self.consumer = self.python["client"].subscribe("acme/orders/python", "s")
         if not HAS_JAVA:
             return
-        (directory / "Shop.java").write_text(JAVA.replace("SETTINGS", settings["java"]))
+        imports = "\n".join(re.findall(r"^// (import .*)", settings["java"], re.MULTILINE))
+        (directory / "Shop.java").write_text(imports + JAVA.replace("SETTINGS", settings["java"]))
         # Without the telemetry plugin that probes for a cloud's metadata server.
         jars = [
             str(jar) for jar in Path(os.environ["PULSAR_HOME"]).glob("lib/*.jar") if "gcp-resources" not in jar.name
@@ -226,7 +224,7 @@ class Applications(contextlib.ExitStack):
         self.callback(self.java.kill)
 
     def flow(self, word):
-        self.python["producer"].send_async(word.encode(), lambda *_: None)
+        self.producer.send_async(word.encode(), lambda *_: None)
         while self.consumer.receive(60_000).data() != word.encode():
             pass
         if self.java:
@@ -245,6 +243,7 @@ def test_the_printed_settings_survive_the_loss_of_the_issuing_region(tmp_path):
         command = ["failover", "client-config", "acme/orders", "--trust-file", bundle]
         setup = json.loads(sites.run(*command, "--token-file", token_file(us, "shop"), "--json"))
         assert (setup["serviceUrl"], setup["warnings"]) == (f"{eu.tls_url},127.0.0.1:{us.tls_port}", [])
+        assert "javax.net.ssl.trustStore" in setup["notes"][-1]
         assert bundle.read_text() == Path(eu.ca).read_text() + Path(us.ca).read_text()
         applications.start(setup["settings"], tmp_path, eu.tls_url, bundle, *certificate(us.authority, "shop"))
         applications.flow("first")

@@ -2,7 +2,8 @@
 package enum ClientLanguage: String, CaseIterable, Sendable {
   case java, python, go
 
-  /// Source code that creates `client`, and `producer` for the variable `topic`.
+  /// Source code that creates `client`, and `producer` for the variable `topic`. Python's is a module, with a function
+  /// `create_producer` instead.
   func settings(
     url: String, trustFile: String?, tokenFile: String?, timeouts: ClientTimeouts = .manual,
     watch: PythonRegionWatch? = nil
@@ -22,6 +23,10 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
 
   private static func java(_ url: String, _ trust: String?, _ token: String?, _ timeouts: ClientTimeouts) -> [String?] {
     [
+      "// Statements for a method that has a String topic. They need these imports:",
+      token == nil ? nil : "// import java.nio.file.Path;",
+      "// import java.util.concurrent.TimeUnit;",
+      "// import org.apache.pulsar.client.api.*;",
       "PulsarClient client = PulsarClient.builder()",
       "    .serviceUrl(\(url))",
       trust.map { "    .tlsTrustCertsFilePath(\($0))\n    .enableTlsHostnameVerification(true)" },
@@ -43,6 +48,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
     let authentication: String? = token.map { "pulsar.AuthenticationToken(lambda: Path(\($0)).read_text().strip())" }
     let provider: String? = watch?.source(url: url, trust: trust ?? "None", authentication: authentication ?? "None")
     return [
+      token == nil ? nil : "from pathlib import Path",
+      "import pulsar",
       provider,
       "client = pulsar.Client(",
       provider == nil ? "    \(url)," : "    ActiveRegion(),",
@@ -51,7 +58,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       provider == nil ? authentication.map { "    authentication=\($0)," } : nil,
       "    connection_timeout_ms=\(timeouts.connectSeconds * 1000),",
       ")",
-      "producer = client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True)",
+      "def create_producer(topic, **options):",
+      "    return client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True, **options)",
       "# For consumers. If the download of a message's schema fails, AvroSchema decodes with the wrong one.",
       "class CheckedAvroSchema(pulsar.schema.AvroSchema):",
       "    def decode_message(self, message):",

@@ -73,7 +73,13 @@ package struct ClientSetup: Encodable, Sendable {
             ? "Give every region an HTTP address to get settings that avoid this."
             : "ActiveRegion avoids this if the application can reach the regions' HTTP ports."))
     }
-    if usesTLS { try await Self.writeBundle(of: clients, to: trustFile) }
+    if usesTLS {
+      try await Self.writeBundle(of: clients, to: trustFile)
+      notes.append(
+        "Java's ControlledClusterFailover ignores tlsTrustCertsFilePath. If you use it, import the CA certificate of the "
+          + "region or witness that it polls into a trust store with keytool, and set javax.net.ssl.trustStore and "
+          + "javax.net.ssl.trustStorePassword.")
+    }
     try await checkAddresses(group: group)
     let needsToken: Bool = try await checkCredentials(of: clients, namespace)
     if survey.home.region == nil {
