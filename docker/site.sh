@@ -167,6 +167,18 @@ Then run on your workstation:
 STEPS
 }
 
+# Compose's `start` requires a container of `certs`, which issue_secrets removes, and it has no --no-deps.
+start_containers() { # [options], [services...]
+  local argument services
+  services=$(compose "$region" ps --all --services)
+  [ -n "$services" ] || fail "$region has no containers to start; run \`$0 up\`"
+  for argument in "$@"; do
+    if [[ $argument == [a-z]* ]]; then services=; fi
+  done
+  # shellcheck disable=SC2086
+  compose "$region" up -d --no-deps --no-recreate "$@" $services
+}
+
 report_closure() { # whether this command has asked for a closed start
   [ "$(setting START_CLOSED)" = true ] || return 0
   if ! docker exec "$(container "$region" proxy)" bash -c ': </dev/tcp/127.0.0.1/6651' 2>/dev/null; then
@@ -328,7 +340,7 @@ case $command in
   compose)
     load
     configure_prometheus
-    compose "$region" "$@"
+    if [ "${1:-}" = start ]; then start_containers "${@:2}"; else compose "$region" "$@"; fi
     ;;
   *) usage_error "unknown command $(printf %q "$command")" ;;
 esac

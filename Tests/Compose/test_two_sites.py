@@ -196,6 +196,7 @@ def test_replication_survives_renewal_failures_and_an_upgrade(sites):
         sites.run("eu", "docker/site.sh compose restart broker-1")
         sites.run("us", "docker/site.sh compose kill etcd-1 bookie-2 broker-1")
         us.flows()
+        sites.run("us", "docker/site.sh compose start bookie-2 && docker/site.sh compose exec -T bookie-2 true")
         assert "already running" in sites.run("us", "docker/site.sh up")
         # The roll also applies these, for the next test.
         sites.run("us", "echo maxProducersPerTopic=100 >site/broker.env; echo consoleEnabled=false >site/proxy.env")
