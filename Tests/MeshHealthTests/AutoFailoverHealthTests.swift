@@ -47,6 +47,7 @@ import Testing
       #expect(verdict == .ok || overview.problems.contains { $0.text.contains(text) })
     }
     #expect(MeshOverview(reports, tenants: ["other"]).autoFailover == nil)
+    #expect(MeshOverview(reports, tenants: ["other"]).witnesses.isEmpty)
   }
 
   private func decision(_ decision: ElectionDecision, secondsAgo: Int64) -> AutoFailoverState.Decision {

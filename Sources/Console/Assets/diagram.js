@@ -1,4 +1,4 @@
-// The diagram of regions and links.
+// The diagram of regions, witnesses and links.
 
 import { layOut } from "./diagram-layout.js";
 import { h } from "./dom.js";
@@ -9,10 +9,10 @@ import { icon } from "./states.js";
 const box = ({ w, h: height }, rx) => h("rect", { x: -w / 2, y: -height / 2, width: w, height, rx });
 const place = ({ x, y }) => `translate(${x} ${y})`;
 
-export function diagram({ regions, links }) {
+export function diagram({ regions, witnesses, links }) {
   // Ordering by lag would make the labels trade places at every refresh.
   const steady = [...links].sort((a, b) => b.urgency - a.urgency || a.name.localeCompare(b.name));
-  const { width, height, nodes, edges } = layOut(regions, steady, innerWidth <= 700);
+  const { width, height, nodes, edges } = layOut([...witnesses, ...regions], steady, innerWidth <= 700);
   return h("svg", { class: "diagram", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Mesh diagram" },
     h("g", {}, edges.map(line).reverse()),
     h("g", {}, nodes.map(node)),
@@ -43,9 +43,9 @@ function label({ link, label: frame }) {
 }
 
 function node(frame) {
-  const { name, state, caption, isActive } = frame.region;
+  const { name, state, caption, isActive, isWitness } = frame.region;
   const room = Math.floor(frame.w / 8.5);
-  const description = `Region ${name}: ${caption}${isActive ? ", active region" : ""}`;
+  const description = `${isWitness ? "" : "Region "}${name}: ${caption}${isActive ? ", active region" : ""}`;
   return h("g", { class: `region ${state.tone}`, transform: place(frame), role: "img", "aria-label": description },
     h("title", {}, description),
     box(frame, 14),

@@ -19,6 +19,7 @@ function describe({ data, isStale, ageSeconds }) {
   const active = isStale ? [] : data.active ?? [];
   const regions = data.regions.map(aged).map((region) => describeRegion(region, data.region, active));
   regions.sort((a, b) => b.isLocal - a.isLocal);
+  const witnesses = (data.witnesses ?? []).map((witness) => describeWitness(isStale ? { name: witness.name } : witness));
   const links = data.links.map(aged).map((link) => describeLink(link, regions));
   // Whole seconds keep the rows of a healthy mesh in place.
   const lag = (link) => Math.floor(link.lag.behindSeconds ?? 0);
@@ -26,9 +27,9 @@ function describe({ data, isStale, ageSeconds }) {
   if (isStale) {
     const risk = `What a failover would lose now is unknown. The last data is ${format.seconds(ageSeconds)} old.`;
     const title = `The console has no current data from ${data.region}`;
-    return { regions, links, active, risk, title, state: STATES.unknown, problems: [] };
+    return { regions, witnesses, links, active, risk, title, state: STATES.unknown, problems: [] };
   }
-  return { regions, links, active, risk: data.risk, problems: data.problems, autoFailover: data.autoFailover, ...headline(data.verdict, regions, links) };
+  return { regions, witnesses, links, active, risk: data.risk, problems: data.problems, autoFailover: data.autoFailover, ...headline(data.verdict, regions, links) };
 }
 
 const age = (seconds) => (Number.isFinite(seconds) ? `${format.seconds(Math.ceil(seconds))} old` : "no data");
@@ -41,6 +42,13 @@ function describeRegion(region, local, active) {
       ? [STATES.ok, isLocal ? "Up · this region" : region.via ? `Up · heard via ${region.via}` : "Up"]
       : [STATES.unknown, `Unknown · ${age(region.ageSeconds)}`];
   return { ...region, isLocal, state, caption, isActive: active.some((group) => group.region === region.name) };
+}
+
+function describeWitness({ name, heardBy = [], silentTo = [] }) {
+  const [state, text] = silentTo.length
+    ? heardBy.length ? [STATES.warning, "link down"] : [STATES.down, "silent"]
+    : heardBy.length ? [STATES.ok, "up"] : [STATES.unknown, "unknown"];
+  return { name, state, caption: `Witness · ${text}`, isWitness: true };
 }
 
 function describeLink(link, regions) {

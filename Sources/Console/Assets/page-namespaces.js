@@ -1,6 +1,7 @@
 import { cancelButton, enableButton, failoverButton, pauseButton, releaseButton, verifyButton } from "./actions.js";
 import * as format from "./format.js";
 import { localList } from "./lists.js";
+import { automaticFailover } from "./page-overview.js";
 import { byLag, elsewhere, LAG_COLUMNS, lagFigure, namespaceList, oldReport, pausesCard, reason, topicList } from "./replication.js";
 import { user } from "./session.js";
 import { badge, stateOf, STATES } from "./states.js";
@@ -29,6 +30,7 @@ export function namespacePage({ namespace }) {
         ["Highest lag", lagFigure(lag, format.seconds, "behindSeconds")],
         ["Backlog in messages", lagFigure(lag, format.count, "behindMessages")],
         quorum && ["Replication quorum", format.counted(quorum.regions, "region")]),
+      data.autoFailover && automaticFailover(data.autoFailover),
       pausesCard(data.pauses.map(({ value, ...source }) => ({ ...source, ...value }))),
       data.links.length > 0 && links(data),
       summary.isLocal && topicList(`Topics in ${user().region}`, { namespace }),

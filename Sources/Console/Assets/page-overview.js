@@ -50,7 +50,7 @@ export function overviewPage() {
   });
 }
 
-function automaticFailover({ count, namespaces }) {
+export function automaticFailover({ count, namespaces }) {
   const rest = count - namespaces.length;
   return card("Automatic failover", [
     table(ELECTION_COLUMNS, namespaces),

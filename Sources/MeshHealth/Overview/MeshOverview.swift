@@ -1,3 +1,4 @@
+import Election
 import Statistics
 
 /// The answer to `GET /meridian/v1/console/overview`. Its size does not depend on the number of namespaces.
@@ -31,6 +32,7 @@ package struct MeshOverview: Encodable {
   let region: String
   let verdict: String
   let regions: [OverviewRegion]
+  let witnesses: [OverviewWitness]
   let links: [Link]
   let active: [ActiveRegion]
   let autoFailover: AutoFailoverOverview?
@@ -54,6 +56,10 @@ package struct MeshOverview: Encodable {
     verdict = max(findings.verdict(), regions.contains(where: \.isSilent) ? .unknown : .ok).name
     let own: TenantView = scoped ?? TenantView(view, local: reports.local, tenants: nil)
     active = ActiveRegion.all(in: view.members.compactMap(\.status), where: own.shows)
+    let votes: [VoterReport] = view.currentStatuses.flatMap { $0.votes ?? [] }.filter {
+      tenants == nil || own.shows($0.namespace) && $0.policy.voters.contains(reports.local.region)
+    }
+    witnesses = OverviewWitness.all(joined: tenants == nil ? reports.witnesses ?? [] : [], votes: votes)
     autoFailover = AutoFailoverOverview(lag.autoFailover)
     risk = RiskSentence(lag: lag, regions: regions, statuses: view.currentStatuses).text
     problems = MeshProblem.all(in: findings)

@@ -49,6 +49,7 @@ struct NamespaceDirectory {
     let knownClusters: [String]
     var allowedClusters: [String]?
     var failover: NamespaceHome?
+    var autoFailover: AutoFailoverOverview?
     var quorums: [Reported<NamespaceQuorum>] = []
     var subscriptions: [Reported<SubscriptionLag>] = []
     var pauses: [Reported<ReplicationPause>] = []
@@ -112,6 +113,8 @@ struct NamespaceDirectory {
         own.allowedClusters.isEmpty || own.allowedClusters.contains($0)
       }.sorted()
     }
+    details.autoFailover = AutoFailoverOverview(
+      of: summary.namespace, voter: own == nil ? nil : policies.localCluster, in: members)
     details.quorums = reported(by: summary.regions) { ($0.quorums ?? []).filter { $0.namespace == summary.namespace } }
     details.subscriptions = reported(by: summary.regions) {
       ($0.subscriptions ?? []).filter { $0.namespace == summary.namespace }
