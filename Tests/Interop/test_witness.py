@@ -1,5 +1,6 @@
 """The witness: what it refuses, how it joins, returns and leaves, and its place in a local mesh."""
 
+import json
 import shutil
 
 import pulsar
@@ -94,11 +95,18 @@ def test_a_local_mesh_fails_over_and_another_start_does_not_move_it_back(tmp_pat
         url = mesh.admin_url(name) + "/meridian/v1/namespaces/demo/orders/failover/active"
         return requests.get(url, timeout=30).status_code == 200
 
+    def console(route):
+        return requests.get(f"{mesh.admin_url('us')}/meridian/v1/console/{route}", timeout=30).json()
+
     try:
         started = mesh.cli("mesh", "up", str(mesh.topology), "--data", str(mesh.data), "--detach")
         assert "clients may not reach" not in started.stdout + started.stderr
         assert mesh.status()["witness"]["state"] == "serving"
         eventually(lambda: is_active("us"), within=60)
+        heard = [{"name": "ap", "heardBy": ["eu", "us"], "silentTo": []}]
+        eventually(lambda: console("overview")["witnesses"] == heard, within=60)
+        (election,) = eventually(lambda: console("namespace?namespace=demo/orders").get("autoFailover"))["namespaces"]
+        assert election["activeRegion"] == "us"
         assert "us to ap: cut" in mesh.wan("us", "ap", "--cut").stdout
         mesh.wan("us", "ap", "--heal")
         mesh.kill("us")
@@ -107,5 +115,11 @@ def test_a_local_mesh_fails_over_and_another_start_does_not_move_it_back(tmp_pat
         assert mesh.status()["witness"]["state"] == "stopped"
         mesh.up()
         eventually(lambda: is_active("eu") and not is_active("us"), within=120)
+        mesh.kill("us")
+        mesh.kill("eu")
+        command = ["failover", "status", "demo/orders", "--data", str(mesh.data), "--context=us", "--context=ap"]
+        assert "ap (witness)" in mesh.cli(*command).stdout
+        status = json.loads(mesh.cli(*command, "--json").stdout)
+        assert (sorted(status["unreachable"]), list(status["auto"]["voters"])) == (["eu", "us"], ["ap"])
     finally:
         mesh.down()

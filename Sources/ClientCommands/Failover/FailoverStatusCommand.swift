@@ -40,18 +40,34 @@ struct FailoverStatusCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let mesh = try await options.connect()
+    let mesh: FailoverMesh = try await options.connect()
+    let found: [Status] = try await mesh.hasOnlyWitnesses ? askWitnesses(mesh) : askRegions(mesh)
+    if options.json { return try namespace == nil ? JSONOutput.print(found) : JSONOutput.print(found[0]) }
+    print(found.isEmpty ? ["No namespace is replicated."] : Array(found.map(lines).joined(separator: [""])))
+  }
+
+  private func askWitnesses(_ mesh: FailoverMesh) async throws -> [Status] {
+    let name: NamespaceName? = try namespace.map { try NamespaceName($0.name) }
+    let elections: [AutoFailoverStatus] = try await AutoFailoverStatus.witnessed(name, in: mesh)
+    Output.note("Warning: no region responded, so this is only what the witness last heard\n")
+    return try elections.compactMap { auto -> Status? in
+      guard let vote = auto.latest else { return nil }
+      return Status(
+        namespace: try NamespaceName(vote.namespace), home: vote.home, regions: [:], unreachable: auto.unreachable,
+        auto: auto)
+    }
+  }
+
+  private func askRegions(_ mesh: FailoverMesh) async throws -> [Status] {
     let namespaces = try namespace.map { [try NamespaceName($0.name)] } ?? mesh.namespaces()
     let surveys: [FailoverSurvey] = try await namespaces.results { try await mesh.survey(of: $0) }.map { try $0.get() }
     let elections: [AutoFailoverStatus?] = try await AutoFailoverStatus.all(
       of: surveys, in: mesh, options.mesh.regionSet(), timeout: options.timeout.duration())
-    let found: [Status] = surveys.enumerated().map { index, survey in
+    return surveys.enumerated().map { index, survey in
       Status(
         namespace: namespaces[index], home: survey.home, regions: survey.states.mapValues(\.home),
         unreachable: survey.unreachable, auto: elections[index])
     }
-    if options.json { return try namespace == nil ? JSONOutput.print(found) : JSONOutput.print(found[0]) }
-    print(found.isEmpty ? ["No namespace is replicated."] : Array(found.map(lines).joined(separator: [""])))
   }
 
   private func lines(of status: Status) -> [String] {

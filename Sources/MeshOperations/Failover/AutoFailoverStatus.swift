@@ -37,6 +37,24 @@ package struct AutoFailoverStatus: Encodable, Sendable {
     }
   }
 
+  /// What the witnesses know while no region answers, ordered by namespace. Throws if they know nothing.
+  /// - Parameter namespace: nil for all.
+  package static func witnessed(_ namespace: NamespaceName?, in mesh: FailoverMesh) async throws -> [AutoFailoverStatus]
+  {
+    var votes: [AutoFailoverState] = []
+    for witness in mesh.witnesses {
+      let all: [AutoFailoverState] = try await witness.get(AdminPath.meridian(["failover", "auto"]))
+      votes += all.filter { !$0.isDisabled && (namespace == nil || $0.namespace == namespace?.description) }
+    }
+    guard !votes.isEmpty else { throw mesh.noResponse }
+    return votes.sorted { $0.namespace < $1.namespace }.map { vote in
+      var status: AutoFailoverStatus = AutoFailoverStatus()
+      status.voters[vote.voter] = vote
+      for name in vote.policy.regions { status.unreachable[name] = mesh.failure(of: name) }
+      return status
+    }
+  }
+
   mutating func add(_ answer: Result<AutoFailoverState?, any Error>, of voter: String) {
     switch answer {
     case .success(let state?): voters[voter] = state

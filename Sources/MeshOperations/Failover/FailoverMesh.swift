@@ -33,9 +33,17 @@ package struct FailoverMesh: Sendable {
       seen.append(answer)
     }
     lag = MeshView(seen).lag(asOfMs: askedAtMs)
-    guard !regions.isEmpty else {
-      throw MeshError("no region responded: " + answers.failures.map { "\($0): \($1)" }.sorted().joined(separator: " "))
-    }
+    guard !regions.isEmpty else { throw noResponse }
+  }
+
+  /// A witness answers the first question as a region does, but has no namespaces.
+  var witnesses: [RegionClient] { regions.filter { $0.reports.witnesses?.contains($0.name) == true }.map(\.client) }
+
+  package var hasOnlyWitnesses: Bool { witnesses.count == regions.count }
+
+  var noResponse: MeshError {
+    let reasons: [String] = answers.failures.map { "\($0): \($1)" } + witnesses.map { "\($0.name) is a witness." }
+    return MeshError("no region responded: " + reasons.sorted().joined(separator: " "))
   }
 
   subscript(name: String) -> FailoverRegion? { answers[name] }
@@ -115,7 +123,7 @@ package struct FailoverMesh: Sendable {
     return survey
   }
 
-  private func failure(of name: String) -> String {
+  func failure(of name: String) -> String {
     if let known = answers.failure(of: name) { return known }
     let remedy = "no context or address with that name answered; add one with `meridian context add` or --admin-url."
     return ([remedy] + answers.failures.values.sorted()).joined(separator: " ")
