@@ -51,7 +51,10 @@ struct ResumePoint: Sendable, Equatable {
     case .history(let isWhole):
       // An empty log has nothing to send again, and no receipt would ever move the cursor back to the end.
       self.acknowledged = firstAvailable == nil ? acknowledged : .earliest
-      guard let firstAvailable, firstAvailable <= lost else {
+      // A cursor that an interrupted refill has rewound is just before the first entry, and has passed none.
+      guard let firstAvailable,
+        firstAvailable <= lost || isWhole && lost == Self.before(firstAvailable) && lost.entryID < 0
+      else {
         gap = Gap(from: .earliest, through: lost, reason: .lost)
         return
       }

@@ -68,6 +68,12 @@ private typealias World = ReplicatorWorld
     return point.gap
   }
 
+  @Test(arguments: [true, false]) func aCursorBeforeTheFirstEntryLeavesAGapOnlyAfterTrimming(isWhole: Bool) {
+    let (cursor, first) = (Position(ledgerID: 5, entryID: -1), Position(ledgerID: 5, entryID: 0))
+    let point = ResumePoint(lost: cursor, acknowledged: cursor, firstAvailable: first, owed: .history(isWhole: isWhole))
+    #expect(point.acknowledged == .earliest && (point.gap == nil) == isWhole)
+  }
+
   @Test func onlyWhatWasTrimmedBehindItsWatermarkIsLost() {
     let watermark = Position(ledgerID: 3, entryID: 99)
     let next = Position(ledgerID: 5, entryID: 0)

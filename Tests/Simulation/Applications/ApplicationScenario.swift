@@ -4,6 +4,8 @@ import Catalog
 import EventLoops
 import MeshOperations
 import Statistics
+import TopicLog
+import Topics
 
 /// Takes applications through the steps of a ``Story``. The ``Witness`` and the ``Audit`` check what they see.
 final class ApplicationScenario: Scenario, @unchecked Sendable {
@@ -361,6 +363,15 @@ final class ApplicationScenario: Scenario, @unchecked Sendable {
       witness.report("R14, new partitions", "the subscription \(name) has lost its replication or its properties")
     }
     stage.tally.note(.partitions)
+    // A failover rightly refuses a target that has trimmed the start of this backlog, until a consumer has read it.
+    let copies: [Topic] = admin.regions.filter { $0 !== region }.flatMap(\.brokers).flatMap(\.topics)
+    func hasTrimmed(_ copy: Topic) -> Bool {
+      (try? stage.world.run(on: copy.eventLoop, limit: .seconds(2)) {
+        try await copy.onLoop { $0.log.trimmedThrough > .earliest }
+      }) != false
+    }
+    guard story.has(.trimming), story.has(.idleUnloading) || copies.contains(where: hasTrimmed) else { return }
+    try admin.send("POST", "\(path)/subscription/\(name)/skip_all", in: region.name)
   }
 
   /// Cuts the links of a standby that a client is configured with. Otherwise replication would bring it the new partition
