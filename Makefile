@@ -76,7 +76,7 @@ soak: build ## Run three regions of two brokers under faults and failovers for M
 drills: build ## Run the drills of manual and automatic failover; PULSAR_HOME adds the Java client
 	@scripts/venv.sh
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -s Tests/Interop/test_failover_drills.py
-	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_drills.py
+	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q -rP -n $(DRILL_WORKERS) --dist load Tests/Interop/test_auto_failover_{drills,sickness}.py
 	@MERIDIAN_DRILLS=full $(MEASURE) -m pytest -q Tests/Interop/test_transactions_drills.py
 
 order: build ## Same as build; kept for scripts that call it

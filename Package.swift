@@ -170,8 +170,16 @@ let targets: [Target] = [
   floor(
     "MeshHealth",
     [
-      "AdminAPI", "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "LinkWire", "MetadataStore",
-      "PulsarClient", "Statistics", "Transport",
+      "Access", "AdminAPI", "AdminClient", "Catalog", "Election", "Failover", "Inputs", "JSONCoding", "LinkWire",
+      "MetadataStore",
+      "PulsarClient", "Statistics", "Transport", "Verification",
+    ] + ground, cold),
+
+  floor(
+    "FailoverService",
+    [
+      "Access", "AdminClient", "Broker", "Catalog", "Election", "Failover", "Inputs", "LinkWire", "MeshHealth",
+      "Ownership", "Transport", "Verification",
     ] + ground, cold),
 
   floor(
@@ -186,7 +194,8 @@ let targets: [Target] = [
     "Admin",
     [
       "Access", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Compression", "Console", "Credentials",
-      "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers", "MeshHealth",
+      "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs", "JSONCoding", "Ledgers",
+      "MeshHealth",
       "MeshOperations", "MetadataStore", "Ownership", "PulsarClient", "PulsarWire", "Schemas", "Statistics",
       "Subscriptions", "TopicLog", "Transactions", "Transport", "Verification",
     ] + ground, cold),
@@ -196,7 +205,8 @@ let targets: [Target] = [
     "Region",
     [
       "Access", "Admin", "AdminAPI", "AdminClient", "Bookie", "Broker", "Catalog", "Checksums", "Compaction", "Console",
-      "Credentials", "DataDirectories", "Election", "Failover", "GeoReplication", "HTTP", "Inputs", "Ledgers",
+      "Credentials", "DataDirectories", "Election", "Failover", "FailoverService", "GeoReplication", "HTTP", "Inputs",
+      "Ledgers",
       "LinkWire",
       "MeshHealth", "MetadataStore", "ObjectStore", "Offload", "Ownership", "Proxy", "Statistics", "TopicLog", "Topics",
       "Transport", "YAML",
@@ -286,7 +296,7 @@ let targets: [Target] = [
     "GeoReplication",
     [
       "Access", "Bookie", "Broker", "Catalog", "Election", "Failover", "Ledgers", "MetadataStore", "PulsarClient",
-      "FailoverFixtures", "PulsarWire",
+      "FailoverFixtures", "FailoverService", "MeshHealth", "PulsarWire",
       "JSONCoding", "LinkWire", "Schemas", "Statistics", "Subscriptions", "TopicLog",
       "Topics", "Transactions", "Transport", "Verification",
     ] + ground),
@@ -321,7 +331,7 @@ let targets: [Target] = [
       [
         "Access", "Bookie", "Broker", "Catalog", "GeoReplication", "Ledgers", "MetadataStore", "Ownership",
         "Admin", "AdminClient", "Credentials", "LinkWire", "MeshHealth", "MeshOperations", "PulsarClient",
-        "Election", "Subscriptions", "Transactions", "Verification",
+        "Election", "FailoverService", "Subscriptions", "Transactions", "Verification",
         "Failover", "Offload", "PulsarWire", "Region", "SimulatedStore", "Statistics", "TopicLog", "Topics",
         "Transport",
       ] + ground), path: "Tests/Simulation", swiftSettings: strict + cold),

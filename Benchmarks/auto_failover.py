@@ -16,15 +16,20 @@ from auto_drills import AutoDrill, Voters
 from auto_failover_scale import measure_namespaces
 from drills import CLIENTS
 
-TARGET_SECONDS: int = 20
-FAULTS: dict[str, str] = {"killed": "region killed", "dropped": "packets dropped"}
+FAULTS: dict[str, str] = {
+    "killed": "region killed",
+    "dropped": "packets dropped",
+    "stopped": "region stopped cleanly",
+    "sick": "storage read-only",
+}
+TARGET_SECONDS: dict[str, int] = {"killed": 20, "dropped": 20, "stopped": 3, "sick": 25}
 
 
 def measure(voters: Any, fault: str, run: int) -> tuple[float, list[Any]]:
     """Returns the time until the standby was active, and the figures of each application."""
     with AutoDrill(voters, f"{fault}-{run}") as drill:
         drill.start_applications(*CLIENTS, *(f"{language}-default" for language in CLIENTS))
-        with drill.killed("us") if fault == "killed" else drill.isolated("us"):
+        with getattr(drill, "isolated" if fault == "dropped" else fault)("us"):
             figures: list[Any] = drill.finish(FAULTS[fault], drill.await_failover())
         drill.check_recovery("eu")
         drill.disable()
@@ -39,7 +44,7 @@ def report(results: dict[str, list[tuple[float, list[Any]]]]) -> bool:
     """Prints the table, and returns whether the clients with the printed settings met the target."""
     print("\n| fault | client | standby active after | producer paused | consumers paused | lost | repeated |")
     print("| --- " * 7 + "|")
-    slowest: float = 0
+    slowest: dict[str, float] = dict.fromkeys(results, 0)
     for fault, runs in results.items():
         for client in zip(*(figures for _, figures in runs)):
             producers: list[float] = [one.producers for one in client]
@@ -48,9 +53,11 @@ def report(results: dict[str, list[tuple[float, list[Any]]]]) -> bool:
             cells += [span(producers), span(consumers), str(sum(len(one.lost) for one in client))]
             print(f"| {' | '.join(cells)} | {max(one.repeated for one in client)} |")
             if client[0].name in CLIENTS:
-                slowest = max(slowest, *producers, *consumers)
-    print(f"\nLongest pause with the printed settings: {slowest:.1f} s (target: at most {TARGET_SECONDS} s)")
-    return slowest <= TARGET_SECONDS
+                slowest[fault] = max(slowest[fault], *producers, *consumers)
+    print("\nLongest pause with the printed settings:")
+    for fault, seconds in slowest.items():
+        print(f"  {FAULTS[fault]}: {seconds:.1f} s (target: at most {TARGET_SECONDS[fault]} s)")
+    return all(seconds <= TARGET_SECONDS[fault] for fault, seconds in slowest.items())
 
 
 def main() -> None:

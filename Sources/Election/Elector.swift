@@ -42,6 +42,7 @@ package struct Elector<Home: ElectedHome>: Sendable {
     return ElectionStatus(
       vote: voter.stored,
       silentVoters: voter.mandate.policy.voters.filter { site.peers[$0]?.condition.isAnswering == false },
+      sickVoters: voter.mandate.policy.voters.filter(site.isSick),
       dampedFor: max(voter.nextMove - site.now, 0))
   }
 
@@ -52,7 +53,10 @@ package struct Elector<Home: ElectedHome>: Sendable {
     switch event {
     case .stored: site.outbox.writeFinished()
     case .leads(let until): leadsUntil = until
-    case .writeCheck(let passed): site.sickSince = passed ? nil : site.sickSince ?? site.now
+    case .writeCheck(let passed, let took): site.sickSince = passed ? nil : site.sickSince ?? site.now + -took
+    case .leaving:
+      site.isLeaving = true
+      for peer in site.peers.keys { site.peers[peer]?.leases.renewNow() }
     case .tick: break
     case .received(let message, let sender):
       if isLeading, sender != site.name, message.isWellFormed { receive(message, from: sender) }

@@ -8,6 +8,8 @@ package struct FailoverSurvey: Sendable {
   /// The regions that did not answer, with the reasons. Apache Pulsar clusters are left out.
   package var unreachable: [String: String] = [:]
 
+  package init() {}
+
   /// The record that holds: the greatest one.
   package var home: NamespaceHome { states.values.map(\.home).max() ?? NamespaceHome() }
 

@@ -26,6 +26,7 @@ public enum LinkMessageKind: UInt32, CaseIterable, Sendable {
   case election = 25
   case failover = 26
   case coordinator = 27
+  case readiness = 28
 }
 
 /// A request that one region sends to another over a link.

@@ -4,7 +4,7 @@ import Testing
 @testable import Election
 
 @Suite(.oneCore) struct OperationTests {
-  @Test func aSecondMoveWaitsTenMinutesButTheSameRegionDoesNot() {
+  @Test func aSecondMoveNeedsAnOutageOfThirtySeconds() {
     let world = World()
     world.isolate("a")
     world.run(seconds: 14)
@@ -17,8 +17,9 @@ import Testing
     world.run(seconds: 10)
     #expect(world.server == "b" && world.isFlowing)
     world.isolate("b")
+    let lost = world.now
     world.run(seconds: 600) { world.server == "a" }
-    #expect((620_000...630_000).contains(world.now))
+    #expect((29_000...34_000).contains(world.now - lost))
     #expect(world.a.elector?.status(of: "n0").map { $0.dampedFor > 1_190_000 } == true)
     #expect(world.violation == nil)
   }
@@ -46,7 +47,7 @@ import Testing
   @Test(arguments: Shape.allCases) func aSickRegionHandsOverAfterItsLoansHaveEnded(shape: Shape) {
     let world = World(shape)
     world.a.isSick = true
-    #expect(world.run(seconds: 29.5) <= 1)
+    #expect(world.run(seconds: 14.5) <= 1)
     world.a.loanDelay = 20_000
     #expect(world.run(seconds: 16) <= 13)
     #expect(world.decisions(of: "b").contains(.promoted(from: "a", .sickness)) && world.violation == nil)

@@ -256,6 +256,11 @@ tests:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="FailoverEpochsLow", cluster="eu"}', value: 1 }] }
   - interval: 1m
+    input_series: [{ series: 'meridian_auto_failover_not_ready{cluster="eu"}', values: "0+0x10 1+0x20" }]
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [{ labels: '{alertname="AutoFailoverNotReady", cluster="eu"}', value: 1 }] }
+  - interval: 1m
     input_series: [{ series: 'meridian_auto_failover_without_standby{cluster="eu"}', values: "0+0x10 1+0x20" }]
     promql_expr_test:
       - { expr: count(ALERTS), eval_time: 10m, exp_samples: [] }

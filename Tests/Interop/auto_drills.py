@@ -79,18 +79,37 @@ class Voters(Sites):
         super().__exit__()
         self.network.close()
 
+    def link_url(self, source, destination):
+        return f"pulsar+ssl://127.0.0.1:{self._link_ports[source, destination]}"
+
+    @contextlib.contextmanager
+    def operator_behind_public_address(self, name):
+        site = self[name]
+        direct = site.https_url
+
+        def use(url):
+            site.https_url = url
+            self.run("context", "remove", name)
+            self.add_context(name, site)
+
+        use(f"https://localhost:{site.public_https_port}")
+        try:
+            yield
+        finally:
+            use(direct)
+
     def join(self, *pair):
-        urls = [f"--link-url={b}=pulsar+ssl://127.0.0.1:{self._link_ports[a, b]}" for a, b in (pair, pair[::-1])]
+        urls = [f"--link-url={b}={self.link_url(a, b)}" for a, b in (pair, pair[::-1])]
         self.run("join", *pair, *urls)
 
 
 class AutoDrill:
-    """A namespace of its own, because a namespace that has failed over does not move again for ten minutes."""
+    """A namespace of its own, because a namespace that has failed over is damped for ten minutes."""
 
-    def __init__(self, voters, name, options="--continue-alone"):
+    def __init__(self, voters, name, options="--continue-alone", policies="--retention=1d --subscriptions"):
         """Without `options`, the namespace has no quorum and automatic failover is not enabled."""
         self.voters, self.namespace, self._options = voters, f"drill/{name}", options
-        self.directory = voters.directory / f"drill-{name}"
+        self.directory, self.policies = voters.directory / f"drill-{name}", policies
         self.directory.mkdir()
         self.token_file = self.directory / "shop.token"
         self.token_file.write_text(voters.us.token("shop"))
@@ -99,7 +118,7 @@ class AutoDrill:
 
     def __enter__(self):
         regions = ",".join(self.voters.regions)
-        self.cli("replication enable", f"--regions={regions} --retention=1d --subscriptions --share-credentials")
+        self.cli("replication enable", f"--regions={regions} {self.policies} --share-credentials")
         self.cli("namespaces set-deduplication", "--enable --context=us")
         self.cli("namespaces grant-permission", "--role=shop --actions=produce,consume --context=us")
         self._await_policies("deduplication", lambda is_enabled: is_enabled)
@@ -180,6 +199,26 @@ class AutoDrill:
         eventually(lambda: "promoted" in self.decisions(winner), TIMEOUT, what="the takeover is recorded")
         return winner
 
+    def lag(self):
+        """The screen for this namespace, in one line."""
+        return " ".join(self.voters.run("lag", f"--namespace={self.namespace}", code=None).split())
+
+    def await_ok(self):
+        self.voters.run("lag", f"--namespace={self.namespace}", "--until-ok", "--max-wait=2m")
+
+    def await_problem(self, text):
+        """`lag`, `doctor`, `failover status` and the alert's metric must all show it."""
+
+        def check():
+            screen = self.lag()
+            assert text in screen and " OK " not in screen[:40], screen
+            assert text in " ".join(self.voters.run("doctor", code=1).split())
+            assert text in " ".join(self.cli("failover status").split())
+            lines = [line for site in self.voters.all for line in site.call("GET", "/metrics").text.splitlines()]
+            return any(line.startswith("meridian_auto_failover_not_ready") and float(line.split()[1]) for line in lines)
+
+        eventually(check, TIMEOUT, 1, f"health reports: {text}")
+
     def describe(self):
         lines = [f"\nThe logs of {self.namespace} are in {self.voters.directory}. The fault began at {self.since:.3f}."]
         for site in self.voters.all:
@@ -250,6 +289,36 @@ class AutoDrill:
             yield
         finally:
             self.voters[name].start()
+
+    @contextlib.contextmanager
+    def stopped(self, name):
+        self._begin()
+        self.voters[name].stop()
+        try:
+            yield
+        finally:
+            self.voters[name].start()
+
+    @contextlib.contextmanager
+    def sick(self, name):
+        """Its bookies are read-only, as with a full disk."""
+
+        def switch(wish):
+            self.voters.run("bookie", "readonly", wish, "--all", f"--context={name}")
+
+        self._begin()
+        switch("on")
+        try:
+            yield
+        finally:
+            switch("off")
+
+    @contextlib.contextmanager
+    def without_address(self, name):
+        """Its public address is dead, as without its proxy. Its links work."""
+        with self.dropping((CLIENTS, name), (name, CLIENTS)):
+            self.voters.network.disconnect(CLIENTS, name)
+            yield
 
     @contextlib.contextmanager
     def frozen(self, name):

@@ -47,8 +47,8 @@ class Pipeline:
     The workers start over after every error.
     """
 
-    def __init__(self, namespace, port, token="", workers=2):
-        self._address = port, token
+    def __init__(self, namespace, port, token="", workers=2, interval=INTERVAL):
+        self._address, self._interval = (port, token), interval
         self.inputs = [f"persistent://{namespace}/inputs-{worker}" for worker in range(workers)]
         self.outputs = [f"persistent://{namespace}/{name}" for name in ("invoices", "parcels")]
         self._commits, self._errors, self._connections = [0] * workers, {}, {}
@@ -68,7 +68,7 @@ class Pipeline:
         print(f"commits: {self._commits}, last errors: {self._errors}")
 
     def _work(self, worker):
-        while not self._ended.wait(INTERVAL):
+        while not self._ended.wait(self._interval):
             connections = self._connections[worker] = Connections(*self._address)
             try:
                 self._copy(worker, connections)
@@ -81,7 +81,7 @@ class Pipeline:
         source, coordinator = connections.to(inputs), connections.to(f"{frames.COORDINATORS}-partition-{worker}")
         consumer = source.subscribe(inputs, kind=frames.SHARED, options=REPLICATED)
         for turn in itertools.count(1):
-            if self._ended.wait(INTERVAL):
+            if self._ended.wait(self._interval):
                 return
             if self._is_feeding:
                 assert source.send(inputs, b"%d" % next(self._numbers)) is None

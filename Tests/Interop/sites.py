@@ -7,6 +7,7 @@ with Sites(tmp_path) as sites:
 
 import concurrent.futures
 import os
+import signal
 import subprocess
 
 import pulsar
@@ -146,5 +147,9 @@ class Sites:
         return self
 
     def __exit__(self, *_):
+        # All at once, and without a handover.
+        for site in self.all:
+            if site.process:
+                site.process.send_signal(signal.SIGINT)
         for site in self.all:
             site.stop()

@@ -33,6 +33,9 @@ def test_the_active_region_is_killed(voters):
         with drill.killed("us"):
             drill.finish("region killed", drill.await_failover())
             assert drill.state("eu")["eligibleStandbys"] == []
+            screen = drill.lag()
+            assert "eu has taken over from us with every acknowledged message" in screen[:100], screen
+            assert "far larger" not in screen
         drill.check_recovery("eu")
         assert "stopped renewing its lease" in (voters.eu.directory / "audit").read_text()
         drill.disable()

@@ -55,7 +55,7 @@ import Testing
     }
     let row = try #require(DoctorRow.all(in: HealthFacts(lag(us))).first { $0.check == "gaps to eu" })
     #expect(isAccepted ? row.status == .notice : row.advice?.hasSuffix("--link us:eu --namespace a/b") == true)
-    let plan = FailoverSituation(try NamespaceName("a/b"), to: "eu", reports: [reports]).findings
+    let plan = Readiness(try NamespaceName("a/b"), to: "eu", in: .init([reports])).findings
     #expect(plan.map(\.code) == (isAccepted ? [] : [.gap]))
   }
 
@@ -140,7 +140,7 @@ import Testing
     let reports = try #require(Fixture.answer(eu, relaying: [(us, 10)]).reports)
     #expect(MeshFindings(reports, doctor: [], tenants: ["a"]).gaps.map(\.count) == [1])
     #expect(MeshFindings(reports, doctor: [], tenants: ["other"]).gaps.isEmpty)
-    #expect(FailoverSituation(try NamespaceName("a/b"), to: "eu", reports: [reports]).findings.map(\.code) == [.gap])
+    #expect(Readiness(try NamespaceName("a/b"), to: "eu", in: .init([reports])).findings.map(\.code) == [.gap])
 
     let accepted = try Fixture.view(eu).acceptances(on: LinkName(from: origin, to: "eu"), namespace: "a/b")
     #expect(accepted.map(\.isValid) == [true])

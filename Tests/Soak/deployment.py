@@ -20,6 +20,7 @@ BROKERS = (0, 1)
 BOOKIES = ("bookie-1", "bookie-2", "bookie-3")
 SETTINGS = {
     "metadataStoreSessionTimeoutMillis": 10_000,
+    "transactionCoordinatorEnabled": True,
     "loadBalancerReportUpdateMinIntervalMillis": 5000,
     # Ledgers roll over even under a light load.
     "managedLedgerMaxEntriesPerLedger": 500,

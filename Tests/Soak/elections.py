@@ -4,17 +4,23 @@ import contextlib
 import json
 import time
 
+import requests
+
 import deployment as mesh
+from frame_pipeline import Pipeline
 from shops import PARTITIONS, Shops
 
 NAMESPACE = "soak/auto"
 KIND = "automatic failover"
+SICK, STOP = "sick storage", "clean stop"
+# These strike the active region.
+KINDS = (KIND, SICK, STOP)
 
 
 class Elections:
     def __init__(self, deployment):
         self._deployment, self._active, self._epoch = deployment, mesh.REGIONS[0], None
-        self.shops, self.moves = None, 0
+        self.shops, self.pipeline, self.moves = None, None, 0
 
     def prepare(self):
         deployment, home = self._deployment, self._deployment.regions[self._active]
@@ -32,6 +38,7 @@ class Elections:
         (directory / "app.token").write_text(home.app_token)
         connection = setup["serviceUrl"], directory / "app.token", setup["trustFile"]
         self.shops = Shops(directory, NAMESPACE, *connection, rate=2, timeout=deployment.timeout)
+        self.pipeline = Pipeline(NAMESPACE, *self._address(self._active), workers=1, interval=1)
         return self.shops
 
     @contextlib.contextmanager
@@ -48,15 +55,30 @@ class Elections:
             self.shops.check()
         else:
             self.shops.await_progress()
+        self._follow(self._active)
 
-    def lose_active(self):
-        """Kills the active region, and starts it again only when the applications have continued without it."""
+    def _address(self, name):
+        region = self._deployment.regions[name]
+        return region.ports[0][0], region.app_token
+
+    def _follow(self, name):
+        self.pipeline.move(*self._address(name))
+        self.pipeline.flows()
+
+    def lose_active(self, kind):
+        """Ends the fault of the active region only when the applications have continued without it."""
         deployment, lost = self._deployment, self._deployment.regions[self._active]
-        if any(self._state(name)["dampedForMs"] for name in mesh.REGIONS):
-            self._disable()
-            self._enable()
+        deployment.repeat(f"lag --namespace {NAMESPACE} --until-ok --max-wait 1m")
         begun = time.time()
-        lost.down()
+        if kind == SICK:
+            self._set_read_only(lost, True)
+        else:
+            brokers = [lost.running.pop(broker) for broker in mesh.BROKERS if kind == STOP]
+            for broker in brokers:
+                broker.terminate()
+            for broker in brokers:
+                assert broker.wait(deployment.timeout) == 0
+            lost.down()
 
         def check_takeover():
             assert any(self._is_active(name) for name in lost.peers), [self._state(name) for name in lost.peers]
@@ -65,8 +87,20 @@ class Elections:
         elected = time.time()
         self.shops.excuse_resent(begun)
         self.shops.check()
-        print(f"         {lost.name} was replaced after {elected - begun:.1f} s")
-        deployment.start(lost, lost.commands)
+        winner = next(filter(self._is_active, lost.peers))
+        self._follow(winner)
+        cause = [one["cause"] for one in self._state(winner)["decisions"] if one["kind"] == "promoted"][-1]
+        print(f"         {lost.name} was replaced after {elected - begun:.1f} s ({cause})")
+        if kind == SICK:
+            self._set_read_only(lost, False)
+            deployment.await_healthy(lost)
+        else:
+            deployment.start(lost, lost.commands)
+
+    def _set_read_only(self, region, is_on):
+        for port in region.http_ports:
+            url = f"http://127.0.0.1:{port}/api/v1/bookie/state/readonly"
+            requests.put(url, json={"readOnly": is_on}, timeout=30).raise_for_status()
 
     @contextlib.contextmanager
     def without(self, region):

@@ -12,7 +12,7 @@ from traffic import LOGS, PARTITIONED
 
 KINDS = (
     "cut link",
-    elections.KIND,
+    *elections.KINDS,
     "kill broker",
     "stop broker",
     "kill bookie",
@@ -38,8 +38,8 @@ class Fault:
     cut: tuple[str, str] | None
 
     def __str__(self):
-        if self.kind == elections.KIND:
-            return f"kill the active region of {elections.NAMESPACE}"
+        if self.kind in elections.KINDS:
+            return f"{self.kind} of the active region of {elections.NAMESPACE}"
         if self.kind in failovers.KINDS:
             return f"{self.kind}, with the standby {self.region} (or else {self.peer})"
         action, target = self.kind.split()
@@ -56,7 +56,7 @@ class Fault:
 
     @property
     def loses_region(self):
-        return self.kind in (elections.KIND, "kill region", "stop region", "forced failover")
+        return self.kind in (*elections.KINDS, "kill region", "stop region", "forced failover")
 
     @property
     def is_during_cut(self):
@@ -73,7 +73,7 @@ def schedule(seed, kinds):
             region, peer = generator.sample(REGIONS, 2)
             cut = (
                 tuple(generator.sample(REGIONS, 2))
-                if generator.random() < 0.4 and kind not in (elections.KIND, *failovers.KINDS)
+                if generator.random() < 0.4 and kind not in (*elections.KINDS, *failovers.KINDS)
                 else None
             )
             # Shorter and longer than the session timeout.
@@ -84,8 +84,8 @@ def schedule(seed, kinds):
 
 def inject(fault, deployment, traffic, operator):
     """Returns when the fault has ended, and the messages sent during it have been delivered."""
-    if fault.kind == elections.KIND:
-        operator.elections.lose_active()
+    if fault.kind in elections.KINDS:
+        operator.elections.lose_active(fault.kind)
     elif fault.kind in failovers.KINDS:
         operator.inject(fault)
     elif fault.cut:

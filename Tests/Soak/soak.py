@@ -62,11 +62,12 @@ def soak(deployment, traffic, options):
     traffic.start()
     traffic.await_delivery()
     operator = failovers.Failovers(deployment, traffic)
-    with operator.prepare() as shops, operator.elections.prepare() as automatic_shops:
+    with operator.prepare() as shops, operator.elections.prepare() as automatic_shops, operator.elections.pipeline:
         faults, minutes = inject_faults(deployment, traffic, operator, options)
         progress("checking the regions")
         shops.check()
         automatic_shops.check()
+        operator.elections.pipeline.verify()
     traffic.drain()
     counts, kinds = traffic.counts, collections.Counter(fault.kind for fault in faults)
     print(f"Duration:   {minutes:.1f} minutes, seed {options.seed}")

@@ -24,6 +24,7 @@ package enum AutoFailoverMetrics {
     let takeoverMs: Int64 = states.compactMap(\.takeover?.sinceMs).map { max(0, nowMs - $0) }.max() ?? 0
     var samples: [MetricSample] = [
       sample("meridian_auto_failover_without_standby", count { $0.eligibleStandbys.isEmpty }),
+      sample("meridian_auto_failover_not_ready", count { VoterReport($0, nowMs: nowMs).hasProblem }),
       sample("meridian_auto_failover_without_lease", count(\.lacksLease)),
       sample("meridian_auto_failover_damped", count { $0.dampedForMs > 0 }),
       sample("meridian_auto_failover_takeover_seconds", Double(takeoverMs) / 1000),

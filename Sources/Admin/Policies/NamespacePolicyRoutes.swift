@@ -1,6 +1,7 @@
 import Broker
-import Catalog
 import Bytes
+import Catalog
+import FailoverService
 import JSONCoding
 
 /// `/admin/v2/namespaces/{tenant}/{namespace}/{policy}`: the table of policies, and the few that need more than a field.
@@ -35,7 +36,8 @@ struct NamespacePolicyRoutes {
         case "offloadPolicies": offload = try await services.authorizedNamespaceOffloadPolicy(request)
         case "migration":
           guard let broker = services.sources.member else { break }
-          try await Migration(broker: broker).setMigrated(request.value(Bool.self, endpoint.path), request.namespace)
+          try await PulsarMigration(broker: broker, reports: services.sources.mesh).setMigrated(
+            request.value(Bool.self, endpoint.path), request.namespace)
           return .noContent
         default: break
         }
@@ -54,7 +56,8 @@ struct NamespacePolicyRoutes {
       routes.delete("\(one)/\(endpoint.path)", needs: endpoint.facts.isForSuperusers ? .operate : .administer) {
         request in
         if endpoint.path == "migration", let broker = services.sources.member {
-          try await Migration(broker: broker).setMigrated(false, request.namespace)
+          try await PulsarMigration(broker: broker, reports: services.sources.mesh).setMigrated(
+            false, request.namespace)
         }
         try await policies.updateNamespace(try request.namespace, request.edit(of: key)) {
           endpoint.clear(&$0, cluster)

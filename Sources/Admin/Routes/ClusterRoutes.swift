@@ -1,6 +1,7 @@
 import Broker
-import Credentials
 import Catalog
+import Credentials
+import FailoverService
 
 /// `/admin/v2/clusters`
 struct ClusterRoutes {
@@ -61,7 +62,8 @@ struct ClusterRoutes {
       let migrated = try request.flag("migrated")
       let url = request.isBodyEmpty ? nil : try request.json(ClusterUrl.self, "cluster addresses")
       if let broker = services.sources.member, try request.parameter("cluster") == services.localCluster {
-        let staying = try await Migration(broker: broker).setClusterMigrated(migrated, to: url)
+        let staying = try await PulsarMigration(broker: broker, reports: services.sources.mesh).setClusterMigrated(
+          migrated, to: url)
         return .noContent(
           warning: staying == 0 ? nil : "Namespaces that are not replicated to the new cluster stay here: \(staying)")
       }

@@ -97,8 +97,8 @@ extension FailoverOrder {
     all.add(rest)
     all.transactions?.limit()
     if case .facts = self {
-      for session in broker.sessions.openSessions {
-        all.clients += await session.eventLoop.perform { session.failoverClients(in: namespace) }
+      all.clients += await broker.sessions.collect {
+        $0.failoverClients.filter { $0.namespace == namespace }.map(\.client)
       }
     }
     return all
@@ -128,15 +128,23 @@ extension FailoverOrder {
 }
 
 extension ClientSession {
-  fileprivate func failoverClients(in namespace: NamespaceName) -> [FailoverFacts.Client] {
-    guard let role = identity.principal.role?.text else { return [] }
+  /// The topics of the producers and consumers, except for replicators.
+  var topicUses: [(topic: TopicName, action: String)] {
     var uses: [(topic: TopicName, action: String)] = []
     for case .open(_, let topic, let producer, _) in producers.values where !producer.kind.isReplicator {
       uses.append((topic.name, "produce"))
     }
     for case .open(let topic, _, _, _, _) in consumers.values { uses.append((topic.name, "consume")) }
-    return uses.filter { $0.topic.namespace == namespace }.map {
-      FailoverFacts.Client(role: role, topic: $0.topic.partitionedTopic.description, action: $0.action)
+    return uses
+  }
+
+  var failoverClients: [(namespace: NamespaceName, client: FailoverFacts.Client)] {
+    guard let role = identity.principal.role?.text else { return [] }
+    return topicUses.map {
+      (
+        $0.topic.namespace,
+        FailoverFacts.Client(role: role, topic: $0.topic.partitionedTopic.description, action: $0.action)
+      )
     }
   }
 }

@@ -15,6 +15,7 @@ final class HomeExchange: Sendable {
     var start: StartupWait = StartupWait(peers: [], at: .now(), limit: .zero)
     var peers: (revision: UInt64, names: Set<String>)?
     var followed: Set<String> = []
+    var firstContact: FirstContact = FirstContact()
     var isPulsar: [String: Bool] = [:]
   }
 
@@ -24,20 +25,33 @@ final class HomeExchange: Sendable {
 
   /// Signalled when ``ClientRouter/clientAccess(to:for:)`` may answer differently.
   let changes: ChangeSignal
+  private let questions: ChangeSignal
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
   /// Tells this process's policy revisions from those of other brokers.
   private let versionBase: UInt64 = Chance.number(in: UInt64(1)...(1 << 62))
 
-  init(on loop: any EventLoop) { changes = ChangeSignal(on: loop) }
+  init(on loop: any EventLoop) { (changes, questions) = (ChangeSignal(on: loop), ChangeSignal(on: loop)) }
 
   var startupWait: StartupWait { state.withLockedValue { $0.start } }
+
+  /// The peer that the clients of a newly replicated namespace wait for.
+  @discardableResult
+  func awaitedPeer(of namespace: NamespaceName, among peers: Set<String>) -> String? {
+    let peer: String? = state.withLockedValue { $0.firstContact.awaited(among: peers, for: namespace, at: .now()) }
+    if peer != nil { questions.signal() }
+    return peer
+  }
 
   /// Before the broker listens.
   func prepare(_ broker: Broker) {
     let wait = StartupWait(peers: peers(of: broker), at: .now(), limit: broker.configuration.failoverPeerWait)
-    state.withLockedValue { $0.start = wait }
+    var known: [NamespaceName: Set<String>] = [:]
+    for namespace in broker.policies.replicatedNamespaces() {
+      known[namespace] = broker.resolver.destinations(of: namespace)
+    }
+    state.withLockedValue { ($0.start, $0.firstContact) = (wait, FirstContact(known: known)) }
     broker.linkInbox.register(LinkHomes.self) { try self.answer($0, from: $1, broker) }
-    broker.linkInbox.register(LinkHome.self) { try await Migration(broker: broker).receive($0, from: $1) }
+    broker.linkInbox.register(LinkHome.self) { try await LinkedFailover(broker: broker).receive($0, from: $1) }
   }
 
   /// Runs until it is cancelled.
@@ -50,6 +64,7 @@ final class HomeExchange: Sendable {
         case .namespace, .tenant: changes.signal()
         case .cluster, .topicPolicies, .partitionedTopic: continue
         }
+        if case .namespace(let name) = event { awaitedPeer(of: name, among: broker.resolver.destinations(of: name)) }
         // A failover changes every namespace, so each change must not read all of them.
         if case .namespace(let name) = event, followsDestinations(of: name, broker) { continue }
         for region in newPeers(of: broker) { group.addTask { await self.follow(region, broker) } }
@@ -104,33 +119,43 @@ final class HomeExchange: Sendable {
     var isFirst: Bool = true
     while !Task.isCancelled, let messenger = broker.replication.messenger {
       var isConnected = true
+      let seen: Int = questions.count
+      let unasked: Set<NamespaceName> = state.withLockedValue { $0.firstContact.unasked(of: region) }
+      func settle(hasAnswered: Bool) {
+        state.withLockedValue { $0.firstContact.asked(region, about: unasked, hasAnswered: hasAnswered) }
+        note { (hasAnswered ? $0.heard(region) : $0.failed(region)) || !unasked.isEmpty }
+      }
       switch peers(of: broker).contains(region) ? peer(region, messenger) : nil {
       case .unreachable(let reason)?:
         isConnected = false
-        if reason != LinkPeer.connecting { note { $0.failed(region) } }
+        if reason != LinkPeer.connecting { settle(hasAnswered: false) }
         guard reason != LinkPeer.connecting, relayedAt <= .now() else { break }
         let isComplete: Bool = await fetchThroughRelays(from: region, messenger, broker)
-        if isComplete { note { $0.heard(region) } }
+        if isComplete { settle(hasAnswered: true) }
         let isAwaited: Bool = !isComplete && startupWait.isRunning(at: .now())
         relayedAt = .now() + (isAwaited ? .milliseconds(200) : Self.relayedInterval)
       case .meridian(let capabilities)? where capabilities.supports(.homes):
         // A change here, or of the permissions there, can make a record acceptable that was left out before.
         let revision = broker.policies.revision
-        if let last = known, last.ownRevision != revision || last.until < .now() { known = nil }
+        if let last = known, last.ownRevision != revision || last.until < .now() || !unasked.isEmpty { known = nil }
         do {
-          let version = try await fetch(from: region, known: known?.version, isFirst: isFirst, messenger, broker)
+          let version = try await fetch(
+            from: region, known: known?.version, inquiring: isFirst ? nil : unasked, messenger, broker)
           isFirst = false
           known = (version, revision, known?.until ?? .now() + .seconds(60))
-          note { $0.heard(region) }
+          settle(hasAnswered: true)
         } catch {
           broker.context.logger.debug(
             "failed to fetch failover records", metadata: ["region": region, "reason": "\(error)"])
-          note { $0.failed(region) }
+          settle(hasAnswered: false)
         }
-      case .meridian?, .pulsar?, nil: note { $0.heard(region) }
+      case .meridian?, .pulsar?, nil: settle(hasAnswered: true)
       }
-      let isUrgent = !isConnected && startupWait.isRunning(at: .now())
-      await pauseUnlessCancelled(for: isUrgent ? .milliseconds(25) : .seconds(1))
+      let isUrgent: Bool =
+        !isConnected
+        && state.withLockedValue { $0.start.isRunning(at: .now()) || $0.firstContact.isAwaited(region, at: .now()) }
+      await pauseUnlessCancelled(for: .milliseconds(25))
+      if !isUrgent { await questions.wait(since: seen, until: .now() + .milliseconds(975)) }
     }
   }
 
@@ -139,8 +164,10 @@ final class HomeExchange: Sendable {
   }
 
   /// Returns the version of the first page, so that a change between two pages is fetched next time.
+  /// - Parameter inquiring: the namespaces whose vote may have been lost; nil for all.
   private func fetch(
-    from region: String, known: UInt64?, isFirst: Bool, _ messenger: any LinkMessenger, _ broker: Broker
+    from region: String, known: UInt64?, inquiring: Set<NamespaceName>?, _ messenger: any LinkMessenger,
+    _ broker: Broker
   )
     async throws -> UInt64
   {
@@ -153,7 +180,9 @@ final class HomeExchange: Sendable {
         do {
           let (namespace, home) = try message.decoded()
           // Clients still wait for this answer, and the metadata may come from a dump that is older than the vote.
-          if isFirst, message.expectsVote { try await VoteInquiry(broker: broker).inquire(about: namespace) }
+          if inquiring?.contains(namespace) != false, message.expectsVote {
+            try await VoteInquiry(broker: broker).inquire(about: namespace)
+          }
           guard home > broker.resolver.home(of: namespace), broker.resolver.destinations(of: namespace).contains(region)
           else { continue }
           try await learn(home, of: namespace, from: region, broker)

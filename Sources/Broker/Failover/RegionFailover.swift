@@ -119,7 +119,16 @@ package struct RegionFailover: TakeoverSite, DivergenceSite {
       clients: Set(part.clients).sorted { ($0.role, $0.topic, $0.action) < ($1.role, $1.topic, $1.action) },
       problems: part.pending)
     facts.uncheckedTopics = part.uncheckedTopics
+    if target == local { facts.storageProblem = await testStorage() }
     return facts
+  }
+
+  /// Why the region cannot store a message; empty if it can.
+  package func testStorage() async -> String {
+    do {
+      try await withTimeout(.seconds(5), on: broker.context.group.any()) { try await broker.checkStorage() }
+      return ""
+    } catch { return "\(error)" }
   }
 
   /// The undecided parts in all topics of the namespace, by ID and topic, except this region's own parts of `epoch`.

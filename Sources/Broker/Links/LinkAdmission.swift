@@ -4,7 +4,7 @@ import EventLoops
 import Topics
 
 /// Decides whether another region may write to a topic or a namespace. Thread-safe.
-final class LinkAdmission: Sendable {
+package final class LinkAdmission: Sendable {
   private let context: BrokerContext
   private let resolver: PolicyResolver
   private let catalog: TopicCatalog
@@ -32,7 +32,7 @@ final class LinkAdmission: Sendable {
     }
   }
 
-  func requireReplicator(_ sender: LinkSender, into namespace: NamespaceName) throws {
+  package func requireReplicator(_ sender: LinkSender, into namespace: NamespaceName) throws {
     try context.configuration.doorkeeper.require(
       Permission(.replicate, namespace), of: sender.principal, by: context.policies)
     guard context.policies.replicationPlan(in: namespace)?.acceptedClusters?.contains(sender.region) != false else {

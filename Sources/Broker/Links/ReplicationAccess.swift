@@ -4,7 +4,7 @@ import LinkWire
 import Topics
 
 /// The replication service, which is in a module that the broker cannot import. Thread-safe.
-final class ReplicationAccess: Sendable {
+package final class ReplicationAccess: Sendable {
   private let factory: NIOLockedValueBox<(any TopicReplicatorFactory)?> = NIOLockedValueBox(nil)
 
   /// Nil if nothing is replicated.
@@ -25,7 +25,9 @@ final class ReplicationAccess: Sendable {
   }
 
   /// Whether a region accepts a kind of message, as far as is known without sending one. Throws if it is unreachable.
-  func supports(_ kind: LinkMessageKind, _ region: String, in namespace: NamespaceName) throws(BrokerError) -> Bool {
+  package func supports(_ kind: LinkMessageKind, _ region: String, in namespace: NamespaceName) throws(BrokerError)
+    -> Bool
+  {
     switch messenger.map({ peer(region, in: namespace, $0) }) {
     case .meridian(let capabilities)?: return capabilities.supports(kind)
     case .unreachable(let reason)?: throw .notReady("the link to \(region) is down: \(reason)")
@@ -34,7 +36,9 @@ final class ReplicationAccess: Sendable {
   }
 
   /// Nil if the region does not support the message.
-  func routeIfSupported<Request: RoutableMessage>(_ message: Request, to region: String, in namespace: NamespaceName)
+  package func routeIfSupported<Request: RoutableMessage>(
+    _ message: Request, to region: String, in namespace: NamespaceName
+  )
     async throws -> Request.Reply?
   {
     guard try supports(Request.kind, region, in: namespace) else { return nil }

@@ -66,6 +66,9 @@ package enum BrokerRequest: Codable, Sendable {
   case elector(request: ElectorRequest)
   /// Applies the stored vote on a namespace to its own topics.
   case refreshLease(namespace: NamespaceName)
+  /// What in its own topics and sessions could stop a failover.
+  case glance(at: TopicGlance)
+  case presence
   /// For or from a transaction coordinator.
   case transactions(call: TransactionCall)
 }

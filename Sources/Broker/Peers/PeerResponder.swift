@@ -37,6 +37,8 @@ package struct PeerResponder: Sendable {
     case .refreshLease(let namespace):
       try await broker.leases.refresh(namespace)
       return true
+    case .glance(let glance): return await glance.answer(by: broker)
+    case .presence: return await BrokerPresence(of: broker)
     case .transactions(let call): return try await call.carryOut(by: broker)
     case .loan(let request): return try broker.leases.loans.lend(request)
     case .standbys(let question): return await StandbyInspector(broker: broker).answer(question)

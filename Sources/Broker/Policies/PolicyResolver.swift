@@ -94,7 +94,7 @@ package final class PolicyResolver: Sendable {
     return standing
   }
 
-  func destinations(of namespace: NamespaceName) -> Set<String> {
+  package func destinations(of namespace: NamespaceName) -> Set<String> {
     context.policies.replicationPlan(in: namespace)?.remoteClusters ?? []
   }
 

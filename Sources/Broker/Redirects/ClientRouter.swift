@@ -71,6 +71,7 @@ public final class ClientRouter: Sendable {
   package func clientAccess(to namespace: NamespaceName, for client: ClientAccess.Client) -> ClientAccess {
     // In this order: a peer counts as heard only after its records are stored.
     let (wait, now) = (homeExchange.startupWait, NIODeadline.now())
+    let unasked: String? = unaskedPeer(of: namespace)
     let home = resolver.home(of: namespace)
     let access = home.access(for: client, in: context.policies.localCluster)
     if access == .serve, context.clientGate.isClosed { return .wait(reason: context.clientGate.reason) }
@@ -80,10 +81,21 @@ public final class ClientRouter: Sendable {
     case .park(let reason)?, .refuse(let reason)?: return .wait(reason: reason)
     case nil: break
     }
+    if access == .serve, let unasked {
+      return .wait(reason: "the broker is asking region \(unasked) whether it serves the namespace")
+    }
     guard access == .serve, wait.isRunning(at: now),
       let peer = wait.awaited(among: resolver.destinations(of: namespace), home, at: now)
     else { return access }
     return .wait(reason: "the broker has just started, and is asking region \(peer) whether it has taken over")
+  }
+
+  /// A region that has a failover record knows its place.
+  private func unaskedPeer(of namespace: NamespaceName) -> String? {
+    guard let policies = context.policies.cachedPolicies(for: namespace), policies.home == nil,
+      policies.replicationClusters.count > 1, replication.messenger != nil
+    else { return nil }
+    return homeExchange.awaitedPeer(of: namespace, among: resolver.destinations(of: namespace))
   }
 
   private func verdict(in namespace: NamespaceName) -> LeaseStanding.Verdict? {

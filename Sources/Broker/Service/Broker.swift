@@ -23,12 +23,12 @@ public final class Broker: Sendable {
   package let linkInbox: LinkInbox = LinkInbox()
   let homeExchange: HomeExchange
   let mandateFollower: MandateFollower = MandateFollower()
-  private let promotions: Promotions = Promotions()
+  let promotions: Promotions = Promotions()
   let limits: BrokerLimits
   package let counters: BrokerCounters = BrokerCounters()
   package let sessions: ClientSessions = ClientSessions()
   package let resolver: PolicyResolver
-  let replication: ReplicationAccess
+  package let replication: ReplicationAccess
   package let peers: PeerClient
   package let elector: RegionElector
   package let leases: BrokerLeases
@@ -39,7 +39,7 @@ public final class Broker: Sendable {
   let indexer: IdleIndexer
   package let policyUpdater: PolicyUpdater
   package let topics: TopicProvider
-  let linkAdmission: LinkAdmission
+  package let linkAdmission: LinkAdmission
   /// Answers lookups.
   public let router: ClientRouter
   package let queries: ClientQueries
@@ -55,6 +55,7 @@ public final class Broker: Sendable {
   package let transactions: RegionTransactions
   let canaryTopics: CanaryTopics = CanaryTopics()
   private let healthTopic: HealthTopic
+  private let storageChecks: ConcurrencyLimit = ConcurrencyLimit(1)
   private let tasks: NIOLockedValueBox<[Task<Void, Never>]> = NIOLockedValueBox([])
 
   /// A broker that keeps its topics in `ledgers` and what it knows about them in `metadata`. It serves after `start`.
@@ -130,6 +131,8 @@ public final class Broker: Sendable {
   package var ownership: BundleOwnership? { context.ownership }
   package var clientGate: ClientGate { context.clientGate }
   package var votes: StoredVotes { context.votes }
+
+  package var logger: Logger { context.logger }
 
   // MARK: Parts without state, built on demand
 
@@ -344,8 +347,8 @@ public final class Broker: Sendable {
     if new.defaults != old.defaults { await policyUpdater.defaultsChanged() }
   }
 
-  /// Stores a message and reads it, in a topic that no client sees. Throws what keeps it from that. One call at a time.
-  public func checkStorage() async throws { try await healthTopic.check() }
+  /// Stores a message and reads it, in a topic that no client sees. Throws what keeps it from that.
+  public func checkStorage() async throws { try await storageChecks.withSlot { try await healthTopic.check() } }
 
   /// Stops: clients are told, topics closed, cursors saved, the ports given back.
   public func shutdown() async throws {

@@ -9,6 +9,8 @@ package final class ClientSessions: Sendable {
   }
 
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
+  /// Whether a client has come through a proxy since the start.
+  let hasSeenProxy: ManagedAtomic<Bool> = ManagedAtomic(false)
   private let sessionNumber: ManagedAtomic<UInt64> = ManagedAtomic(1)
   private let producerNumber: ManagedAtomic<UInt64> = ManagedAtomic(0)
 
@@ -44,6 +46,11 @@ package final class ClientSessions: Sendable {
 
   func forEachSession(_ body: @escaping @Sendable (ClientSession) -> Void) {
     for session in openSessions { session.eventLoop.execute { body(session) } }
+  }
+
+  /// Reads each session on its loop.
+  func collect<Value: Sendable>(_ read: @escaping @Sendable (ClientSession) -> [Value]) async -> [Value] {
+    await openSessions.flatMap(on: \.eventLoop, read)
   }
 
   func sessionOpened(_ session: ClientSession) {

@@ -27,6 +27,9 @@ struct FailoverAutoCommand: ParsableCommand {
         serving. An interrupted command can be repeated. Options that are omitted are
         turned off, but the witness is kept.
 
+        Turns on the replication of subscriptions and, with three regions, relays,
+        where those policies are unset.
+
         Examples:
           meridian failover auto enable acme/orders --active us --observe
           meridian failover auto enable acme/orders --active us --witness ap --continue-alone

@@ -35,6 +35,9 @@ package final class Interrupt: Sendable {
 
   package var isSet: Bool { state.withLockedValue { $0.isSet } }
 
+  /// SIGINT asks a server for a fast stop, which leaves its namespaces where they are.
+  package var isFastStop: Bool { state.withLockedValue { $0.signal == SIGINT } }
+
   /// What tells a shell that a command was ended: 130 after Ctrl-C, 143 after SIGTERM; nil if there was no signal.
   var exitCode: ExitCode? { state.withLockedValue { $0.signal.map { ExitCode(128 + $0) } } }
 

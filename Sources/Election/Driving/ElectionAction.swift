@@ -17,4 +17,6 @@ package enum ElectionTask<Home: ElectedHome>: Equatable, Sendable {
   case catchUp(standby: String, ElectionTicket)
   /// Run a planned failover that ends with ``ElectionCommand/handOver(to:isDrained:)``.
   case failBack(to: String)
+  /// Wait until every broker has given its permit up, so that the successor need not wait for the lease to end.
+  case withdraw(ElectionTicket)
 }

@@ -39,6 +39,10 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
   case handingOver(to: String, ElectionCause)
   case failingBack(to: String)
   case failbackFailed(to: String, reason: String)
+  case moving(to: String, MoveReason)
+  case moveFailed(to: String, reason: String)
+  /// The region still had a lease when it heard that another one was elected.
+  case overlapped(with: String)
   case excluded(standby: String, Absence)
   case restored(standby: String)
   case overruled(term: Term)
@@ -64,6 +68,9 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case .handingOver: "handingOver"
     case .failingBack: "failingBack"
     case .failbackFailed: "failbackFailed"
+    case .moving: "moving"
+    case .moveFailed: "moveFailed"
+    case .overlapped: "overlapped"
     case .excluded: "excluded"
     case .restored: "restored"
     case .overruled: "overruled"
@@ -102,6 +109,10 @@ package enum ElectionDecision: Codable, Hashable, Sendable, CustomStringConverti
     case .handingOver(let region, let cause): "hands over to \(region): \(cause.explanation)"
     case .failingBack(let region): "fails back to \(region): it has been healthy for ten minutes"
     case .failbackFailed(let region, let reason): "could not fail back to \(region): \(reason)"
+    case .moving(let region, let reason): "moves the clients to \(region): \(reason.explanation)"
+    case .moveFailed(let region, let reason): "could not move the clients to \(region): \(reason)"
+    case .overlapped(let region):
+      "had a lease after \(region) was elected, so both may have served: a voter was restored from a copy, or a clock stopped"
     case .excluded(let standby, .incomplete): "made \(standby) ineligible: \(Absence.incomplete.rawValue)"
     case .excluded(let standby, let absence): "continues without \(standby): \(absence.rawValue)"
     case .restored(let standby): "made \(standby) eligible: it has every acknowledged message"

@@ -7,7 +7,10 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
   case stored
   /// No other elector of this voter starts before that time.
   case leads(until: BootTime)
-  case writeCheck(passed: Bool)
+  /// - Parameter took: how long ago the write began.
+  case writeCheck(passed: Bool, took: Milliseconds = 0)
+  /// The voter's last broker is about to stop.
+  case leaving
   /// In order. What they change is claimed in one renewal.
   case reports([(namespace: String, report: ElectionReport<Home>)])
   /// Answered by a decision, which is ``ElectionDecision/refused(_:)`` if the command has no effect.
@@ -24,6 +27,8 @@ package enum ElectionReport<Home: ElectedHome>: Codable, Sendable {
   case stalled(standby: String)
   /// The standby has lost acknowledged messages or its vote, or will never get some messages.
   case incomplete(standby: String)
+  /// The standby is far behind the other one, which could trim what it lacks.
+  case lagging(standby: String)
   /// The standby's backlog is so short that producers could wait for it. Repeat it until the standby is eligible.
   case close(standby: String)
   /// Answers ``ElectionTask/catchUp(standby:_:)``.
@@ -33,6 +38,13 @@ package enum ElectionReport<Home: ElectedHome>: Codable, Sendable {
   case homeChanged(Home)
   /// Answers ``ElectionTask/failBack(to:)``.
   case failbackFailed(to: String, reason: String)
+  /// The region has begun a planned failover by itself.
+  case moving(to: String, MoveReason)
+  case moveFailed(to: String, reason: String)
+  /// Answers ``ElectionTask/withdraw(_:)``.
+  case withdrawn(ElectionTicket)
+  /// The takeover of this term keeps failing.
+  case blocked(term: Term)
 }
 
 package enum ElectionCommand<Home: ElectedHome>: Codable, Sendable {

@@ -6,6 +6,7 @@ struct Site<Home: ElectedHome>: Sendable {
   var peers: [String: Peer] = [:]
   var outbox: Outbox<Home> = Outbox()
   var sickSince: BootTime?
+  var isLeaving: Bool = false
   /// The namespace that is being worked on, and when it must be looked at again.
   var namespace: String = ""
   var nextLook: BootTime = .distantFuture
@@ -14,6 +15,11 @@ struct Site<Home: ElectedHome>: Sendable {
   init(name: String, run: UInt64, now: BootTime) { (self.name, self.run, self.now) = (name, run, now) }
 
   var mustHandOver: Bool { sickSince.map { now - $0 >= ElectionTiming.sickness } ?? false }
+
+  func isSick(_ voter: String) -> Bool {
+    guard let condition = peers[voter]?.condition else { return voter == name && sickSince != nil }
+    return condition.isAnswering && condition.isSick
+  }
 
   mutating func newTicket() -> ElectionTicket {
     tickets += 1

@@ -21,6 +21,8 @@ struct LeaseSession: Sendable {
     nextRenewal = .distantPast
   }
 
+  mutating func renewNow() { nextRenewal = .distantPast }
+
   mutating func claimed(_ namespace: String) { unclaimed.remove(namespace) }
 
   mutating func giveUp(_ namespace: String) {

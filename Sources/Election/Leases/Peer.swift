@@ -7,7 +7,7 @@ struct Peer: Sendable {
     var isSick: Bool = false
     var isPromised: Bool = false
 
-    var isHealthy: Bool { isAnswering && !isSick }
+    var isHealthy: Bool { isAnswering && !isSick && !isMissed }
   }
 
   var promises: PromiseSession
@@ -16,14 +16,19 @@ struct Peer: Sendable {
   private(set) var condition: Condition = Condition()
   private(set) var healthySince: BootTime = .distantFuture
   private let knownSince: BootTime
+  /// The elector that has announced its end.
+  private var leavingRun: UInt64?
 
   init(run: UInt64, now: BootTime) { (promises, knownSince) = (PromiseSession(run: run), now) }
+
+  /// A delayed renewal of the same elector does not take its announcement back.
+  mutating func hear(run: UInt64, isLeaving: Bool) { leavingRun = isLeaving || run == leavingRun ? run : nil }
 
   /// Returns whether the condition has changed.
   mutating func assess(at now: BootTime) -> Bool {
     let next: Condition = Condition(
       isAnswering: leases.isAnswering(at: now),
-      isMissed: now - max(leases.answered, knownSince) >= ElectionTiming.alone,
+      isMissed: now - max(leases.answered, knownSince) >= ElectionTiming.alone || leavingRun != nil,
       isSick: saysItIsSick, isPromised: now < promises.end)
     guard next != condition else { return false }
     healthySince = next.isHealthy ? min(healthySince, now) : .distantFuture

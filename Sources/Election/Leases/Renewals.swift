@@ -12,7 +12,7 @@ enum Renewals<Home: ElectedHome> {
     for page in claims.filter(\.mandate.isWellFormed).pages {
       let renewal: Message.Renewal = Message.Renewal(
         ticket: site.newTicket(), generation: session.generation, wantsPromise: wantsPromise,
-        isSick: site.sickSince != nil, claims: page)
+        isSick: site.sickSince != nil, claims: page, isLeaving: site.isLeaving ? true : nil)
       site.peers[name]?.leases.sending(renewal.ticket, at: site.now)
       site.outbox.send(.renewal(renewal), to: name)
     }
@@ -25,6 +25,7 @@ enum Renewals<Home: ElectedHome> {
     let claimant: ElectionTicket = ElectionTicket(run: renewal.ticket.run, number: renewal.generation)
     if site.peers[name]?.promises.isOutdated(claimant) == true { return }
     site.peers[name]?.saysItIsSick = renewal.isSick
+    site.peers[name]?.hear(run: renewal.ticket.run, isLeaving: renewal.isLeaving == true)
     if renewal.wantsPromise {
       continueSession(with: name, claimant, &seats, &site)
       for claim in renewal.claims where claim.mandate.holder == name && claim.mandate.successor == nil {

@@ -20,6 +20,8 @@ package enum ElectionMessage<Home: ElectedHome>: Codable, Equatable, Sendable {
     var isSick: Bool
     /// The mandates that the receiver has not accepted in this session.
     var claims: [Claim]
+    /// True if the sender is about to stop, so that receipts need not wait for it.
+    var isLeaving: Bool?
   }
 
   struct Claim: Codable, Equatable, Sendable {

@@ -18,7 +18,10 @@ package enum ElectionTiming {
   /// How long a standby may be missed before the active region continues without it.
   package static let alone: Milliseconds = 5000
   static let promoteAgain: Milliseconds = 5000
-  static let sickness: Milliseconds = 30_000
+  /// How long the active region may be unable to store before it hands over.
+  static let sickness: Milliseconds = 15_000
+  /// A fault of the active region that lasts this long without a break is an outage, which damping must not prolong.
+  static let outage: Milliseconds = 30_000
   /// How long an operator's takeover waits for a vote.
   static let order: Milliseconds = 30_000
   static let damping: Milliseconds = 600_000

@@ -76,7 +76,7 @@ struct Candidate<Home: ElectedHome>: Sendable {
     guard voter.mandate.admits(site.name, for: cause) else { return .notEligible }
     guard cause == .silence else { return nil }
     if site.sickSince != nil { return .sick }
-    return voter.mandate.isMove(to: site.name) && !site.hasReached(voter.nextMove) ? .damped : nil
+    return site.hasReached(voter.undampedTime(for: site.name, site)) ? nil : .damped
   }
 
   private mutating func canvass(for cause: ElectionCause, _ voter: Voter<Home>, _ site: inout Site<Home>) {

@@ -1,5 +1,8 @@
 /// What a region does for a namespace while it holds the mandate.
 struct Holder<Home: ElectedHome>: Sendable {
+  /// A reason can list many topics, and decisions are stored.
+  private static var longestReason: Int { 400 }
+
   var lease: HolderLease<Home>
   private var eligibility: Eligibility<Home>
   private var succession: Succession<Home>
@@ -21,6 +24,8 @@ struct Holder<Home: ElectedHome>: Sendable {
     return LeaseTable.Entry(permit: permit, remainder: lease.remainder)
   }
 
+  func serves(_ site: Site<Home>) -> Bool { isEstablished && !succession.isResigning && site.now < lease.end(site) }
+
   mutating func advance(_ voter: inout Voter<Home>, _ site: inout Site<Home>) {
     if lease.accepted.values.contains(voter.mandate.version) { agree(&voter, &site) }
     for standby in voter.mandate.policy.regions where site.peers[standby]?.condition.isMissed == true {
@@ -37,10 +42,23 @@ struct Holder<Home: ElectedHome>: Sendable {
     switch report {
     case .stalled(let standby): eligibility.exclude(standby, .stalled, &voter, &site)
     case .incomplete(let standby): eligibility.disqualify(standby, &voter, &site)
+    case .lagging(let standby):
+      let others: [String] = voter.mandate.eligibleStandbys.filter { $0 != standby }
+      guard others.contains(where: { site.peers[$0]?.condition.isHealthy == true }) else { return }
+      eligibility.disqualify(standby, &voter, &site)
     case .close(let standby): eligibility.invite(standby, voter.mandate, &site)
     case .caughtUp(let standby, let ticket): eligibility.restore(standby, ticket, &voter, &site)
     case .homeChanged(let home): if home > voter.mandate.home { voter.revise(&site) { $0.home = home } }
-    case .failbackFailed(let region, let reason): site.audit(.failbackFailed(to: region, reason: reason))
+    case .failbackFailed(let region, let reason):
+      site.audit(.failbackFailed(to: region, reason: String(reason.prefix(Self.longestReason))))
+    case .moving(let region, let reason):
+      succession.noteMove(to: region, reason)
+      site.audit(.moving(to: region, reason))
+    case .moveFailed(let region, let reason):
+      succession.noteMove(to: region, nil)
+      site.audit(.moveFailed(to: region, reason: String(reason.prefix(Self.longestReason))))
+    case .withdrawn(let ticket): succession.withdrawn(ticket, now: site.now)
+    case .blocked(let term): if term == voter.mandate.version.term { succession.giveWay(voter.mandate, &site) }
     case .promoted(let term, let home):
       guard term == voter.mandate.version.term, let takeover = voter.mandate.takeover else { return }
       voter.revise(&site) { ($0.takeover, $0.home) = (nil, max($0.home, home)) }

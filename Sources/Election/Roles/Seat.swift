@@ -90,6 +90,10 @@ struct Seat<Home: ElectedHome>: Sendable {
       claimed = mandate.version
       for peer in mandate.policy.voters { site.peers[peer]?.leases.claim(site.namespace) }
     } else if holder != nil {
+      // No region can win while the lease lasts, unless a voter has forgotten a vote or a clock has stopped.
+      if mandate.holder != site.name, mandate.needsLease, holder?.serves(site) == true {
+        site.audit(.overlapped(with: mandate.holder))
+      }
       holder = nil
       for peer in mandate.policy.voters { site.peers[peer]?.leases.giveUp(site.namespace) }
       if mandate.successor == nil { site.audit(.steppedDown(term: voter.stored.promised)) }

@@ -1,6 +1,9 @@
-/// Decides when a holder gives a namespace away: on an order, when it is sick, or to fail back.
+/// Decides when a holder gives a namespace away: on an order, when it is sick or blocked, or to fail back.
 struct Succession<Home: ElectedHome>: Sendable {
   private var pending: (to: Mandate<Home>.Successor, at: BootTime)?
+  private var withdrawal: ElectionTicket?
+  /// The target of a planned failover that counts toward damping.
+  private var dampedTarget: String?
   private var nextFailback: BootTime
   /// What has been audited about the current sickness.
   private var reported: ElectionDecision?
@@ -15,6 +18,25 @@ struct Succession<Home: ElectedHome>: Sendable {
     site.audit(.handingOver(to: region, cause))
   }
 
+  mutating func noteMove(to region: String, _ reason: MoveReason?) {
+    dampedTarget = reason == .deadAddress ? region : nil
+  }
+
+  mutating func withdrawn(_ ticket: ElectionTicket, now: BootTime) { if ticket == withdrawal { pending?.at = now } }
+
+  /// Lets the other survivor try a takeover. Only the first winner does, or the two could pass it back and forth.
+  mutating func giveWay(_ mandate: Mandate<Home>, _ site: inout Site<Home>) {
+    guard pending == nil, let takeover = mandate.takeover, takeover.cause.isAutomatic, takeover.abandoned == 0,
+      let heir = Self.heirs(mandate, site).first(where: { $0 != takeover.from })
+    else { return }
+    // No broker has had a permit in this term.
+    resign(to: heir, .reelection, at: site.now, &site)
+  }
+
+  private static func heirs(_ mandate: Mandate<Home>, _ site: Site<Home>) -> [String] {
+    mandate.eligibleStandbys.filter { site.peers[$0]?.condition.isHealthy == true }
+  }
+
   mutating func advance(_ voter: inout Voter<Home>, _ site: inout Site<Home>) {
     if pending == nil { watchHealth(voter, &site) }
     guard let pending else { return considerFailback(voter, &site) }
@@ -22,6 +44,7 @@ struct Succession<Home: ElectedHome>: Sendable {
     voter.revise(&site) {
       $0.successor = pending.to
       if pending.to.cause == .planned { $0.makeEligible(pending.to.region) }
+      if pending.to.cause == .planned, pending.to.region == dampedTarget { $0.damping = $0.damping.afterMove }
     }
     // If the successor does not win in this time, the region stands again.
     voter.keepPromise(until: site.now + ElectionTiming.promise)
@@ -30,18 +53,21 @@ struct Succession<Home: ElectedHome>: Sendable {
 
   private mutating func watchHealth(_ voter: Voter<Home>, _ site: inout Site<Home>) {
     let mandate: Mandate<Home> = voter.mandate
-    guard site.mustHandOver, mandate.policy.mode != .off else {
+    guard site.mustHandOver, let sickSince = site.sickSince, mandate.policy.mode != .off else {
       reported = nil
       return
     }
-    guard let heir = mandate.eligibleStandbys.first(where: { site.peers[$0]?.condition.isHealthy == true }) else {
+    guard let heir = Self.heirs(mandate, site).first else {
       return report(.withheld(.sickness, .noStandby), &site)
     }
-    if mandate.isMove(to: heir), !site.hasReached(voter.nextMove) {
+    if mandate.isMove(to: heir), !site.hasReached(min(voter.nextMove, sickSince + ElectionTiming.outage)) {
       return report(.withheld(.sickness, .damped), &site)
     }
     guard mandate.policy.mode == .enforcing else { return report(.observed(.handingOver(to: heir, .sickness)), &site) }
     resign(to: heir, .sickness, at: voter.promiseEnd(site), &site)
+    let ticket: ElectionTicket = site.newTicket()
+    withdrawal = ticket
+    site.perform(.withdraw(ticket))
   }
 
   private mutating func considerFailback(_ voter: Voter<Home>, _ site: inout Site<Home>) {

@@ -26,6 +26,12 @@ struct Voter<Home: ElectedHome>: Sendable {
     return max(ownPromiseEnd, session.end)
   }
 
+  /// From when damping lets `candidate` replace a holder that stays silent.
+  func undampedTime(for candidate: String, _ site: Site<Home>) -> BootTime {
+    guard mandate.isMove(to: candidate) else { return .distantPast }
+    return min(nextMove, promiseEnd(site) + (ElectionTiming.outage - ElectionTiming.promise))
+  }
+
   /// From when this voter may vote for `candidate`.
   func freeTime(for candidate: String, _ site: Site<Home>) -> BootTime {
     let excluded: BootTime = favourite.flatMap { $0.region == candidate ? nil : $0.until } ?? .distantPast
@@ -68,6 +74,8 @@ struct Voter<Home: ElectedHome>: Sendable {
       return site.tell(candidate, .news(stored))
     }
     guard mandate.admits(candidate, for: ask.cause), site.now >= freeTime(for: candidate, site) else { return }
+    // The candidate may have been cut off from the holder for longer than the holder has been silent.
+    guard ask.cause != .silence || site.now >= undampedTime(for: candidate, site) else { return }
     if !ask.isTrial, ask.term > stored.promised {
       support(candidate, in: ask.term, &site)
       site.audit(.voted(for: candidate, term: ask.term, ask.cause))

@@ -52,6 +52,14 @@ package struct AutoFailoverState: Codable, Hashable, Sendable {
   package var successor: String?
   /// The other voters that do not answer this one.
   package var silentVoters: [String] = []
+  /// The voters that cannot store or are closed to clients, including this one; nil for none.
+  package var sickVoters: [String]?
+  /// Nil without a public address.
+  package var publicAddress: AddressStatus?
+  /// Nil unless this is the active region, and it has checked its standbys.
+  package var readiness: [StandbyFinding]?
+  /// True while the broker of the voter's elector is stopping.
+  package var isLeaving: Bool?
   /// 0 unless this voter is the active region and has a lease.
   package var leaseLeftMs: Int64 = 0
   /// How long damping still prevents an automatic move.

@@ -10,6 +10,8 @@ extension Replicator: DrainableReplicator {
 
   var knowsDestination: Bool { !owesHistory && (state.stage.flow != nil || following.isIndirect) }
 
+  var isContradicted: Bool { state.isStuck && state.remote.incarnation != nil }
+
   var stallReason: String? {
     obstructingPause?.summary ?? stream?.turn?.obstacle
       ?? (state.stage.flow == nil && !state.reason.isEmpty ? state.reason : transactionObstacle?.reason)

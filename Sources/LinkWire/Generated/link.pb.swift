@@ -644,6 +644,44 @@ public struct LinkCoordinator: Message {
   }
 }
 
+/// Asks a region whether it could take the clients of a namespace. Reply: Readiness.
+public struct LinkReadiness: Message {
+  public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }
+  public var hasNamespace: Bool { _namespace != nil }
+  public mutating func clearNamespace() { _namespace = nil }
+  /// A ReadinessCall or its result, as JSON.
+  public var body: Data { get { _body ?? Data() } set { _body = newValue } }
+  public var hasBody: Bool { _body != nil }
+  public mutating func clearBody() { _body = nil }
+  public var unknownFields = UnknownFields()
+  public init() {}
+  private var _namespace: String?
+  private var _body: Data?
+
+  public var missingField: String? {
+    if _namespace == nil { return "Readiness.namespace" }
+    if _body == nil { return "Readiness.body" }
+    return nil
+  }
+
+  public mutating func decode(from reader: inout ProtobufReader) throws(ProtobufError) {
+    while let tag = try reader.tag() {
+      switch tag {
+      case 10: _namespace = try reader.string("Readiness.namespace")
+      case 18: _body = try reader.bytes()
+      default: try reader.keep(tag, &unknownFields)
+      }
+    }
+  }
+
+  /// From the last field to the first: a length is known when it is written.
+  public func encode(into writer: inout MessageWriter) {
+    writer.write(unknownFields)
+    writer.bytes(18, _body)
+    writer.string(10, _namespace)
+  }
+}
+
 /// Asks for the receiver's public keys, CAs and CRLs. Refused unless the namespace shares credentials with the sender.
 public struct LinkCredentials: Message {
   public var namespace: String { get { _namespace ?? "" } set { _namespace = newValue } }

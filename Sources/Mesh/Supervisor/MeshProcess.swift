@@ -30,7 +30,8 @@ enum MeshProcess {
     // Brokers need bookies until they have ended, and both need etcd.
     for role in RegionPart.Role.allCases {
       let some = processes.filter { RegionPart.Role(of: $0.key) == role }
-      for process in some.values { process.send(SIGTERM) }
+      // SIGTERM would make a region hand its namespaces over.
+      for process in some.values { process.send(SIGINT) }
       let late = await remaining(of: some, after: limit)
       await kill(late)
       killed += late.keys.sorted()

@@ -58,7 +58,11 @@ extension Topology {
       mode: wanted.observes ? .observing : .enforcing, continuesAlone: wanted.continuesAlone,
       failsBack: wanted.failsBack)
     policy.allowsLoss = wanted.allowsLoss
-    return ElectionSetup(policy)
+    var setup: ElectionSetup = ElectionSetup(policy)
+    setup.policies =
+      (namespace.replicateSubscriptions == nil ? [.replicateSubscriptions] : [])
+      + (namespace.relay == nil ? [.relay] : [])
+    return setup
   }
 
   private func spec(of namespace: Namespace, naming cluster: (String) -> String) throws -> MeshSpec.Namespace {

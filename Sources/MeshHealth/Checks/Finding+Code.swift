@@ -15,7 +15,7 @@ extension Finding {
     case region, address, clock, storage, settings, owners, copies, objectStore, versions, unchecked, heldBackTopic
 
     // Before a failover.
-    case schemas
+    case schemas, rolledBack
     case incomplete, linkDown, missingGrant, unreplicatedTopic, unreplicatedSubscription, wouldSkip, staleSubscription
     case noRetention, missingKeys, noWayBack, quorum, pulsarCluster, otherSurvivor, refill
     case clientAddress, credentials, application, openTransactions, noTransactions

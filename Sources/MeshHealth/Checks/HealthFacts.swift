@@ -4,7 +4,6 @@ package struct HealthFacts: Sendable {
   /// The current reports in full, for the checks that compare the regions' configuration.
   var statuses: [RegionStatus] = []
   var inspection: InspectionFacts?
-  var failover: FailoverSituation?
 
   package init(_ lag: MeshLag) { self.lag = lag }
 
@@ -23,6 +22,6 @@ extension Finding {
     all += facts.lag.autoFailover.flatMap(\.findings)
     all += MessageIDChecks(lag: facts.lag, statuses: facts.statuses).findings
     all += ConfigurationChecks(statuses: facts.statuses, policies: facts.inspection?.policies ?? [:]).findings
-    return all + (facts.failover.map { FailoverChecks($0).findings } ?? [])
+    return all
   }
 }

@@ -15,7 +15,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   }
 
   private enum CodingKeys: CodingKey {
-    case namespace, mode, activeRegion, voters, eligibleStandbys, silentVoters, decisions
+    case namespace, mode, activeRegion, voters, eligibleStandbys, silentVoters, decisions, problems, notices
   }
 
   /// The alert `AutoFailoverTakeoverStuck` has the same limit.
@@ -31,6 +31,10 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   let silentVoters: [String]
   /// The newest first.
   let decisions: [Decision]
+  /// The texts of the findings about the standbys and voters.
+  let problems: [String]
+  let notices: [String]
+  private let fitness: [Finding]
   private let latest: VoterReport
   private let reports: [VoterReport]
   private let withoutVote: [String]
@@ -60,6 +64,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     (self.latest, self.reports, namespace, mode) = (latest, reports, latest.namespace, latest.policy.mode)
     (activeRegion, voters, eligibleStandbys) = (latest.activeRegion, latest.policy.voters, latest.eligibleStandbys)
     silentVoters = Set(reports.flatMap(\.silentVoters)).sorted()
+    fitness = VoterChecks(reports).findings
+    (problems, notices) = (fitness.atLeast(.warning).map(\.text), fitness.filter { $0.severity == .notice }.map(\.text))
     withoutVote = latest.policy.regions.filter { name in
       complete.contains(name) && !reports.contains { $0.voter == name }
     }
@@ -80,8 +86,17 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   }
 
   var findings: [Finding] {
-    let all: [Finding] = service + absences + readiness + unusedDecisions
-    return all.isEmpty ? [Finding(.autoFailover, .ok, of: .init(namespace: namespace), summary)] : all
+    let all: [Finding] =
+      service + absences + fitness.map { finding($0.severity, $0.text, remedy: $0.remedy) } + readiness
+      + unusedDecisions
+    return all.atLeast(.warning).isEmpty
+      ? [Finding(.autoFailover, .ok, of: .init(namespace: namespace), summary)] + all : all
+  }
+
+  /// The regions that were replaced without the loss of an acknowledged message, and have not returned.
+  var replaced: [String] {
+    let own: VoterReport? = reports.first { $0.voter == activeRegion && $0.term == latest.term && !$0.lacksLease }
+    return (own?.replacedWithoutLoss ?? []).filter { silentVoters.contains($0) }
   }
 
   private var status: String { "`meridian failover status \(namespace)`" }
@@ -142,10 +157,13 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
           .warning, "messages of \(held) are held, and electing \(held) would end the hold",
           remedy: "Deliver or discard them: `meridian failover divergence \(namespace)`."))
     }
-    if let seconds = reports.map(\.dampedSeconds).max(), seconds > 0 {
+    // A voter that restarts counts from the beginning, until the active region ends the wait.
+    let seconds: Double = (reports.first { $0.voter == activeRegion } ?? latest).dampedSeconds
+    if seconds > 0 {
       all.append(
         finding(
-          .warning, "it has moved recently, and will not move by itself for \(Humanize.seconds(seconds))",
+          .notice,
+          "it has moved recently, so for another \(Humanize.seconds(seconds)), only an outage of 30 s moves it again",
           remedy: "`meridian failover run` still works."))
     }
     return all
@@ -158,6 +176,7 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
       // A later decision of that voter supersedes it, and so does the return of a silent region.
       decision.kind == "withheld" && recent.first { $0.voter == decision.voter } == decision
         && (silentVoters.contains(activeRegion) || decision.cause != .silence)
+        && (decision.cause != .sickness || reports.contains { $0.sickVoters?.contains(activeRegion) == true })
     }
     return [observed, withheld].compactMap { $0 }.map { finding(.warning, $0.line, remedy: "See \(status).") }
   }
@@ -165,6 +184,29 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
   private func finding(_ severity: Finding.Severity, _ text: String, remedy: String) -> Finding {
     Finding(
       .autoFailover, severity, of: .init(namespace: namespace), "\(namespace): \(text)", remedy: remedy,
-      headline: "\(namespace): \(text)")
+      headline: severity > .notice ? "\(namespace): \(text)" : nil)
+  }
+}
+
+extension MeshLag {
+  /// What an operator wants to know first after an election; nil unless one has lost nothing.
+  var losslessTakeover: String? {
+    let moved: [AutoFailoverHealth] = autoFailover.filter { !$0.replaced.isEmpty }.sorted {
+      $0.namespace < $1.namespace
+    }
+    guard let first = moved.first else { return nil }
+    let more: Int = moved.count { $0.activeRegion == first.activeRegion && $0.replaced == first.replaced } - 1
+    return
+      "\(first.activeRegion) has taken over from \(first.replaced.joined(separator: " and ")) with every acknowledged message of "
+      + first.namespace + (more > 0 ? " and \(Humanize.counted(more, "other namespace"))" : "")
+  }
+
+  /// Whether all that a silent region replicated has been taken over without loss, so that its last report means nothing.
+  func isReplaced(_ region: String) -> Bool {
+    let sent: Set<String> = Set(
+      routes.filter { $0.from == region }.map(\.namespace)
+        + namespaces.filter { $0.from == region }.map(\.lag.namespace))
+    return !sent.isEmpty && regions.first { $0.name == region }?.isTruncated != true
+      && sent.isSubset(of: autoFailover.filter { $0.replaced.contains(region) }.map(\.namespace))
   }
 }

@@ -64,6 +64,10 @@ struct LinkGaps: Equatable {
 
   /// The keys that a refill has restored in the origin are reported as a gap from the start of a range of ledger IDs.
   private var refillAdvice: String {
+    if records.contains(where: { $0.gap.reason == .deleted }) {
+      return
+        "If \(name.from) still has the messages of a deleted topic, run `meridian replication refill TOPIC --region \(name.to) --replace`. "
+    }
     let isRestorable: Bool = records.contains { (record: TopicGap) -> Bool in
       let gap: ReplicationGap = record.gap
       return (gap.reason ?? .lost) == .lost && gap.fromLedgerId >= 0 && gap.fromEntryId < 0

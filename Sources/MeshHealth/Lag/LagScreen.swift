@@ -72,6 +72,7 @@ public struct LagScreen: Sendable {
     let regions = Humanize.counted(lag.regions.count(where: \.isIdentified), "region")
     let start = "MESH  \(regions), \(Humanize.counted(lag.relevantLinks.count, "link"))   \(paintedVerdict)"
     let news: [String] = [
+      lag.losslessTakeover,
       findings.autoFailoverHeadline, findings.headline(of: .missingClients), quorumHeadline, limitHeadline,
       findings.canaryHeadline,
       sentences.headline, subscriptions?.headline,
@@ -108,6 +109,7 @@ public struct LagScreen: Sendable {
     if let canaries = findings.canaryHeadline { parts.append(canaries) }
     if let limitHeadline { parts.append(limitHeadline) }
     if let subscriptions { parts.append(subscriptions.headline) }
+    if let takeover = lag.losslessTakeover { parts.insert(takeover, at: 0) }
     return ([verdict.name] + parts).joined(separator: "  ").printable
   }
 

@@ -75,7 +75,9 @@ struct LagSentences {
   var autoFailover: [String] {
     let limit: Int = max(1, style.namespaces)
     let lines: [String] = lag.autoFailover.prefix(limit).flatMap { health -> [String] in
-      let problems: [String] = health.findings.atLeast(.warning).worstFirst.map { "  \($0.sentences)" }
+      let problems: [String] = health.findings.atLeast(.notice).worstFirst.map {
+        "  \($0.severity == .notice ? "Notice: " : "")\($0.sentences)"
+      }
       return ["AUTOMATIC FAILOVER: \(health.namespace): \(health.summary)."] + problems
         + health.decisions.prefix(3).map { "  \($0.line)" }
     }
@@ -127,6 +129,7 @@ struct LagSentences {
       let risks: [FailoverRisk] = lag.relevantLinks.filter { $0.from == region.name }.map { FailoverRisk($0, in: lag) }
       guard !risks.isEmpty else { return [] }
       guard region.isCurrent else {
+        if lag.isReplaced(region.name) { return [] }
         return ["What a failover from \(region.name) would lose is unknown."] + FailoverRisk.lastReports(risks)
       }
       return ["If \(FailoverRisk.outlook(risks))."]

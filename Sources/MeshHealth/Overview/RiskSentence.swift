@@ -7,7 +7,9 @@ struct RiskSentence {
   /// The current reports, with the details of all tenants.
   let statuses: [RegionStatus]
 
-  var text: String {
+  var text: String { (lag.losslessTakeover.map { "Region \($0). " } ?? "") + risk }
+
+  private var risk: String {
     let caveats: [String] = [missing, unretained, pulsar].compactMap { $0 }
     var clauses: [String] = [silence, unknownBacklog, largestBacklog].compactMap { $0 }
     if clauses.isEmpty {
@@ -20,7 +22,9 @@ struct RiskSentence {
     }
     // No clause starts with a region's name, which must keep its letter case.
     let text: String = (clauses + caveats).joined(separator: "; ")
-    let last: [String] = largest(of: lag.links.filter { !$0.isCurrent }).map { FailoverRisk.lastReports([$0]) } ?? []
+    let last: [String] =
+      largest(of: lag.links.filter { !$0.isCurrent && !lag.isReplaced($0.from) }).map { FailoverRisk.lastReports([$0]) }
+      ?? []
     return (["\(text.prefix(1).uppercased())\(text.dropFirst())."] + last).joined(separator: " ")
   }
 
@@ -38,7 +42,7 @@ struct RiskSentence {
   }
 
   private var silence: String? {
-    let silent: [OverviewRegion] = regions.filter(\.isSilent)
+    let silent: [OverviewRegion] = regions.filter { $0.isSilent && !lag.isReplaced($0.name) }
     guard !silent.isEmpty else { return nil }
     let names: [String] = silent.map { region in
       "\(region.name) (\(region.ageSeconds.map { "last report \(Humanize.seconds($0)) ago" } ?? "no report"))"

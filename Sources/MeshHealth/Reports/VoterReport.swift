@@ -20,6 +20,7 @@ package struct VoterReport: Codable, Sendable, Equatable {
   }
 
   private static let keptDecisions: Int = 3
+  private static let overlapSeconds: Double = 3600
   private static let keptDecisionSeconds: Double = 86_400
 
   let namespace: String
@@ -41,14 +42,29 @@ package struct VoterReport: Codable, Sendable, Equatable {
   let isVoteLost: Bool?
   /// The regions whose late messages are held; nil for none.
   let heldRegions: [String]?
+  let sickVoters: [String]?
+  let readiness: [StandbyFinding]?
+  /// Nil unless a host fails or is unchecked.
+  let publicAddress: AddressStatus?
+  /// The regions that the active one has replaced without losing an acknowledged message.
+  let replacedWithoutLoss: [String]?
+  /// The decision that two regions may have served, if it is recent.
+  let overlap: String?
+  /// The policies that `failover auto enable` would turn on; nil for none.
+  package var missingPolicies: [AutoFailoverPolicy]?
 
-  package init(_ state: AutoFailoverState, isLive: Bool = true, nowMs: Int64) {
+  /// - Parameter isLossless: whether this region began the present epoch with every acknowledged message.
+  package init(_ state: AutoFailoverState, isLive: Bool = true, isLossless: Bool = false, nowMs: Int64) {
     func age(_ atMs: Int64) -> Double { max(0, Double(nowMs) - Double(atMs)) / 1000 }
     (namespace, voter, policy, activeRegion) = (state.namespace, state.voter, state.policy, state.activeRegion)
     (term, revision, eligibleStandbys) = (state.term, state.revision, state.eligibleStandbys)
     (silentVoters, lacksLease) = (state.silentVoters, isLive && state.lacksLease)
     (self.isLive, isDisabled, dampedSeconds) = (isLive, state.isDisabled, Double(state.dampedForMs / 1000))
     isVoteLost = state.isVoteLost
+    (sickVoters, readiness) = (state.sickVoters, state.readiness)
+    publicAddress = state.publicAddress.flatMap { $0.failing.isEmpty && $0.unchecked.isEmpty ? nil : $0 }
+    replacedWithoutLoss = isLossless && state.takeover == nil ? state.home.takeover?.regions : nil
+    overlap = state.decisions.last { $0.kind == "overlapped" && age($0.atMs) < Self.overlapSeconds }?.text
     heldRegions = state.home.heldRegions.isEmpty ? nil : state.home.heldRegions
     takeover = state.takeover.map { Takeover(from: $0.from, ageSeconds: age($0.sinceMs ?? nowMs), problem: $0.problem) }
     decisions = state.decisions.suffix(Self.keptDecisions)
@@ -61,10 +77,13 @@ package struct VoterReport: Codable, Sendable, Equatable {
     decisions.reduce(220 + namespace.utf8.count) { $0 + 45 + $1.kind.utf8.count + $1.text.utf8.count }
   }
 
+  /// Whether the alert `AutoFailoverNotReady` counts it.
+  package var hasProblem: Bool { isVoteLost == true || VoterChecks([self]).findings.contains { $0.severity > .notice } }
+
   /// Decides which reports are kept when not all of them fit.
   var urgency: Int {
     if isDisabled { return 0 }
-    if lacksLease || takeover != nil || isVoteLost == true { return 4 }
+    if lacksLease || takeover != nil || hasProblem { return 4 }
     if !isLive || !silentVoters.isEmpty || eligibleStandbys.isEmpty || dampedSeconds > 0 || heldRegions != nil {
       return 3
     }

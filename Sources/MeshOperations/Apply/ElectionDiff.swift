@@ -2,6 +2,7 @@ import Catalog
 import Election
 import Failover
 import JSONCoding
+import MeshHealth
 
 /// Plans the automatic failover of a namespace, around the changes that regions refuse while it is on.
 struct ElectionDiff {
@@ -32,6 +33,11 @@ struct ElectionDiff {
       plan.add(.loosenElections, [offLine], turnOff)
       return view.requireNoFailover(&plan)
     }
+    let unset: [AutoFailoverPolicy] = setup.policies.filter { one in
+      let all: [NamespacePolicies] = view.copies.map { $0.region.namespaces[name]?.policies ?? NamespacePolicies() }
+      return !one.regionsToChange(in: Dictionary(zip(view.copies.map(\.region.name), all)) { $1 }, for: policy).isEmpty
+    }
+    let turnOn: [String] = unset.map { "turn on \($0.rawValue) of \(name) for its automatic failover" }
     guard !setup.isMet(by: votes) else { return requireFit(policy, &plan, remedy: "") }
     var phase: ApplyPlan.Phase = .elections
     if let live, Set(live.regions) != Set(policy.regions) {
@@ -42,7 +48,7 @@ struct ElectionDiff {
       // The former witness cannot be removed, nor the quorum weakened, while it votes.
       plan.add(.loosenElections, ["\(offLine) while its witness changes"], turnOff)
     }
-    plan.add(phase, [line(for: policy)], .elections(name, regions: view.wanted.regions, setup))
+    plan.add(phase, [line(for: policy)] + turnOn, .elections(name, regions: view.wanted.regions, setup))
     checkStart(policy, &plan)
     checkFailBack(policy, replacing: live, &plan)
   }

@@ -12,6 +12,9 @@ package struct ElectionSetup: Sendable {
   /// Its first region becomes active if the namespace has no active region yet. Nil turns automatic failover off.
   let policy: ElectionPolicy?
 
+  /// The policies that the file leaves open, and that are turned on where they are unset.
+  package var policies: [AutoFailoverPolicy] = [.replicateSubscriptions, .relay]
+
   package static let off: ElectionSetup = ElectionSetup(nil)
 
   package init(_ policy: ElectionPolicy?) { self.policy = policy }
@@ -69,7 +72,7 @@ package struct ElectionSetup: Sendable {
   private var change: AutoFailoverOperation.Change {
     guard let policy, let first = policy.regions.first else { return .disable }
     var settings: AutoFailoverOperation.Settings = .init(active: first, witness: policy.witness)
-    settings.keepsActiveRegion = true
+    (settings.keepsActiveRegion, settings.policies) = (true, policies)
     (settings.observes, settings.continuesAlone) = (policy.mode == .observing, policy.continuesAlone)
     (settings.allowsLoss, settings.failsBack) = (policy.allowsLoss, policy.failsBack)
     return .enable(settings)

@@ -86,6 +86,12 @@ struct ReplicationDiff {
 
   private func compareRelays(in region: RegionSnapshot, _ plan: inout ApplyPlan) throws {
     let present: RelayTopology? = region.namespaces[name]?.policies.relay
+    // Automatic failover has turned them on.
+    if view.wanted.relays == nil, let election = view.wanted.elections?.policy, election.witness == nil,
+      present?.regionNames == election.regions.sorted(), present?.links.values.allSatisfy({ $0.count == 2 }) == true
+    {
+      return
+    }
     var relay: RelayTopology? = view.wanted.relay
     relay?.maxRetainedBytes = present?.maxRetainedBytes
     guard relay?.links.mapValues(Set.init) != present?.links.mapValues(Set.init) else { return }

@@ -3,6 +3,7 @@ import AdminClient
 import Bytes
 import Catalog
 import JSONCoding
+import MeshHealth
 
 /// Plans the policies, grants and policy sync of a namespace.
 ///
@@ -53,6 +54,10 @@ struct SettingsDiff {
     guard declared != nil else {
       // `mesh up` stores the default of deduplication.
       guard !setting.isImplied(among: present), key != "deduplication" || old != .bool(false) else { return }
+      guard
+        key != AutoFailoverPolicy.replicateSubscriptions.rawValue || old != .bool(true)
+          || view.wanted.elections?.policy == nil
+      else { return }
       guard !view.holdsData(key) else {
         return plan.keep("\(key) of \(name) in \(region.name), which messages depend on")
       }

@@ -2,8 +2,8 @@
 package enum ClientLanguage: String, CaseIterable, Sendable {
   case java, python, go
 
-  /// Source code that creates `client`, and `producer` for the variable `topic`. Python's is a module, with a function
-  /// `create_producer` instead.
+  /// Source code that creates `client`, and `producer` for the variable `topic`. Python's is a module, which also runs
+  /// without that variable.
   func settings(
     url: String, trustFile: String?, tokenFile: String?, timeouts: ClientTimeouts = .manual,
     watch: PythonRegionWatch? = nil
@@ -60,6 +60,8 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
       ")",
       "def create_producer(topic, **options):",
       "    return client.create_producer(topic, send_timeout_millis=0, block_if_queue_full=True, **options)",
+      "if \"topic\" in dir():",
+      "    producer = create_producer(topic)",
       "# For consumers. If the download of a message's schema fails, AvroSchema decodes with the wrong one.",
       "class CheckedAvroSchema(pulsar.schema.AvroSchema):",
       "    def decode_message(self, message):",

@@ -8,6 +8,7 @@ struct AutoFailoverCourse: Sendable {
   enum Step: Sendable, Equatable {
     case takeOver(in: String)
     case turnOff, forget
+    case turnOn(AutoFailoverPolicy, in: [String], ElectionPolicy)
     case move(to: String)
     case enrol(ElectionPolicy, active: String)
     case configure(ElectionPolicy, active: String)
@@ -18,6 +19,9 @@ struct AutoFailoverCourse: Sendable {
       case .takeOver(let region): "Elect \(region) in place of the lost active region"
       case .turnOff: "Turn elections off"
       case .forget: "Delete the votes"
+      case .turnOn(.replicateSubscriptions, let regions, _):
+        "Turn on the replication of subscriptions in \(regions.joined(separator: ", "))"
+      case .turnOn(.relay, _, _): "Turn on relays, so that each standby keeps what the other one lacks"
       case .move(let region): "Make \(region) the active region with a planned failover"
       case .enrol(let policy, _): "Enrol the voters \(policy.voters.joined(separator: ", ")), and test their links"
       case .configure(let policy, _):
@@ -32,6 +36,8 @@ struct AutoFailoverCourse: Sendable {
   /// The regions to which a failover must be possible.
   private(set) var targetsToCheck: [String] = []
   private let namespace: NamespaceName
+  /// Whether a step makes every region replicate its subscriptions.
+  private(set) var replicatesSubscriptions: Bool = false
 
   var hasProblems: Bool { findings.contains { $0.severity == .critical } }
 
@@ -94,16 +100,16 @@ struct AutoFailoverCourse: Sendable {
 
   // MARK: Enabling
 
-  /// - Parameter quorums: by region, for those that have one.
+  /// - Parameter policies: by region.
   static func enabling(
     _ settings: AutoFailoverOperation.Settings, of namespace: NamespaceName, _ survey: FailoverSurvey,
-    quorums: [String: ReplicationQuorum], _ status: AutoFailoverStatus
+    policies: [String: NamespacePolicies], _ status: AutoFailoverStatus
   ) -> AutoFailoverCourse {
     var course: AutoFailoverCourse = AutoFailoverCourse(namespace: namespace)
     let policy: ElectionPolicy = Self.policy(settings, survey, status)
     course.checkVoters(policy, survey)
     guard !course.hasProblems else { return course }
-    course.checkQuorum(policy, regions: survey.states.keys.sorted(), quorums)
+    course.checkQuorum(policy, regions: survey.states.keys.sorted(), policies.compactMapValues { $0.replicationQuorum })
 
     let home: NamespaceHome = survey.home
     let moves: Bool = home.region != settings.active || home.transition != nil
@@ -131,12 +137,24 @@ struct AutoFailoverCourse: Sendable {
     // A stale vote with the same voters needs no step: the voter adopts the later term from the active region.
     let mustClear: Bool =
       current != nil || live.contains { $0.voter != $0.policy.witness && !$0.policy.hasVoters(of: policy) }
+    course.turnOn(settings.policies, policies, for: policy)
     if !isIntact, mustClear { course.steps.append(.turnOff) }
     if moves { course.steps.append(.move(to: settings.active)) }
     if !isIntact { course.steps.append(.enrol(policy, active: settings.active)) }
     course.steps += [.configure(policy, active: settings.active), .awaitStandby]
     if absent.isEmpty { course.targetsToCheck = policy.regions.filter { moves || $0 != settings.active } }
     return course
+  }
+
+  private mutating func turnOn(
+    _ allowed: [AutoFailoverPolicy], _ policies: [String: NamespacePolicies], for election: ElectionPolicy
+  ) {
+    for policy in allowed {
+      let unset: [String] = policy.regionsToChange(in: policies, for: election)
+      guard !unset.isEmpty else { continue }
+      steps.append(.turnOn(policy, in: unset, election))
+      if policy == .replicateSubscriptions { replicatesSubscriptions = true }
+    }
   }
 
   private static func policy(

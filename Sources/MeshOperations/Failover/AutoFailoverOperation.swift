@@ -16,6 +16,8 @@ package struct AutoFailoverOperation: MeshOperation {
     package var continuesAlone: Bool = false
     package var allowsLoss: Bool = false
     package var failsBack: Bool = false
+    /// The policies to turn on where they are unset.
+    package var policies: [AutoFailoverPolicy] = [.replicateSubscriptions, .relay]
 
     package init(active: String, witness: String? = nil) { (self.active, self.witness) = (active, witness) }
   }
@@ -52,16 +54,21 @@ package struct AutoFailoverOperation: MeshOperation {
     if settings.keepsActiveRegion, let current = survey.home.region { settings.active = current }
     let voters: AutoFailoverVoters = await voters(survey, witness: settings.witness, mesh)
     settings.witness = settings.witness.map(voters.clusterName)
-    var quorums: [String: ReplicationQuorum] = [:]
+    var policies: [String: NamespacePolicies] = [:]
     for name in survey.states.keys.sorted() {
-      let policies: NamespacePolicies = try await mesh.region(name).client.get(AdminPath.namespace(namespace))
-      quorums[name] = policies.replicationQuorum
+      let own: NamespacePolicies = try await mesh.region(name).client.get(AdminPath.namespace(namespace))
+      policies[name] = own
     }
     let status: AutoFailoverStatus = await voters.status()
-    var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, quorums: quorums, status)
+    var course: AutoFailoverCourse = .enabling(settings, of: namespace, survey, policies: policies, status)
     for target in course.targetsToCheck {
-      let failover: FailoverPlan = try await FailoverOperation(namespace, to: target, in: mesh).plan()
-      course.include(failover.findings, refusal: failover.refusal)
+      var move: FailoverOperation = FailoverOperation(namespace, to: target, in: mesh)
+      move.acceptsExemptions = true
+      let failover: FailoverPlan = try await move.plan()
+      let remaining: [Finding] = failover.findings.filter {
+        !course.replicatesSubscriptions || $0.code != .unreplicatedSubscription || $0.severity == .notice
+      }
+      course.include(remaining, refusal: failover.refusal)
       if let own = survey.states[target]?.address {
         course.compareAddresses(of: target, own: own, planned: failover.address)
       }
@@ -83,9 +90,11 @@ package struct AutoFailoverOperation: MeshOperation {
       case .takeOver(let region): try await run.takeOver(in: region)
       case .turnOff: try await run.turnOff()
       case .forget: try await run.forget()
+      case .turnOn(let policy, let names, let election):
+        try await plan.clients.apply(names.map { try change(turningOn: policy, in: $0, election) }) { _ in }
       case .move(let region):
         var move: FailoverOperation = FailoverOperation(namespace, to: region, in: plan.mesh)
-        move.stepTimeout = stepTimeout
+        (move.stepTimeout, move.acceptsExemptions) = (stepTimeout, true)
         _ = try await move.run { $0.lines.forEach(progress) }
       case .enrol(let policy, let active): try await run.enrol(policy, active: active)
       case .configure(let policy, let active): try await run.configure(policy, active: active)
@@ -93,6 +102,17 @@ package struct AutoFailoverOperation: MeshOperation {
       }
     }
     return await plan.voters.status()
+  }
+
+  private func change(turningOn policy: AutoFailoverPolicy, in region: String, _ election: ElectionPolicy) throws
+    -> RegionChange
+  {
+    switch policy {
+    case .relay:
+      try RegionChange(region, relay: RelayTopology(regions: election.regions) { _, _ in true }, of: namespace)
+    case .replicateSubscriptions:
+      try RegionChange(region, "", "POST", AdminPath.namespace(namespace, policy.rawValue), true)
+    }
   }
 
   private func voters(_ survey: FailoverSurvey, witness: String?, _ mesh: FailoverMesh) async -> AutoFailoverVoters {

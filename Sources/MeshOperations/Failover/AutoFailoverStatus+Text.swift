@@ -1,5 +1,6 @@
 import Catalog
 import Election
+import EventLoops
 import Failover
 import MeshHealth
 import Statistics
@@ -67,11 +68,16 @@ extension AutoFailoverStatus {
     for region in latest.home.heldRegions {
       notes.append("Messages of \(region) are held. Electing \(region) would end the hold.")
     }
-    if let damped = voters.values.map(\.dampedForMs).max(), damped > 0 {
+    if latest.dampedForMs > 0 {
       notes.append(
-        "Automatic failovers are damped: none happens for another \(Humanize.seconds(Double(damped) / 1000)).")
+        "Automatic failovers are damped: for another \(Humanize.seconds(Double(latest.dampedForMs) / 1000)), only an outage of 30 s causes one."
+      )
     }
+    let nowMs: Int64 = WallClock.nowMs()
     return notes
+      + VoterChecks(voters.values.map { VoterReport($0, nowMs: nowMs) }).findings.flatMap {
+        $0.lines(after: $0.severity > .notice ? "Problem: " : "Notice: ")
+      }
   }
 
   /// Only the standby's own view counts: a voter that this machine cannot reach may still answer it.

@@ -27,6 +27,8 @@ package struct FailoverOperation: MeshOperation {
   /// Whether to run although the namespace has already failed over without a hold, as one of many can have.
   package var toleratesMissedHold: Bool = false
   package var ignoresProblems: Bool = false
+  /// Whether a subscription that was exempted from replication is only a notice.
+  var acceptsExemptions: Bool = false
   /// Whether warnings count as problems.
   package var isStrict: Bool = false
   /// The credential of an application that must be able to follow.
@@ -50,7 +52,7 @@ package struct FailoverOperation: MeshOperation {
   package func plan() async throws -> FailoverPlan {
     try await FailoverPlan(
       namespace, to: mesh.region(target), in: mesh, isForced: isForced, serviceURLs: serviceURLs,
-      application: application, patience: stepTimeout, onWait: onPlanWait)
+      application: application, acceptsExemptions: acceptsExemptions, patience: stepTimeout, onWait: onPlanWait)
   }
 
   /// Whether the plan has a warning that ``isStrict`` or ``application`` rules out.
@@ -125,7 +127,8 @@ package struct FailoverOperation: MeshOperation {
   /// Subscriptions can be created or rewound after the plan, until their consumers are closed.
   private func recheck(_ plan: FailoverPlan, progress: (FailoverProgress) -> Void) async throws {
     guard !isForced, !ignoresProblems else { return }
-    let skipping: [Finding] = try await plan.skippingSubscriptions(in: mesh, timeout: stepTimeout)
+    let skipping: [Finding] = try await plan.skippingSubscriptions(
+      in: mesh, timeout: stepTimeout, acceptsExemptions: acceptsExemptions)
     guard !skipping.isEmpty else { return }
     progress(FailoverProgress(event: nil, lines: skipping.flatMap(\.lines)))
     throw MeshError("consumers would skip messages")

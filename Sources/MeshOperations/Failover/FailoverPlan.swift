@@ -35,7 +35,8 @@ package struct FailoverPlan: Encodable, Sendable {
   ///   - patience: how long a region may make no progress with its unloaded topics. A forced failover does not wait.
   package init(
     _ namespace: NamespaceName, to target: FailoverRegion, in mesh: FailoverMesh, isForced: Bool, serviceURLs: [String],
-    application: ClientCredential? = nil, patience: Duration = .seconds(30), onWait: (String) -> Void = { _ in }
+    application: ClientCredential? = nil, acceptsExemptions: Bool = false, patience: Duration = .seconds(30),
+    onWait: (String) -> Void = { _ in }
   ) async throws {
     let survey = try await mesh.survey(of: namespace, around: target.name)
     guard let state = survey.states[target.name] else {
@@ -53,8 +54,8 @@ package struct FailoverPlan: Encodable, Sendable {
     needsCredentials = settings["authenticationEnabled"] == "true"
 
     let members = Set(survey.states.keys).union(unreachable.keys)
-    var situation: FailoverSituation = FailoverSituation(
-      namespace, to: to, isForced: isForced, reports: members.sorted().compactMap { mesh[$0]?.reports })
+    var situation: Readiness = Readiness(
+      namespace, to: to, isForced: isForced, in: Readiness.Mesh(members.sorted().compactMap { mesh[$0]?.reports }))
     var known: [String: FailoverFacts] = [:]
     let wait: Duration = isForced || refusal != nil ? .zero : patience
     for name in members.sorted() where name != to {
@@ -70,7 +71,7 @@ package struct FailoverPlan: Encodable, Sendable {
         guard let facts, home.isActive(name), survey.states[name]?.destinations.isEmpty == false else { continue }
         situation.add(.topics(facts), of: name)
         let own: NamespacePolicies = try await source.client.get(AdminPath.namespace(namespace))
-        let refusals: FailoverSituation.Observation = .comparing(
+        let refusals: Readiness.Observation = .comparing(
           own.authPolicies ?? AuthPolicies(), facts, in: namespace, regions: members
         ) {
           access.wouldAllow($0, $1, tenant: tenant, namespace: policies)
@@ -93,6 +94,7 @@ package struct FailoverPlan: Encodable, Sendable {
     }
     situation.target = .init(survey: survey, facts: targetFacts, policies: policies)
     known[to] = targetFacts
+    (situation.topics, situation.acceptsExemptions) = (known, acceptsExemptions)
     let inspection: FailoverInspection = FailoverInspection(
       namespace: namespace, target: target,
       sources: survey.states.keys.sorted().filter { $0 != target.name }.compactMap { mesh[$0] }, survey: survey,
@@ -103,7 +105,7 @@ package struct FailoverPlan: Encodable, Sendable {
     (checked, unchecked) = (checks.filter { $0.reason == nil }.map(\.subject), checks.filter { $0.reason != nil })
   }
 
-  /// What the findings of a ``FailoverSituation`` cover.
+  /// What the findings of a ``Readiness`` cover.
   private func coverage(of members: Set<String>, _ inspection: FailoverInspection) -> [PlanCheck] {
     func check(_ subject: String, in region: String) -> PlanCheck {
       guard let facts = inspection.facts[region] else { return .unchecked(subject, because: "it did not answer") }
@@ -112,8 +114,13 @@ package struct FailoverPlan: Encodable, Sendable {
     let left: [String] = members.sorted().filter {
       $0 != to && home.isActive($0) && inspection.survey.states[$0]?.destinations.isEmpty != true
     }
+    let storage: PlanCheck =
+      inspection.facts[to]?.storageProblem == nil
+      ? .unchecked("the storage of \(to)", because: "it made no test write") : .checked("the storage of \(to)")
+    let hasTransactions: Bool = inspection.facts.values.contains { $0.topics.contains { $0.transactions != nil } }
     return left.map { check("the topics, subscriptions and grants of \($0)", in: $0) }
-      + [check("the links, history, retention and replication quorum of \(to)", in: to)]
+      + [check("the links, history, retention and replication quorum of \(to)", in: to), storage]
+      + (hasTransactions ? [.checked("transactions")] : [])
   }
 
   /// The error with what to do about it.
@@ -126,8 +133,11 @@ package struct FailoverPlan: Encodable, Sendable {
   }
 
   /// The topics and subscriptions whose consumers would skip messages, fetched again.
-  func skippingSubscriptions(in mesh: FailoverMesh, timeout: Duration) async throws -> [Finding] {
-    var situation: FailoverSituation = FailoverSituation(namespace, to: to)
+  func skippingSubscriptions(in mesh: FailoverMesh, timeout: Duration, acceptsExemptions: Bool) async throws
+    -> [Finding]
+  {
+    var situation: Readiness = Readiness(namespace, to: to)
+    situation.acceptsExemptions = acceptsExemptions
     var deadline: ProgressDeadline = ProgressDeadline(TimeAmount(timeout), now: .now())
     for name in atRisk.map(\.region) where home.isActive(name) {
       // A region that only receives has nothing to move.
@@ -143,7 +153,7 @@ package struct FailoverPlan: Encodable, Sendable {
       }
       situation.add(.topics(facts), of: name)
     }
-    return situation.findings.filter { $0.severity == .critical }
+    return situation.problems
   }
 
   /// What a forced failover has left behind, including the messages collected from other survivors.

@@ -18,8 +18,8 @@ package struct FailoverSourceView: Sendable {
     home = state.home
     let facts: FailoverFacts = try await source.facts(of: namespace, to: target)
     risk = FailoverRisk(of: "\(namespace)", from: source.name, to: target, facts: facts, contact: nil, status: nil)
-    var situation: FailoverSituation = FailoverSituation(
-      namespace, to: target, isForced: isForced, reports: [source.reports])
+    var situation: Readiness = Readiness(
+      namespace, to: target, isForced: isForced, in: Readiness.Mesh([source.reports]))
     if home.isActive(source.name) { situation.add(.topics(facts), of: source.name) }
     findings = situation.findings
   }

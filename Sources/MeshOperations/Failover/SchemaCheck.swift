@@ -14,29 +14,9 @@ enum SchemaCheck {
     guard let own = try await summaries(of: plan.namespace, in: plan.target) else {
       return [unsupported(target, known: lists.flatMap { $0 ?? [] }, plan)]
     }
-    let present: [TopicName: [SchemaSummary]] = Dictionary(grouping: own, by: \.topic)
-    let others: [TopicName: [SchemaSummary]] = Dictionary(grouping: lists.flatMap { $0 ?? [] }, by: \.topic)
-    let differences: [SchemaDifference] = Set(present.keys).union(others.keys).sorted().flatMap {
-      SchemaDifference.all(in: target, present[$0]?.first ?? SchemaSummary(topic: $0), others: others[$0] ?? [])
-    }
-    let rules: [(kind: SchemaDifference.Kind, severity: Finding.Severity, text: String, remedy: String)] = [
-      (
-        .conflicting, .critical, "\(target) uses the schema versions of these topics for other schemas",
-        "Check the link, and make the schemas compatible: see docs/concepts/schemas.md#conflicts"
-      ),
-      (
-        .missing, .warning, "\(target) lacks schema versions of these topics",
-        "A planned failover sends them, unless they are incompatible: see docs/concepts/schemas.md#conflicts"
-      ),
-      (
-        .translated, .warning, "the regions numbered the schemas of these topics differently",
-        "Restart their Java and Go producers if they are older than the conflict, or their waiting messages are refused."
-      ),
-    ]
-    let findings: [Finding] = rules.compactMap { rule in
-      let items: [String] = differences.filter { $0.kind == rule.kind }.map(\.description)
-      return items.isEmpty ? nil : plan.finding(.schemas, rule.severity, rule.text, items: items, remedy: rule.remedy)
-    }
+    var readiness: Readiness = Readiness(plan.namespace, to: target)
+    readiness.schemas = SchemaDifference.all(in: target, topics: own, others: lists.flatMap { $0 ?? [] })
+    let findings: [Finding] = readiness.findings
     let older: [PlanCheck] = zip(plan.sources, lists).filter { $1 == nil }.map {
       unsupported($0.0.name, known: own, plan)
     }

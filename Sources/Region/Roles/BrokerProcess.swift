@@ -61,4 +61,7 @@ public struct BrokerProcess: Sendable {
     metadata.prepareForShutdown()
     await parts.stop()
   }
+
+  /// Before ``shutdown()``: moves the namespaces with automatic failover to a standby, if no other broker stays.
+  package func handOver() async { await role.failover.handOver() }
 }

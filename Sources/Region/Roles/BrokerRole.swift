@@ -1,14 +1,15 @@
 import Access
-import Ownership
-import Topics
-import Catalog
 import Admin
 import Broker
+import Catalog
 import EventLoops
+import FailoverService
 import GeoReplication
 import Ledgers
 import MetadataStore
+import Ownership
 import Telemetry
+import Topics
 import Transport
 
 /// The half of a region that keeps nothing: the client of its ledgers, the broker, its replicators and the admin API, over
@@ -17,6 +18,7 @@ struct BrokerRole: Sendable {
   let broker: Broker
   let replication: ReplicationService
   let admin: AdminServer
+  let failover: FailoverAutomation
 
   /// Starts everything, in the order in which the parts need each other; returns when clients are served.
   /// - Parameters:
@@ -111,6 +113,7 @@ struct BrokerRole: Sendable {
       await mesh.start(in: parts, on: group, keepsHistory: configuration.consoleEnabled)
     }
     sources.mesh = mesh
+    let failover: FailoverAutomation = FailoverAutomation(of: broker, reports: mesh, on: group.next())
     sources.lagPart = { await mesh.lagPart() }
     sources.member = broker
     if let ownership = broker.ownership {
@@ -198,7 +201,9 @@ struct BrokerRole: Sendable {
       access?.cancel()
       memory.cancel()
     }
-    return BrokerRole(broker: broker, replication: replication, admin: admin)
+    failover.start()
+    parts.add("failover automation") { failover.stop() }
+    return BrokerRole(broker: broker, replication: replication, admin: admin, failover: failover)
   }
 
   private static func brokerConfiguration(

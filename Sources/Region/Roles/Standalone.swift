@@ -117,4 +117,7 @@ public struct Standalone: Sendable {
   public func shutdown() async {
     await parts.stop()
   }
+
+  /// Before ``shutdown()``: moves the namespaces with automatic failover to a standby, if no other broker stays.
+  package func handOver() async { await role.failover.handOver() }
 }

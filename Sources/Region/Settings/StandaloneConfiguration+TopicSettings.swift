@@ -143,6 +143,9 @@ extension StandaloneConfiguration {
     .duration(
       "brokerShutdownTimeoutMs", \.broker.shutdownTimeout, .milliseconds(1), 0,
       "Maximum time, in milliseconds, to wait for topics to close during shutdown."),
+    .flag(
+      "failoverOnShutdown", \.broker.failoverOnShutdown,
+      "With automatic failover, hand namespaces over to a ready standby when SIGTERM stops the region's last broker."),
     .duration(
       "failoverPeerWaitSeconds", \.broker.failoverPeerWait, .seconds(1), 0,
       "Maximum time, in seconds, that a starting broker of a namespace's active region keeps clients waiting while it "

@@ -16,6 +16,8 @@ package protocol DrainableReplicator: AnyObject {
   var knowsDestination: Bool { get }
   /// Why the stream is closed, if it has failed.
   var stallReason: String? { get }
+  /// Whether the destination has local entries that this log lacks.
+  var isContradicted: Bool { get }
   /// Ends the pause after a failure.
   func retryNow()
 }
@@ -109,7 +111,13 @@ extension Topic {
       if let reason: String = subscriptionSync.disabledReason {
         copy = SubscriptionCopyStats(subscription: subscription.name, region: target, problem: reason)
       }
-      return FailoverFacts.Subscription(name: subscription.name, isReplicated: subscription.isReplicated, copy: copy)
+      var one: FailoverFacts.Subscription = .init(
+        name: subscription.name, isReplicated: subscription.isReplicated, copy: copy)
+      if subscription.isReplicationTurnedOff { one.isExempt = true }
+      return one
+    }
+    if runningReplicators.keys.contains(where: { drainable(to: $0)?.isContradicted == true }) {
+      facts.isRolledBack = true
     }
     facts.transactions = failoverTransactions(to: target)?.facts
     facts.readers = subscriptions.count - facts.subscriptions.count

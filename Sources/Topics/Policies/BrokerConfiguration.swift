@@ -184,6 +184,8 @@ public struct BrokerConfiguration: Sendable {
   /// How long after its start a broker of an active region waits to hear whether another region has taken over
   /// (`failoverPeerWaitSeconds`).
   public var failoverPeerWait: Duration = .seconds(10)
+  /// Whether a region's last broker hands its namespaces over before it stops (`failoverOnShutdown`).
+  public var failoverOnShutdown: Bool = true
   /// How long the messages of a later epoch wait for the earlier ones of a region that does not answer
   /// (`failoverOrderWaitSeconds`).
   public var failoverOrderWait: Duration = .seconds(30)

@@ -7,6 +7,7 @@ import TopicLog
 package struct StandbyCopy: Sendable {
   /// Producers can be made to wait for a standby that is less than this many seconds behind.
   private static let closeLag: Double = 2
+  private static let farLag: Double = 5
   private static let catchUpTimeout: TimeAmount = .seconds(3)
 
   private let topic: Topic
@@ -16,6 +17,18 @@ package struct StandbyCopy: Sendable {
 
   /// The regions that keep the topic's receipts waiting for too long.
   package static func stalledRegions(of topic: Topic) -> [String] { topic.quorum?.stalledRegions ?? [] }
+
+  /// The destination that is far behind while the only other one keeps up.
+  package static func straggler(of topic: Topic) -> String? {
+    guard topic.runningReplicators.count == 2 else { return nil }
+    let lags: [String: Double] = topic.runningReplicators.compactMapValues {
+      ($0 as? any DrainableReplicator)?.unconfirmedBacklog?.seconds
+    }
+    // A quorum that waits for the region keeps it from missing an acknowledged message.
+    guard lags.values.contains(where: { $0 < closeLag }), topic.sharedPolicies.value.replicationQuorum?.regions ?? 0 < 3
+    else { return nil }
+    return lags.first { $0.value >= farLag }?.key
+  }
 
   /// The regions that lack messages which their cursors have passed, and why.
   package static func losses(of topic: Topic) -> [(region: String, reason: String)] {

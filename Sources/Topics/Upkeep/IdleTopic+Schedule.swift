@@ -1,4 +1,5 @@
 import Catalog
+import Failover
 import Subscriptions
 import TopicLog
 
@@ -74,6 +75,14 @@ extension IdleTopic {
   /// The number of durable subscriptions that are replicated.
   package func replicatedSubscriptions(_ policies: EffectivePolicies) -> Int {
     subscriptions.count { policies.replicates($0.cursor.properties) }
+  }
+
+  package func unreplicatedSubscriptions(_ policies: EffectivePolicies) -> [FailoverFacts.Subscription] {
+    subscriptions.filter { !policies.replicates($0.cursor.properties) }.map { stored in
+      var facts: FailoverFacts.Subscription = .init(name: stored.name, isReplicated: false, copy: nil)
+      if stored.cursor.properties[.replicationOff] != nil { facts.isExempt = true }
+      return facts
+    }
   }
 
   /// The replication quorum that is in force; nil if there is none, or the topic must be recovered to know it.

@@ -54,6 +54,16 @@ package struct SchemaDifference: Encodable, Hashable, Sendable, CustomStringConv
     }
   }
 
+  /// Of all topics.
+  package static func all(in region: String, topics own: [SchemaSummary], others: [SchemaSummary]) -> [SchemaDifference]
+  {
+    let present: [TopicName: [SchemaSummary]] = Dictionary(grouping: own, by: \.topic)
+    let theirs: [TopicName: [SchemaSummary]] = Dictionary(grouping: others, by: \.topic)
+    return Set(present.keys).union(theirs.keys).sorted().flatMap {
+      all(in: region, present[$0]?.first ?? SchemaSummary(topic: $0), others: theirs[$0] ?? [])
+    }
+  }
+
   /// - Parameters:
   ///   - own: the region's summary; nil if its release has none.
   ///   - others: those of the other regions.

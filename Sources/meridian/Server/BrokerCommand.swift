@@ -14,7 +14,8 @@ struct BrokerCommand: AsyncParsableCommand {
     discussion: """
       Serves Pulsar clients, the admin API and replication. A broker stores nothing locally except certificates (in \
       --data). Start any number of brokers, each with its own --advertised-address or --admin-port. They share the \
-      topics and take over from a broker that stops or whose session expires (after 10 s).
+      topics and take over from a broker that stops or whose session expires (after 10 s). After SIGTERM, a region's \
+      last broker first hands its namespaces with automatic failover over to a standby.
 
       Example: meridian broker --metadata-store-url etcd://127.0.0.1:2379 --cluster us
       """)
@@ -53,6 +54,7 @@ struct BrokerCommand: AsyncParsableCommand {
     ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     logger.info("broker for region \(settings.clusterName) is shutting down")
+    if !interrupt.isFastStop { await broker.handOver() }
     await broker.shutdown()
   }
 }

@@ -12,7 +12,7 @@ struct StandaloneCommand: AsyncParsableCommand {
     commandName: "standalone", abstract: "Run one region in this process: a broker, bookies, and embedded metadata.",
     discussion: """
       Creates the tenant `public` and the namespace `public/default`. SIGTERM or Ctrl-C shuts the region down \
-      gracefully.
+      gracefully. After SIGTERM, it first hands its namespaces with automatic failover over to a standby.
 
       Example: meridian standalone --data ./data
       """)
@@ -44,6 +44,7 @@ struct StandaloneCommand: AsyncParsableCommand {
     ServiceManager.tellReady(logger: logger)
     await interrupt.wait()
     logger.info("region \(settings.clusterName) is shutting down")
+    if !interrupt.isFastStop { await region.handOver() }
     await region.shutdown()
   }
 }

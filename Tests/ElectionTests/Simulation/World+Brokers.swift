@@ -66,6 +66,12 @@ extension World {
       guard !machine.catchUps.contains(where: { $0.ticket == ticket }) else { return }
       machine.catchUps.append(
         .init(namespace: namespace, standby: self.machine(standby).index, ticket: ticket, since: now))
+    case .withdraw(let ticket):
+      // A broker whose loans are slow does not confirm in time.
+      guard machine.loanDelay == 0, let elector = machine.elector else { return }
+      machine.borrower.receive(
+        elector.leases.lend(machine.borrower.request(at: machine.borrowerClock), at: machine.clock))
+      handle(.report(namespace: namespaces[namespace], .withdrawn(ticket)), at: machine)
     case .failBack(let region): failOver(namespace, from: machine, to: self.machine(region))
     }
   }

@@ -38,7 +38,7 @@ import Testing
     ]
     var source = facts([nil])
     source.topics[0].subscriptions = copies.map { .init(name: $0.subscription, isReplicated: true, copy: $0) }
-    var checks = FailoverSituation(.publicDefault, to: "eu")
+    var checks = Readiness(.publicDefault, to: "eu")
     checks.add(.topics(source), of: "us")
     #expect(checks.findings.map(\.severity) == [.critical, .warning])
     #expect(checks.findings.map(\.items) == [["late on t"], ["new on t", "stuck on t (why)"]])

@@ -189,11 +189,20 @@ final class StoryOperator: @unchecked Sendable {
   }
 
   /// What `meridian lag` reports.
-  func findings() throws -> [Finding] {
+  func findings() throws -> [Finding] { Finding.all(in: HealthFacts(try lag())) }
+
+  /// Nil if `meridian lag` says OK.
+  func complaint() throws -> String? {
+    let lag: MeshLag = try lag()
+    guard lag.verdict() != .ok else { return nil }
+    return Finding.all(in: HealthFacts(lag)).filter { $0.severity > .notice }.map(\.text).joined(separator: "; ")
+  }
+
+  private func lag() throws -> MeshLag {
     try admin.complete("lag") { [self] _ in
       let reports: MeshReports = try await client(of: members[0]).get("/meridian/v1/mesh/reports")
-      let view: MeshView = MeshView(reports, at: mesh.shape.adminURL(of: members[0]))
-      return Finding.all(in: HealthFacts(view.lag(asOfMs: WallClock.nowMs(), withSubscriptions: false)))
+      return MeshView(reports, at: mesh.shape.adminURL(of: members[0])).lag(
+        asOfMs: WallClock.nowMs(), withSubscriptions: false)
     }
   }
 

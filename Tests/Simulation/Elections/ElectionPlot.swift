@@ -14,6 +14,14 @@ struct ElectionPlot {
     case storm
     /// It ends the run.
     case loseForGood
+    /// The active region stops cleanly, or is killed, and then the next one does.
+    case stopInTurn, killInTurn
+    /// The preferred region is killed, returns, and gets the namespace back.
+    case failBack
+    /// R19: after a ``Sickness``, any voter is destroyed as soon as health says OK. It ends the run.
+    case promise
+
+    var isEnding: Bool { self == .loseForGood || self == .promise }
   }
 
   enum Durability: CaseIterable {
@@ -29,6 +37,9 @@ struct ElectionPlot {
 
   /// `Tools/simulate` relies on this range, and on the order of the plots.
   static let seeds: Range<UInt64> = 2_000_000..<3_000_000
+
+  /// These test R19. Each has the ``Sickness`` after that of the seed before it.
+  static let promiseSeeds: Range<UInt64> = 2_500_000..<3_000_000
 
   /// A series of 500 seeds runs 20 of these, so there must be no more. Nil leaves the choice to the seed.
   private static let plots: [(steps: [Step], hasWitness: Bool?, durability: Durability?)] = [
@@ -68,6 +79,7 @@ struct ElectionPlot {
   /// Whether each broker's boot clock is up to 5 % fast or slow.
   var hasDrift: Bool = false
   var features: Set<Story.Feature> = []
+  private(set) var sickness: Sickness?
   /// Whether the run ends with `disable` and the ``Audit`` of all regions.
   private(set) var comparesRegions: Bool = false
 
@@ -80,10 +92,28 @@ struct ElectionPlot {
       return
     }
     guard Self.seeds.contains(seed) else { return nil }
+    if Self.promiseSeeds.contains(seed) {
+      self.init(Sickness(offset: seed - Self.promiseSeeds.lowerBound), dice)
+      return
+    }
     let index: Int = Int(seed - Self.seeds.lowerBound) % Self.plots.count
     self.init(
       Self.plots[index].steps, hasWitness: Self.plots[index].hasWitness, durability: Self.plots[index].durability,
       isObserving: index == Self.observingPlot, dice)
+  }
+
+  /// A namespace that is configured to survive the loss of any voter.
+  init(_ sickness: Sickness, _ dice: Dice) {
+    let hasWitness: Bool = sickness == .witnessDisk || dice.percent(50)
+    let before: [Step] =
+      sickness == .none ? [dice.pick([.stopInTurn, .stopInTurn, .killInTurn, .killInTurn, .failBack])] : []
+    self.init(
+      before + [.promise], hasWitness: hasWitness,
+      durability: hasWitness || dice.percent(40) ? .continuingAlone : .synchronous, dice)
+    self.sickness = sickness
+    if steps.contains(.failBack) { steps = [.failBack, .promise] }
+    if dice.percent(40) { features.formUnion([.trimming, .compaction]) }
+    if sickness == .lateGrant { features.insert(.sharedCredentials) }
   }
 
   /// Adds random features and steps.
@@ -95,10 +125,10 @@ struct ElectionPlot {
     if !isObserving, dice.percent(25) {
       let extra: Step = dice.pick([.plannedFailover, .plannedFailover, .restart, .changeLeader, .cutLink, .isolate])
       // A second outage of the active region meets the damping.
-      if extra != .isolate { steps.insert(extra, at: 0) } else if steps.last != .loseForGood { steps.append(extra) }
+      if extra != .isolate { steps.insert(extra, at: 0) } else if steps.last?.isEnding != true { steps.append(extra) }
     }
     brokers = steps.contains(.changeLeader) || dice.percent(30) ? 2 : 1
-    comparesRegions = steps.last != .loseForGood
+    comparesRegions = steps.last?.isEnding != true
     let possible: [Story.Feature] = [
       .schemas, .deduplication, .partitions, .batches, .namespaceSubscriptions, .compaction, .verify,
     ]
@@ -106,12 +136,15 @@ struct ElectionPlot {
     if steps.contains(.killBesideIdleTopics) { features.formUnion([.deduplication, .idleUnloading]) }
   }
 
+  /// Three regions from an earlier release have none, so the winner must collect. Most plots have them.
+  var lacksRelays: Bool { sickness == nil && steps.contains(.cutLink) }
+
   /// Whether producers get receipts while one region is missing.
   var survivesLoss: Bool { !hasWitness || durability != .synchronous }
 
   var summary: String {
     "\(steps.map(\.rawValue)) with \(hasWitness ? "two regions and a witness" : "three regions"), \(durability), "
       + "\(brokers) brokers\(isObserving ? ", observing" : "")\(hasDrift ? ", drift" : ""), "
-      + "\(features.map(\.rawValue).sorted())"
+      + (sickness.map { "\($0), " } ?? "") + "\(features.map(\.rawValue).sorted())"
   }
 }

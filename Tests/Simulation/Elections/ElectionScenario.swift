@@ -71,11 +71,11 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
         try audit.settle()
       }
       let first: Int = witness.events.count
-      try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(30))
+      if step != .promise { try shop.bank?.writeCheckpoint(holdingAtMost: .seconds(30)) }
       isPublishing = true
       try play(step)
       shop.bank?.commitCheckpoint()
-      if step != .loseForGood { try recover(after: first) }
+      if !step.isEnding { try recover(after: first) }
       guard witness.violations.isEmpty else { return }
       stage.tally.note("election \(step)")
     }
@@ -88,6 +88,7 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
   private func open() throws {
     mesh.history.allowsGapRecords = true
     if plot.hasWitness { try electorate.startWitness() }
+    if witness.story.has(.sharedCredentials) { try admin.enable(in: admin.members) }
     let isPartitioned: Bool = witness.story.has(.partitions)
     for region in admin.members {
       let path: String = AdminClient.path(of: Witness.topic) + (isPartitioned ? "/partitions" : "")
@@ -133,13 +134,20 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     case .freeze: try strike(.freeze)()
     // Its renewals go on for three seconds.
     case .deafen: try strike(.deafen, takesAtMost: .seconds(25))()
-    // The write check fails for 30 seconds, and the region then waits out its leases.
-    case .sicken: try strike(.sicken, takesAtMost: .seconds(60))()
+    // The write check fails for 15 seconds, and the winner then tries to drain the region.
+    case .sicken: try strike(.sicken, takesAtMost: .seconds(28))()
     // The seat ends within three seconds. An elector that outlived it would keep renewing, so no standby could win.
     case .loseMetadata: try strike(.loseMetadata, takesAtMost: .seconds(25))()
     case .stopClock: try strike(.stopClock)()
     case .killBesideIdleTopics: try killBesideIdleTopics()
     case .loseForGood: try loseForGood()
+    case .stopInTurn, .killInTurn:
+      try replaceActive(isClean: step == .stopInTurn)
+      try recover(after: witness.events.count)
+      isPublishing = true
+      try replaceActive(isClean: step == .stopInTurn)
+    case .failBack: try failBack()
+    case .promise: try testPromise()
     case .cutLink:
       let ends: [RegionLife] = dice.percent(60) ? [active, standby] : electorate.voters
       let pair: [RegionLife] = dice.pick(2, of: ends)
@@ -246,6 +254,58 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
     admin.noteActive(heir)
     bank.commitCheckpoint()
     try bank.settle(in: [active])
+  }
+
+  /// A clean stop needs no election and is not damped. Damping delays the replacement of a dead region by 20 seconds.
+  private func replaceActive(isClean: Bool) throws {
+    let (old, damping): (RegionLife, Damping?) = (active, votes.latest?.damping)
+    // The voters must have heard that all of them can store again.
+    try stage.wait(.seconds(6))
+    if isClean { votes.allowsMove = true } else { expectTakeover() }
+    for broker in old.brokers {
+      broker.outages += 1
+      if isClean {
+        stage.after(stage.milliseconds(0...300)) { broker.handOverAndStop() }
+      } else {
+        broker.crash(for: .milliseconds(100))
+      }
+    }
+    try stage.run(atMost: .seconds(isClean ? 9 : damping?.isWaiting == true ? 38 : 18)) {
+      votes.latest?.holder == old.name || votes.latest?.takeover != nil ? "no region replaces \(old.name)" : nil
+    }
+    try expectReceipt(within: isClean ? .seconds(5) : Self.reconnection)
+    if isClean, votes.latest?.damping != damping {
+      throw Violation("the clean stop of \(old.name) counts toward damping")
+    }
+    try stage.run(atMost: .seconds(12)) {
+      old.brokers.allSatisfy { $0.machine?.isDead == true } ? nil : "\(old.name) does not stop"
+    }
+    for broker in old.brokers { broker.outages -= 1 }
+  }
+
+  private func failBack() throws {
+    let (preferred, first): (RegionLife, Int) = (active, witness.events.count)
+    try strike(.kill)()
+    try recover(after: first)
+    try stage.wait(.seconds(500))
+    votes.allowsMove = true
+    try stage.run(atMost: .seconds(160)) { votes.latest?.holder == preferred.name ? nil : "no failback" }
+  }
+
+  private func testPromise() throws {
+    (witness.isSplit, witness.remembersSequenceIDs) = (true, false)
+    let check: PromiseCheck = PromiseCheck(
+      mesh: mesh, admin: admin, electorate: electorate, votes: votes, shop: shop, witness: witness,
+      expectReceipt: expectReceipt)
+    let survivors: [RegionLife] = try check.run(plot.sickness ?? .none)
+    isPublishing = false
+    try witness.expect(shop.consumers.map { consumer in ("R19, \(consumer.name)", { consumer.fault }) })
+    try stage.run(atMost: .seconds(20)) { [witness] in
+      survivors.lazy.compactMap { region in
+        witness.events.first { $0.mustSurvive && !$0.isStored(in: region) }.map { "R20: \(region.name) lacks \($0)" }
+      }.first
+    }
+    try shop.bank?.settle(in: survivors)
   }
 
   private func killBesideIdleTopics() throws {

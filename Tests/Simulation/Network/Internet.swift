@@ -20,6 +20,8 @@ final class Internet {
   /// Whether the kernels can limit the pauses before a packet is sent again.
   var limitsRetransmission = true
   var troubles: [Trouble] = []
+  /// The regions whose port for clients refuses connections.
+  var deadAddresses: Set<String> = []
   /// Sees the regions and the size of each write.
   var onWrite: ((_ from: String, _ to: String, _ bytes: Int) -> Void)?
   /// Sees the server's end of each new connection.

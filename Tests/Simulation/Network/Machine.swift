@@ -77,7 +77,8 @@ final class Machine: VirtualNetwork, @unchecked Sendable {
         return stage.after(min(pause, end - stage.now), on: loop) { attempt(pause: pause + pause) }
       }
       stage.after(there + back, on: loop) {
-        guard let (group, accept) = peer.ports[port] else {
+        guard let (group, accept) = peer.ports[port], port != 6650 || !self.internet.deadAddresses.contains(peer.region)
+        else {
           return completion(.failure(.unreachable(host: host, port: port, codes: [ECONNREFUSED])))
         }
         let (near, far) = (SimulatedWire(self, loop), SimulatedWire(peer, group.next()))

@@ -9,6 +9,8 @@ final class BookieHost: @unchecked Sendable {
   var latency = TimeAmount.microseconds(500)
   /// It does not start while an ``Outage`` lasts.
   var outages: Int = 0
+  /// While it is, the disk does nothing, and the process runs on.
+  var isFrozen: Bool = false
   private(set) var machine: Machine?
   private let region: RegionLife
 
@@ -60,6 +62,7 @@ final class BookieHost: @unchecked Sendable {
         guard next == time else { return }
         next = .distantFuture
         guard !machine.process.isStopped else { return }
+        guard !isFrozen else { return wake(at: stage.now + .milliseconds(250)) }
         if let due = bookie.stepStorage() { wake(at: max(due, stage.now + latency)) }
       }
     }

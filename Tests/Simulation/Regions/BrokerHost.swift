@@ -1,12 +1,13 @@
 import Broker
+import Catalog
+import EventLoops
+import FailoverService
+import GeoReplication
+import Ledgers
 import Ownership
 import Region
 import Statistics
 import Topics
-import Catalog
-import EventLoops
-import GeoReplication
-import Ledgers
 
 /// A real broker, started again whenever it ends.
 final class BrokerHost: BrokerPeers, @unchecked Sendable {
@@ -22,6 +23,7 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
   private var regionLag: RegionLag?
   private var admin: AdminHost?
   private var parts: Assembly?
+  private var failover: FailoverAutomation?
   private let region: RegionLife
 
   init(_ name: String, _ region: RegionLife) {
@@ -87,6 +89,14 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
   }
 
   /// Ends in good order, as after SIGTERM.
+  func handOverAndStop() {
+    machine?.run { [self] in
+      await failover?.handOver()
+      stop()
+    }
+  }
+
+  /// Ends in good order, as after SIGINT.
   func stop() {
     guard let parts = parts.take() else { return }
     (core, lag) = (nil, nil)
@@ -137,7 +147,10 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
     }
     await admin?.startReports(of: core, regionLag, in: parts)
     if region.issuer != nil { try await admin?.shareCredentials(of: core, in: parts) }
+    failover = admin.map { FailoverAutomation(of: core.broker, reports: $0.reporter, on: machine.process.any()) }
     try await core.start(in: parts) { LoadReport() }
+    failover?.start()
+    parts.add("failover automation") { [failover] in failover?.stop() }
     machine.process.afterTurn = afterTurn
     try await admin?.listen(for: core)
     (self.core, self.parts, self.regionLag) = (core, parts, regionLag)
@@ -192,6 +205,11 @@ final class BrokerHost: BrokerPeers, @unchecked Sendable {
       broker.managedLedgerMinLedgerRolloverTime = .zero
       if !region.shape.isTailCached { broker.managedLedgerCacheSize = 0 }
       region.shape.story?.configure(&broker)
+      if region.shape.story?.election?.sickness != nil, !region.isWitness {
+        broker.publicAddress = BrokerAddress(
+          serviceURL: "pulsar://\(region.shape.hosts(of: region.name, port: 6650))", serviceURLTLS: "",
+          webServiceURL: "", webServiceURLTLS: "")
+      }
       return broker
     }
   }

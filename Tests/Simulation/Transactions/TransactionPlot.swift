@@ -10,11 +10,14 @@ struct TransactionPlot {
   private enum Script {
     case story([Story.Step], with: Set<Story.Feature> = [], without: Set<Story.Feature> = [])
     case plainPeer([Story.Step])
+    case promise
     case election([ElectionPlot.Step], hasWitness: Bool?, ElectionPlot.Durability?)
   }
 
   /// `Tools/simulate` relies on this range, and on the order of the scripts.
   static let seeds: Range<UInt64> = 4_000_000..<5_000_000
+  /// As ``ElectionPlot/promiseSeeds``.
+  private static let promiseSeeds: Range<UInt64> = 4_800_000..<5_000_000
   static let milestones: [String] = Milestone.allCases.map { "transaction \($0.rawValue)" }
 
   /// A series of 500 seeds runs 31, so there must be no more. Each gets random features and further steps.
@@ -54,7 +57,9 @@ struct TransactionPlot {
   static func story(seed: UInt64, _ dice: Dice) -> Story? {
     guard seeds.contains(seed) else { return nil }
     var (story, plainPeer): (Story, String?)
-    switch scripts[Int(seed - seeds.lowerBound) % scripts.count] {
+    switch promiseSeeds.contains(seed) ? .promise : scripts[Int(seed - seeds.lowerBound) % scripts.count] {
+    case .promise:
+      (story, plainPeer) = (Story(ElectionPlot(Sickness(offset: seed - promiseSeeds.lowerBound), dice)), nil)
     case .story(let steps, let with, let without):
       // Transactions are refused if all regions are active and there is a quorum.
       let excluded: Set<Story.Feature> = with.contains(.allActive) ? [.quorum, .uploadedSchemas] : [.allActive]

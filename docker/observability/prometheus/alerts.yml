@@ -232,6 +232,13 @@ groups:
         annotations:
           action: "No standby is eligible, so the loss of the active region would cause no failover. Run `meridian lag`."
           runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovernostandby'
+      - alert: AutoFailoverNotReady
+        expr: max by (cluster) (meridian_auto_failover_not_ready) > 0
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          action: "A standby or voter has a problem that a failover would expose. Run `meridian lag` for the reason and the remedy."
+          runbook_url: '{{ or $externalLabels.runbook "docs/guides/runbook.md" }}#autofailovernotready'
       - alert: AutoFailoverVoterSilent
         expr: max by (cluster, voter) (meridian_auto_failover_voter_silent) == 1
         for: 1m

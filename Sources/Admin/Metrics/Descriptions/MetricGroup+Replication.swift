@@ -95,8 +95,12 @@ extension MetricGroup {
     metrics: [
       .gauge("meridian_auto_failover_namespaces", "Namespaces that are enforcing or observing.", labels: ["mode"]),
       .gauge("meridian_auto_failover_without_standby", "Namespaces that have no eligible standby."),
+      .gauge(
+        "meridian_auto_failover_not_ready", "Namespaces in which this voter knows of a problem of a standby or voter."),
       .gauge("meridian_auto_failover_without_lease", "Namespaces that are active in this region and have no lease."),
-      .gauge("meridian_auto_failover_damped", "Namespaces that have moved too recently to fail over by themselves."),
+      .gauge(
+        "meridian_auto_failover_damped",
+        "Namespaces that have moved so recently that only an outage of 30 s moves them."),
       .gauge("meridian_auto_failover_voter_silent", "1 if the voter does not answer, otherwise 0.", labels: ["voter"]),
       .gauge("meridian_auto_failover_takeover_seconds", "Age of the oldest unfinished takeover; 0 if there is none."),
       .gauge(

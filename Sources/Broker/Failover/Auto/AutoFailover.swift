@@ -62,6 +62,7 @@ package struct AutoFailover: Sendable {
     if case .refused(let refusal) = decision { return refusal }
     // The next request to this broker must meet the guards of the new vote.
     _ = try await broker.context.votes.refresh(namespace)
+    if order.action == .takeOver { broker.promotions.askHolder(of: namespace) }
     if order.action == .forget { try await TakeoverOptions.remove(of: namespace, in: broker.context) }
     return nil
   }

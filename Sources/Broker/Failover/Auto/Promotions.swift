@@ -4,41 +4,50 @@ import EventLoops
 import Failover
 import Telemetry
 
-/// Carries out the elector's tasks `promote` and `failBack` in its broker, one at a time for each namespace. Thread-safe.
+/// Carries out the elector's tasks `promote`, one at a time for each namespace, and `withdraw`. Thread-safe.
 final class Promotions: Sendable {
   private typealias Order = (term: Term, sources: [String])
+
+  private enum Job {
+    case task(ElectionTask<NamespaceHome>)
+    case askHolder
+  }
 
   private struct State {
     /// The latest order for each namespace whose promotion is running.
     var promoting: [NamespaceName: Order] = [:]
-    var failingBack: Set<NamespaceName> = []
   }
 
+  /// How long a takeover may keep failing before the other survivor gets its turn.
+  private static let patience: TimeAmount = .seconds(6)
+
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
-  private let tasks: AsyncStream<(NamespaceName, ElectionTask<NamespaceHome>)>
-  private let newTasks: AsyncStream<(NamespaceName, ElectionTask<NamespaceHome>)>.Continuation
+  private let tasks: AsyncStream<(NamespaceName, Job)>
+  private let newTasks: AsyncStream<(NamespaceName, Job)>.Continuation
 
   init() { (tasks, newTasks) = AsyncStream.makeStream() }
 
   /// Before the elector starts.
   func prepare(_ broker: Broker) {
-    broker.elector.handleTasks { [newTasks] in newTasks.yield(($0, $1)) }
+    broker.elector.handleTasks { [newTasks] in newTasks.yield(($0, .task($1))) }
   }
+
+  /// An operator has ordered this region to take over, and may be unable to reach a holder that still has its lease.
+  func askHolder(of namespace: NamespaceName) { newTasks.yield((namespace, .askHolder)) }
 
   /// Runs until it is cancelled.
   func run(_ broker: Broker) async {
     await withDiscardingTaskGroup { group in
       for await (namespace, task) in tasks {
         switch task {
-        case .promote(_, let term, let sources):
+        case .task(.promote(_, let term, let sources)):
           guard state.withLockedValue({ $0.promoting.updateValue((term, sources), forKey: namespace) == nil }) else {
             continue
           }
           group.addTask { await self.promote(namespace, broker) }
-        case .failBack(let region):
-          guard state.withLockedValue({ $0.failingBack.insert(namespace).inserted }) else { continue }
-          group.addTask { await self.failBack(namespace, to: region, broker) }
-        case .catchUp: continue
+        case .task(.withdraw(let ticket)): group.addTask { await Self.withdraw(namespace, ticket, broker) }
+        case .task(.catchUp), .task(.failBack): continue
+        case .askHolder: group.addTask { await OrderedHandover(namespace: namespace, broker: broker).run() }
         }
       }
     }
@@ -47,6 +56,7 @@ final class Promotions: Sendable {
   /// The elector asks again only every few seconds, so a failed attempt is repeated here.
   private func promote(_ namespace: NamespaceName, _ broker: Broker) async {
     var known: String?
+    let blockedAt: NIODeadline = .now() + Self.patience
     while !Task.isCancelled, let order = state.withLockedValue({ $0.promoting[namespace] }),
       let mandate = Self.mandate(of: namespace, in: order.term, broker)
     {
@@ -60,6 +70,7 @@ final class Promotions: Sendable {
           broker.context.logger.warning(
             "failed to take over", metadata: ["namespace": "\(namespace)", "reason": problem])
         }
+        if blockedAt < .now() { await broker.elector.report(.blocked(term: order.term), in: namespace) }
         await pauseUnlessCancelled(for: .milliseconds(known == nil ? 200 : 1000))
         known = problem
       }
@@ -109,13 +120,11 @@ final class Promotions: Sendable {
     }
   }
 
-  func failBack(_ namespace: NamespaceName, to region: String, _ broker: Broker) async {
-    do { try await Migration(broker: broker).failBack(namespace, to: region) } catch {
-      let reason: String = "\(error)"
-      broker.context.logger.warning("failed to fail back", metadata: ["namespace": "\(namespace)", "reason": reason])
-      // The reason can list many topics, and decisions are stored.
-      await broker.elector.report(.failbackFailed(to: region, reason: String(reason.prefix(300))), in: namespace)
+  /// If a broker does not confirm, the elector waits until the lease has ended.
+  private static func withdraw(_ namespace: NamespaceName, _ ticket: ElectionTicket, _ broker: Broker) async {
+    await broker.context.logger.attempt("withdraw the permits of \(namespace)") {
+      try await broker.failover.refreshBrokers(namespace)
+      await broker.elector.report(.withdrawn(ticket), in: namespace)
     }
-    state.withLockedValue { _ = $0.failingBack.remove(namespace) }
   }
 }

@@ -52,6 +52,9 @@ struct StandbyInspector: Sendable {
       findings.incomplete.insert(standby)
       findings.object(to: standby, "\(topic.name): \(reason)")
     }
+    if let region = StandbyCopy.straggler(of: topic) {
+      findings.lagging = (findings.lagging ?? []).union([Standby(namespace: topic.name.namespace, region: region)])
+    }
     for standby in candidates where findings.obstacles[standby] == nil {
       guard let reason = StandbyCopy(of: topic, in: standby.region).obstacle else { continue }
       findings.object(to: standby, "\(topic.name): \(reason)")

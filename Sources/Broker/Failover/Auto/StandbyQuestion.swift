@@ -18,6 +18,8 @@ package enum StandbyQuestion: Codable, Sendable {
 struct StandbyFindings: Codable, Sendable {
   var stalled: Set<Standby> = []
   var incomplete: Set<Standby> = []
+  /// Far behind the other standby in some topic; nil for none.
+  var lagging: Set<Standby>?
   /// One reason for each standby that must not become eligible now.
   private(set) var obstacles: [Standby: String] = [:]
   /// The parts of each namespace that a catch-up has covered.
@@ -30,6 +32,7 @@ struct StandbyFindings: Codable, Sendable {
   mutating func add(_ other: StandbyFindings) {
     stalled.formUnion(other.stalled)
     incomplete.formUnion(other.incomplete)
+    if let more = other.lagging { lagging = more.union(lagging ?? []) }
     for (standby, reason) in other.obstacles { object(to: standby, reason) }
     ranges.merge(other.ranges, uniquingKeysWith: +)
   }

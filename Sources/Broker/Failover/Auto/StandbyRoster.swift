@@ -3,8 +3,10 @@ import Election
 
 /// One standby region of one namespace.
 package struct Standby: Codable, Hashable, Comparable, Sendable {
-  var namespace: NamespaceName
-  var region: String
+  package let namespace: NamespaceName
+  package let region: String
+
+  package init(namespace: NamespaceName, region: String) { (self.namespace, self.region) = (namespace, region) }
 
   package static func < (a: Standby, b: Standby) -> Bool {
     (a.namespace.description, a.region) < (b.namespace.description, b.region)

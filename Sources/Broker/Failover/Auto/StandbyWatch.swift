@@ -93,13 +93,22 @@ final class StandbyWatch: Sendable {
         view.leases.permit(for: $0.description, at: now)?.backers
       }
     }
-    let findings: StandbyFindings = await askAll(
+    var findings: StandbyFindings = await askAll(
       .survey(candidates: review.candidates), about: review.candidates, within: Self.surveyTimeout)
+    for (namespace, checked) in broker.elector.notes.readiness {
+      for (region, reason) in checked.incomplete {
+        findings.incomplete.insert(Standby(namespace: namespace, region: region))
+        findings.object(to: Standby(namespace: namespace, region: region), reason)
+      }
+    }
     let roster: StandbyRoster = state.withLockedValue { $0.roster }
     for standby in findings.incomplete.union(review.voteless).union(cutOff(in: roster)).filter(roster.isEligible)
       .sorted()
     {
       await broker.elector.report(.incomplete(standby: standby.region), in: standby.namespace)
+    }
+    for standby in (findings.lagging ?? []).filter(roster.isEligible).sorted() {
+      await broker.elector.report(.lagging(standby: standby.region), in: standby.namespace)
     }
     for standby in review.voteless {
       explain(standby, "it has no vote: disable automatic failover and enable it again")

@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import Broker
+@testable import FailoverService
 
 /// Three regions that vote, with `us` active and a quorum of two.
 @Suite(.oneCore, .virtualTime) struct PromotionTests {
@@ -84,7 +85,7 @@ import Testing
       #expect(home.region == "eu" && home.epoch == 2 && home.takeover == nil)
       await waitUntilServing("eu", in: mesh)
       #expect(!mesh["us"].broker.leases.lease(of: mesh.namespace).isHeld)
-      try await Migration(broker: mesh["eu"].broker).failBack(mesh.namespace, to: "us")
+      try await PlannedMove(mesh.namespace, to: "us", .failback, mesh["eu"].broker, nil).run()
       await waitUntilServing("us", in: mesh)
       #expect(mesh["us"].broker.resolver.home(of: mesh.namespace).epoch == 3)
     }
@@ -94,7 +95,8 @@ import Testing
     try await withVoters { mesh in
       let broker = mesh["us"].broker
       try await broker.subscriptions.createSubscription("unreplicated", on: topic, at: .earliest)
-      await Promotions().failBack(mesh.namespace, to: "eu", broker)
+      await FailoverAutomation(of: broker, reports: nil, on: broker.context.group.any()).failBack(
+        mesh.namespace, to: "eu")
       await eventually {
         try await broker.elector.state(of: mesh.namespace)?.decisions.contains {
           $0.kind == "failbackFailed" && $0.text.hasPrefix("could not fail back to eu: ")

@@ -25,6 +25,7 @@ final class ElectorBoard: Sendable {
     var takeovers: [NamespaceName: (sinceMs: Int64, problem: String?)] = [:]
   }
 
+  let notes: NIOLockedValueBox<VoterNotes> = NIOLockedValueBox(VoterNotes())
   private let context: BrokerContext
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
@@ -66,8 +67,8 @@ final class ElectorBoard: Sendable {
     state.withLockedValue { $0.counts[decision.kind, default: 0] += 1 }
     let level: Logger.Level =
       switch decision {
-      case .voteLost: .error
-      case .voted, .elected, .promoted, .steppedDown, .excluded, .overruled, .withheld, .observed: .warning
+      case .voteLost, .overlapped: .error
+      case .voted, .elected, .promoted, .steppedDown, .excluded, .overruled, .withheld, .observed, .moveFailed: .warning
       default: .info
       }
     context.logger.log(
@@ -97,6 +98,7 @@ final class ElectorBoard: Sendable {
       result.takeover?.sinceMs = takeover.sinceMs
       result.takeover?.problem = takeover.problem
     }
+    notes.withLockedValue { $0.complete(&result, of: namespace) }
     return result
   }
 }

@@ -64,6 +64,8 @@ final class ElectorHost: @unchecked Sendable {
     return started.futureResult
   }
 
+  func announceLeaving() { runner?.handle(.leaving) }
+
   /// Returns the write check, which ends soon.
   func close() -> Task<Void, Never>? {
     isClosed = true
@@ -82,11 +84,13 @@ final class ElectorHost: @unchecked Sendable {
   private func tick() {
     // The next tick tries again.
     _ = leadingRunner()
-    guard let runner, writeCheck == nil, !parts.context.configuration.isWitness else { return }
+    guard let runner, writeCheck == nil else { return }
     let (loop, gate): (any EventLoop, ClientGate) = (parts.loop, parts.context.clientGate)
     writeCheck = Task(on: loop) { [check = WriteCheck(loader: parts.context.loader, loop: loop)] in
       // A region that is closed to clients would win, and then serve nobody.
-      await check.run { passed in loop.execute { runner.handle(.writeCheck(passed: passed && !gate.isClosed)) } }
+      await check.run { passed, took in
+        loop.execute { runner.handle(.writeCheck(passed: passed && !gate.isClosed, took: took)) }
+      }
     }
   }
 

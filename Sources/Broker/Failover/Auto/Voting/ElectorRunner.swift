@@ -127,6 +127,7 @@ final class ElectorRunner: @unchecked Sendable {
     let now: BootTime = .now()
     guard let status = elector.status(of: state.namespace) else { return state }
     (state.silentVoters, state.dampedForMs) = (status.silentVoters, status.dampedFor)
+    if !status.sickVoters.isEmpty { state.sickVoters = status.sickVoters }
     guard let permit = elector.leases.permit(for: state.namespace, at: now) else { return state }
     state.leaseLeftMs = elector.leases.leaseEnd(of: state.namespace) - now
     // A voter that has lost its vote answers, but not for this namespace.

@@ -26,7 +26,7 @@ struct PendingCommands<Waiter> {
     switch (decision, command) {
     // That refusal ends an earlier order, which has had its answer.
     case (.refused(let refusal), _): refusal != .noMajority
-    case (.handingOver(_, let cause), .handOver): cause != .sickness
+    case (.handingOver(_, let cause), .handOver): cause != .sickness && cause != .reelection
     case (.enabled, .enable), (.configured, .configure), (.ordered, .takeOver), (.overruled, .overrule): true
     case (.forgotten, .forget): true
     default: false

@@ -66,6 +66,13 @@ package final class RegionElector: Sendable {
     board.noteTakeoverProblem(problem, in: namespace)
   }
 
+  package var notes: VoterNotes { board.notes.withLockedValue { $0 } }
+
+  package func note(_ change: (inout VoterNotes) -> Void) { board.notes.withLockedValue { change(&$0) } }
+
+  /// Tells the other voters that this one is about to stop, if this broker runs its elector.
+  package func announceLeaving() async { await loop.perform { [host] in host.announceLeaving() } }
+
   // MARK: The region
 
   /// Returns when the decision is durable. After an error, the command may or may not have taken effect.

@@ -1,34 +1,42 @@
+import Election
 import EventLoops
+import MetadataStore
 import Telemetry
 import Topics
 
-/// Finds out whether the region can store messages, so that a region with sick storage hands its namespaces over.
+/// Finds out whether a voter can store a vote and, unless it is a witness, a message.
 struct WriteCheck: Sendable {
-  static let interval: TimeAmount = .seconds(5)
+  private static let interval: Duration = .seconds(2)
+  /// A write that hangs for this long counts as failed until it ends.
+  private static let limit: Milliseconds = 5000
+  private static let key: String = "/region/health"
 
   let loader: TopicLoader
   let loop: any EventLoop
 
-  /// Writes a message with the region's default quorums at each interval, until the task is cancelled.
-  func run(_ report: @escaping @Sendable (_ passed: Bool) -> Void) async {
+  /// Writes at each interval, until the task is cancelled. The message has the region's default quorums.
+  func run(_ report: @escaping @Sendable (_ passed: Bool, _ took: Milliseconds) -> Void) async {
     // The next elector takes the log over, as it would a topic.
-    let topic: HealthTopic = HealthTopic(of: "elector", loader: loader, on: loop)
+    let topic: HealthTopic? =
+      loader.configuration.isWitness ? nil : HealthTopic(of: "elector", loader: loader, on: loop)
     var hasPassed: Bool = true
     while !Task.isCancelled {
-      // A write that hangs counts as failed until it ends.
-      let overdue: Scheduled<Void> = loop.scheduleTask(in: Self.interval) { report(false) }
+      let overdue: Scheduled<Void> = loop.scheduleTask(in: .milliseconds(Self.limit)) { report(false, Self.limit) }
       var failure: (any Error)?
-      do { try await topic.check() } catch { failure = error }
+      do {
+        try await loader.metadata.put(Self.key, Array("\(WallClock.nowMs())".utf8))
+        try await topic?.check()
+      } catch { failure = error }
       overdue.cancel()
       guard !Task.isCancelled else { break }
+      report(failure == nil, 0)
       if let failure, hasPassed {
         loader.logger.warning("write check of automatic failover failed", metadata: ["reason": "\(failure)"])
       }
       hasPassed = failure == nil
-      report(hasPassed)
-      await pauseUnlessCancelled(for: .nanoseconds(Self.interval.nanoseconds))
+      await pauseUnlessCancelled(for: Self.interval)
     }
     // In a task of its own, because this one is cancelled.
-    await Task(on: loop) { await topic.close() }.value
+    await Task(on: loop) { await topic?.close() }.value
   }
 }

@@ -7,13 +7,14 @@ import Statistics
 /// Compares the regions that clients leave with the region that they move to. A value without I/O.
 struct FailoverChecks {
   private(set) var findings: [Finding] = []
-  private let situation: FailoverSituation
+  private let situation: Readiness
 
   private var namespace: NamespaceName { situation.namespace }
   private var target: String { situation.to }
   private var isForced: Bool { situation.isForced }
+  private var unchecked: Finding.Severity { isForced || situation.isUnattended ? .warning : .critical }
 
-  init(_ situation: FailoverSituation) {
+  init(_ situation: Readiness) {
     self.situation = situation
     for (source, observation) in situation.sources {
       switch observation {
@@ -22,7 +23,7 @@ struct FailoverChecks {
       case .refusals(let clients, let grants): checkRefusals(clients: clients, grants: grants, in: source)
       case .failure(let reason):
         add(
-          isForced ? .warning : .critical, .incomplete, "failed to inspect \(source)", items: [reason],
+          unchecked, .incomplete, "failed to inspect \(source)", items: [reason],
           remedy: "Check the region: meridian doctor --context \(source)")
       }
     }
@@ -52,10 +53,9 @@ struct FailoverChecks {
     _ severity: Finding.Severity, _ code: Finding.Code, _ message: String, items: [String]? = nil,
     remedy: String
   ) {
-    guard items?.isEmpty != true else { return }
-    let sorted: [String] = Set((items ?? []).map(Name.init)).sorted().map(\.text)
-    findings.append(
-      Finding(code, severity, of: .init(to: target, namespace: "\(namespace)"), message, items: sorted, remedy: remedy))
+    if let finding = situation.finding(severity, code, message, items: items, remedy: remedy) {
+      findings.append(finding)
+    }
   }
 
   private mutating func checkSubscriptions(_ facts: FailoverFacts, in source: String) {
@@ -67,27 +67,40 @@ struct FailoverChecks {
       }
     }
     add(
-      isForced ? .warning : .critical, .incomplete, "\(source) failed to inspect all topics", items: facts.problems,
+      unchecked, .incomplete, "\(source) failed to inspect all topics", items: facts.problems,
       remedy: "Check the region: meridian doctor --context \(source)")
     add(
-      .critical, .unreplicatedTopic, "\(source) does not replicate these topics to \(target)",
+      situation.isUnattended ? .notice : .critical, .unreplicatedTopic,
+      "\(source) does not replicate these topics to \(target)",
       items: facts.topics.filter { !$0.isReplicated }.map(\.name),
       remedy: "Their clients would move without their messages. Check their replication clusters and residency.")
     add(
       .critical, .unreplicatedSubscription,
       "these subscriptions of \(source) are not replicated, so their consumers would skip or repeat messages",
-      items: list { !$0.isReplicated },
-      remedy: "Replicate them: meridian replication enable \(namespace) --regions \(source),\(target) --subscriptions")
+      items: list { !$0.isReplicated && $0.isExempt != true },
+      remedy:
+        "Replicate them: meridian replication enable \(namespace) --regions \(regions(from: source)) --subscriptions")
+    add(
+      situation.isUnattended || situation.acceptsExemptions ? .notice : .critical, .unreplicatedSubscription,
+      "these subscriptions of \(source) are not replicated on purpose, so their consumers would skip or repeat messages",
+      items: list { !$0.isReplicated && $0.isExempt == true },
+      remedy: "To replicate one: meridian topics set-replicated-subscription-status TOPIC --subscription NAME --enable")
     add(
       .critical, .wouldSkip, "consumers of these subscriptions of \(source) would skip messages in \(target)",
       items: list { $0.copy?.wouldSkip == true },
       remedy: "Let the consumers in \(source) process those messages first. See `meridian lag --subs`.")
     add(
-      .warning, .staleSubscription, "\(target) has not confirmed the position of these subscriptions of \(source)",
+      situation.isUnattended && !list(\.isStuck).isEmpty ? .critical : .warning,
+      .staleSubscription, "\(target) has not confirmed the position of these subscriptions of \(source)",
       items: list { one in
         guard one.isReplicated, let copy = one.copy else { return one.isReplicated }
         return !copy.wouldSkip && (copy.problem != nil || copy.staleSeconds == nil)
       }, remedy: "A planned failover waits for them; a forced one does not. See `meridian lag --subs`.")
+  }
+
+  private func regions(from source: String) -> String {
+    let others: [String] = situation.target?.survey.auto?.policy.regions.filter { $0 != source && $0 != target } ?? []
+    return ([source, target] + others).joined(separator: ",")
   }
 
   /// Only warnings, because nothing can be corrected in a region that is gone.
@@ -171,7 +184,7 @@ struct FailoverChecks {
   }
 
   private func hasNoBacklog(_ source: String) -> Bool {
-    guard let report = situation.reports.first(where: { $0.local.region == source })?.local.report else { return false }
+    guard let report = situation.mesh.statuses.first(where: { $0.region == source })?.report else { return false }
     return report.links.contains { $0.to == target && $0.behindMessages == 0 }
       || report.namespaces.contains {
         $0.to == target && $0.namespace == situation.namespace.description && $0.behindMessages == 0
@@ -180,7 +193,7 @@ struct FailoverChecks {
 
   /// Why a link is down; nil if it is not.
   private func outage(from source: String, to: String) -> String? {
-    situation.reports.first { $0.local.region == source }?.local.report.links.first {
+    situation.mesh.statuses.first { $0.region == source }?.report.links.first {
       $0.to == to && $0.state == .down
     }?.reason
   }

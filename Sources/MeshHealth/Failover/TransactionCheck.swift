@@ -1,6 +1,5 @@
 import Catalog
 import Failover
-import MeshHealth
 
 /// Predicts what a failover does to the transactions of a namespace.
 struct TransactionCheck: Sendable {
@@ -13,13 +12,6 @@ struct TransactionCheck: Sendable {
   let facts: [String: FailoverFacts]
   /// The target's.
   let quorum: ReplicationQuorum?
-
-  static func check(_ plan: FailoverInspection) async throws -> [PlanCheck] {
-    let check: TransactionCheck = TransactionCheck(
-      namespace: plan.namespace, target: plan.target.name, survey: plan.survey, facts: plan.facts,
-      quorum: plan.policies.replicationQuorum)
-    return check.findings.map { [.checked("transactions", $0)] } ?? []
-  }
 
   /// Nil if no loaded topic has had transactions.
   var findings: [Finding]? {

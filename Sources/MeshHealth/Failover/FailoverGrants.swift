@@ -3,13 +3,12 @@ import Bytes
 import Catalog
 import Failover
 import Inputs
-import MeshHealth
 
-extension FailoverSituation.Observation {
+extension Readiness.Observation {
   /// - Parameters:
   ///   - grants: of the source, whose grants to `regions` are for links and not for clients.
   ///   - allows: whether the target would allow a request.
-  static func comparing(
+  package static func comparing(
     _ grants: AuthPolicies, _ facts: FailoverFacts, in namespace: NamespaceName, regions: Set<String>,
     allows: (String, Permission) -> Bool
   ) -> Self {
@@ -38,7 +37,7 @@ extension FailoverSituation.Observation {
 
 extension AccessConfiguration {
   /// The authorization settings in a broker's runtime configuration.
-  init(runtime settings: [String: String]) {
+  package init(runtime settings: [String: String]) {
     self.init()
     authorizes = settings["authorizationEnabled"] == "true"
     onlyLogs = settings["accessLogOnly"] == "true"

@@ -20,10 +20,15 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     package var isReplicated: Bool
     /// Its copy in the target.
     package var copy: SubscriptionCopyStats?
+    /// True if an operator has turned its replication off.
+    package var isExempt: Bool?
 
     package init(name: String, isReplicated: Bool, copy: SubscriptionCopyStats?) {
       (self.name, self.isReplicated, self.copy) = (name, isReplicated, copy)
     }
+
+    /// Whether something has kept the target from following it for longer than a reconnect takes.
+    package var isStuck: Bool { isReplicated && copy?.problem != nil && copy?.staleSeconds ?? .infinity >= 30 }
   }
 
   /// What has become of the keys of a topic's older messages.
@@ -80,6 +85,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
     package var readers: Int = 0
     /// Nil unless the topic is loaded and has had transactions.
     package var transactions: [Transaction]?
+    /// True if another region has messages that were published here, and that this copy has lost by a restore.
+    package var isRolledBack: Bool?
 
     package init(name: String) { self.name = name }
   }
@@ -104,6 +111,8 @@ package struct FailoverFacts: Codable, Hashable, Sendable {
   package var problems: [String]
   /// As ``FailoverState/uncheckedTopics``.
   package var uncheckedTopics: Int?
+  /// Why a test write failed; empty if it passed. Only the target makes one.
+  package var storageProblem: String?
 
   package init(topics: [Topic], clients: [Client], problems: [String]) {
     (self.topics, self.clients, self.problems) = (topics, clients, problems)

@@ -1,10 +1,9 @@
 import Catalog
-import MeshHealth
 import TestSupport
 import Testing
 
 @testable import Failover
-@testable import MeshOperations
+@testable import MeshHealth
 
 @Suite(.oneCore) struct TransactionCheckTests {
   private typealias Part = FailoverFacts.Transaction

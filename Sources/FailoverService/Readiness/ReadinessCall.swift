@@ -1,0 +1,41 @@
+import Broker
+import Catalog
+import Failover
+import FoundationEssentials
+import LinkWire
+
+/// The body of a ``LinkReadiness``. The names are on the wire: keep them.
+enum ReadinessCall: Codable, Sendable {
+  /// The target judges the roles itself, so its superusers and tenant admins stay private.
+  struct Question: Codable, Sendable {
+    let clients: [FailoverFacts.Client]
+    let grants: AuthPolicies
+    let regions: [String]
+    let testsStorage: Bool
+  }
+
+  struct Answer: Codable, Sendable {
+    let state: FailoverState
+    var facts: FailoverFacts
+    let quorum: ReplicationQuorum?
+    let refill: RefillOrder?
+    var refusedClients: [String] = []
+    var missingGrants: [String] = []
+  }
+
+  case inspect(question: Question)
+  case schemas(after: TopicName?)
+  /// So many clients are about to leave the sender.
+  case expect(clients: ClientCount, epoch: Int)
+
+  /// Nil if the region's release does not know the call.
+  func send<Value: Decodable>(to region: String, about namespace: NamespaceName, from broker: Broker) async throws
+    -> Value?
+  {
+    var request: LinkReadiness = LinkReadiness()
+    (request.namespace, request.body) = (namespace.description, Data(try PolicyJSON.encode(self)))
+    return try await broker.replication.routeIfSupported(request, to: region, in: namespace).map {
+      try PolicyJSON.decode(Value.self, from: Array($0.body), what: "answer of \(region)")
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import Access
+import Broker
+import Catalog
+import Failover
+import FoundationEssentials
+import LinkWire
+import MeshHealth
+
+/// Answers a ``ReadinessCall``. Any region that may replicate into the namespace may ask.
+struct ReadinessResponder: Sendable {
+  private static let maximumBytes: Int = 4 << 20
+  private static let mostRefusals: Int = 100
+
+  let broker: Broker
+
+  func receive(_ message: LinkReadiness, from sender: LinkSender) async throws -> LinkReadiness {
+    guard let namespace = try? NamespaceName(message.namespace), message.body.count <= Self.maximumBytes else {
+      throw BrokerError.badRequest("Invalid readiness call: expected a namespace name and at most 4 MiB")
+    }
+    try broker.linkAdmission.requireReplicator(sender, into: namespace)
+    let body: [UInt8]
+    switch try PolicyJSON.decode(ReadinessCall.self, from: Array(message.body), what: "readiness call") {
+    case .inspect(let question): body = try PolicyJSON.encode(await answer(question, about: namespace))
+    case .schemas(let after):
+      body = try PolicyJSON.encode(await broker.verification.schemas(in: namespace, after: after))
+    case .expect(let left, let epoch):
+      let arrivals: ClientArrivals = ClientArrivals(of: broker)
+      let present: ClientCount = try await arrivals.clients(of: namespace, minimumAgeMs: 0).connected
+      try await arrivals.expect(ClientMove(epoch: epoch, left: left, present: present), in: namespace)
+      body = try PolicyJSON.encode(true)
+    }
+    var reply: LinkReadiness = LinkReadiness()
+    (reply.namespace, reply.body) = (message.namespace, Data(body))
+    return reply
+  }
+
+  private func answer(_ question: ReadinessCall.Question, about namespace: NamespaceName) async throws
+    -> ReadinessCall.Answer
+  {
+    let policies: NamespacePolicies = try await broker.policies.policies(for: namespace)
+    let own: Standby = Standby(namespace: namespace, region: broker.policies.localCluster)
+    var state: FailoverState = try await broker.failover.state(of: namespace)
+    state.auto?.decisions = []
+    var answer: ReadinessCall.Answer = ReadinessCall.Answer(
+      state: state, facts: await TopicGlance(at: [own]).facts(around: broker)[0], quorum: policies.replicationQuorum,
+      refill: policies.refill)
+    if question.testsStorage { answer.facts.storageProblem = await broker.failover.testStorage() }
+    let access: AccessConfiguration = broker.configuration.doorkeeper.settings
+    let tenant: TenantInfo? = broker.policies.cachedTenant(namespace.tenant)
+    let comparison: Readiness.Observation = .comparing(
+      question.grants, FailoverFacts(topics: [], clients: question.clients, problems: []), in: namespace,
+      regions: Set(question.regions)
+    ) { access.wouldAllow($0, $1, tenant: tenant, namespace: policies) }
+    if case .refusals(let clients, let grants) = comparison {
+      answer.refusedClients = Array(clients.sorted().prefix(Self.mostRefusals))
+      answer.missingGrants = Array(grants.sorted().prefix(Self.mostRefusals))
+    }
+    return answer
+  }
+}

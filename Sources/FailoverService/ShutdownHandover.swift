@@ -1,0 +1,65 @@
+import Broker
+import Catalog
+import Election
+import EventLoops
+import Failover
+import MeshHealth
+import Telemetry
+
+/// Hands a region's namespaces over before its last broker stops. It takes at most ten seconds.
+struct ShutdownHandover: Sendable {
+  /// Brokers that are told to stop within this time stop together.
+  private static let gathering: Duration = .milliseconds(500)
+  private static let limit: TimeAmount = .milliseconds(8500)
+
+  private let broker: Broker
+  private let departure: Departure
+
+  init(_ broker: Broker, _ reports: (any MeshReporting)?) {
+    (self.broker, departure) = (broker, Departure(reason: .shutdown, broker: broker, reports: reports))
+  }
+
+  func run() async {
+    let calm: [NamespaceName] = departure.namespaces.filter { broker.resolver.home(of: $0).transition == nil }
+    do { try await withTimeout(Self.limit) { try await handOver() } } catch {
+      broker.logger.warning("failed to hand over before stopping", metadata: ["reason": "\(error)"])
+      guard broker.elector.view != nil else { return }
+      await broker.logger.attempt("cancel the handover") {
+        try await withTimeout(.seconds(1)) { _ = try await calm.concurrentMap(atOnce: 64) { try await cancel($0) } }
+      }
+    }
+  }
+
+  private func handOver() async throws {
+    if broker.ownership?.others.isEmpty == false { try await pause(for: Self.gathering) }
+    guard (try? await BrokerPresence.all(around: broker).allSatisfy(\.isStopping)) == true else { return }
+    // The elector's broker does the work, and needs the others to drain their topics and to redirect their clients.
+    while broker.elector.view == nil {
+      guard broker.votes.all.contains(where: { $1.mandate.needsLease && broker.resolver.home(of: $0).region == local })
+      else { return }
+      try await pause(for: .milliseconds(100))
+    }
+    await broker.elector.announceLeaving()
+    _ = await departure.namespaces.concurrentMap(atOnce: 64) { await departure.move($0) }
+    // The announcement must leave before the links close.
+    let deadline: NIODeadline = .now() + .milliseconds(500)
+    while isAwaited, .now() < deadline { try await pause(for: .milliseconds(25)) }
+  }
+
+  private var local: String { broker.policies.localCluster }
+
+  /// Whether another region's receipts still wait for this one, although they need not.
+  private var isAwaited: Bool {
+    broker.votes.all.values.map(\.mandate).contains {
+      $0.needsLease && $0.policy.continuesAlone && $0.eligibleStandbys.contains(local)
+        && !broker.leases.isSilent($0.holder)
+    }
+  }
+
+  /// If the region returned before an election, its clients would wait for a failover that nobody runs.
+  private func cancel(_ namespace: NamespaceName) async throws {
+    let home: NamespaceHome = broker.resolver.home(of: namespace)
+    guard home.region == local, let move = home.transition, move.handoverTerm == nil else { return }
+    _ = try await broker.failover.decide(FailoverDecision(home.cancelling(), basedOn: home), of: namespace)
+  }
+}

@@ -1,0 +1,93 @@
+import Bytes
+import Catalog
+import Failover
+import Verification
+
+/// Judges whether the clients of a namespace can move to a region: facts in, findings out. Commands, the console, the
+/// brokers' own moves and the health of automatic failover differ only in how they collect the facts.
+package struct Readiness: Sendable {
+  /// What is known about a region that clients leave.
+  package enum Observation: Sendable {
+    case topics(FailoverFacts)
+    /// The connected clients, and the grants, that the target would refuse.
+    case refusals(clients: [String], grants: [String])
+    /// The region does not answer.
+    case lastReport(RegionStatus?)
+    case failure(String)
+  }
+
+  /// The region that clients move to, and its place in the mesh.
+  package struct Target: Sendable {
+    let survey: FailoverSurvey
+    let facts: FailoverFacts
+    package let policies: NamespacePolicies
+
+    package init(survey: FailoverSurvey, facts: FailoverFacts, policies: NamespacePolicies) {
+      (self.survey, self.facts, self.policies) = (survey, facts, policies)
+    }
+  }
+
+  /// The regions' reports, prepared once for any number of namespaces.
+  package struct Mesh: Sendable {
+    let lag: MeshLag
+    let statuses: [RegionStatus]
+
+    /// - Parameter reports: of the regions that answered.
+    package init(_ reports: [MeshReports]) {
+      let view: MeshView = MeshView(reports.map { MeshView.Answer(name: nil, adminURL: "", reports: $0) })
+      lag = view.lag(asOfMs: reports.first?.local.report.asOfMs ?? 0)
+      statuses = reports.map(\.local) + view.currentStatuses
+    }
+  }
+
+  let namespace: NamespaceName
+  let to: String
+  let isForced: Bool
+  let mesh: Mesh
+  private(set) var sources: [(region: String, observation: Observation)] = []
+  /// Nil if only sources were asked.
+  package var target: Target?
+  /// The topics of each region that answered, for their transactions.
+  package var topics: [String: FailoverFacts] = [:]
+  package var schemas: [SchemaDifference] = []
+  /// Whether brokers decide without an operator. What was exempted on purpose, or could not be checked, then stops nothing.
+  package var isUnattended: Bool = false
+  /// Whether an exempted subscription is only a notice, even for an operator.
+  package var acceptsExemptions: Bool = false
+
+  package init(_ namespace: NamespaceName, to: String, isForced: Bool = false, in mesh: Mesh = Mesh([])) {
+    (self.namespace, self.to, self.isForced, self.mesh) = (namespace, to, isForced, mesh)
+  }
+
+  package mutating func add(_ observation: Observation, of region: String) { sources.append((region, observation)) }
+
+  /// What would stop clients or make them miss messages, the worst first. A critical one stops a planned move.
+  package var findings: [Finding] {
+    // Consumers would skip the messages that the target lacks, although a refill can still fetch them.
+    let stopsAtLoss: Bool = !isForced && target?.survey.home.region != to
+    let missing: [Finding] = Finding.all(in: HealthFacts(mesh.lag.filtered(link: nil, namespace: "\(namespace)")))
+      .with(.gap, .loss, .relayedLoss, .blockedRelay).filter { $0.subject.to == to }.atLeast(.warning)
+      .map { $0.code == .loss && stopsAtLoss ? $0.rated(.critical) : $0 }
+    let transactions: [Finding]? = target.flatMap {
+      TransactionCheck(
+        namespace: namespace, target: to, survey: $0.survey, facts: topics, quorum: $0.policies.replicationQuorum
+      ).findings
+    }
+    // Nothing here can stop a forced failover, whose clients are already down.
+    let fitness: [Finding] = (TargetFitness(self).findings + (transactions ?? [])).map {
+      isForced ? $0.rated(min($0.severity, .warning)) : $0
+    }
+    return (missing + FailoverChecks(self).findings + fitness).worstFirst
+  }
+
+  package var problems: [Finding] { findings.atLeast(.critical) }
+
+  /// Nil if it is about `items`, and there are none.
+  func finding(
+    _ severity: Finding.Severity, _ code: Finding.Code, _ text: String, items: [String]? = nil, remedy: String
+  ) -> Finding? {
+    guard items?.isEmpty != true else { return nil }
+    let sorted: [String] = Set((items ?? []).map(Name.init)).sorted().map(\.text)
+    return Finding(code, severity, of: .init(to: to, namespace: "\(namespace)"), text, items: sorted, remedy: remedy)
+  }
+}
