@@ -54,6 +54,8 @@ package struct TopicDivergence: Codable, Hashable, Sendable {
   package var transactions: [Transaction]?
   /// The messages of open transactions that are not atomic. A commit adds them to the counts. Nil if there are none.
   package var undecidedMessages: Int?
+  /// Those of ``messages`` that got no receipt before an election, and are never delivered. Nil if there are none.
+  package var withdrawnMessages: Int?
 
   /// Whether there is anything to say apart from ``transactions``.
   package var hasMessages: Bool { messages > 0 || isTrimmed || undecidedMessages != nil }

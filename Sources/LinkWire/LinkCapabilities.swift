@@ -18,8 +18,10 @@ public struct LinkCapabilities: OptionSet, Hashable, Sendable {
   package static let compactedViews: LinkCapabilities = LinkCapabilities(rawValue: 1 << 60)
   /// A stream may carry the entries of undecided transactions. Only a receiver with transactions enabled announces it.
   package static let transactions: LinkCapabilities = LinkCapabilities(rawValue: 1 << 59)
+  /// After a failover, no earlier stream of the old active region moves the watermark that a new stream was opened with.
+  package static let finalWatermarks: LinkCapabilities = LinkCapabilities(rawValue: 1 << 58)
   /// The extensions of streams that every broker of this release accepts.
-  package static let streams: LinkCapabilities = [.runs, .compression, .canary, .compactedViews]
+  package static let streams: LinkCapabilities = [.runs, .compression, .canary, .compactedViews, .finalWatermarks]
 
   /// As in `MeridianPeer.capabilities`.
   public let rawValue: UInt64

@@ -193,7 +193,7 @@ extension Subscription {
 
   /// As ``unacknowledged(number:)``, without counting the records and aborted messages of transactions.
   private func unacknowledgedMessage(number: Int) async throws -> (Position?, Int) {
-    guard number > 0, await eventLoop.perform({ self.log.visibility != nil && self.state == .open }) else {
+    guard number > 0, await eventLoop.perform({ self.log.hidesEntries && self.state == .open }) else {
       return try await unacknowledged(number: number)
     }
     do {

@@ -176,7 +176,7 @@ extension Subscription {
   private func passMarker(at position: Position) {
     _ = cursor.acknowledge(position)
     // Other regions keep an aborted message until it is reported, and no consumer's acknowledgement may follow.
-    guard log.visibility != nil, let reporter: SubscriptionReporter = replica?.reporter else { return }
+    guard log.hidesEntries, let reporter: SubscriptionReporter = replica?.reporter else { return }
     if position > cursor.markDelete { reporter.changed(blockOf: position) }
     reporter.changed()
   }

@@ -257,7 +257,7 @@ package final class Subscription: SubscriptionHost, @unchecked Sendable {
   }
 
   private func sweepSoon() {
-    guard log.visibility != nil, isDurable else { return }
+    guard log.hidesEntries, isDurable else { return }
     if sweep == nil { sweep = HiddenEntrySweep(of: self) }
     sweep?.schedule()
   }

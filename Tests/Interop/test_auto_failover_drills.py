@@ -56,6 +56,9 @@ def test_the_packets_of_the_active_region_are_dropped(voters):
             assert local.numbers("receipt") <= set(drill.stored(local, "eu"))
         drill.finish("packets dropped, until the network healed", "eu", [local])
         drill.check_recovery("eu")
+        # `us` has withdrawn the messages that got no receipt, so `eu` has only the copies that were sent again.
+        for one in drill.applications:
+            assert [number for number, count in drill.stored(one, "eu").items() if count > 1] == [], one.name
         drill.disable()
 
 

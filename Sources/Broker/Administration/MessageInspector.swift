@@ -136,7 +136,7 @@ public final class MessageInspector: Sendable {
 
   /// The furthest message if there are fewer than `number`.
   private static func position(_ number: Int, fromLatest: Bool, in topic: Topic) async throws -> Position? {
-    if await topic.perform({ $0.log.visibility != nil }) {
+    if await topic.perform({ $0.log.hidesEntries }) {
       let messages: VisibleMessages = VisibleMessages(of: topic.log)
       return try await (fromLatest ? messages.last(number) : messages.first(number)).position
     }

@@ -33,10 +33,19 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
   package struct Takeover: Codable, Hashable, Sendable {
     package var regions: [String]
     package var lateMessages: LateMessages
+    /// The winner's incarnation in decimal, if an election has left it with every acknowledged message.
+    package var losslessIn: String?
 
     package init(regions: [String], lateMessages: LateMessages) {
       (self.regions, self.lateMessages) = (regions, lateMessages)
     }
+
+    /// Ignores ``losslessIn``: an earlier release drops it, and its copy must still be the same record.
+    package static func == (a: Takeover, b: Takeover) -> Bool {
+      a.regions == b.regions && a.lateMessages == b.lateMessages
+    }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(regions) }
   }
 
   /// The highest epoch that fits into a message ID. Only a release may use it.
@@ -66,6 +75,9 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
 
   /// The regions whose messages no other region currently accepts.
   package var heldRegions: [String] { takeover.flatMap { $0.lateMessages == .hold ? $0.regions : nil } ?? [] }
+
+  /// Whether the epoch began with an election that kept every message which `lost` had acknowledged.
+  package func isLosslessElection(from lost: String) -> Bool { takeover?.losslessIn != nil && previous == lost }
 
   /// Whether `local` serves clients in this epoch, apart from a failover in progress.
   package func isActive(_ local: String) -> Bool { region == nil || region == local }
@@ -116,6 +128,7 @@ package struct NamespaceHome: Codable, Hashable, Sendable {
     for name in [region, previous, transition?.to].compactMap({ $0 }) + (takeover?.regions ?? []) {
       try require(NamespaceName.isValidPart(name), "\(name.shown) is not a region name")
     }
+    try require(takeover?.losslessIn?.utf8.count ?? 0 <= 20, "the incarnation is too long")
     guard let region else {
       return try require(takeover == nil && address == nil, "a takeover or an address requires an active region")
     }

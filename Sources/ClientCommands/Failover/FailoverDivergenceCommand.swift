@@ -124,6 +124,9 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
         table.add(
           region.name, topic.topic, "\(topic.messages)", Humanize.bytes(Double(topic.bytes)),
           "\(topic.pendingMessages)", time(topic.firstStoredAtMs), time(topic.lastStoredAtMs))
+        if let count = topic.withdrawnMessages {
+          notes.append("\(topic.topic): \(count) of these got no receipt, so they are hidden instead of delivered.")
+        }
         if let open = topic.undecidedMessages {
           notes.append(
             "\(topic.topic) has \(open) more in open transactions of \(region.name): they count if committed.")

@@ -10,7 +10,7 @@ package enum LastMessageSearch {
     let log: TopicLog = compaction.log
     return try await withTaskExecutorPreference(log.eventLoop) {
       var (end, count): (Position?, Int) = (log.lastVisible, 1)
-      if log.visibility != nil, log.lastVisible > compaction.view.horizon {
+      if log.hidesEntries, log.lastVisible > compaction.view.horizon {
         end = try await VisibleMessages(of: log).lastPosition()
       }
       // The view is asked first, because the log's last entry may be in tiered storage.

@@ -50,6 +50,7 @@ extension Replicator {
       return false
     }
     guard pausedAfter != state.lastRead, !state.isReading, isPermitted, grantEpoch != nil else { return false }
+    guard !awaitsWithdrawal(on: stream) else { return false }
     let window: Int = state.nextRead(firstUnread: first, head: log.lastConfirmed)?.maxBytes ?? 0
     switch stream.reserve(from: first, window: window, unsentBytes: unsentBytes) {
     case .limited(let limiter):
@@ -137,6 +138,7 @@ extension Replicator {
     _ skipped: inout Position?, now: NIODeadline
   ) -> Int {
     let hasGaps: Bool = state.remote.gaps.count > 0
+    let withdrawn: WithdrawnMessages? = topic.log.withdrawn
     var stamp: OriginStamp = OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
     (stamp.hasChain, stamp.grantEpoch) = (true, grantEpoch)
     var foreign: ReplicatorState.EntryFacts?
@@ -153,6 +155,7 @@ extension Replicator {
           return true
         }
         if foreign != nil { skipForeign(through: foreign.take(), &skipped) }
+        guard withdrawn?.covers(position) != true else { return false }
         let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)

@@ -62,7 +62,7 @@ extension Replicator {
 
   /// What becomes of an entry after its transaction and operators had their say.
   func decide(_ filtered: EntryFilter.Verdict, _ entry: LogEntry) -> EntryFilter.Verdict {
-    let verdict: EntryFilter.Verdict = applyTransactionRule(to: filtered)
+    let verdict: EntryFilter.Verdict = applyWithdrawal(to: applyTransactionRule(to: filtered), entry)
     guard state.skipOrder != nil || state.remote.gaps.count > 0 else { return verdict }
     let facts: ReplicatorState.EntryFacts
     switch verdict {

@@ -56,6 +56,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   /// Whether no stream is opened, so that a paused topic can be unloaded.
   var isParked: Bool = false
   var confirmations: Confirmations = Confirmations()
+  var withdrawalWait: WithdrawalWait = .init()
   /// Nil unless the topic has had transactions.
   var transactions: TransactionSender?
 

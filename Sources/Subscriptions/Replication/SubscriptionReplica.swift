@@ -408,7 +408,7 @@ package final class SubscriptionReplica: @unchecked Sendable {
   /// How far the cursor can move from its anchor without a consumer, over the records and aborted messages of transactions.
   private func lastBeforeMessages() async throws -> Position {
     let (log, anchor): (TopicLog, Position) = (index.log, record.anchor)
-    guard log.visibility != nil else { return anchor }
+    guard log.hidesEntries else { return anchor }
     let end: Position = log.lastVisible
     let first: Position? = try await VisibleMessages(of: log).first(1, after: anchor).position
     return log.trimmedThrough > anchor ? anchor : max(anchor, first?.preceding ?? end)

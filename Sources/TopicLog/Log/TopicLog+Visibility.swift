@@ -2,23 +2,35 @@ import Bytes
 import EventLoops
 import PulsarWire
 
-/// The one filter between a log with transactions and everything that shows its messages.
+/// The one filter between a log with hidden entries and everything that shows its messages.
 extension TopicLog {
+  /// Whether the log has had transactions, or has withdrawn messages.
+  package var hidesEntries: Bool { visibility != nil || withdrawn != nil }
+
+  package func withdraw(_ messages: WithdrawnMessages?) {
+    guard messages != withdrawn else { return }
+    (withdrawn, lastMessage) = (messages, nil)
+    visibilityChanged()
+  }
+
   /// Whether an entry up to ``lastVisible`` is never shown. Ask in the turn in which it was read: the outcomes of trimmed
   /// entries are forgotten. It does not apply to entries of a compacted view, which are all committed.
   package func isHidden(_ entry: LogEntry) -> Bool {
-    guard let visibility else { return false }
-    return entry.payload.withUnsafeReadableBytes { visibility.hides($0) }
+    entry.payload.withUnsafeReadableBytes { hides($0, at: entry.position) }
   }
 
-  /// As `read`, but it ends at ``lastVisible``, and each aborted or void message is replaced with an empty marker that has
+  private func hides(_ entry: UnsafeRawBufferPointer, at position: Position) -> Bool {
+    visibility?.hides(entry) == true || withdrawn?.contains(entry, at: position) == true
+  }
+
+  /// As `read`, but it ends at ``lastVisible``, and each hidden message is replaced with an empty marker that has
   /// its position and its broker metadata. Callers skip markers.
   package func readVisible(
     from: Position, maxEntries: Int, maxBytes: Int, readAhead: Bool? = nil,
     completion: @escaping (Result<LogEntries, TopicLogError>) -> Void
   ) {
     let readAhead: Bool = readAhead ?? (maxEntries > 1)
-    guard visibility != nil else {
+    guard hidesEntries else {
       return read(from: from, maxEntries: maxEntries, maxBytes: maxBytes, readAhead: readAhead, completion: completion)
     }
     let count: Int = min(maxEntries, max(1, Int(entryCount(from: from, through: lastVisible))))
@@ -61,11 +73,12 @@ extension TopicLog {
   }
 
   private func filter(_ entries: LogEntries) -> LogEntries {
-    guard let visibility else { return entries }
     let last: Position = lastVisible
     let end: Int = entries.indices.first { entries.label(at: $0).position > last } ?? entries.count
     var (shown, next): (LogEntries, Int) = ([], 0)
-    for index in 0..<end where entries.withBytes(at: index, { visibility.hides($0) && !LogEntry.isMarker($0) }) {
+    for index in 0..<end {
+      let position: Position = entries.label(at: index).position
+      guard entries.withBytes(at: index, { hides($0, at: position) && !LogEntry.isMarker($0) }) else { continue }
       for kept in next..<index { shown.append(entries.label(at: kept), bytesAt: kept, of: entries) }
       shown.append(entries[index].withoutMessage)
       next = index + 1

@@ -31,6 +31,8 @@ public final class TopicLog: @unchecked Sendable {
   package var visibility: (any EntryVisibility)? {
     didSet { if oldValue == nil, visibility != nil { visibilityChanged() } }
   }
+  /// Set with ``withdraw(_:)``.
+  @Rare package internal(set) var withdrawn: WithdrawnMessages?
   /// What ``VisibleMessages/lastPosition()`` has found out.
   @Rare var lastMessage: VisibleMessages.Last?
   /// Makes the header of the first entry of each ledger out of its own: what tells whose ledger it is.

@@ -13,6 +13,7 @@ struct DivergenceTally: Sendable {
     var transaction: TransactionID?
     var disposition: TransactionDisposition = .committed(isAtomic: false)
     var marker: TransactionRecord.Marker?
+    var isWithdrawn: Bool = false
   }
 
   private struct Part {
@@ -41,7 +42,8 @@ struct DivergenceTally: Sendable {
       guard entry.marker == nil else { return }
       counts.messages += entry.messages
       counts.bytes += entry.bytes
-      if entry.position > confirmed { counts.pendingMessages += entry.messages }
+      if entry.isWithdrawn { counts.withdrawnMessages = (counts.withdrawnMessages ?? 0) + entry.messages }
+      if entry.position > confirmed, !entry.isWithdrawn { counts.pendingMessages += entry.messages }
       counts.firstStoredAtMs = counts.firstStoredAtMs ?? entry.storedAtMs
       counts.lastStoredAtMs = entry.storedAtMs
     case .undecided(isAtomic: false):

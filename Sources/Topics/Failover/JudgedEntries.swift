@@ -5,11 +5,13 @@ import Transactions
 /// Entries as they are stored, and what had become of their transactions when they were read.
 struct JudgedEntries: Sendable {
   let entries: [LogEntry]
+  let withdrawn: WithdrawnMessages?
   private var dispositions: [TransactionID: TransactionDisposition] = [:]
 
   /// On the topic's loop, in the turn in which the read completes.
   init(_ read: LogEntries, in topic: Topic) {
     entries = Array(read)
+    withdrawn = topic.log.withdrawn
     guard topic.transactions.isUsed else { return }
     for entry in entries {
       // The caller parses each entry too, and reports a damaged one.

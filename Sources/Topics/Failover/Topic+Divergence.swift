@@ -71,6 +71,7 @@ extension Topic {
         if metadata.markerType == nil {
           facts.bytes = entry.payload.readableBytes - header.producerBytesOffset
           facts.messages = metadata.facts.messageCount(inBytes: facts.bytes)
+          facts.isWithdrawn = batch.withdrawn?.contains(entry) == true
           found.append((entry, facts))
         } else if broker?.transaction != nil, let type = metadata.markerType,
           case .marker(let marker)? = TransactionRecord(decoding: header.payload, markerType: type)

@@ -11,7 +11,8 @@ final class TopicFence: @unchecked Sendable {
   /// From the same policies as ``home``.
   private var trail: EpochTrail?
   /// Whether the ``EpochEntry`` of the current epoch is durable.
-  private var hasEntered: Bool = false
+  private(set) var hasEntered: Bool = false
+  var isSavingWithdrawal: Bool = false
   private var entering: Task<Void, any Error>?
   /// The regions whose entries are rejected: while they are held, and until their cut is durable.
   private var rejected: [String] = []
@@ -21,6 +22,8 @@ final class TopicFence: @unchecked Sendable {
     guard next >= home else { return }
     if (next.epoch, next.sinceMs) != (home.epoch, home.sinceMs) {
       hasEntered = EpochEntry.isSaved(for: next, in: topic.progressCursor.properties)
+      // Late messages that are still in the network would arrive before their origin can withdraw them.
+      if let lost = next.previous, next.isLosslessElection(from: lost) { topic.inbound.closeStreams(from: lost) }
     }
     let isNew = next != home
     home = next

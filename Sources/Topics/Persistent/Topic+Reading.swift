@@ -20,14 +20,14 @@ extension Topic {
   package func lastMessageID() async throws -> MessageIDData {
     let partition = Int32(name.partition ?? -1)
     let none = MessageIDData(ledgerID: -1, entryID: -1, partition: partition)
-    var (last, hasTransactions): (Position?, Bool) = try await onLoop { topic in
+    var (last, hidesEntries): (Position?, Bool) = try await onLoop { topic in
       let last = topic.log.lastVisible
-      return (topic.log.contains(last) ? last : nil, topic.log.visibility != nil)
+      return (topic.log.contains(last) ? last : nil, topic.log.hidesEntries)
     }
-    if hasTransactions { last = try await VisibleMessages(of: log).lastPosition() }
+    if hidesEntries { last = try await VisibleMessages(of: log).lastPosition() }
     // Trimmed meanwhile, the answer is empty or begins with a later one.
     guard let last, let entry = try await log.visibleEntries(from: last, maxEntries: 1, maxBytes: .max).first,
-      !hasTransactions || !entry.isMarker
+      !hidesEntries || !entry.isMarker
     else { return none }
     var id = MessageIDData(
       ledgerID: entry.position.ledgerID, entryID: entry.position.entryID, partition: partition)
@@ -44,7 +44,7 @@ extension Topic {
     guard let entry = try await log.visibleEntries(from: position, maxEntries: 1, maxBytes: .max).first,
       entry.position == position
     else { return nil }
-    return entry.isMarker ? await perform { $0.log.visibility == nil ? entry : nil } : entry
+    return entry.isMarker ? await perform { $0.log.hidesEntries ? nil : entry } : entry
   }
 
   /// Reads entries as they are stored, aborted and undecided ones included.

@@ -160,6 +160,7 @@ package struct TopicLoader: Sendable {
         // It is saved with the snapshot, so after a crash the ledgers are read again.
         cursor.properties[.adoptedAtMs] = adoption.atMs
       }
+      log.withdraw(WithdrawnMessages(properties: cursor.properties, trimmedThrough: log.trimmedThrough))
       let topic = Topic(
         name: name, log: log, progressCursor: cursor,
         progress: ProgressTracker(progress, at: position), isSaved: position <= cursor.markDelete,

@@ -46,6 +46,13 @@ struct ReceiptGate: Sendable {
     case unvouched
   }
 
+  /// The end of the log, whose messages wait for a synchronous quorum.
+  struct Unsettled: Equatable, Sendable {
+    var after: Position
+    /// False if an earlier owner may have sent receipts for some of them since it last saved its record.
+    var isExact: Bool
+  }
+
   /// A round that has always ended, for an inherited entry of an earlier epoch.
   static let endedRound: UInt32 = 1
 
@@ -116,6 +123,15 @@ struct ReceiptGate: Sendable {
   var record: QuorumRecord? {
     guard !awaitsUnrecorded, let quorum = activation.established else { return nil }
     return QuorumRecord(quorum: quorum, settled: settled, starts: copies.starts, failures: failures)
+  }
+
+  /// Nil if nothing waits, or unless a synchronous quorum is in force under a lease.
+  var unsettled: Unsettled? {
+    guard copies.fence != nil, activation.established?.maxLagMs == 0, unrecorded == nil || !isInheriting,
+      atRisk.isEmpty,
+      isInheriting || !held.isEmpty
+    else { return nil }
+    return Unsettled(after: settled, isExact: !isInheriting)
   }
 
   /// The regions that keep receipts held, or the quorum from taking effect.
@@ -202,6 +218,9 @@ struct ReceiptGate: Sendable {
     for entry in entries where entry.position <= end { inherited.append(entry) }
     unread = last.flatMap { $0 < end ? ($0, end) : nil }
   }
+
+  /// Drops the entries that wait, without a verdict. A later watermark would pass withdrawn messages as if it covered them.
+  mutating func forgetUnsettled(through head: Position) { (held, inherited, unread, settled) = ([], [], nil, head) }
 
   /// Frees the memory of a burst.
   mutating func compact() {

@@ -263,6 +263,24 @@ final class TopicQuorum: @unchecked Sendable {
     for (_, waiter) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) { waiter.completion(false) }
   }
 
+  // MARK: Late messages
+
+  var unsettled: ReceiptGate.Unsettled? { isEnded || durable?.maxLagMs != 0 ? nil : gate.unsettled }
+
+  func mayHaveLostElection(to region: String, promised: Int64?) -> Bool {
+    gate.copies.fence?.role(of: region, promised: promised) == .uncounted
+  }
+
+  /// The held messages stay unanswered.
+  func forgetUnsettled(through head: Position) {
+    gate.forgetUnsettled(through: head)
+    while let batch = batches.popFirst() {
+      for receipt in batch.receipts { audit.failing(receipt.position) }
+      batch.answers.abandon(batch.producer)
+    }
+    if let topic { write(to: topic) }
+  }
+
   // MARK: Producers
 
   /// Why the topic takes no messages from clients; nil if it does.

@@ -42,6 +42,7 @@ struct InboundStreams: Sendable {
         try attachRelayStream(producer, of: key)
       } else {
         try takeOver(producer, key, epoch: epoch)
+        try requireFinalWatermark(of: key)
       }
       if !producer.isRelay, let restored = producer.spec.metadata[ReplicatorStreamProperty.restored] {
         producer.hasUnsavedGap = RestoredKeys.noteMissing(restored, from: key.region, in: topic)
@@ -109,6 +110,18 @@ struct InboundStreams: Sendable {
       topic.producers.disconnect(old)
     }
     dismissRelay(of: key)
+  }
+
+  /// A region that has lost an election withdraws the messages after the watermark, so none may be on its way to the log.
+  private func requireFinalWatermark(of key: OriginKey) throws(BrokerError) {
+    guard topic.writer.origins.pushed(key) > topic.writer.origins.watermark(key), let home = topic.fence?.home,
+      home.transition != nil || home.region != key.region, topic.lease.terms.needsLease
+    else { return }
+    throw .notReady("Topic \(topic.name) is still storing the messages of an earlier stream from \(key.region)")
+  }
+
+  func closeStreams(from region: String) {
+    for (origin, stream) in state.streams where origin.region == region { topic.producers.disconnect(stream) }
   }
 
   /// The region of this stream has nothing more for the topic.

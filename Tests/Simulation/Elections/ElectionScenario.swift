@@ -75,7 +75,10 @@ final class ElectionScenario: Scenario, @unchecked Sendable {
       isPublishing = true
       try play(step)
       shop.bank?.commitCheckpoint()
-      if !step.isEnding { try recover(after: first) }
+      if !step.isEnding {
+        try recover(after: first)
+        try WithdrawalCheck(mesh, witness, plot).run(partitions: shop.partitions)
+      }
       guard witness.violations.isEmpty else { return }
       stage.tally.note("election \(step)")
     }

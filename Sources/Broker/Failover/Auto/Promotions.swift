@@ -109,7 +109,8 @@ final class Promotions: Sendable {
       silent: broker.elector.view?.silentVoters ?? [])
     guard Self.mandate(of: namespace, in: term, broker) != nil else { return }
     let home: NamespaceHome = try await broker.failover.storeForVoters(
-      decision.home, of: namespace, basedOn: decision.basedOn, entry: decision.isCollected == true ? .collected : nil)
+      decision.activation(under: mandate, incarnation: broker.context.configuration.incarnation),
+      of: namespace, basedOn: decision.basedOn, entry: decision.isCollected == true ? .collected : nil)
     guard home >= decision.home, home.region == mandate.holder else {
       throw BrokerError.notReady("the failover record has changed meanwhile")
     }
