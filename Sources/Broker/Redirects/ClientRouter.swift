@@ -11,6 +11,7 @@ import Ownership
 public final class ClientRouter: Sendable {
   /// Below the 30 s after which clients give up a request.
   private static let longestParking: TimeAmount = .seconds(20)
+  private static let storageFailureDelay: TimeAmount = .seconds(5)
 
   /// How a standby answers an HTTP lookup.
   package enum RemoteLookup: Sendable {
@@ -235,6 +236,27 @@ public final class ClientRouter: Sendable {
   /// Waits for a failover in progress, and throws unless this region then serves the client.
   func admit(_ client: ClientAccess.Client, to namespace: NamespaceName) async throws {
     if let refusal = await awaitClientAccess(to: namespace, for: client).refusal(in: namespace) { throw refusal }
+  }
+
+  /// Admits a client, and opens its producer or consumer.
+  ///
+  /// With automatic failover, a storage failure is answered late. Quick refusals would make the client back off for longer
+  /// than the handover takes.
+  func admit<Opened: Sendable>(
+    _ client: ClientAccess.Client, to namespace: NamespaceName, opening open: @Sendable () async throws -> Opened
+  ) async throws -> Opened {
+    try await admit(client, to: namespace)
+    let deadline: NIODeadline = .now() + Self.storageFailureDelay
+    do {
+      return try await open()
+    } catch {
+      guard [.persistence, .metadata].contains(BrokerError.wrap(error).kind), needsLease(namespace) else { throw error }
+      while .now() < deadline, !Task.isCancelled, clientAccess(to: namespace, for: client) == .serve {
+        await homeExchange.changes.wait(since: homeExchange.changes.count, until: .now() + .milliseconds(250))
+      }
+      try await admit(client, to: namespace)
+      throw error
+    }
   }
 }
 

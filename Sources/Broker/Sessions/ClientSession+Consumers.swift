@@ -38,17 +38,18 @@ extension ClientSession {
     let sink = SessionConsumerSink(consumerID: id, topic: topicName, session: self)
     let creates = command.hasForceTopicCreation ? command.forceTopicCreation : true
     run(needing: Permission(.consume, topicName, subscription: spec.subscription)) {
-      try await self.broker.router.admit(.consumer, to: topicName.namespace)
-      let topic = try await self.broker.topics.sessionTopic(topicName, createIfMissing: creates)
-      sink.epoch = try await self.broker.resolver.initialEpoch(for: command, on: topicName)
-      var local = spec
-      var ids = try await self.broker.idResolver.prepareIDs(for: &local, on: topic)
-      let consumer = try await topic.subscribe(local, sink: sink)
-      // Its subscription may have raised the epoch.
-      if let epoch = consumer.options.idEpoch {
-        ids.ids = ClientMessageIDs(epoch: Int64(epoch % NamespaceHome.epochsPerCycle))
+      try await self.broker.router.admit(.consumer, to: topicName.namespace) {
+        let topic = try await self.broker.topics.sessionTopic(topicName, createIfMissing: creates)
+        sink.epoch = try await self.broker.resolver.initialEpoch(for: command, on: topicName)
+        var local = spec
+        var ids = try await self.broker.idResolver.prepareIDs(for: &local, on: topic)
+        let consumer = try await topic.subscribe(local, sink: sink)
+        // Its subscription may have raised the epoch.
+        if let epoch = consumer.options.idEpoch {
+          ids.ids = ClientMessageIDs(epoch: Int64(epoch % NamespaceHome.epochsPerCycle))
+        }
+        return (topic, consumer, ids)
       }
-      return (topic, consumer, ids)
     } then: { session, result in
       session.consumerOpened(spec, in: topicName.namespace, requestID: requestID, sink, result)
     }

@@ -61,18 +61,22 @@ extension ClientSession {
         try await self.broker.linkAdmission.requireAccepted(region, of: topicName, broughtBy: principal)
         try await self.broker.linkAdmission.requireNoPendingDeletion(of: topicName, in: region)
       }
-      if !spec.isFromReplicator { try await self.broker.router.admit(.producer, to: topicName.namespace) }
-      let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil || !spec.isFromReplicator
+      guard spec.isFromReplicator else {
+        return try await self.broker.router.admit(.producer, to: topicName.namespace) {
+          try await self.add(spec, to: self.broker.topics.sessionTopic(topicName, createIfMissing: true))
+        }
+      }
+      let isNeeded = spec.metadata[ReplicatorStreamProperty.onlyExisting] == nil
       // As in Pulsar, a Pulsar cluster's replicator creates topics only where a client could.
       let mayCreate: Bool =
         spec.pulsarCluster == nil || self.broker.resolver.allowsAutoCreation(in: topicName.namespace)
-      if spec.isFromReplicator, isNeeded {
+      if isNeeded {
         try await self.broker.creator.preparePartitions(
           of: topicName, atLeast: spec.metadata[ReplicatorStreamProperty.partitions], mayCreate: mayCreate)
       }
       // A stream shares a loop with its topic, as it does in its origin. That saves each entry a change of threads.
       let topic = try await self.broker.topics.sessionTopic(
-        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: spec.isFromReplicator,
+        topicName, createIfMissing: isNeeded && mayCreate, isReplicator: true,
         near: spec.stream == nil ? nil : self.eventLoop)
       // Again: a deletion that began meanwhile may have removed the topic before this stream loaded it.
       if let region = spec.sendingRegion {

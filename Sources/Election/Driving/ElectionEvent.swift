@@ -25,6 +25,8 @@ package enum ElectionEvent<Home: ElectedHome>: Sendable {
 package enum ElectionReport<Home: ElectedHome>: Codable, Sendable {
   /// Receipts have waited for this standby for ``ElectionTiming/alone``.
   case stalled(standby: String)
+  /// Receipts have waited for this standby for a moment. That is enough if it says that it cannot store.
+  case awaited(standby: String)
   /// The standby has lost acknowledged messages or its vote, or will never get some messages.
   case incomplete(standby: String)
   /// The standby is far behind the other one, which could trim what it lacks.

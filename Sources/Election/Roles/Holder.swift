@@ -41,6 +41,7 @@ struct Holder<Home: ElectedHome>: Sendable {
   mutating func take(_ report: ElectionReport<Home>, _ voter: inout Voter<Home>, _ site: inout Site<Home>) {
     switch report {
     case .stalled(let standby): eligibility.exclude(standby, .stalled, &voter, &site)
+    case .awaited(let standby): if site.isSick(standby) { eligibility.exclude(standby, .stalled, &voter, &site) }
     case .incomplete(let standby): eligibility.disqualify(standby, &voter, &site)
     case .lagging(let standby):
       let others: [String] = voter.mandate.eligibleStandbys.filter { $0 != standby }

@@ -146,9 +146,8 @@ struct ReceiptGate: Sendable {
   var isSuspended: Bool { copies.fence.map { $0.permit == nil } ?? false }
 
   /// The regions that have kept a receipt held for so long that the region may continue without them.
-  func stalledRegions(now: NIODeadline) -> [String] {
-    guard !isSuspended, let since = holdingSince, now - max(since, awaitingSince) >= .milliseconds(ElectionTiming.alone)
-    else { return [] }
+  func stalledRegions(now: NIODeadline, for time: TimeAmount = .milliseconds(ElectionTiming.alone)) -> [String] {
+    guard !isSuspended, let since = holdingSince, now - max(since, awaitingSince) >= time else { return [] }
     return awaitedRegions
   }
 

@@ -18,6 +18,9 @@ package struct StandbyCopy: Sendable {
   /// The regions that keep the topic's receipts waiting for too long.
   package static func stalledRegions(of topic: Topic) -> [String] { topic.quorum?.stalledRegions ?? [] }
 
+  /// The regions that receipts have waited for longer than a round trip takes.
+  package static func slowRegions(of topic: Topic) -> [String] { topic.quorum?.slowRegions ?? [] }
+
   /// The destination that is far behind while the only other one keeps up.
   package static func straggler(of topic: Topic) -> String? {
     guard topic.runningReplicators.count == 2 else { return nil }

@@ -421,6 +421,8 @@ final class TopicQuorum: @unchecked Sendable {
 
   var stalledRegions: [String] { isEnded ? [] : gate.stalledRegions(now: .now()) }
 
+  var slowRegions: [String] { isEnded ? [] : gate.stalledRegions(now: .now(), for: .milliseconds(500)) }
+
   /// Whether the next owner would hold the same receipts, or the topic takes no messages at all.
   var survivesReload: Bool { isInForce || gate.hasTooFewRegions }
 

@@ -47,6 +47,9 @@ struct StandbyInspector: Sendable {
       findings.stalled.insert(standby)
       findings.object(to: standby, "\(topic.name): receipts are waiting for it")
     }
+    for region in StandbyCopy.slowRegions(of: topic) {
+      findings.awaited = (findings.awaited ?? []).union([Standby(namespace: topic.name.namespace, region: region)])
+    }
     for (region, reason) in StandbyCopy.losses(of: topic) {
       let standby: Standby = Standby(namespace: topic.name.namespace, region: region)
       findings.incomplete.insert(standby)

@@ -20,6 +20,8 @@ struct StandbyFindings: Codable, Sendable {
   var incomplete: Set<Standby> = []
   /// Far behind the other standby in some topic; nil for none.
   var lagging: Set<Standby>?
+  /// Receipts have waited for them for a moment; nil for none.
+  var awaited: Set<Standby>?
   /// One reason for each standby that must not become eligible now.
   private(set) var obstacles: [Standby: String] = [:]
   /// The parts of each namespace that a catch-up has covered.
@@ -33,6 +35,7 @@ struct StandbyFindings: Codable, Sendable {
     stalled.formUnion(other.stalled)
     incomplete.formUnion(other.incomplete)
     if let more = other.lagging { lagging = more.union(lagging ?? []) }
+    if let more = other.awaited { awaited = more.union(awaited ?? []) }
     for (standby, reason) in other.obstacles { object(to: standby, reason) }
     ranges.merge(other.ranges, uniquingKeysWith: +)
   }

@@ -116,6 +116,9 @@ final class StandbyWatch: Sendable {
     for standby in findings.stalled.filter(roster.contains).sorted() {
       await broker.elector.report(.stalled(standby: standby.region), in: standby.namespace)
     }
+    for standby in (findings.awaited ?? []).subtracting(findings.stalled).filter(roster.contains).sorted() {
+      await broker.elector.report(.awaited(standby: standby.region), in: standby.namespace)
+    }
     for standby in unopposed(review.candidates, findings) {
       await broker.elector.report(.close(standby: standby.region), in: standby.namespace)
     }
