@@ -41,6 +41,7 @@ package final class FailoverAutomation: Sendable {
           var watch: AddressWatch = AddressWatch(broker, reports, on: loop)
           await whileVoting(every: .seconds(2)) { await watch.tick() }
         }
+        group.addTask { [self] in await whileVoting(every: .seconds(1)) { await cancelAbandonedMoves() } }
         // The elector orders at most one for a namespace in ten minutes.
         for await standby in failbacks { group.addTask { await self.failBack(standby.namespace, to: standby.region) } }
       }
@@ -67,6 +68,15 @@ package final class FailoverAutomation: Sendable {
     } catch {
       broker.logger.warning("failed to fail back", metadata: ["namespace": "\(namespace)", "reason": "\(error)"])
       await broker.elector.report(.failbackFailed(to: region, reason: "\(error)"), in: namespace)
+    }
+  }
+
+  private func cancelAbandonedMoves() async {
+    guard broker.elector.view != nil else { return }
+    for namespace in broker.heldMandates.keys.sorted() {
+      await broker.logger.attempt("cancel the abandoned failover of \(namespace)") {
+        try await UnattendedMove.cancelIfAbandoned(in: namespace, by: broker)
+      }
     }
   }
 

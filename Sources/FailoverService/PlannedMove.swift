@@ -31,8 +31,9 @@ struct PlannedMove: Sendable {
     let survey: FailoverSurvey = await coordinator.survey()
     let state: FailoverState = try survey.check(to: target, isForced: false)
     let mesh: Readiness.Mesh = Readiness.Mesh([await reports?.reports()].compactMap { $0 })
-    let inquiry: ReadinessInquiry = ReadinessInquiry(
+    var inquiry: ReadinessInquiry = ReadinessInquiry(
       namespace: namespace, target: target, broker: broker, isRoutine: false)
+    if kind == .migration || kind == .failback { inquiry.schemaTimeout = .seconds(120) }
     let readiness: Readiness = try await inquiry.run(facts(), survey, in: mesh).readiness
     try requireNoProblem(in: readiness)
     guard case .departure(let reason) = kind, let auto = state.auto,
@@ -44,6 +45,11 @@ struct PlannedMove: Sendable {
   /// Call ``requireReady()`` first. A move that fails is cancelled, so that clients do not wait.
   /// - Parameter address: nil for the target's public address.
   func run(at address: BrokerAddress? = nil) async throws {
+    guard kind != .migration else { return try await coordinate(address) }
+    try await UnattendedMove.mark(namespace, to: target, by: broker) { try await coordinate(address) }
+  }
+
+  private func coordinate(_ address: BrokerAddress?) async throws {
     var (coordinator, options): (FailoverCoordinator, FailoverCoordinator.Options) = (coordinator, .init())
     options.address = address
     coordinator.onEvent = { if $0 == .activating { try await recheck() } }

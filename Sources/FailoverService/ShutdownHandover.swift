@@ -20,13 +20,8 @@ struct ShutdownHandover: Sendable {
   }
 
   func run() async {
-    let calm: [NamespaceName] = departure.namespaces.filter { broker.resolver.home(of: $0).transition == nil }
-    do { try await withTimeout(Self.limit) { try await handOver() } } catch {
-      broker.logger.warning("failed to hand over before stopping", metadata: ["reason": "\(error)"])
-      guard broker.elector.view != nil else { return }
-      await broker.logger.attempt("cancel the handover") {
-        try await withTimeout(.seconds(1)) { _ = try await calm.concurrentMap(atOnce: 64) { try await cancel($0) } }
-      }
+    await broker.logger.attempt("hand over before stopping") {
+      try await withTimeout(Self.limit) { try await handOver() }
     }
   }
 
@@ -56,10 +51,4 @@ struct ShutdownHandover: Sendable {
     }
   }
 
-  /// If the region returned before an election, its clients would wait for a failover that nobody runs.
-  private func cancel(_ namespace: NamespaceName) async throws {
-    let home: NamespaceHome = broker.resolver.home(of: namespace)
-    guard home.region == local, let move = home.transition, move.handoverTerm == nil else { return }
-    _ = try await broker.failover.decide(FailoverDecision(home.cancelling(), basedOn: home), of: namespace)
-  }
 }

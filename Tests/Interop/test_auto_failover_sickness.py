@@ -155,7 +155,11 @@ def test_damping_does_not_keep_a_dead_region(voters):
 @full_only
 def test_a_cut_off_standby_costs_no_confirmed_commit(tmp_path):
     """Without retention, `eu` would trim the consumed half of the transaction before `ap` has it."""
-    settings = {"topicIdleUnloadSeconds": 1, "retentionCheckIntervalInSeconds": 1, "transactionCoordinatorEnabled": "true"}
+    settings = {
+        "topicIdleUnloadSeconds": 1,
+        "retentionCheckIntervalInSeconds": 1,
+        "transactionCoordinatorEnabled": "true",
+    }
     with Voters(tmp_path, THREE, **settings) as voters, AutoDrill(voters, "commit", "", "--subscriptions") as drill:
         a, b = (f"persistent://{drill.namespace}/{name}" for name in "ab")
         for name in "ab":

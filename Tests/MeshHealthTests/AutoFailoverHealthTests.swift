@@ -85,7 +85,13 @@ import Testing
 
   @Test func aNamespaceThatCannotFailOverIsAWarning() {
     expect(.warning, "would cause no failover", statuses { $0.eligibleStandbys = [] })
-    expect(.warning, "will not move by itself for 5m00s", statuses { $0.dampedForMs = 300_000 })
+  }
+
+  @Test func dampingWarnsOnlyIfAnEarlierReleaseWouldKeepADeadRegion() {
+    var all = statuses { $0.dampedForMs = 300_000 }
+    #expect(lag(all).verdict() == .ok)
+    all[1].votes?[0].knowsSickness = nil
+    expect(.warning, "will not move by itself for 5m00s", all)
   }
 
   @Test func aNamespaceThatIsNotServedIsCritical() {
@@ -110,7 +116,11 @@ import Testing
 
   @Test func aWithheldFailoverWarnsWhileItsCauseMayLast() {
     let sick = decision(.withheld(.sickness, .noStandby), secondsAgo: 20)
-    expect(.warning, "cannot write to its storage", statuses { $0.decisions = [sick] })
+    var all = statuses { $0.decisions = [sick] }
+    expect(.ok, "eu is eligible", all)
+    all[0].votes?[0].knowsSickness = nil
+    expect(.warning, "cannot write to its storage", all)
+    #expect(lag(statuses { ($0.decisions, $0.sickVoters) = ([sick], ["us"]) }).verdict() != .ok)
     let silent = decision(.withheld(.silence, .notEligible), secondsAgo: 20)
     expect(.ok, "eu is eligible", statuses { $0.decisions = [silent] })
   }

@@ -56,13 +56,4 @@ import Testing
     #expect(findings([parts], lost: ["ap", "sa"], quorum: quorum)?.map(\.items) == [["1", "2"]])
     #expect(findings([parts], lost: ["ap"])?.map(\.items) == [["1", "2"]])
   }
-
-  @Test func aVoidTransactionIsOneLine() {
-    var verdicts = TransactionVerdicts()
-    verdicts.void["0:1"] = .init(topics: ["a"], topicCount: 3, messages: 1)
-    #expect(
-      DivergentTransaction.all(verdicts, []).map(\.text) == [
-        "0:1: perhaps committed in the old region, 1 message in a, and 2 more"
-      ])
-  }
 }

@@ -22,6 +22,9 @@ SEEDS_PER_STORY: int = 6
 # The seeds of automatic failover (ElectionPlot.seeds), and after them its drills. They cost about as much as two stories.
 ELECTIONS: range = range(2_000_000, 3_000_000)
 SEEDS_PER_ELECTION: int = 25
+# The elections that test what health promises. Nine seeds in a row have every kind of sickness.
+PROMISES: range = range(2_500_000, 3_000_000)
+SEEDS_PER_PROMISE: int = 55
 # The stories and elections that also have applications with transactions (TransactionPlot.seeds).
 TRANSACTIONS: range = range(4_000_000, 5_000_000)
 SEEDS_PER_TRANSACTION_PLOT: int = 16
@@ -94,7 +97,7 @@ def with_stories(seeds: range) -> list[int]:
     shares = ((STORIES, SEEDS_PER_STORY), (ELECTIONS, SEEDS_PER_ELECTION), (TRANSACTIONS, SEEDS_PER_TRANSACTION_PLOT))
     for seed in seeds:
         mixed.append(seed)
-        for others, share in shares:
+        for others, share in (*shares, (PROMISES, SEEDS_PER_PROMISE)):
             if seed % share == share - 1 and not is_long(seed):
                 mixed.append(others[seed // share % len(others)])
     return mixed

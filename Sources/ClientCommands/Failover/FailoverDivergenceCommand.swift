@@ -17,7 +17,8 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
       release. After `failover run --hold`, end the hold with --deliver or --discard.
 
       Transactions that the failover has cut are listed as void, and are never delivered.
-      The export has their messages if the old region had committed them.
+      The export has their messages if the old region had committed them. After an automatic
+      failover, it also has the messages that are hidden because they got no receipt.
 
       Example: meridian failover divergence acme/orders --export late.jsonl
       """)
@@ -135,7 +136,10 @@ struct FailoverDivergenceCommand: AsyncParsableCommand {
         notes.append("\(topic.topic) was trimmed in \(region.name): messages that are not pending may be missing.")
       }
     }
-    let head = "\(divergence.namespace): messages that the forced failover to \(active) left behind \(late.fate)."
+    let topics: [TopicDivergence] = divergence.regions.flatMap { $0.topics ?? [] }
+    let exception: String = topics.contains { $0.withdrawnMessages != nil } ? ", unless they got no receipt" : ""
+    let head =
+      "\(divergence.namespace): messages that the forced failover to \(active) left behind \(late.fate)\(exception)."
     return [head] + (!table.rows.isEmpty ? table.lines(tables.layout) : []) + divergence.transactionLines + notes
   }
 }

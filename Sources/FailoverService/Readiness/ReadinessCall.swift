@@ -6,7 +6,7 @@ import LinkWire
 
 /// The body of a ``LinkReadiness``. The names are on the wire: keep them.
 enum ReadinessCall: Codable, Sendable {
-  /// The target judges the roles itself, so its superusers and tenant admins stay private.
+  /// The target judges the roles itself, so it need not list its superusers and tenant admins.
   struct Question: Codable, Sendable {
     let clients: [FailoverFacts.Client]
     let grants: AuthPolicies

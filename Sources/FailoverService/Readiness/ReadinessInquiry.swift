@@ -1,5 +1,6 @@
 import Broker
 import Catalog
+import EventLoops
 import Failover
 import MeshHealth
 import Verification
@@ -7,6 +8,11 @@ import Verification
 /// Collects the facts for a ``Readiness`` in the region that clients would leave. It reaches the target over the link, because
 /// brokers have no admin credentials for other regions.
 struct ReadinessInquiry: Sendable {
+  private struct SchemaComparison {
+    let differences: [SchemaDifference]
+    let isPartial: Bool
+  }
+
   /// A routine inquiry compares the schemas of so many topics.
   private static let routineSchemas: Int = 1000
 
@@ -15,6 +21,8 @@ struct ReadinessInquiry: Sendable {
   let broker: Broker
   /// Whether it is repeated all the time, and must therefore be cheap.
   let isRoutine: Bool
+  /// After this time, the schemas count as not checked.
+  var schemaTimeout: TimeAmount = .seconds(4)
 
   /// - Parameters:
   ///   - facts: of this region.
@@ -39,14 +47,23 @@ struct ReadinessInquiry: Sendable {
     readiness.topics = [local: facts, target: answer.facts]
     readiness.add(.refusals(clients: answer.refusedClients, grants: answer.missingGrants), of: local)
 
+    do {
+      let found: SchemaComparison = try await withTimeout(schemaTimeout) { try await compareSchemas() }
+      readiness.schemas = found.differences
+      return (readiness, found.isPartial ? ["the schemas beyond the first \(Self.routineSchemas) topics"] : [])
+    } catch {
+      return (readiness, ["the schemas of \(target): \("\(error)".prefix(200))"])
+    }
+  }
+
+  private func compareSchemas() async throws -> SchemaComparison {
     let own: [SchemaSummary] = try await schemas { try await broker.verification.schemas(in: namespace, after: $0) }
-    guard !own.isEmpty else { return (readiness, []) }
+    guard !own.isEmpty else { return SchemaComparison(differences: [], isPartial: false) }
     // The target is read last, so that a version that is registered meanwhile does not look missing.
     let theirs: [SchemaSummary] = try await schemas { try await send(.schemas(after: $0)) ?? [] }
-    readiness.schemas = SchemaDifference.all(in: target, topics: theirs, others: own)
-    guard isRoutine, max(own.count, theirs.count) >= Self.routineSchemas else { return (readiness, []) }
-    readiness.schemas.removeAll { $0.kind == .missing }
-    return (readiness, ["the schemas beyond the first \(Self.routineSchemas) topics"])
+    let isPartial: Bool = isRoutine && max(own.count, theirs.count) >= Self.routineSchemas
+    let all: [SchemaDifference] = SchemaDifference.all(in: target, topics: theirs, others: own)
+    return SchemaComparison(differences: all.filter { !isPartial || $0.kind != .missing }, isPartial: isPartial)
   }
 
   private func schemas(_ page: (TopicName?) async throws -> [SchemaSummary]) async throws -> [SchemaSummary] {

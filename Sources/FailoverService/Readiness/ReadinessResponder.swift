@@ -6,7 +6,7 @@ import FoundationEssentials
 import LinkWire
 import MeshHealth
 
-/// Answers a ``ReadinessCall``. Any region that may replicate into the namespace may ask.
+/// Answers a ``ReadinessCall``. Only the regions that the namespace is replicated to, or an active one, may ask.
 struct ReadinessResponder: Sendable {
   private static let maximumBytes: Int = 4 << 20
   private static let mostRefusals: Int = 100
@@ -18,12 +18,19 @@ struct ReadinessResponder: Sendable {
       throw BrokerError.badRequest("Invalid readiness call: expected a namespace name and at most 4 MiB")
     }
     try broker.linkAdmission.requireReplicator(sender, into: namespace)
+    let home: NamespaceHome = broker.resolver.home(of: namespace)
+    guard home.isActive(sender.region) || broker.resolver.destinations(of: namespace).contains(sender.region) else {
+      throw BrokerError(.notAllowed, "Namespace \(namespace) is not replicated to \(sender.region)")
+    }
     let body: [UInt8]
     switch try PolicyJSON.decode(ReadinessCall.self, from: Array(message.body), what: "readiness call") {
     case .inspect(let question): body = try PolicyJSON.encode(await answer(question, about: namespace))
     case .schemas(let after):
       body = try PolicyJSON.encode(await broker.verification.schemas(in: namespace, after: after))
     case .expect(let left, let epoch):
+      guard epoch == home.epoch, home.isActive(sender.region) else {
+        throw BrokerError(.conflict, "Region \(sender.region) does not serve \(namespace) in epoch \(epoch)")
+      }
       let arrivals: ClientArrivals = ClientArrivals(of: broker)
       let present: ClientCount = try await arrivals.clients(of: namespace, minimumAgeMs: 0).connected
       try await arrivals.expect(ClientMove(epoch: epoch, left: left, present: present), in: namespace)

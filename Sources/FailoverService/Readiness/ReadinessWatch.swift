@@ -8,7 +8,10 @@ import MeshHealth
 /// Keeps checking the standbys of the namespaces that this region holds, because nobody reads a plan before an election. Only the
 /// elector's broker does anything, and no topic is loaded.
 struct ReadinessWatch {
-  private typealias Outcome = Result<(findings: [Finding], unchecked: [String]), any Error>
+  private enum Outcome {
+    case checked([Finding], unchecked: [String])
+    case failed(String, local: [Finding]?)
+  }
 
   private let broker: Broker
   private let reports: (any MeshReporting)?
@@ -35,8 +38,8 @@ struct ReadinessWatch {
     for (standby, outcome) in zip(standbys, await check(standbys)) {
       var verdict: StandbyVerdict = before[standby] ?? StandbyVerdict(of: standby.region)
       switch outcome {
-      case .success(let result): verdict.take(result.findings, unchecked: result.unchecked)
-      case .failure(let error): verdict.fail("\(error)")
+      case .checked(let findings, let unchecked): verdict.take(findings, unchecked: unchecked)
+      case .failed(let reason, let local): verdict.fail(reason, local: local)
       }
       verdicts[standby] = verdict
     }
@@ -62,22 +65,27 @@ struct ReadinessWatch {
     let mesh: Readiness.Mesh = Readiness.Mesh([await reports?.recentReports()].compactMap { $0 })
     let facts: [FailoverFacts] = await TopicGlance(at: standbys).facts(around: broker)
     return await Array(zip(standbys, facts)).concurrentMap(atOnce: 32) { [broker] standby, facts in
+      guard !broker.leases.isSilent(standby.region) else { return .failed("it does not answer", local: nil) }
       do {
-        return .success(try await withTimeout(.seconds(10)) { try await Self.check(standby, facts, mesh, broker) })
-      } catch { return .failure(error) }
+        return try await withTimeout(.seconds(10)) { try await Self.check(standby, facts, mesh, broker) }
+      } catch {
+        var readiness: Readiness = Readiness(standby.namespace, to: standby.region, in: mesh)
+        readiness.add(.topics(facts), of: broker.policies.localCluster)
+        readiness.isUnattended = true
+        return .failed("\(error)", local: readiness.findings)
+      }
     }
   }
 
   private static func check(_ standby: Standby, _ facts: FailoverFacts, _ mesh: Readiness.Mesh, _ broker: Broker)
-    async throws -> (findings: [Finding], unchecked: [String])
+    async throws -> Outcome
   {
-    guard !broker.leases.isSilent(standby.region) else { throw FailoverError(.unreachable, "it does not answer") }
     var survey: FailoverSurvey = FailoverSurvey()
     survey.states[broker.policies.localCluster] = try await broker.failover.state(of: standby.namespace)
     let inquiry: ReadinessInquiry = ReadinessInquiry(
       namespace: standby.namespace, target: standby.region, broker: broker, isRoutine: true)
     var result: (readiness: Readiness, unchecked: [String]) = try await inquiry.run(facts, survey, in: mesh)
     result.readiness.isUnattended = true
-    return (result.readiness.findings, result.unchecked)
+    return .checked(result.readiness.findings, unchecked: result.unchecked)
   }
 }

@@ -8,6 +8,8 @@ struct StandbyVerdict: Sendable {
     .missingGrant, .unreplicatedTopic, .unreplicatedSubscription, .wouldSkip, .staleSubscription, .noTransactions,
     .schemas, .rolledBack,
   ]
+  /// What only the standby's answer can show.
+  private static let remote: Set<Finding.Code> = [.missingGrant, .noTransactions, .schemas, .rolledBack]
   /// Findings travel in each region's report, which has a size limit.
   private static let longestItem: Int = 200
 
@@ -16,15 +18,16 @@ struct StandbyVerdict: Sendable {
   private(set) var incompleteness: String?
   private let standby: String
   private var last: [Finding] = []
+  private var lasting: [Finding] = []
 
   init(of standby: String) { self.standby = standby }
 
-  /// Whether a problem is waiting to be confirmed or corrected.
-  var isUnsettled: Bool { last.contains { $0.severity == .critical } }
+  /// Whether a problem is waiting to be confirmed.
+  var isUnsettled: Bool { last.count { $0.severity == .critical } > lasting.count { $0.severity == .critical } }
 
   /// A finding counts once two checks in a row have made it, because a new subscription or grant takes a moment to arrive.
   mutating func take(_ found: [Finding], unchecked: [String]) {
-    let lasting: [Finding] = found.filter { new in last.contains { $0.code == new.code && $0.severity == new.severity }
+    lasting = found.filter { new in last.contains { $0.code == new.code && $0.severity == new.severity }
     }
     last = found
     incompleteness = lasting.first { $0.code == .loss || $0.code == .rolledBack }?.text
@@ -37,8 +40,12 @@ struct StandbyVerdict: Sendable {
   }
 
   /// A check that could not run does not clear a known problem.
-  mutating func fail(_ reason: String) {
-    findings = findings.filter(\.isProblem) + [notChecked("\(standby): \(reason.prefix(Self.longestItem))")]
+  /// - Parameter local: what this region has found without the standby; nil if it has not looked.
+  mutating func fail(_ reason: String, local: [Finding]? = nil) {
+    let known: [Finding] = lasting.filter {
+      $0.severity == .critical && (local == nil || Self.remote.contains($0.code))
+    }
+    take((local ?? []) + known, unchecked: ["\(standby): \(reason.prefix(Self.longestItem))"])
   }
 
   private func notChecked(_ text: String) -> StandbyFinding {

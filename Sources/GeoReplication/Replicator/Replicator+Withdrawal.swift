@@ -34,6 +34,7 @@ extension Replicator {
       // A paused stream sends nothing anyway, and keeps its time for afterwards.
       guard !pauseWatch.isPaused, destination != .doubtful else { return false }
       withdrawalWait.since = withdrawalWait.since ?? .now()
+      lookAtOldest()
     }
     guard !withdrawalWait.isPolling else { return true }
     withdrawalWait.isPolling = true
@@ -58,7 +59,10 @@ extension Replicator {
     guard let peer = stream.connection.peer, stream.connection.linkCapabilities.contains(.finalWatermarks),
       state.remote.gaps.records.allSatisfy({ $0.through < state.lastSent })
     else { return .doubtful }
-    guard backlog != nil, state.inFlightCount == 0 else { return .unknown }
+    // The backlog is only an upper bound until the entry after the watermark has been read.
+    guard backlog != nil, state.inFlightCount == 0, let oldestEpoch, oldestEpoch.after >= state.lastSent else {
+      return .unknown
+    }
     return .stores(through: state.lastSent, incarnation: peer.incarnation)
   }
 }

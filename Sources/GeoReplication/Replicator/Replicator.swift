@@ -368,7 +368,7 @@ final class Replicator: TopicReplicator, OutboundSource, @unchecked Sendable {
   // MARK: What waits
 
   /// Reads the oldest unreplicated local entry while nothing is in flight, so that the lag is known.
-  private func lookAtOldest() {
+  func lookAtOldest() {
     let (log, start): (TopicLog, Position) = (topic.log, state.acknowledged)
     guard !isStopped, !isPeeking, state.inFlightCount == 0, start < log.lastConfirmed,
       let first = topic.history.first(after: start),

@@ -159,7 +159,12 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     }
     // A voter that restarts counts from the beginning, until the active region ends the wait.
     let seconds: Double = (reports.first { $0.voter == activeRegion } ?? latest).dampedSeconds
-    if seconds > 0 {
+    if let longest = reports.map(\.dampedSeconds).max(), longest > 0, hasEarlierRelease {
+      all.append(
+        finding(
+          .warning, "it has moved recently, and will not move by itself for \(Humanize.seconds(longest))",
+          remedy: "`meridian failover run` still works."))
+    } else if seconds > 0 {
       all.append(
         finding(
           .notice,
@@ -169,6 +174,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
     return all
   }
 
+  private var hasEarlierRelease: Bool { reports.contains { $0.knowsSickness == nil } }
+
   private var unusedDecisions: [Finding] {
     let recent: [Decision] = decisions.filter { $0.ageSeconds < Self.warningSeconds }
     let observed: Decision? = mode == .observing ? recent.first { $0.kind == "observed" } : nil
@@ -176,7 +183,8 @@ struct AutoFailoverHealth: Encodable, Sendable, Equatable {
       // A later decision of that voter supersedes it, and so does the return of a silent region.
       decision.kind == "withheld" && recent.first { $0.voter == decision.voter } == decision
         && (silentVoters.contains(activeRegion) || decision.cause != .silence)
-        && (decision.cause != .sickness || reports.contains { $0.sickVoters?.contains(activeRegion) == true })
+        && (decision.cause != .sickness || hasEarlierRelease
+          || reports.contains { $0.sickVoters?.contains(activeRegion) == true })
     }
     return [observed, withheld].compactMap { $0 }.map { finding(.warning, $0.line, remedy: "See \(status).") }
   }

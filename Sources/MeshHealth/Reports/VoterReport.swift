@@ -42,6 +42,8 @@ package struct VoterReport: Codable, Sendable, Equatable {
   let isVoteLost: Bool?
   /// The regions whose late messages are held; nil for none.
   let heldRegions: [String]?
+  /// Nil from 0.3.0, which reports no sickness, and stays damped however long an outage lasts.
+  var knowsSickness: Bool? = true
   let sickVoters: [String]?
   let readiness: [StandbyFinding]?
   /// Nil unless a host fails or is unchecked.

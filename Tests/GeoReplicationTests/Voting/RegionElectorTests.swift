@@ -200,7 +200,7 @@ import Topics
     try await withVoters { mesh in
       let (results, loop) = (NIOLockedValueBox<[Bool]>([]), testLoops.next())
       let check = WriteCheck(loader: mesh["us"].broker.context.loader, loop: loop)
-      let task = Task(on: loop) { await check.run { passed in results.withLockedValue { $0.append(passed) } } }
+      let task = Task(on: loop) { await check.run { passed, _ in results.withLockedValue { $0.append(passed) } } }
       defer { task.cancel() }
       await eventually { results.withLockedValue { $0 == [true, true] } }
       try await mesh["us"].stopBookies()

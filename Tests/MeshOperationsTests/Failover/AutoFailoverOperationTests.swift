@@ -44,6 +44,7 @@ import Testing
     let text = try await run(enable()).lines(TableLayout()).joined(separator: "\n")
     expectEnforcing()
     #expect(text.hasPrefix("Automatic failover: enforcing, us is active") && text.contains("w (witness)"))
+    #expect(voters.state.withLockedValue { $0.replicatingSubscriptions } == ["us", "eu"])
     let term = voters.vote(of: "us")?.term
     try await run(enable(witness: nil) { $0.continuesAlone = true })
     #expect(voters.vote(of: "w")?.policy.continuesAlone == true && voters.vote(of: "us")?.term == term)

@@ -18,6 +18,7 @@ final class FakeVoters: Sendable {
     /// After so many orders, the operator's machine loses its network.
     var ordersLeft = Int.max
     var hasNeededLease = false
+    var replicatingSubscriptions: Set<String> = []
 
     func vote(of name: String) -> AutoFailoverState? {
       guard let elector = electors[name], let status = elector.status(of: "public/default") else { return nil }
@@ -83,8 +84,13 @@ final class FakeVoters: Sendable {
         case "auto":
           guard let vote else { return .init(status: 404, body: []) }
           answer = vote
+        case "replicateSubscriptions":
+          answer = state.withLockedValue { $0.replicatingSubscriptions.insert(name).inserted }
         case "default":
           var policies = NamespacePolicies()
+          if state.withLockedValue({ $0.replicatingSubscriptions.contains(name) }) {
+            policies.replicateSubscriptions = true
+          }
           policies.replicationQuorum = state.withLockedValue { $0.quorum }
           answer = policies
         default:

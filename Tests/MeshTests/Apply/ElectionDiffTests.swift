@@ -16,6 +16,7 @@ import Testing
     let name = try NamespaceName("a/b")
     var (policies, home) = (NamespacePolicies(replicationClusters: ["us", "eu"]), NamespaceHome())
     (policies.replicationQuorum, home.region) = (ReplicationQuorum(regions: 2), "eu")
+    if isOn { policies.replicateSubscriptions = true }
     if isMoving { home.transition = .init(to: "us", step: .draining, sinceMs: 1) }
     let policy = ElectionPolicy(
       regions: ["us", "eu"], witness: witness, mode: mode, continuesAlone: false, failsBack: false)
@@ -38,7 +39,8 @@ import Testing
   @Test func aFailoverIsNoDrift() throws {
     #expect(try plan("replicationQuorum: 2, autoFailover: true", prunes: true).steps == [])
     let steps = try plan("replicationQuorum: 2, autoFailover: true", isOn: false).steps
-    #expect(steps.count == 1 && steps[0].hasSuffix("eu stays active"))
+    #expect(steps.first?.hasSuffix("eu stays active") == true)
+    #expect(steps.dropFirst() == ["turn on replicateSubscriptions of a/b for its automatic failover"])
   }
 
   @Test func electionsAcceptLossBeforeTheQuorumGoes() throws {

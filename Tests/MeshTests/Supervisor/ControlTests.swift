@@ -86,7 +86,7 @@ import Transport
       #expect(status.problem?.contains("mesh up mesh.yaml") == true)
       await #expect(throws: MeshError.self) { try await mesh.change(WANChange(from: "us", to: "eu")) }
       try await mesh.down()
-      #expect(try await region.end.get() == .signal(SIGTERM))
+      #expect(try await region.end.get() == .signal(SIGINT))
       await #expect(throws: MeshError.self) { try await mesh.status() }
     }
   }

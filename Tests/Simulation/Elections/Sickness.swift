@@ -60,13 +60,16 @@ enum Sickness: CaseIterable {
         }
       }
     case .lateGrant:
-// A standby checks the grant before it redirects a client.
-shop.setUnreachable([victim.name])
-let path: String = "\(namespace)/permissions/\(TokenIssuer.role)"
-      try admin.send("POST", path, query: ["local": "true"], body: #"["consume"]"#, in: victim.name)
+      // A standby checks the grant before it redirects a client.
+      shop.setUnreachable([victim.name])
+      try admin.send(
+        "PUT", "/meridian/v1/namespaces/\(Witness.topic.namespace)/sync/overrides",
+        query: ["key": "grant/\(TokenIssuer.role)"], in: victim.name)
+      let path: String = "\(namespace)/permissions/\(TokenIssuer.role)"
+      try admin.send("POST", path, body: #"["consume"]"#, in: victim.name)
       return {
-        try admin.send("POST", path, query: ["local": "true"], body: #"["consume","produce"]"#, in: victim.name)
-shop.setUnreachable([])
+        try admin.send("POST", path, body: #"["consume","produce"]"#, in: victim.name)
+        shop.setUnreachable([])
       }
     }
   }

@@ -35,7 +35,6 @@ final class WithdrawalCheck: @unchecked Sendable {
       if Set(counts.values).count == 1 { break }
       try mesh.stage.wait(.seconds(1))
     }
-    if topics.contains(where: { $0.log.withdrawn != nil }) { mesh.stage.tally.note("withdrawals") }
     // In other faults, a third region or a connection that survives can carry late messages.
     let isClean: Bool = plot.steps == [.kill] || plot.steps == [.isolate] || plot.steps == [.mute]
     if isClean, let late { witness.report("late messages", "\(late) had no receipt, but is shown") }
@@ -49,6 +48,7 @@ final class WithdrawalCheck: @unchecked Sendable {
   private func checkExport(of position: Position, in topic: Topic) {
     guard let other = mesh.regions.map(\.name).first(where: { $0 != topic.localCluster }) else { return }
     let before = Position(ledgerID: position.ledgerID, entryID: position.entryID - 1)
+    mesh.stage.tally.note("withdrawals")
     running += 1
     Task(on: topic.eventLoop) { [self] in
       defer { running -= 1 }

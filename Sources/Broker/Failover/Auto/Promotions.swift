@@ -18,8 +18,9 @@ final class Promotions: Sendable {
     var promoting: [NamespaceName: Order] = [:]
   }
 
-  /// How long a takeover may keep failing before the other survivor gets its turn.
-  private static let patience: TimeAmount = .seconds(6)
+  /// How long a takeover may keep failing before the other survivor gets its turn. A frozen broker blocks either of
+  /// them until its session expires.
+  private static let patience: TimeAmount = .seconds(12)
 
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
   private let tasks: AsyncStream<(NamespaceName, Job)>

@@ -96,10 +96,7 @@ final class StandbyWatch: Sendable {
     var findings: StandbyFindings = await askAll(
       .survey(candidates: review.candidates), about: review.candidates, within: Self.surveyTimeout)
     for (namespace, checked) in broker.elector.notes.readiness {
-      for (region, reason) in checked.incomplete {
-        findings.incomplete.insert(Standby(namespace: namespace, region: region))
-        findings.object(to: Standby(namespace: namespace, region: region), reason)
-      }
+      findings.incomplete.formUnion(checked.incomplete.keys.map { Standby(namespace: namespace, region: $0) })
     }
     let roster: StandbyRoster = state.withLockedValue { $0.roster }
     for standby in findings.incomplete.union(review.voteless).union(cutOff(in: roster)).filter(roster.isEligible)
@@ -135,6 +132,10 @@ final class StandbyWatch: Sendable {
   // MARK: Catching up
 
   private func catchUp(_ standby: Standby, _ ticket: ElectionTicket) async {
+    // It stays invited, so that receipts still wait for its copy of new messages.
+    if let reason = broker.elector.notes.readiness[standby.namespace]?.incomplete[standby.region] {
+      return explain(standby, reason)
+    }
     let one: [Standby] = [standby]
     // Topics move, so no broker takes its marks while another one may still send receipts without the standby.
     let holds: StandbyFindings = await askAll(.hold(standbys: one), about: one, within: Self.catchUpTimeout)

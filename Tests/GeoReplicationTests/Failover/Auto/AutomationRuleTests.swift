@@ -35,6 +35,10 @@ import Testing
     verdict.fail("down")
     #expect(verdict.findings.map(\.text) == ["restored: a; b; and more", "not checked: eu: down"])
     #expect(verdict.findings.map(\.isProblem) == [true, false] && verdict.incompleteness == "restored")
+    #expect(!verdict.isUnsettled)
+    let local = Finding(.unreplicatedSubscription, .critical, "local")
+    for _ in 0..<2 { verdict.fail("down", local: [local]) }
+    #expect(verdict.findings.map(\.text) == ["local", "restored: a; b; and more", "not checked: eu: down"])
     verdict.take([], unchecked: [])
     #expect(verdict.findings == [] && verdict.incompleteness == nil)
   }

@@ -67,6 +67,28 @@ import Testing
     }
   }
 
+  @Test func aMoveThatItsBrokerHasAbandonedIsCancelledButAnOperatorsIsNot() async throws {
+    try await withVoters { mesh in
+      let broker = mesh["us"].broker
+      var interrupted = coordinator(mesh)
+      interrupted.onEvent = { if $0 == .activating { throw CancellationError() } }
+      func isMovingAfterASweep() async throws -> Bool {
+        try await UnattendedMove.cancelIfAbandoned(in: mesh.namespace, by: broker)
+        return broker.resolver.home(of: mesh.namespace).transition != nil
+      }
+      await #expect(throws: CancellationError.self) {
+        try await UnattendedMove.mark(mesh.namespace, to: "eu", by: broker) {
+          _ = try? await interrupted.run(to: "eu")
+          if try await isMovingAfterASweep() { throw CancellationError() }
+        }
+      }
+      let isStuck = try await isMovingAfterASweep()
+      #expect(!isStuck)
+      _ = try? await interrupted.run(to: "eu")
+      #expect(try await isMovingAfterASweep())
+    }
+  }
+
   @Test func aRegionThatIsClosedToClientsIsNotElected() async throws {
     try await withVoters { mesh in
       let closed = mesh["eu"].broker
@@ -111,8 +133,9 @@ import Testing
       let holder = LinkedRegion(region: "us", replication: mesh["eu"].broker.replication)
       var order = AutoFailoverOrder(.handOver)
       (order.region, order.isDrained) = ("ap", isDrained)
-      let error = await #expect(throws: (any Error).self) { [order] in try await holder.obey(order, in: mesh.namespace)
-      }
+      var refusal: (any Error)?
+      do { _ = try await holder.obey(order, in: mesh.namespace) } catch { refusal = error }
+      let error = try #require(refusal)
       #expect(String(describing: error).contains("only to itself"))
       if isDrained {
         var sites: [String: any FailoverSite] = ["us": holder]
@@ -120,7 +143,8 @@ import Testing
         #expect(try await FailoverCoordinator(mesh.namespace, sites: sites).run(to: "eu").home.takeover == nil)
       } else {
         order.region = "eu"
-        #expect(try await holder.obey(order, in: mesh.namespace).refusal == nil)
+        let answer = try await holder.obey(order, in: mesh.namespace)
+        #expect(answer.refusal == nil)
       }
       await waitUntilServing("eu", in: mesh)
     }

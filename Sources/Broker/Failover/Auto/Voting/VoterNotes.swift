@@ -20,6 +20,8 @@ package struct VoterNotes: Sendable {
   package var publicAddress: AddressStatus?
   /// Whether this broker has been told to stop.
   package var isStopping: Bool = false
+  /// The namespaces in an ``UnattendedMove`` of this broker.
+  var moving: Set<NamespaceName> = []
 
   func complete(_ state: inout AutoFailoverState, of namespace: NamespaceName) {
     (state.publicAddress, state.isLeaving) = (publicAddress, isStopping ? true : nil)
