@@ -22,6 +22,7 @@ struct WriteCheck: Sendable {
     var hasPassed: Bool = true
     while !Task.isCancelled {
       let overdue: Scheduled<Void> = loop.scheduleTask(in: .milliseconds(Self.limit)) { report(false, Self.limit) }
+      let begun: NIODeadline = .now()
       var failure: (any Error)?
       do {
         try await loader.metadata.put(Self.key, Array("\(WallClock.nowMs())".utf8))
@@ -29,7 +30,7 @@ struct WriteCheck: Sendable {
       } catch { failure = error }
       overdue.cancel()
       guard !Task.isCancelled else { break }
-      report(failure == nil, 0)
+      report(failure == nil, (NIODeadline.now() - begun).nanoseconds / 1_000_000)
       if let failure, hasPassed {
         loader.logger.warning("write check of automatic failover failed", metadata: ["reason": "\(failure)"])
       }
