@@ -83,7 +83,8 @@ class Pipeline:
         for turn in itertools.count(1):
             if self._ended.wait(self._interval):
                 return
-            if self._is_feeding:
+            # An aborted input is delivered again, and a long run must not build a backlog.
+            if self._is_feeding and (turn == 1 or turn % 3 != 1):
                 assert source.send(inputs, b"%d" % next(self._numbers)) is None
             entry, transaction = source.receive(consumer), coordinator.open(TIMEOUT_MS, worker)
             source.wire.socket.sendall(wire.frame(wire.FLOW, {1: consumer, 2: 1}))
@@ -140,5 +141,5 @@ class Pipeline:
                     assert not repeated, f"{topic} repeats {repeated[:20]}"
             return inputs
 
-        self._is_feeding = False
+        self._is_feeding, self._interval = False, min(self._interval, INTERVAL)
         eventually(check, within=90, every=1, what="each input is copied once")
