@@ -85,12 +85,14 @@ import Testing
     #expect(step(whole, standing) { $0.told = .open } == .verdict(.committed))
   }
 
-  @Test func aPartThatAFailoverLeftBehindIsNotTakenForHistory() {
-    let standing = NamespaceStanding(epoch: 1, activeRegion: "ap", entry: .forced)
+  @Test(arguments: [(1, "us", true), (2, "sa", true), (2, "eu", false), (3, "sa", false)])
+  func aMissingPartIsHistoryUnlessThisRegionMayHaveBeenActive(epoch: Int, previous: String, isReleased: Bool) {
+    var standing = NamespaceStanding(epoch: epoch, activeRegion: "ap", entry: .forced)
+    standing.previousRegion = previous
     let result = step([part(a, .committed)], standing) {
       ($0.told, $0.arrival) = (.ended(.committed, isFinished: true, isVerdict: false), .delivered(lastGapMs: nil))
     }
-    #expect(result == .end(.void, .failover))
+    #expect(result == (isReleased ? .end(.committed, .lost) : .end(.void, .failover)))
   }
 
   @Test func anArrivalCheckCountsAfterItWasRepeated() {

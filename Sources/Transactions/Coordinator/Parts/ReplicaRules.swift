@@ -106,7 +106,11 @@ struct ReplicaRules {
     }
     // What is missing has come as history or belongs to a deleted topic, unless a failover has left it behind: this
     // region may have stored it as late while it was active.
-    let mayBeLate: Bool = isJudged && parts.contains { standing.entry(after: $0.epoch) != .drained }
+    // Otherwise a refill brings the rest, which would tear a void transaction.
+    let knownEpochs: Int = standing.previousRegion == nil || standing.previousRegion == region ? 1 : 2
+    let hasStoodBy: Bool =
+      !begins.isEmpty && parts.allSatisfy { $0.region != region && $0.epoch >= standing.epoch - knownEpochs }
+    let mayBeLate: Bool = isJudged && !hasStoodBy && parts.contains { standing.entry(after: $0.epoch) != .drained }
     let isAllHere: Bool =
       parts.count >= marker?.participants ?? .max && parts.allSatisfy { $0.begin != nil && $0.contents == .whole }
     return mayBeLate && !isAllHere ? .end(.void, .failover) : release
