@@ -129,6 +129,9 @@ class Shops:
         self._await_receipts(sales)
         required = {name for name, sale in sales.items() if not sale.may_be_lost}
         self._await_delivery(required)
+        # A consumer may have had them from the old region, which sends them only when it has loaded its topics again.
+        if late := {name for name in required if sales[name].may_be_late}:
+            self._until(lambda: [f"{name} has not arrived" for name in late - set(self._read_orders())])
         self._stored = self._read_orders()
         counts = collections.Counter(self._stored)
         assert not (lost := required - counts.keys()), f"acknowledged but not stored: {sorted(lost)[:10]}"
