@@ -94,7 +94,9 @@ enum Fault: String, CaseIterable {
 
     case .clockJump:
       region.hadWrongClock = true
-      machine.process.clockErrorMs += Int64(dice.pick([-1, 1]) * dice.pick([300, 10_000, 3_600_000]))
+      let jump: Int64 = Int64(dice.pick([-1, 1]) * dice.pick([300, 10_000, 3_600_000]))
+      machine.process.clockErrorMs += jump
+      if jump <= -10_000 { region.hasClockGoneBack = true }
     case .clockDrift:
       region.hadWrongClock = true
       let step = Int64(dice.number(-30...30))

@@ -31,6 +31,7 @@ final class RegionLife: @unchecked Sendable {
   var isSetUp = false
   /// Whether a clock here was ever wrong, so that a later broker cannot know the age of a message.
   var hadWrongClock = false
+  var hasClockGoneBack: Bool = false
   /// Whether brokers start without the capabilities for relays.
   var runsPreviousRelease: Bool = false
   var startsClosed: Bool = false

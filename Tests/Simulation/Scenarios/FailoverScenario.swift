@@ -95,7 +95,9 @@ final class FailoverScenario: Scenario, @unchecked Sendable {
       var seen: Set<Int> = []
       while history.orders.contains(where: { $0.mustSurvive && !seen.contains($0.number) }) {
         let order = history.order(in: try await reader.next())
-        if !seen.insert(order.number).inserted, history.isOrderly, !wereAllActive {
+        // A message that seems older than its producer's ticket may be another producer's, so a resend is stored.
+        let mayRepeat: Bool = wereAllActive || mesh.regions.contains { $0.hasClockGoneBack }
+        if !seen.insert(order.number).inserted, history.isOrderly, !mayRepeat {
           stage.fail("R1: \(order) is stored twice after planned failovers")
         }
       }
