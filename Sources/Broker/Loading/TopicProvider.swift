@@ -57,9 +57,20 @@ package final class TopicProvider: Sendable {
     if let loaded = directory.loaded(name) { return loaded }
     // Outside of the directory: a handover waits for all that is in there.
     try await context.ownership?.acquire(name)
-    return try await directory.get(name) { [self] in
-      try await counters.counting(\.topicLoads) {
-        try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
+    let isOwnLoad: NIOLockedValueBox<Bool> = NIOLockedValueBox(false)
+    var retries: Int = createIfMissing ? 3 : 0
+    while true {
+      do {
+        return try await directory.get(name) { [self] in
+          isOwnLoad.withLockedValue { $0 = true }
+          return try await counters.counting(\.topicLoads) {
+            try await loadIndexed(name, createIfMissing: createIfMissing, isReplicator: isReplicator, near: near)
+          }
+        }
+      } catch let error as BrokerError where error.kind == .topicNotFound {
+        // It may have joined the load of a caller who could not create the topic, such as a request for statistics.
+        guard retries > 0, !isOwnLoad.withLockedValue({ $0 }) else { throw error }
+        retries -= 1
       }
     }
   }
