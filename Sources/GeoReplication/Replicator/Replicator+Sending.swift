@@ -138,7 +138,7 @@ extension Replicator {
     _ skipped: inout Position?, now: NIODeadline
   ) -> Int {
     let hasGaps: Bool = state.remote.gaps.count > 0
-    let withdrawn: WithdrawnMessages? = topic.log.withdrawn
+    let hasWithdrawn: Bool = topic.log.withdrawn != nil
     var stamp: OriginStamp = OriginStamp(region: "", incarnation: 0, ledgerID: 0, entryID: 0)
     (stamp.hasChain, stamp.grantEpoch) = (true, grantEpoch)
     var foreign: ReplicatorState.EntryFacts?
@@ -155,7 +155,7 @@ extension Replicator {
           return true
         }
         if foreign != nil { skipForeign(through: foreign.take(), &skipped) }
-        guard withdrawn?.covers(position) != true else { return false }
+        guard !hasWithdrawn || topic.log.withdrawn?.covers(position) != true else { return false }
         let previous: Position = state.lastSent
         (stamp.ledgerID, stamp.entryID, stamp.storedAtMs) = (position.ledgerID, position.entryID, facts.storedAtMs)
         (stamp.previousLedgerID, stamp.previousEntryID) = (previous.ledgerID, previous.entryID)
