@@ -86,7 +86,12 @@ extension Replicator {
         "through": "\(gap.throughLedgerId):\(gap.throughEntryId)",
       ])
     saveProperties()
-    flushProperties().map { _ in skipped }.cascade(to: promise)
+    flushProperties().map { [self, saved = state.remote.gaps.records] _ in
+      // Entries that leave after the answer carry a grant that has the skip.
+      following.savedGaps = saved
+      relay?.renewGrant()
+      return skipped
+    }.cascade(to: promise)
     relay?.schedule()
     perform(actions)
   }

@@ -1,3 +1,4 @@
+@testable import Catalog
 import EventLoops
 import GeoReplication
 import PulsarWire
@@ -5,8 +6,6 @@ import Statistics
 import TestSupport
 import Testing
 import TopicLog
-
-@testable import Catalog
 
 @testable import Broker
 @testable import Topics
@@ -215,12 +214,7 @@ import TopicLog
         try await mesh.cut("us", "ap")
         try await producer.send(5)
         try await mesh["us"].broker.topics.existingTopic(topic).skipReplication(3, to: "eu")
-        // The relay forwards what reaches it before the news of the skip, which comes with the next report.
-        try await mesh.cut("ap", "eu")
         try await mesh.heal("us", "ap")
-        await eventually { try await mesh["ap"].stored(topic).count == 7 }
-        try await pause(for: .seconds(3))
-        try await mesh.heal("ap", "eu")
         await eventually { await mesh.link(from: "us", to: "eu")?.behindMessages == 0 }
         #expect(try await mesh["eu"].stored(topic).map(\.sequence) == [0, 1, 5, 6])
         #expect(try await mesh["ap"].stored(topic).count == 7)

@@ -24,6 +24,11 @@ struct RelayGrant: Sendable, Equatable {
     var isLimited: Bool = false
     /// See ``TransactionRule/historyThrough``.
     var history: Position = .earliest
+
+    /// The gaps that an operator has ordered.
+    fileprivate var skips: [ReplicationGap] {
+      gaps.records.filter { $0.reason == .skipped && $0.byBacklogLimit != true }
+    }
   }
 
   var origin: OriginKey
@@ -64,8 +69,10 @@ struct RelayGrant: Sendable, Equatable {
     if epoch == 0 || Set(terms.keys) != Set(next.terms.keys) || denied != next.denied { next.epoch = newEpoch }
     for (region, new) in current.terms {
       let old: Terms? = terms[region]
-      // A relay must not forward later entries under the grant from before the pause.
-      if new.isPaused != (old?.isPaused ?? false) { next.epoch = newEpoch }
+      // A relay must not forward later entries under the grant from before the pause or the skip.
+      if new.isPaused != (old?.isPaused ?? false) || new.skips.contains(where: { old?.skips.contains($0) == false }) {
+        next.epoch = newEpoch
+      }
       // A topic that was deleted and created again must not make relays send its earlier history.
       let isAdded: Bool = old == nil && current.head > .earliest
       // Relays must resend what they had delivered to a deleted topic beyond the gap that the origin has recorded.
