@@ -14,7 +14,10 @@ extension Replicator: OwingSender {
     var holding: OwedEntries.Holding = OwedEntries.Holding(
       .init(region: link.region, incarnation: link.incarnation), last: topic.log.lastConfirmed,
       isStalled ? .stalled : .sending)
-    if !mayRewind, !lacksRestored, let oldestEpoch, oldestEpoch.after <= state.acknowledged {
+    // In a refill, the cursor can still move back. Only a request for a turn then shows which epoch is next.
+    if !mayRewind, !lacksRestored, refillID == nil || obstructingPause != nil, let oldestEpoch,
+      oldestEpoch.after <= state.acknowledged
+    {
       holding.fromEpoch = Int(oldestEpoch.epoch)
     }
     return [holding]
