@@ -26,7 +26,7 @@ struct PythonRegionWatch: Sendable {
       "        \(ClientLanguage.quoted($0.url)):\n            \(ClientLanguage.quoted($0.serviceURL)),"
     }
     return """
-      import contextlib, ssl, threading, urllib.request
+      import ssl, threading, urllib.request
       # Moves the client as soon as another region is active. It needs pulsar-client 3.13 or later.
       class ActiveRegion(pulsar.ServiceInfoProvider):
           regions = {
@@ -35,10 +35,16 @@ struct PythonRegionWatch: Sendable {
           url = \(url)
           kept = []  # Client.close() crashes the interpreter if it drops the last reference to a provider.
           def find(self):
+              found = self.url
               for probe, url in self.regions.items():
-                  with contextlib.suppress(Exception), urllib.request.urlopen(probe, timeout=1, context=self.tls):
-                      return url
-              return self.url
+                  try:
+                      with urllib.request.urlopen(probe, timeout=1, context=self.tls):
+                          return url
+                  except Exception as error:
+                      # The standbys hold lookups until the election. Retries in a dead region would only back off.
+                      if url == self.url and isinstance(getattr(error, "reason", error), (ConnectionError, ssl.SSLEOFError)):
+                          found = ActiveRegion.url
+              return found
           def service(self, url):
               self.url, authentication = url, \(authentication)
               return pulsar.ServiceInfo(url, authentication, \(trust))
