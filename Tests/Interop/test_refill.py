@@ -215,3 +215,18 @@ def test_a_refill_keeps_listeners_and_stored_sources(tmp_path):
                 site.admin("POST", path, order)
             cli(sites, f"{refill} {flag}")
             assert all("order" not in site.admin("GET", path) for site in sites.all)
+
+
+def test_a_topic_that_is_deleted_only_in_the_active_region_is_reported(tmp_path):
+    with Sites(tmp_path) as sites:
+        us, eu = sites.all
+        enable(sites)
+        cli(sites, "failover run acme/orders --to us --yes")
+        publish(us, range(10))
+        eventually(lambda: entries(eu) == 10)
+        us.admin("DELETE", "persistent/acme/orders/t?force=true")
+        report = eventually(lambda: cli(sites, "lag", 1), 60, 1)
+        assert "us is permanently missing messages from us" in report and "--region us --replace" in report
+        cli(sites, f"replication refill {TOPIC} --region us --replace --yes")
+        eventually(lambda: cli(sites, "lag"), 60, 1)
+        assert entries(us) == 10

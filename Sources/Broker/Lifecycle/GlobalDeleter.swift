@@ -36,6 +36,7 @@ package final class GlobalDeleter: Sendable {
   func keepDeleting() async {
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await self.courier.run() }
+      group.addTask { await self.deleter.localDeletions.run() }
       if context.ownership != nil { group.addTask { await self.followGlobalDeletions() } }
       await deleter.finishMarkedDeletions()
     }

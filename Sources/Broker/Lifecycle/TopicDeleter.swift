@@ -31,12 +31,14 @@ public final class TopicDeleter: Sendable {
   private let catalog: TopicCatalog
   private let indexer: IdleIndexer
   private let topics: TopicProvider
+  package let localDeletions: LocalDeletions
   private let deletions: Deletions<Deletion> = Deletions()
 
   init(
     context: BrokerContext, directory: TopicDirectory, idleTopics: IdleTopics, resolver: PolicyResolver,
-    peers: PeerClient, catalog: TopicCatalog, indexer: IdleIndexer, topics: TopicProvider
+    peers: PeerClient, catalog: TopicCatalog, indexer: IdleIndexer, topics: TopicProvider, turns: TurnReceiver
   ) {
+    localDeletions = LocalDeletions(context: context, turns: turns)
     (self.context, self.directory) = (context, directory)
     (self.idleTopics, self.resolver, self.peers) = (idleTopics, resolver, peers)
     (self.catalog, self.indexer, self.topics) = (catalog, indexer, topics)
@@ -69,6 +71,7 @@ public final class TopicDeleter: Sendable {
         topic.beginClosing(.subscriptionDeleted)
       }
     }
+    if end == .forced { try await localDeletions.record([name]) }
     try await removeTopic(name)
     if name.partition == nil {
       try await context.schemas.remove(name)
@@ -82,7 +85,10 @@ public final class TopicDeleter: Sendable {
   /// Deletes a partitioned topic with all its partitions. Without `force`, connected clients, a backlog and replication
   /// are reasons to refuse. If it fails half way, the topic is gone all the same, and the rest is removed later.
   public func deletePartitionedTopic(_ name: TopicName, force: Bool) async throws {
-    guard try await context.policies.storedPartitions(of: name) != nil else { throw BrokerError.topicNotFound(name) }
+    guard let count = try await context.policies.storedPartitions(of: name) else {
+      throw BrokerError.topicNotFound(name)
+    }
+    if force { try await localDeletions.record((0..<count).map { name.partition($0) }) }
     guard !force, let whole = try await resolver.partitionedMetadata(of: name) else {
       return try await delete(.partitionedTopic(name))
     }
@@ -213,8 +219,9 @@ public final class TopicDeleter: Sendable {
       try check()
       try await removeTopic(name)
     }
-    for root in SchemaStore.roots + [SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root]
-    {
+    for root in SchemaStore.roots + [
+      SavedSubscriptions.root, SchemaHandover.root, IdlePageRange.root, AbortStore.root, LocalDeletions.root,
+    ] {
       for key in try await context.metadata.keys(prefix: "\(root)\(namespace)/") {
         try check()
         try await context.metadata.delete(key)

@@ -80,6 +80,15 @@ final class TurnReceiver: Sendable {
     return try await topic.eventLoop.submit { try topic.order.owed(to: destination) }.get()
   }
 
+  func entries(of name: TopicName, in region: String, for local: OwedEntries.Origin) async throws -> OwedEntries {
+    let question: LinkOwedEntries = .with {
+      ($0.topic, $0.destination, $0.destinationIncarnation) = (name.description, local.region, local.incarnation)
+    }
+    return try await withTimeout(Self.timeout, on: context.group.any()) { [self] in
+      try await send(question, to: region, in: name.namespace)
+    }
+  }
+
   /// Nil if the region is silent. One that the carrier still reaches is only cut off from here, and is not lost.
   private func ask(_ region: String, about topic: Topic, orThrough carrier: String, isLeftBehind: Bool) async
     -> OwedEntries?

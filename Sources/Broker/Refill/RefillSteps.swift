@@ -44,7 +44,7 @@ final class RefillSteps: Sendable {
       context.logger.warning("deleted a topic in order to refill it", metadata: ["topic": "\(name)"])
     case .savedSubscriptions: answer.subscriptions = try await saved.all()
     case .create(let id, let partitions, let versions, let replacesSchemas):
-      try await requirePreparation(id, of: name)
+      let order: RefillOrder = try await requirePreparation(id, of: name)
       let records: [SchemaRecord] = try versions.enumerated().map {
         try SchemaRecord($1, version: $1.version ?? Int64($0))
       }
@@ -55,6 +55,14 @@ final class RefillSteps: Sendable {
         records.map(\.meaning), records, into: name, changedAtMs: nil, strategy: policies.schemaCompatibility)
       answer.note = merge.refusal.map { "its schemas were not restored, because it already has others: \($0)" }
       try await create(name, partitions: partitions)
+      for part in partitions > 0 ? (0..<partitions).map({ name.partition($0) }) : [name] where order.covers(part) {
+        // A copy with new messages cannot take its history back.
+        guard try await context.metadata.get(LocalDeletions.key(part)) != nil,
+          try await performRefill(RefillStep(part, .describe(target: context.policies.localCluster))).topic?
+            .localMessages ?? 0 == 0
+        else { continue }
+        try await LocalDeletions.forget(part, in: context.metadata)
+      }
     case .subscribe(let id, let subscription, let region):
       let order: RefillOrder = try await requirePreparation(id, of: name)
       try TextLimits.check(subscription.name, "subscription name")

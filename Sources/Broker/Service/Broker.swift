@@ -45,6 +45,7 @@ public final class Broker: Sendable {
   package let queries: ClientQueries
   let schemaExchange: SchemaExchange
   let idResolver: MessageIDResolver
+  let turns: TurnReceiver
   /// Deletes topics, namespaces and tenants.
   public let deleter: TopicDeleter
   package let globalDeleter: GlobalDeleter
@@ -103,9 +104,11 @@ public final class Broker: Sendable {
     idResolver = MessageIDResolver(
       context: context, resolver: resolver, replication: replication, peers: peers, topics: topics,
       linkAdmission: linkAdmission)
+    turns = TurnReceiver(
+      context: context, peers: peers, topics: topics, linkAdmission: linkAdmission, replication: replication)
     deleter = TopicDeleter(
       context: context, directory: directory, idleTopics: idleTopics, resolver: resolver, peers: peers,
-      catalog: catalog, indexer: indexer, topics: topics)
+      catalog: catalog, indexer: indexer, topics: topics, turns: turns)
     globalDeleter = GlobalDeleter(
       context: context, resolver: resolver, replication: replication, peers: peers, catalog: catalog, topics: topics,
       linkAdmission: linkAdmission, deleter: deleter)
@@ -174,10 +177,6 @@ public final class Broker: Sendable {
 
   var linkReceiver: TopicLinkReceiver {
     TopicLinkReceiver(context: context, peers: peers, topics: topics, linkAdmission: linkAdmission, creator: creator)
-  }
-
-  var turns: TurnReceiver {
-    TurnReceiver(context: context, peers: peers, topics: topics, linkAdmission: linkAdmission, replication: replication)
   }
 
   var globalPolicies: GlobalPolicyReceiver { GlobalPolicyReceiver(context: context, linkAdmission: linkAdmission) }

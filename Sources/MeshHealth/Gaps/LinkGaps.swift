@@ -66,7 +66,7 @@ struct LinkGaps: Equatable {
   private var refillAdvice: String {
     if records.contains(where: { $0.gap.reason == .deleted }) {
       return
-        "If \(name.from) still has the messages of a deleted topic, run `meridian replication refill TOPIC --region \(name.to) --replace`. "
+        "If \(name.from == name.to ? "another region" : name.from) still has the messages of a deleted topic, run `meridian replication refill TOPIC --region \(name.to) --replace`. "
     }
     let isRestorable: Bool = records.contains { (record: TopicGap) -> Bool in
       let gap: ReplicationGap = record.gap

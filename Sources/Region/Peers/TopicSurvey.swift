@@ -110,7 +110,8 @@ final class TopicSurvey: Sendable {
     }
     result.clients = clients
     result.addSafeguards(of: loaded.notable, idle: sums)
-    result.inboundGaps = InboundGaps.uniting(loaded.notable.flatMap(\.inboundGaps) + broker.inventory.idleInboundGaps)
+    result.inboundGaps = InboundGaps.uniting(
+      loaded.notable.flatMap(\.inboundGaps) + broker.inventory.idleInboundGaps + broker.deleter.localDeletions.gaps)
     result.stalledConsumers = StalledConsumer.longest(of: loaded.notable.flatMap(\.stalledConsumers))
     result.blockedRelays = BlockedRelay.uniting(
       loaded.notable.flatMap { topic in

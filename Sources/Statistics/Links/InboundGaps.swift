@@ -2,7 +2,7 @@ import Catalog
 
 /// A destination's records of the gaps in one namespace and origin that no command caused. They outlast the origin.
 package struct InboundGaps: Codable, Sendable, Equatable {
-  /// The destination itself, for a hole in the history that a refill returned.
+  /// The destination itself, for a hole in the history that a refill returned, or a topic that was deleted only there.
   package let from: String
   package var gaps: GapTally
   /// The oldest record.
@@ -28,5 +28,13 @@ package struct InboundGaps: Codable, Sendable, Equatable {
         example: group.compactMap(\.example).min { ($0.gap.recordedAtMs, $0.topic) < ($1.gap.recordedAtMs, $1.topic) })
     }
     return sums.isEmpty ? nil : sums
+  }
+}
+
+extension InboundGaps {
+  package init(_ gap: ReplicationGap, of topic: TopicName, from region: String) {
+    self.init(
+      from: region, gaps: GapTally(namespace: topic.namespace.description, records: [gap]),
+      example: TopicGap(topic: topic.description, gap: gap))
   }
 }
