@@ -62,7 +62,7 @@ public final class Bookie: BookieService, Sendable {
     let eventLoop = group.next()
     try await Identity(configuration).verify(metadata: metadata)
     let storage = try await blocking {
-      try BookieStorage.open(configuration: configuration, logger: log, onFailure: onFailure)
+      try BookieStorage.open(configuration: configuration.fittedToDisks(), logger: log, onFailure: onFailure)
     }
     do {
       if storage.hasUnboundedLimbo {

@@ -83,7 +83,7 @@ public struct BookieConfiguration: Sendable {
   public var readCacheSize = 32 * 1024 * 1024
   /// Bytes read ahead behind an entry that was read from an entry log.
   public var readAheadBytes = 512 * 1024
-  /// The share of the time that reads of old entries may keep the disk busy while entries are added, above 0 and at most 1.
+  /// The fraction of ``readAheadBytes`` that is read at once while entries are added.
   public var readShareBesideAdds = 0.25
   /// Threads for reads from disk. (`numReadWorkerThreads`)
   public var readThreads = 2
@@ -181,6 +181,21 @@ public struct BookieConfiguration: Sendable {
   func bypassesJournal(in directory: String) -> Bool {
     guard journalBypassThreshold > 0, let device = environment.files.device(directory) else { return false }
     return ledgerDirectories.allSatisfy { environment.files.device($0) == device }
+  }
+
+  /// Limits each file to a small part of its disk. An entry log can only be compacted if its live entries fit beside it, and
+  /// a journal keeps two files even when it is empty.
+  func fittedToDisks() -> BookieConfiguration {
+    func limit(in directories: [String]) -> Int {
+      let smallest: Int? = directories.compactMap { try? Int(clamping: environment.files.space($0).total) }.filter {
+        $0 > 0
+      }.min()
+      return smallest.map { max(4 << 20, ($0 / 200) & ~0xF_FFFF) } ?? .max
+    }
+    var fitted: BookieConfiguration = self
+    fitted.entryLogSizeLimit = min(entryLogSizeLimit, limit(in: ledgerDirectories))
+    fitted.journalMaxFileSize = min(journalMaxFileSize, limit(in: journalDirectories))
+    return fitted
   }
 
   /// The first journal directory.

@@ -38,6 +38,12 @@ struct CompactionSchedule {
 
   func threshold(_ kind: CompactionKind) -> Double { settings[kind]?.threshold ?? 0 }
 
+  /// The less space is left, the less garbage makes a log worth a major compaction.
+  func threshold(_ kind: CompactionKind, at level: DiskLevel) -> Double {
+    guard kind == .major, level > .ok, threshold(kind) > 0 else { return threshold(kind) }
+    return max(threshold(kind), level == .warn ? 0.8 : 0.95)
+  }
+
   /// What to do now, while the ledger directories are as full as `level`: a copy needs space before it frees any.
   func next(now: NIODeadline, level: DiskLevel) -> Decision {
     for kind in [CompactionKind.major, .minor] where triggered.contains(kind) && !suspended.contains(kind) {

@@ -14,6 +14,8 @@ final class Compactor: StorageWorker, @unchecked Sendable {
     case suspend(CompactionKind, Bool)
     /// Entries were deleted: some logs may be empty now.
     case removed
+    /// Space is short, and entries were deleted.
+    case reclaim
     case moved(Bool)
     /// These files may be removed.
     case swept([UInt32])
@@ -68,6 +70,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
   private var pieces: FlushPacing = FlushPacing()
   private var job: Job?
   private var isWaiting = false
+  private var isReclaimWanted: Bool = false
   private var callbacks: [CompactionKind: [@Sendable () -> Void]] = [:]
   /// The logs that this round, or the last one, had to leave.
   private var quarantine: Set<UInt32> = []
@@ -101,6 +104,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
         schedule.suspend(kind, isSuspended)
         storage.state.withLockedValue { [suspended = schedule.suspended] in $0.suspendedCompactions = suspended }
       case .removed: isCheckWanted = true
+      case .reclaim: isReclaimWanted = true
       case .moved(let isDone): moved(isDone)
       case .swept(let logs): swept(logs)
       case .close: return end()
@@ -118,6 +122,12 @@ final class Compactor: StorageWorker, @unchecked Sendable {
       return .again
     }
     if let pause = pacer.busyUntil(now: now) { return .wait(until: pause) }
+    if job == nil, exchange(&isReclaimWanted, with: false) {
+      // Without its trailer, the log is still complete.
+      try? appender.finish()
+      (isCheckWanted, nextCheck) = (true, now)
+      if schedule.threshold(.major) > 0 { schedule.trigger(.major) }
+    }
     if job == nil, isCheckWanted, nextCheck <= now {
       beginCheck(now)
       return .again
@@ -126,7 +136,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
       advance()
       return .again
     }
-    switch schedule.next(now: now, level: storage.state.withLockedValue { $0.disks.highestLedgerLevel }) {
+    switch schedule.next(now: now, level: storage.diskLevel) {
     case .run(let kind):
       begin(kind)
       return .again
@@ -153,7 +163,7 @@ final class Compactor: StorageWorker, @unchecked Sendable {
     for log in storage.logs.completeIDs {
       if let bytes = live[log] { logs[log] = (bytes, Int64(storage.logs.size(log))) }
     }
-    let candidates = CompactionSchedule.candidates(logs, threshold: schedule.threshold(kind))
+    let candidates = CompactionSchedule.candidates(logs, threshold: schedule.threshold(kind, at: storage.diskLevel))
     let total = logs.values.reduce(0) { $0 + $1.size }
     job = Job(kind: kind, logs: candidates[...], totalBytes: total, begin: storage.environment.now())
     storage.state.withLockedValue { $0.compaction = kind }
@@ -168,7 +178,9 @@ final class Compactor: StorageWorker, @unchecked Sendable {
     guard var source = job.source else {
       if job.isCheckDue { return beginCheck(storage.environment.now()) }
       guard let log = job.logs.popFirst() else { return finish(job.kind) }
-      if let ledgers = storage.usage[log] {
+      let fits: Bool = hasRoom(toCopy: log)
+      if !fits, !job.emptied.isEmpty { return beginCheck(storage.environment.now()) }
+      if fits, let ledgers = storage.usage[log] {
         job.source = Source(log: log, size: Int64(storage.logs.size(log)), ledgers: ledgers.ids)
       }
       self.job = job
@@ -192,6 +204,15 @@ final class Compactor: StorageWorker, @unchecked Sendable {
     } catch {
       giveUp(source.log, error)
     }
+  }
+
+  /// A copy must not take the last space, which the index and other bookies on the disk need.
+  private func hasRoom(toCopy log: UInt32) -> Bool {
+    guard storage.diskLevel > .ok, !storage.configuration.forceCompactionWhenFull else { return true }
+    let free: Int? = storage.configuration.ledgerDirectories.compactMap {
+      try? Int(clamping: storage.environment.files.space($0).free)
+    }.max()
+    return Int(storage.usage.liveBytes[log] ?? 0) <= (free ?? .max) / 2
   }
 
   private func nextRun(_ ledgerID: Int64, _ source: Source) throws(BookieError) -> LocationRun? {

@@ -19,6 +19,8 @@ actor GarbageCollector {
   /// Of the search for ledgers that metadata has elsewhere.
   var massGuard: MassGuard
   private var isRunning = false
+  /// The state in which space was last reclaimed.
+  private var reclaimed: (deletions: Int64, level: DiskLevel) = (0, .ok)
 
   init(storage: BookieStorage, metadata: any MetadataStore, logger: Logger) {
     self.storage = storage
@@ -82,8 +84,19 @@ actor GarbageCollector {
       await storage.delete(gone)
       logger.info("removed deleted ledgers", metadata: ["count": "\(gone.count)"])
     }
+    reclaimIfShort()
     await tell(orphans, isMass: isMass)
     return gone.count
+  }
+
+  private func reclaimIfShort() {
+    let deletions: Int64 = storage.state.withLockedValue {
+      $0.statistics.deletedLedgers + $0.statistics.overReplicatedLedgers
+    }
+    let level: DiskLevel = storage.diskLevel
+    defer { reclaimed = (deletions, level) }
+    guard level > .ok, (deletions, level) != reclaimed else { return }
+    storage.reclaimSpace()
   }
 
   /// Leaves out the ledgers that a listing shows to exist, which saves a request for each. The others may exist too.
@@ -145,10 +158,16 @@ actor GarbageCollector {
   func run(every interval: Duration) async {
     let rare = storage.configuration.overReplicatedLedgerInterval
     var last = storage.environment.now()
+    var spent: TimeAmount = .zero
     while !Task.isCancelled {
       do {
-        try await pause(for: interval)
+        // While space is short, rounds come as often as the disks are checked, but take at most a tenth of the time.
+        let due: NIODeadline = .now() + TimeAmount(interval)
+        let step: TimeAmount = max(TimeAmount(storage.configuration.diskCheckInterval), spent * 10)
+        repeat { try await pause(for: min(step, due - .now())) } while .now() < due && storage.diskLevel == .ok
+        let start: NIODeadline = .now()
         try await round()
+        spent = .now() - start
         guard rare > .zero, storage.environment.now() - last >= TimeAmount(rare) else { continue }
         try await overReplicatedRound()
         last = storage.environment.now()
@@ -162,6 +181,18 @@ actor GarbageCollector {
 }
 
 extension BookieStorage {
+  var diskLevel: DiskLevel { state.withLockedValue { $0.disks.highestLedgerLevel } }
+
+  /// Ends the open entry logs, and then has the garbage in all logs collected.
+  fileprivate func reclaimSpace() {
+    for journal in journals {
+      let sealed: JournalAppend.Completion = .call { [weak self] _ in
+        self?.flusher?.submit(.seal { [weak self] in _ = self?.compactor?.mailbox.push(.reclaim) })
+      }
+      journal.append(JournalAppend(entries: 0, at: environment.now(), completion: sealed, sealsLog: true))
+    }
+  }
+
   /// Those of the ledgers of which entries are stored here.
   fileprivate func orphans(among ledgers: Set<Int64>) -> [OrphanedLedgers.Ledger] {
     ledgers.compactMap { id in

@@ -13,6 +13,8 @@ struct JournalAppend {
   var completion: Completion
   /// Set if its entries may bypass the journal.
   var offer: BypassOffer?
+  /// Whether the entry log of the bypass ends here, so that it can be collected.
+  var sealsLog: Bool = false
 
   enum Completion {
     /// The receipts of a batch of adds go to their connection, or the refusal if the disk is full.

@@ -148,6 +148,7 @@ final class JournalWriter: StorageWorker, @unchecked Sendable {
     group.reserveCapacity(count)
     for _ in 0..<min(count, pending.count) { group.append(pending.removeFirst()) }
     let queued: Int = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
+    if group.contains(where: { $0.sealsLog }) { bypass?.seal(before: sequence) }
     let diverted: JournalBypass.Outcome = bypass?.divert(&group, sequence: sequence) ?? JournalBypass.Outcome()
     let payload: Int = group.reduce(0) { $0 + ($1.segment?.byteCount ?? 0) }
     switch payload > 0 ? store(group, payload) : .synced(0) {

@@ -43,7 +43,7 @@ extension BookieStorage {
   }
 
   /// Whether a journal has synced a moment ago.
-  var isTakingAdds: Bool { journals.contains { ReadPacing.isNeeded(lastSync: $0.lastSync, now: environment.now()) } }
+  var isTakingAdds: Bool { journals.contains { environment.now() < $0.lastSync + .milliseconds(50) } }
 
   // MARK: Disks
 

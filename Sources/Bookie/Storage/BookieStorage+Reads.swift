@@ -17,8 +17,8 @@ extension BookieStorage {
   enum DiskUse {
     /// Not at all: on an event loop.
     case none
-    /// Giving way to adds.
-    case paced
+    /// On the threads for reads.
+    case ordinary
     /// At once: for fencing and recovery.
     case urgent
   }
@@ -178,8 +178,7 @@ extension BookieStorage {
 
   /// Reads an entry and those behind it from its entry log. Nil if the index knows no such entry.
   private func load(_ ledgerID: Int64, _ entryID: Int64, _ disk: DiskUse) throws(BookieError) -> ByteBuffer? {
-    let isPaced =
-      disk == .paced && environment.hasThreads && journals.contains { pacedReads.isNeeded(lastSync: $0.lastSync) }
+
     let start = environment.now()
     var run = try index.run(ledgerID: ledgerID, entryID: entryID)
     let spent = (environment.now() - start).nanoseconds
@@ -187,11 +186,11 @@ extension BookieStorage {
       state.statistics.cacheMisses += 1
       state.statistics.indexReadLatency.record(nanoseconds: spent)
     }
-    if let run, disk == .paced, !isPaced, entryID == run.first { prefetch(behind: run, ledgerID: ledgerID) }
+    if let run, disk == .ordinary, entryID == run.first { prefetch(behind: run, ledgerID: ledgerID) }
     while true {
       guard let found = run else { return nil }
       do throws(BookieError) {
-        return try load(ledgerID, entryID, from: found, disk, isPaced: isPaced)
+        return try load(ledgerID, entryID, from: found, disk)
       } catch {
         // Compaction may have moved it, and removed the log, since the index was asked.
         run = try index.run(ledgerID: ledgerID, entryID: entryID)
@@ -201,26 +200,24 @@ extension BookieStorage {
   }
 
   private func load(
-    _ ledgerID: Int64, _ entryID: Int64, from run: LocationRun, _ disk: DiskUse, isPaced: Bool
+    _ ledgerID: Int64, _ entryID: Int64, from run: LocationRun, _ disk: DiskUse
   ) throws(BookieError) -> ByteBuffer? {
     guard let (first, offset) = run.find(entryID) else { return nil }
     var end = first + 1
     var bytes = run.items[first].size
-    let limit = isPaced ? min(ReadPacing.pieceBytes, configuration.readAheadBytes) : configuration.readAheadBytes
+    // A journal's write waits for the read that its disk is busy with.
+    let limit: Int = Int(Double(configuration.readAheadBytes) * (isTakingAdds ? configuration.readShareBesideAdds : 1))
     while end < run.items.count, bytes + run.items[end].size <= limit {
       bytes += run.items[end].size
       end += 1
     }
     let items = run.items[first..<end]
-    // What is urgent does not wait for somebody who gives way to adds.
+    // What is urgent does not wait for an ordinary read.
     guard environment.hasThreads, disk != .urgent else { return try read(items, ledgerID, run.logID, offset, bytes) }
     while true {
       if let ticket = flights.board(ledgerID, entryID...run.items[end - 1].entryID) {
         defer { flights.land(ticket) }
-        guard isPaced else { return try read(items, ledgerID, run.logID, offset, bytes) }
-        return try pacedReads.perform { () throws(BookieError) in
-          try read(items, ledgerID, run.logID, offset, bytes, readsOn: false)
-        }
+        return try read(items, ledgerID, run.logID, offset, bytes)
       }
       if let entry = readCache.entry(ledgerID: ledgerID, entryID: entryID) { return entry }
     }
@@ -248,11 +245,10 @@ extension BookieStorage {
 
   /// Reads consecutive records into the read cache. Returns the first entry.
   private func read(
-    _ items: ArraySlice<LocationRun.Item>, _ ledgerID: Int64, _ logID: UInt32, _ offset: UInt64, _ bytes: Int,
-    readsOn: Bool = true
+    _ items: ArraySlice<LocationRun.Item>, _ ledgerID: Int64, _ logID: UInt32, _ offset: UInt64, _ bytes: Int
   ) throws(BookieError) -> ByteBuffer? {
     let reader = try logs.reader(logID)
-    reader.readsOn(readsOn)
+    reader.readsOn(!isTakingAdds)
     let start = environment.now()
     defer {
       let spent = (environment.now() - start).nanoseconds

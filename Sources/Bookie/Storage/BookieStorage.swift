@@ -41,7 +41,7 @@ final class BookieStorage: Sendable {
   let usage: LogUsage
   let readCache: ReadCache
   let flights = ReadFlights()
-  let pacedReads: PacedReads
+
   let journals: [Journal]
   let workers: StorageWorkers
   let damage = DamageList()
@@ -83,7 +83,7 @@ final class BookieStorage: Sendable {
         configuration: configuration, directory: directory, after: mark, spare: nil, logs: logs, logger: logger,
         onFailure: onFailure, onFullDisk: onFullDisk, onRoom: { onRoom.withLockedValue { $0 }?() })
     }
-    pacedReads = PacedReads(share: configuration.readShareBesideAdds)
+
     readCache = ReadCache(capacity: configuration.readCacheSize)
     workers = StorageWorkers(hasThreads: environment.hasThreads)
   }

@@ -16,6 +16,8 @@ final class Flusher: StorageWorker, @unchecked Sendable {
     case sweep(LogCheck, @Sendable ([UInt32]) -> Void)
     /// Notes how far verification is.
     case note(ScrubRecord)
+    /// Ends the open entry logs, so that they can be collected.
+    case seal(@Sendable () -> Void)
     case close(checkpoint: Bool)
   }
 
@@ -42,7 +44,7 @@ final class Flusher: StorageWorker, @unchecked Sendable {
   func submit(_ command: Command) {
     guard !mailbox.push(command) else { return }
     switch command {
-    case .checkpoint(let done), .delete(_, let done): done()
+    case .checkpoint(let done), .seal(let done), .delete(_, let done): done()
     case .vacate(_, let done): done(0)
     case .sweep(_, let done): done([])
     case .move(_, let done): done(false)
@@ -81,6 +83,11 @@ final class Flusher: StorageWorker, @unchecked Sendable {
       case .move(let moves, let done): done(move(moves))
       case .sweep(let check, let done): done(sweep(check))
       case .note(let record): note(record)
+      case .seal(let done):
+        retry = flushAll()
+        finishLogs()
+        for journal in storage.journals { journal.bypassLogs?.releaseSealed() }
+        done()
       case .close(let checkpoint):
         isClosing = true
         (mustFlush, needsAll) = (checkpoint, checkpoint)

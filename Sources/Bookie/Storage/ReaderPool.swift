@@ -43,7 +43,7 @@ final class ReaderPool: Sendable {
   private let now: @Sendable () -> NIODeadline
 
   init(storage: BookieStorage) {
-    ordinary = Reader(storage, .paced)
+    ordinary = Reader(storage, .ordinary)
     urgent = Reader(storage, .urgent)
     limit = storage.configuration.maximumPendingReads
     threads = max(1, storage.configuration.readThreads)
@@ -52,8 +52,7 @@ final class ReaderPool: Sendable {
 
   func start(_ workers: StorageWorkers) {
     workers.start("bookie-urgent", urgent)
-    // Somebody who catches up must not take processors from those who publish.
-    workers.start("bookie-read", ordinary, priority: .background, count: threads)
+    workers.start("bookie-read", ordinary, count: threads)
   }
 
   var urgentQueueLength: Int { urgent.mailbox.count }

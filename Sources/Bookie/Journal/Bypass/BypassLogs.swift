@@ -9,6 +9,8 @@ final class BypassLogs: Sendable {
   /// Logs that take no more entries, with the last record that may name each.
   private let held: NIOLockedValueBox<[UInt32: UInt64]> = NIOLockedValueBox([:])
 
+  private let checkpoint: NIOLockedValueBox<JournalMark?> = NIOLockedValueBox(nil)
+
   init(_ logs: EntryLogs) {
     self.logs = logs
   }
@@ -21,6 +23,7 @@ final class BypassLogs: Sendable {
 
   /// Replay will begin behind `mark`.
   func release(before mark: JournalMark) {
+    checkpoint.withLockedValue { $0 = mark }
     let passed: [UInt32] = held.withLockedValue { held in
       let passed: [UInt32] = held.compactMap { $0.value <= mark.sequence ? $0.key : nil }
       for logID in passed { held[logID] = nil }
@@ -28,6 +31,9 @@ final class BypassLogs: Sendable {
     }
     for logID in passed { logs.completed(logID) }
   }
+
+  /// For a log that was sealed after the last checkpoint. A read-only bookie writes no further one.
+  func releaseSealed() { if let mark = checkpoint.withLockedValue({ $0 }) { release(before: mark) } }
 
   /// Whether replay from `mark` on would read one of the logs that take no more entries.
   func isNeeded(after mark: JournalMark) -> Bool {

@@ -79,6 +79,12 @@ struct JournalBypass {
   /// Leaves everything to the journal for a while: a full disk must not fill up with entries that are refused.
   mutating func pause() { restsUntil = environment.now() + Self.rest }
 
+  /// - Parameter sequence: the next record. A refused one may have had its number, but names nothing.
+  mutating func seal(before sequence: UInt64) {
+    lastSequence = min(lastSequence, sequence - 1)
+    close(isPlanned: true)
+  }
+
   /// The journal ends.
   /// - Parameter isPlanned: whether the log gets its trailer.
   mutating func close(isPlanned: Bool) {
