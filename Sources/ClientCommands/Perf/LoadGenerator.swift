@@ -19,7 +19,8 @@ struct LoadGenerator {
   func run() async {
     var message = Message(PayloadSource.payload(bytes: stampsTime ? max(8, size) : size))
     let clock = ContinuousClock()
-    var pacer = rate.map { Pacer(rate: $0) }
+    // Producers in phase would send all their messages in bursts.
+    var pacer = rate.map { Pacer(rate: $0, start: clock.now + .seconds(min(1, 1 / $0) * .random(in: 0..<1))) }
     var sinceYield = 0
     var noise: UInt64 = .random(in: 1 ... .max)
     while !Task.isCancelled {

@@ -33,6 +33,7 @@ struct PerfProduceCommand: AsyncParsableCommand {
               LoadGenerator(
                 producer: try await client.producer(topic: name, configuration: load.configuration),
                 size: load.size.bytes, rate: load.rate.map { $0 / Double(count) }, stampsTime: false,
+                randomizes: load.batching.compression == .none,
                 recorder: LatencyRecorder()))
           }
         }
