@@ -5,12 +5,12 @@ import Catalog
 package struct CredentialSources: Sendable {
   let store: SharedIssuerStore
   let offer: @Sendable () async throws -> CredentialOffer
-  let reload: @Sendable () async throws -> SharedIssuerStore.Records
+  let reload: @Sendable (NamespaceName) async throws -> SharedIssuerStore.Records
 
-  /// - Parameter reload: applies the stored records to this broker, and returns them.
+  /// - Parameter reload: applies the stored records of a namespace to this broker, and returns them.
   package init(
     store: SharedIssuerStore, offer: @escaping @Sendable () async throws -> CredentialOffer,
-    reload: @escaping @Sendable () async throws -> SharedIssuerStore.Records
+    reload: @escaping @Sendable (NamespaceName) async throws -> SharedIssuerStore.Records
   ) {
     (self.store, self.offer, self.reload) = (store, offer, reload)
   }
@@ -35,7 +35,7 @@ struct CredentialRoutes {
     routes.get(all, needs: .operate) { request in
       let namespace: NamespaceName = try request.namespace
       _ = try await services.policies.policies(for: namespace)
-      return try .json(await sources.reload()[namespace] ?? [:])
+      return try .json(await sources.reload(request.namespace)[namespace] ?? [:])
     }
     routes.put("\(all)/:region", needs: .operate) { request in
       let record: SharedIssuer = try request.json(SharedIssuer.self, "shared credentials")
@@ -52,7 +52,7 @@ struct CredentialRoutes {
 
   private func store(_ record: SharedIssuer?, _ request: AdminRequest) async throws -> AdminResponse {
     try await sources.store.update(request.parameter("region"), in: request.namespace) { _ in record }
-    _ = try await sources.reload()
+    _ = try await sources.reload(request.namespace)
     return .noContent
   }
 }

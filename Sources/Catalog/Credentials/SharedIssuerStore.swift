@@ -15,9 +15,10 @@ package struct SharedIssuerStore: Sendable {
 
   package init(_ metadata: any MetadataStore) { self.metadata = metadata }
 
-  package func read(logger: Logger) async throws -> Records {
+  /// - Parameter only: nil for all namespaces.
+  package func read(_ only: NamespaceName? = nil, logger: Logger) async throws -> Records {
     var records: Records = [:]
-    for record in try await metadata.list(prefix: Self.prefix) {
+    for record in try await metadata.list(prefix: Self.prefix + (only.map { "\($0)/" } ?? "")) {
       let parts: [Substring] = record.key.dropFirst(Self.prefix.count).split(separator: "/")
       do {
         let namespace: NamespaceName = try NamespaceName(parts.dropLast().joined(separator: "/"))

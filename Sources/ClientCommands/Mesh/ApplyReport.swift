@@ -53,8 +53,25 @@ struct ApplyReport: Encodable {
       ("Plan:", steps), ("Not in the file; --prune would do this:", prunable),
       ("Not in the file, and never removed:", unmanaged), ("Unreachable:", unreachable),
     ]
-    return sections.filter { !$0.lines.isEmpty }.flatMap { [$0.title] + $0.lines.map { "  \($0)" } }
+    return sections.filter { !$0.lines.isEmpty }.flatMap { [$0.title] + Self.summary(of: $0.lines).map { "  \($0)" } }
       + findings.flatMap(\.lines)
+  }
+
+  /// In a long list, the lines that differ only in their namespace become one. `--json` has them all.
+  static func summary(of lines: [String]) -> [String] {
+    guard lines.count > 200 else { return lines }
+    let patterns: [[Substring]] = lines.map { line in
+      var words: [Substring] = line.split(separator: " ")
+      if let index = words.firstIndex(where: { $0.count { $0 == "/" } == 1 }) { words[index] = "/" }
+      return words
+    }
+    var counts: [[Substring]: Int] = patterns.reduce(into: [:]) { $0[$1, default: 0] += 1 }
+    return zip(lines, patterns).compactMap { line, pattern in
+      guard let count = counts[pattern] else { return nil }
+      guard count > 10, pattern.contains("/") else { return line }
+      counts[pattern] = nil
+      return "\(line) (and the same for \(count - 1) more namespaces; --json lists them)"
+    }
   }
 
   var conclusion: [String] {

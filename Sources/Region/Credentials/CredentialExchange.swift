@@ -46,7 +46,7 @@ package final class CredentialExchange: Sendable {
     let task: Task<Void, Never> = Task(on: group.next()) { await self.run(on: group) }
     parts.add("the exchange of credentials") { task.cancel() }
     return CredentialSources(store: store, offer: { try await self.readOwn() }) { [trust] in
-      try await trust.load()
+      try await trust.load($0)
       return trust.records
     }
   }

@@ -30,10 +30,13 @@ package final class GuestTrust: Sendable {
     parts.add("the shared credentials") { task.cancel() }
   }
 
-  func load() async throws {
+  /// - Parameter namespace: the only one that may have changed; nil for all.
+  func load(_ namespace: NamespaceName? = nil) async throws {
     try await loading.withSlot { [self] in
-      let stored: SharedIssuerStore.Records = try await SharedIssuerStore(metadata).read(logger: logger)
-      guard stored != records else { return }
+      let read: SharedIssuerStore.Records = try await SharedIssuerStore(metadata).read(namespace, logger: logger)
+      guard namespace.map({ read[$0] != records[$0] }) ?? (read != records) else { return }
+      let stored: SharedIssuerStore.Records =
+        namespace == nil ? read : records.filter { $0.key != namespace }.merging(read) { $1 }
       let issuers: GuestIssuers = try await NIOThreadPool.singleton.runIfActive { GuestIssuers(stored) }
       for region in issuers.unreadable {
         logger.error("ignoring unreadable shared credentials", metadata: ["issuer": region])
@@ -49,7 +52,10 @@ package final class GuestTrust: Sendable {
       await logger.attempt("watch shared credentials", level: .debug) {
         let events: AsyncStream<MetadataEvent> = try await metadata.watch(prefix: SharedIssuerStore.prefix)
         try await load()
-        for await _ in events { try await load() }
+        for await event in events {
+          let parts: [Substring] = event.key.dropFirst(SharedIssuerStore.prefix.count).split(separator: "/")
+          try await load(try? NamespaceName(parts.dropLast().joined(separator: "/")))
+        }
       }
       await pauseUnlessCancelled(for: .seconds(1))
     }
