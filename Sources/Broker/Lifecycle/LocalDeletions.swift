@@ -49,19 +49,23 @@ package final class LocalDeletions: Sendable {
   }
 
   func run() async {
-    while !Task.isCancelled {
+    for round in 0... {
+      guard !Task.isCancelled else { return }
       await pauseUnlessCancelled(for: .seconds(10))
-      await context.logger.attempt("review deleted topics", level: .debug) { try await review() }
+      await context.logger.attempt("review deleted topics", level: .debug) { try await review(all: round % 60 == 0) }
     }
   }
 
-  private func review() async throws {
+  /// A question loads the topic in the other regions, so old records are rarely reviewed.
+  private func review(all: Bool) async throws {
     guard context.ownership?.isLeader != false, !Task.isCancelled else { return open.withLockedValue { $0 = [] } }
     let records: [Record] = try await context.metadata.list(prefix: Self.root).map {
       try PolicyJSON.decode(Record.self, from: $0.value, what: "deleted topic")
     }
-    var kept: [Record] = []
-    for (record, last) in zip(records, await records.concurrentMap(atOnce: 16) { await self.lastHeld(of: $0.topic) }) {
+    let cutoffMs: Int64 = all ? .min : WallClock.nowMs() - 600_000
+    var kept: [Record] = records.filter { $0.gap.recordedAtMs < cutoffMs }
+    let due: [Record] = records.filter { $0.gap.recordedAtMs >= cutoffMs }
+    for (record, last) in zip(due, await due.concurrentMap(atOnce: 16) { await self.lastHeld(of: $0.topic) }) {
       if last == nil { try await Self.forget(record.topic, in: context.metadata) } else { kept.append(record) }
     }
     open.withLockedValue { $0 = kept }

@@ -71,7 +71,9 @@ public final class TopicDeleter: Sendable {
         topic.beginClosing(.subscriptionDeleted)
       }
     }
-    if end == .forced { try await localDeletions.record([name]) }
+    if end == .forced, await topics.loadedTopic(name)?.perform({ $0.localCounters.messages }) != 0 {
+      try await localDeletions.record([name])
+    }
     try await removeTopic(name)
     if name.partition == nil {
       try await context.schemas.remove(name)
