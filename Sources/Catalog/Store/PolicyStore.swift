@@ -50,6 +50,7 @@ public final class PolicyStore: Sendable {
   }
 
   private let state = NIOLockedValueBox(State())
+  let lastSorted: NIOLockedValueBox<(found: [NamespaceName], sorted: [NamespaceName])> = NIOLockedValueBox(([], []))
   /// The last result of ``replicatedNamespaces()``, which reads the policies of every topic.
   let lastReplicated: NIOLockedValueBox<(revision: UInt64, names: [NamespaceName])?> = NIOLockedValueBox(nil)
 
@@ -213,11 +214,17 @@ public final class PolicyStore: Sendable {
 
   /// All namespaces, or those of one tenant, in order.
   public func namespaces(of tenant: String? = nil) -> [NamespaceName] {
-    state.withLockedValue { state in
+    let names: [NamespaceName] = state.withLockedValue { state in
       state.namespaces.present.map(\.key).filter {
         (tenant == nil || $0.tenant == tenant) && state.policies(of: $0) != nil
       }
-    }.sorted()
+    }
+    guard tenant == nil else { return names.sorted() }
+    // Periodic work asks several times a second, and sorting is most of the cost.
+    return lastSorted.withLockedValue { last in
+      if last.found != names { last = (names, names.sorted()) }
+      return last.sorted
+    }
   }
 
   /// The namespaces of a tenant, those that are being deleted too.

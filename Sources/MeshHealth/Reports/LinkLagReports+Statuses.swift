@@ -8,17 +8,17 @@ extension LinkLagReports {
 
   /// A message with the sender's own status and as many others as fit.
   /// - Parameters:
-  ///   - encoded: the encoding of `own.status`, if the caller has it.
   ///   - transitMs: the expected time on the link, which is added to each age.
   ///   - turn: a counter that rotates the others, so that all are sent even if they do not fit in one message.
-  package init(own: RelayedStatus, encoded: [UInt8]? = nil, others: [RelayedStatus], transitMs: Int64, turn: Int) throws
-  {
+  package init(
+    own: RelayedStatus, others: [RelayedStatus], transitMs: Int64, turn: Int, codings: StatusCodings = StatusCodings()
+  ) throws {
     self.init()
     let start = others.isEmpty ? 0 : turn % others.count
     var size = 0
     let all: [RelayedStatus] = [own] + Array(others[start...]) + Array(others[..<start])
-    for (index, relayed) in all.enumerated() {
-      let bytes: [UInt8] = try (index == 0 ? encoded : nil) ?? relayed.status.encoded()
+    for relayed in all {
+      let bytes: [UInt8] = try codings.encode(relayed.status)
       guard size + bytes.count <= Self.maximumSize, reports.count <= ReportBook.maximumRegions else { continue }
       size += bytes.count
       var report = LinkLagReport()
@@ -28,7 +28,9 @@ extension LinkLagReports {
   }
 
   /// Decodes a message of region `sender`. Throws if it exceeds a limit or a report is invalid.
-  package func statuses(from sender: String, transitMs: Int64) throws -> [RelayedStatus] {
+  package func statuses(from sender: String, transitMs: Int64, codings: StatusCodings = StatusCodings()) throws
+    -> [RelayedStatus]
+  {
     guard reports.count <= ReportBook.maximumRegions + 1,
       reports.reduce(0, { $0 + $1.status.count }) <= Self.maximumSize
     else {
@@ -37,7 +39,7 @@ extension LinkLagReports {
     }
     return try reports.map {
       RelayedStatus(
-        status: try RegionStatus(decoding: Array($0.status)), ageMs: min(max(0, $0.ageMs), .max / 2) + transitMs,
+        status: try codings.decode(Array($0.status)), ageMs: min(max(0, $0.ageMs), .max / 2) + transitMs,
         via: sender)
     }
   }

@@ -10,8 +10,7 @@ import Telemetry
 /// Exchanges lag reports over links. Both the request and the reply carry reports, so a one-way link informs both ends.
 final class ReportExchange: Sendable {
   private struct State {
-    /// `encoded` is filled by the first message, because a status with many namespaces is slow to encode.
-    var own: (status: RegionStatus, at: NIODeadline, encoded: NIOLockedValueBox<[UInt8]?>)?
+    var own: (status: RegionStatus, at: NIODeadline)?
     /// The regions with a request in flight.
     var pending: Set<String> = []
     var failures: [String: (channel: ObjectIdentifier, at: NIODeadline)] = [:]
@@ -26,6 +25,7 @@ final class ReportExchange: Sendable {
   private let broker: Broker
   private let book: NIOLockedValueBox<ReportBook>
   private let logger: Logger
+  private let codings: StatusCodings = StatusCodings()
   private let state: NIOLockedValueBox<State> = NIOLockedValueBox(State())
 
   init(of broker: Broker, book: NIOLockedValueBox<ReportBook>, logger: Logger) {
@@ -33,13 +33,13 @@ final class ReportExchange: Sendable {
   }
 
   /// Sets the status that is sent from now on.
-  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status, .now(), NIOLockedValueBox(nil)) } }
+  func update(_ status: RegionStatus) { state.withLockedValue { $0.own = (status, .now()) } }
 
   /// Answers the reports of other regions.
   /// - Parameter refresh: builds a new status and passes it to ``update(_:)``.
   func listen(refresh: @escaping @Sendable () async -> RegionStatus) {
     broker.linkInbox.register(LinkLagReports.self) { [self] message, sender in
-      let reports = try message.statuses(from: sender.region, transitMs: 0)
+      let reports = try message.statuses(from: sender.region, transitMs: 0, codings: codings)
       try admit(sender, reports.first?.status)
       let origin = OriginID(region: sender.region, incarnation: sender.incarnation)
       book.withLockedValue { $0.receive(reports, from: origin, now: .now) }
@@ -73,7 +73,8 @@ final class ReportExchange: Sendable {
       do {
         let start = NIODeadline.now()
         let reply = try await channel.request(message(for: remote, addsTransit: true))
-        let reports = try reply.statuses(from: remote, transitMs: (NIODeadline.now() - start).nanoseconds / 1_000_000)
+        let reports = try reply.statuses(
+          from: remote, transitMs: (NIODeadline.now() - start).nanoseconds / 1_000_000, codings: codings)
         book.withLockedValue {
           $0.receive(reports, from: OriginID(region: remote, incarnation: incarnation), now: .now)
         }
@@ -91,15 +92,14 @@ final class ReportExchange: Sendable {
       return (state.own, state.turns[remote, default: 0])
     }
     guard let own else { return LinkLagReports() }
-    let encoded: [UInt8] = try own.encoded.withLockedValue { $0 } ?? own.status.encoded()
-    own.encoded.withLockedValue { $0 = encoded }
+
     let roundTripMs = own.status.report.links.first { $0.to == remote }?.rttMs ?? 0
     return try LinkLagReports(
       own: RelayedStatus(
         status: own.status, ageMs: (NIODeadline.now() - own.at).nanoseconds / 1_000_000, via: own.status.region),
-      encoded: encoded,
+
       others: book.withLockedValue { $0.contents(now: .now).statuses }.filter { $0.status.region != remote },
-      transitMs: addsTransit ? Int64(roundTripMs.rounded(.up)) : 0, turn: turn)
+      transitMs: addsTransit ? Int64(roundTripMs.rounded(.up)) : 0, turn: turn, codings: codings)
   }
 
   /// Throws unless the sender is a cluster that is registered here, or may replicate into a namespace here.
